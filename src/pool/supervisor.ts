@@ -1,6 +1,7 @@
 import { LockLostError } from '../errors.js'
 import { LinkedSignal } from '../base/async/signals.js'
 import { logInfo } from '../base/log.js'
+import { endSoon } from '../recipes/lock/ticket.js'
 import { assignmentsOf, deleted, NODES, PLACEMENTS, PLANNED, PLANNER, PRESENCE, SETTINGS, unchanged, without } from './directory.js'
 import { follow } from './follow.js'
 import { loop } from './loop.js'
@@ -31,9 +32,11 @@ export interface SupervisorInit {
 export async function supervise (init: SupervisorInit, stopping: AbortSignal): Promise<void> {
   const { ports, client } = init
   try {
-    await using leadership = await client.election(PLANNER).campaign(ports.self, { signal: stopping })
+    const leadership = await client.election(PLANNER).campaign(ports.self, { signal: stopping })
     using ended = new LinkedSignal([stopping, leadership.signal])
+    // A stop must not wait for a directory that has lost its majority.
     await new Supervisor(init, leadership.fence()).run(ended.signal)
+      .finally(async () => { await endSoon(ports, 'the leadership of the planner', leadership.resign()) })
   } catch (error) {
     if (!(error instanceof LockLostError)) throw error
     ports.log('this node plans for %s no more: %s', client.namespace, error.message)

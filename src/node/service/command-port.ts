@@ -1,5 +1,5 @@
 import { ClosedError } from '../../errors.js'
-import { LinkedSignal } from '../../base/async/signals.js'
+import { LinkedSignal, whenAborted } from '../../base/async/signals.js'
 import { neverFree, onAnswered, RequestLostError } from '../../wire/index.js'
 import { peerTimeout, QUEUED_PART } from '../protocol/requests.js'
 import { HandleClosedError } from '../protocol/retry.js'
@@ -42,7 +42,7 @@ export class CommandStreams implements CommandPort {
   async #request (peer: PeerId, body: RequestBody, options: SendOptions): Promise<Response> {
     const { timeoutMs, connectMs = timeoutMs, signal, keys = this.hostedKeys(body.namespace) } = options
     const key = peer.toString()
-    if (key === this.self.toString()) return await this.#serveSelf(body)
+    if (key === this.self.toString()) return await (signal === undefined ? this.#serveSelf(body) : this.#serveSelfUntil(body, signal))
     // Hot path: with an open stream, there is no need for a signal.
     const sent = this.connections.opened(key)?.request(body, { signal, keys, timeout: { deadlines: this.deadlines, ms: timeoutMs } })
     const response = await (sent ?? this.#connectAndSend(key, body, { timeoutMs, connectMs, signal, keys }))
@@ -59,6 +59,16 @@ export class CommandStreams implements CommandPort {
       // The member's handle is closed, not the caller's. As with any other peer, the caller may try another one.
       throw error instanceof HandleClosedError ? new ClosedError(error.message, { cause: error }) : error
     }
+  }
+
+  /** An abort ends the wait, as that for a peer. The member may still carry the request out. */
+  async #serveSelfUntil (body: RequestBody, signal: AbortSignal): Promise<Response> {
+    const aborted = (sent: boolean): Error => new RequestLostError('the request to this node was aborted', sent, { cause: signal.reason })
+    if (signal.aborted) throw aborted(false)
+    return await new Promise((resolve, reject) => {
+      const stopListening = whenAborted(signal, () => { reject(aborted(true)) })
+      this.#serveSelf(body).then(resolve, reject).finally(stopListening)
+    })
   }
 
   async #connectAndSend (peer: string, body: RequestBody, options: SendOptions & { connectMs: number }): Promise<Response> {

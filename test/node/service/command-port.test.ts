@@ -178,3 +178,15 @@ describe('CommandStreams', () => {
     expect(get).not.toHaveBeenCalled()
   })
 })
+
+it('ends the wait for this node itself when the signal aborts, and says whether the request was passed on', async () => {
+  const { streams, serve } = setup()
+  serve.mockReturnValue(new Promise(() => {}))
+  const caller = new AbortController()
+  const request = async (): Promise<unknown> => await streams.request(self, body, { timeoutMs: 1_000, signal: caller.signal }).catch((error: unknown) => error)
+  const waiting = request()
+  caller.abort()
+  expect(await waiting).toMatchObject({ name: RequestLostError.name, sent: true })
+  expect(await request()).toMatchObject({ name: RequestLostError.name, sent: false })
+  expect(serve).toHaveBeenCalledOnce()
+})

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 // This import comes before all sources, because it replaces zlib.
 import { inMacrotask } from '../drain.js'
-import { POOL } from './pool-world.js'
+import { POOL, PoolWorld } from './pool-world.js'
 import { FORMING_MS, OLD_NODES, stoppedPool } from './restarts.js'
 
 describe('a pool whose node without a seat starts first', () => {
@@ -14,6 +14,23 @@ describe('a pool whose node without a seat starts first', () => {
       world.pass(5 * FORMING_MS)
       expect([near, far].map(node => node.hosts.get(POOL)?.state)).toEqual(['forming', 'forming'])
       expect(far.hosts.get(POOL)?.membership.notFormed).toContain(`has the group ${world.ledger.directoryId}`)
+    })
+  })
+})
+
+describe('the last node of a pool', () => {
+  it('closes it without a wait for the directory, although it is the planner', async () => {
+    await inMacrotask(() => {
+      const world = new PoolWorld(1, { nodes: 3, optionsOf: () => ({ directory: { bootstrap: { mode: 'expect', expect: 3 } } }) })
+      world.begin(world.nodes)
+      const status = world.await('the status is read', 10_000, async () => await world.call(world.nodes[0], 'status', async pool => await pool.status()))
+      const [last, ...others] = world.nodes.toSorted((a, b) => Number(b.peer === status?.planner) - Number(a.peer === status?.planner))
+      expect(last.peer).toBe(status?.planner)
+      for (const node of others) world.crash(node)
+      const startedAt = world.scheduler.now
+      world.await('the pool closes', 60_000, async () => { await world.pools.get(last)?.close() })
+      // The simulated time of one attempt to end the leases.
+      expect(world.scheduler.now - startedAt).toBeLessThan(1_500)
     })
   })
 })
