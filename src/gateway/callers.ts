@@ -1,4 +1,5 @@
 import { hash, randomBytes, timingSafeEqual } from 'node:crypto'
+import { UnavailableError } from '../errors.js'
 import { HttpError, stillStarting } from './http-errors.js'
 import { isLoopbackHost } from './connection.js'
 import { isToken } from '../node/access/policy.js'
@@ -29,6 +30,8 @@ export interface CallersInit {
   readonly isGranted: (principal: string) => boolean
   /** Returns whether the node has yet to join a namespace, which may grant a token that is unknown now. */
   readonly isStarting: () => boolean
+  /** Returns whether the node learns of no new tokens, because its disk takes no log entries. */
+  readonly isBehind: () => boolean
 }
 
 interface Session { readonly caller: Caller, readonly endsAt: number }
@@ -124,6 +127,7 @@ export class Callers {
     }
     // A program that retries with a revoked token must not lock the operator out. So its token is neither compared nor counted.
     if (principal !== undefined && publicPartOf(credential) !== this.#secretPublicPart) {
+      if (this.init.isBehind()) throw new UnavailableError('This node is behind its group, and may not know the token: use another node')
       throw this.init.isStarting() ? stillStarting() : unauthorized(WRONG)
     }
     const failures = this.#failuresOf(client)

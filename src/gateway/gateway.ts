@@ -142,7 +142,8 @@ function makeContext (node: GatewayNode, given: GatewayOptions | undefined): Gat
     poolTokens: new PoolTokens(clock),
     clients: new SharedClients(node.raft),
     callers: new Callers({
-      options, clock, self: node.peerId.toString(), isGranted: token => served.isGranted(token), isStarting: () => served.isStarting()
+      options, clock, self: node.peerId.toString(), isGranted: token => served.isGranted(token), isStarting: () => served.isStarting(),
+      isBehind: () => served.isBehind()
     }),
     streams: new EventStreams(clock, options.limits.streams, report, options.limits.namespaceStreams),
     watches: new SharedWatches(clock, toChangeEvent),

@@ -83,6 +83,17 @@ export class ServedNamespaces {
     return wanted.some(name => (namespace === undefined || name === namespace) && raft.joined(name) === undefined && !raft.isDeleted(name))
   }
 
+  /** Returns whether the disk of this node takes no log entries, while another node may lead a namespace that the gateway serves. */
+  isBehind (): boolean {
+    for (const { cluster } of this.#served.values()) {
+      if (cluster.isLeader()) continue
+      // All namespaces share the disk.
+      const { disk, diskStalled } = cluster.stats()
+      return disk?.state === 'full' || diskStalled === true
+    }
+    return false
+  }
+
   /** Returns whether a caller has any right in a namespace: operators always, and tokens if it gives them a role. */
   isOpenTo ({ principal, isOperator }: { principal: string, isOperator: boolean }, namespace: string): boolean {
     const served = this.#served.get(namespace)

@@ -17,7 +17,7 @@ let granted: Set<string>
 
 function callers (secret?: string): Callers {
   const options = resolveGatewayOptions({ secret, limits: { failedLogins: 3 } })
-  return new Callers({ options, self: SELF, clock, isGranted: principal => granted.has(principal), isStarting: () => false })
+  return new Callers({ options, self: SELF, clock, isGranted: principal => granted.has(principal), isStarting: () => false, isBehind: () => false })
 }
 
 function request (headers: Record<string, string> = {}, method = 'GET'): Request {

@@ -225,6 +225,37 @@ describe('three nodes', () => {
     expect(await full.get('key', { consistency: 'stale' })).toBeUndefined()
   }, 120_000)
 
+  it('manage tokens, list locks and refuse a backup through a follower whose disk is full', async () => {
+    await using nodes = await LocalNodes.start([])
+    const free: Record<string, number> = { a: 2 * RESERVE, b: 2 * RESERVE, c: 2 * RESERVE }
+    const [leader] = await start(nodes, async name => free[name])
+    const secret = randomBytes(32).toString('hex')
+    await using healthy = await serveHttp(nodes.all[1], { port: 0, secret })
+    await using full = await serveHttp(nodes.all[2], { port: 0, secret })
+    const call = async ({ url }: typeof full, method: string, path: string, token = secret, body?: object): Promise<Response> =>
+      await fetch(new URL(path, url), { method, headers: { authorization: `Bearer ${token}` }, body: JSON.stringify(body) })
+    const create = async (gateway: typeof full): Promise<{ id: string, token: string }> => {
+      const response = await call(gateway, 'POST', '/v1/tokens', secret, { label: 'app' })
+      expect(response.status).toBe(201)
+      return await response.json() as { id: string, token: string }
+    }
+    free['c'] = RESERVE / 10
+    await expect.poll(() => statesOf(nodes.all)[2], wait).toBe('full')
+
+    for (const { id, token } of [await create(healthy), await create(full)]) {
+      await expect.poll(async () => (await call(healthy, 'GET', '/v1/kv', token)).status, wait).toBe(200)
+      expect((await call(full, 'GET', '/v1/kv', token)).status).toBe(503)
+      expect(await (await call(full, 'GET', '/v1/tokens')).text()).toContain(id)
+      expect((await call(full, 'DELETE', `/v1/tokens/${id}`)).status).toBe(204)
+      await expect.poll(async () => (await call(healthy, 'GET', '/v1/kv', token)).status, wait).toBe(401)
+    }
+    await leader.lock('held')
+    await expect.poll(async () => await (await call(full, 'GET', '/v1/locks')).json(), wait).toMatchObject({ locks: [{ name: 'held' }] })
+
+    const backup = command('backup', NAMESPACE, join(nodes.directory, 'backup'), '--data', join(nodes.directory, 'c'), '--timeout', '2s')
+    await expect(backup).rejects.toThrow('the disk of this member is full')
+  }, 120_000)
+
   it('go on without one whose disk is full, and it catches up when it has room', async () => {
     await using nodes = await LocalNodes.start([])
     const free: Record<string, number> = { a: 2 * RESERVE, b: 2 * RESERVE, c: 2 * RESERVE }

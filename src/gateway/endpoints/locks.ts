@@ -55,7 +55,7 @@ export const lockEndpoints: readonly Endpoint[] = [
     summary: 'List locks that are held',
     answers: { 200: { description: 'At most 200 locks', body: z.object({ locks: z.array(state) }) } },
     handle: async ({ client, signal }) => {
-      const names = await listNames(client, 'lock', { consistency: 'stale', signal })
+      const names = await listNames(client, 'lock', { consistency: 'bounded', maxAge: '1s', signal })
       return { locks: await Promise.all(names.map(async name => await lockState(client, name, signal))) }
     }
   }),

@@ -108,7 +108,7 @@ export const queueEndpoints: readonly Endpoint[] = [
     summary: 'List queues with the numbers of their items',
     answers: { 200: { description: 'At most 200 queues', body: z.object({ queues: z.array(counts.extend({ name: z.string() })) }) } },
     handle: async ({ client, signal }) => {
-      const names = await listNames(client, 'queue', { consistency: 'stale', signal })
+      const names = await listNames(client, 'queue', { consistency: 'bounded', maxAge: '1s', signal })
       return { queues: await Promise.all(names.map(async name => ({ name, ...await client.queue(name).counts({ signal }) }))) }
     }
   }),

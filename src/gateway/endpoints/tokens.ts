@@ -39,8 +39,11 @@ function prefixOf ({ prefix = '', queue, lock, log, config, cron }: z.output<typ
 
 const tokensOf = ({ roles }: GroupPolicy): string[] => [...new Set(roles.map(({ peer }) => peer).filter(isToken))]
 
-async function policyOf ({ cluster, client, signal }: NamespaceCall): Promise<GroupPolicy> {
-  return cluster?.policy() ?? await client.policy({ signal })
+/** Waits until this node knows a change of the tokens, unless it cannot follow its leader. The caller may have revoked its own token. */
+async function catchUp ({ cluster, context: { clients, node }, signal }: NamespaceCall): Promise<void> {
+  if (cluster === undefined) return
+  const own = clients.take(node.peerId.toString(), cluster)
+  await own.client.barrier({ signal }).finally(() => { own.release() })
 }
 
 export const tokenEndpoints: readonly Endpoint[] = [
@@ -57,10 +60,10 @@ export const tokenEndpoints: readonly Endpoint[] = [
     }),
     answers: { 201: { description: 'The token', body: info.extend({ token: z.string() }) } },
     handle: async call => {
-      const { client, cluster, context, body: { label, days, roles }, signal } = call
+      const { client, context, body: { label, days, roles }, signal } = call
       const now = context.clock.wall()
       // The number of roles in a group is limited, so expired tokens make room.
-      for (const old of tokensOf(await policyOf(call))) {
+      for (const old of tokensOf(await client.policy({ signal }))) {
         if (describeToken(old).expiresAt.getTime() < now) await client.deauthorize(old, { signal })
       }
       const { principal, token, ...created } = createToken(label, new Date(now + days * DAY_MS))
@@ -68,8 +71,7 @@ export const tokenEndpoints: readonly Endpoint[] = [
       // All are checked first, so that a wrong role leaves no part of the token in the policy.
       for (const { role, prefix } of rules) roleEdit(principal, role, { prefix })
       for (const { role, prefix } of rules) await client.setRole(principal, role, { prefix, signal })
-      // This node may be behind the leader, and would refuse the new token.
-      await cluster?.barrier({ signal })
+      await catchUp(call)
       return json({ ...created, token }, 201)
     }
   }),
@@ -85,8 +87,8 @@ export const tokenEndpoints: readonly Endpoint[] = [
         body: z.object({ tokens: z.array(info.extend({ roles: z.array(z.object({ role: z.string(), prefix: z.string().optional() })) })) })
       }
     },
-    handle: async call => {
-      const policy = await policyOf(call)
+    handle: async ({ client, signal }) => {
+      const policy = await client.policy({ signal })
       const { roles } = policy
       const rolesOf = (principal: string): object[] => {
         return roles.filter(({ peer }) => peer === principal).map(({ role, prefix }) => ({ role, ...toBytesFields('prefix', prefix) }))
@@ -102,11 +104,12 @@ export const tokenEndpoints: readonly Endpoint[] = [
     admin: true,
     answers: { 204: { description: 'The token is not valid any more' }, 404: { description: 'There is no such token' } },
     handle: async call => {
-      const { client, cluster, params, signal } = call
+      const { client, params, signal } = call
       const id = params.text('id')
-      if (!tokensOf(await policyOf(call)).includes(principalOfId(id))) throw new NotFoundError(`There is no access token ${id}`)
+      const tokens = tokensOf(await client.policy({ signal }))
+      if (!tokens.includes(principalOfId(id))) throw new NotFoundError(`There is no access token ${id}`)
       await client.deauthorize(principalOfId(id), { signal })
-      await cluster?.barrier({ signal })
+      await catchUp(call)
       return noContent()
     }
   })

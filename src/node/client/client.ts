@@ -1,5 +1,6 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import { InvalidArgumentError, MembershipError, NoLeaderError, UnavailableError } from '../../errors.js'
+import { LinkedSignal } from '../../base/async/signals.js'
 import { hex } from '../../base/bytes.js'
 import { backupStream, decodeSnapshotFacts } from '../../backup/backup.js'
 import { parseAddresses, peerIdOrNone, peerOfAddress } from '../peers/addresses.js'
@@ -248,15 +249,21 @@ export class Client extends KvHandle implements ClientApi {
 
   /** Has one member take a snapshot, and reads it from that member. */
   async #takeSnapshot (options: AbortOptions | undefined): Promise<SnapshotReader> {
-    const read = async (chunk: number, id?: string, at?: PeerId): Promise<{ part: SnapshotPart, peer: PeerId }> => {
+    const read = async (chunk: number, more: ClientRequestOptions & { at?: PeerId }, id?: string): Promise<ReadPart> => {
       return await this.#administer('a backup', { readSnapshot: { chunk, ...(id === undefined ? {} : { id }) } },
         (response, peer) => ({ part: requireField(response.snapshotPart, 'a part of the snapshot', peer), peer }),
-        { signal: options?.signal, at, waitMs: id === undefined ? SNAPSHOT_MS : 0 })
+        { signal: options?.signal, ...more })
     }
-    const { part: { manifest: text }, peer } = await read(0)
+    // The long wait is for a member that builds the snapshot. Failures are repeated only for as long as those of any request.
+    const { clock, options: { requestMs } } = this.init
+    const patience = new AbortController()
+    let failedAt: number | undefined
+    const onFailedAttempt = (error: Error): void => { if (clock.now() - (failedAt ??= clock.now()) >= requestMs) patience.abort(error) }
+    using limit = new LinkedSignal([options?.signal, patience.signal])
+    const { part: { manifest: text }, peer } = await read(0, { signal: limit.signal, waitMs: SNAPSHOT_MS, onFailedAttempt })
     const facts = readable('a snapshot', () => decodeSnapshotFacts(text))
     const roundTripMs = this.init.port.roundTripMs?.(peer) ?? 0
-    return { ...facts, roundTripMs, chunk: async position => (await read(position, facts.manifest.id, peer)).part.data }
+    return { ...facts, roundTripMs, chunk: async position => (await read(position, { at: peer }, facts.manifest.id)).part.data }
   }
 
   /** Returns the changes of members. `at`: the only member that is asked. */
@@ -424,6 +431,8 @@ export class Client extends KvHandle implements ClientApi {
 
   #inNameOfPool (action: Action): Action { return this.init.options.isForPool === true ? { ...action, forPool: true } : action }
 }
+
+interface ReadPart { readonly part: SnapshotPart, readonly peer: PeerId }
 
 /** Reads the log index in the response to a change. */
 const readIndex: Read<unknown> = (response, peer) => requireField(response.index, 'an index', peer, true)

@@ -8,7 +8,7 @@ export const NAMES_PER_PAGE = 200
 /** The keys of a queue have a slash after its name. */
 const SUFFIXES = { queue: '/', lock: '' }
 
-export interface NamesOptions extends Pick<ReadOptions, 'consistency' | 'signal'> {
+export interface NamesOptions extends Pick<ReadOptions, 'consistency' | 'maxAge' | 'signal'> {
   /** Lists only the names that come after this one. */
   after?: string | undefined
   limit?: number | undefined

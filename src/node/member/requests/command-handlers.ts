@@ -18,10 +18,11 @@ import { mayRelay } from '../../protocol/leader-call.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
 import { decodeQuery, encodeResponse } from '../../protocol/query-codec.js'
 import { bothRefused, partitionInTurns } from '../../protocol/refused-items.js'
-import { MAX_TIMEOUT_MS } from '../../protocol/requests.js'
+import { MAX_TIMEOUT_MS, requireField } from '../../protocol/requests.js'
 import { FailedMemberError } from '../../protocol/retry.js'
 import { memberId } from '../../../wire/index.js'
 import { fitResults, WriteChecks } from './write-checks.js'
+import type { GroupHandle } from '../../../engine/index.js'
 import type { LeaveOptions } from './leaving.js'
 import type { MemberParts } from './member-parts.js'
 import type { Scrubber } from '../damage/scrubber.js'
@@ -428,11 +429,23 @@ const readSnapshot: Handler<NonNullable<Request['readSnapshot']>> = async (host,
   return { snapshotPart: { manifest, data: new Uint8Array(0) } }
 }
 
-const readPolicy: Handler<unknown> = async ({ member, membership }, _body, options, { by }) => {
+const readPolicy: Handler<unknown> = async ({ member, membership, operations }, _body, options, { by }) => {
   membership.access.checkAdmin(by, 'see the policy')
-  const group = member.group ?? await member.whenGroup(options.timeoutMs, options.signal)
-  const { configuration, configurationIndex } = group.status()
-  return { policy: { text: encodePolicy(policyForClients(policyOf(configuration))), configurationIndex } }
+  const here = async (group: GroupHandle): Promise<NonNullable<Answer['policy']>> => {
+    const { configuration, configurationIndex } = group.status()
+    return { text: encodePolicy(policyForClients(policyOf(configuration))), configurationIndex }
+  }
+  if (!operations.isBehind || !mayRelay(options)) {
+    return { policy: await here(member.group ?? await member.whenGroup(options.timeoutMs, options.signal)) }
+  }
+  const policy = await operations.callLeader({
+    what: 'a look at the policy',
+    write: false,
+    here,
+    action: { readPolicy: {} },
+    read: (response, peer) => requireField(response.policy, 'a policy', peer)
+  }, options)
+  return { policy }
 }
 
 const transfer: Handler<NonNullable<Request['transfer']>> = async (host, { peer }, options, { by }) => {

@@ -275,6 +275,9 @@ export class MemberOperations {
     return health?.isStalled === true ? 'stalled' : undefined
   }
 
+  /** Whether this member follows a leader, but takes no entries or is still catching up. */
+  get isBehind (): boolean { return this.#refusal() !== undefined }
+
   get #catchUp (): CatchUp { return this.#madeCatchUp ??= new CatchUp(this.init.member) }
 
   /** Returns the error for a read, if this member follows a leader but is too far behind it. */
@@ -289,9 +292,10 @@ export class MemberOperations {
   #lateRead ({ timeoutMs, origin }: RequestOptions): UnavailableError {
     const { member } = this.init
     this.#catchUp.readIsOverdue()
-    const why = this.#catchUp.isBehind
+    const behind = this.diskFault === undefined
       ? 'this member is still catching up with its leader. Try again, or wait until it is ready'
-      : member.whyUnserved(origin)
+      : `the disk of this member is ${this.diskFault}, so it falls behind. Mend the disk, or use another node`
+    const why = this.#catchUp.isBehind ? behind : member.whyUnserved(origin)
     return new UnavailableError(`A read in ${member.namespace} was not confirmed within ${Math.round(timeoutMs)} ms: ${why}`)
   }
 

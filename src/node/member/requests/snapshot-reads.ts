@@ -15,7 +15,7 @@ import type { SnapshotManifest, SnapshotStorage } from '../../../storage/index.j
 export interface SnapshotReadsInit {
   readonly member: MemberState
   readonly makeSalvage: (group: GroupHandle) => Salvage
-  readonly operations: Pick<MemberOperations, 'barrier'>
+  readonly operations: Pick<MemberOperations, 'barrier' | 'diskFault'>
   readonly clock: Clock
   readonly storage: () => SnapshotStorage | undefined
 }
@@ -25,6 +25,8 @@ interface Held { readonly manifest: SnapshotManifest, readonly release: () => vo
 
 /** A snapshot is kept for this long after the last read, in ms. */
 const KEEP_MS = 60_000
+/** How long a peer waits for a member that has no leader or takes no entries, in ms. */
+const STUCK_MS = 1_000
 /** Maximum number of backups at the same time. */
 const MAX_HELD = 4
 
@@ -44,7 +46,9 @@ export class SnapshotReads {
     if (this.#held.size >= MAX_HELD) {
       throw new BusyError(`${MAX_HELD} backups of ${member.namespace} are being read from this member: try again in a minute`)
     }
-    await operations.barrier(options)
+    // A peer allows minutes for the snapshot. It should not spend them here if this member cannot catch up.
+    const isStuck = options.origin !== undefined && (member.leader === undefined || operations.diskFault !== undefined)
+    await operations.barrier(isStuck ? { ...options, timeoutMs: Math.min(options.timeoutMs, STUCK_MS) } : options)
     const limit = timeLimit(clock, options.timeoutMs)
     const group = member.group
     await group?.snapshot({ signal: options.signal === undefined ? limit : AbortSignal.any([limit, options.signal]) })
