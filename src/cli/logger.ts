@@ -1,6 +1,8 @@
 import { fitAdvice } from '../api/advice.js'
+import { escapeLine } from '../base/escape-line.js'
+import { messageOf } from '../errors.js'
 import { ProcessWarnings } from '../node/service/process-warnings.js'
-import type { Logger } from '../api/api.js'
+import type { Failure, Log } from '../base/log.js'
 import type { WarningKind } from '../node/service/process-warnings.js'
 
 class CommandWarnings extends ProcessWarnings {
@@ -8,4 +10,13 @@ class CommandWarnings extends ProcessWarnings {
 }
 
 /** Returns the logger for the node of a command. It leaves out the warnings whose cause the commands print in their own form. */
-export function commandLogger (): Logger { return new CommandWarnings(['group', 'handler', 'repair', 'waiting']) }
+export function commandLogger (): ProcessWarnings { return new CommandWarnings(['group', 'handler', 'repair', 'waiting']) }
+
+/** Returns the log for a client that has no node of its own. It gives the same warnings as {@link commandLogger}. */
+export function commandLog (): Log {
+  const warnings = commandLogger()
+  const failure = ({ kind, source, message, error }: Failure): void => {
+    warnings.emitLimited(kind, source, note => escapeLine(`${message}${note}: ${messageOf(error)}`))
+  }
+  return Object.assign(() => {}, { error: () => {}, failure })
+}

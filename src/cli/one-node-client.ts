@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto'
 import { systemClock } from '../base/async/clock.js'
-import { silentLog } from '../base/log.js'
 import { InvalidArgumentError } from '../errors.js'
 import { resolveClientOptions } from '../api/options.js'
 import { Client } from '../node/client/client.js'
+import { commandLog } from './logger.js'
 import type { ClientInit, OneNode } from './reached-node.js'
 
 /** Returns a client that sends all its requests to one node. */
@@ -15,7 +15,7 @@ export function oneNodeClient ({ peerId, port, label }: OneNode, namespace: stri
     clock: systemClock,
     random: Math.random,
     newId: () => randomBytes(8).toString('hex'),
-    log: silentLog,
+    log: commandLog(),
     finder: routing => ({
       search: () => { routing.hosts(peerId) },
       report: () => `${label} does not respond`,

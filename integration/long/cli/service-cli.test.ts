@@ -1,9 +1,12 @@
-import { chown, mkdir, mkdtemp, readdir, rm, symlink } from 'node:fs/promises'
+import { once } from 'node:events'
+import { chown, mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { CliNode, launchCli, runCli } from '../../support/cli-process.js'
 import { DeadPorts } from '../../support/dead-ports.js'
+import type { Readable } from 'node:stream'
 import type { CliEvent, CliResult } from '../../support/cli-process.js'
 
 const NS = '/raft/demo'
@@ -108,6 +111,22 @@ describe('raftmesh', () => {
     await again.run('queue', 'push', NS, 'q', 'after')
     expect(await again.run('queue', 'result', NS, 'q', '--item', '3')).toMatchObject({ code: 0, out: 'after' })
     expect((await again.run('queue', 'get', NS, 'q', '--item', '3')).out).toContain('12D3KooW')
+  })
+
+  it('says that an item may be handled again if its node is gone before the acknowledgement', async () => {
+    const gone = startNode('gone', '--bootstrap-mode', 'force')
+    await gone.until(settled)
+    await gone.run('queue', 'push', NS, 'q', 'x')
+    const released = join(directory, 'released')
+    const script = 'echo started; until [ -e "$0" ]; do sleep 0.05; done'
+    const worker = launchCli(['queue', 'work', NS, 'q', '--data', gone.dataDir, '--visibility', '6s', '--', 'sh', '-c', script, released])
+    onTestFinished(() => { worker.kill('SIGKILL') })
+    const errors = text(worker.stderr as Readable)
+    await once(worker.stdout as Readable, 'data')
+    await gone.kill()
+    worker.kill('SIGTERM')
+    await writeFile(released, '')
+    expect(await errors).toMatch(/RAFTMESH_ACK_FAILED.*item 1 of queue q was handled, but/)
   })
 
   it('continues with its data after the node was killed, and ends it cleanly after SIGTERM', async () => {

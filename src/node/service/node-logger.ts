@@ -26,8 +26,8 @@ export class NodeLogger implements ComponentLogger {
   /** Returns the text that stands for a peer id in a line. */
   describePeer = (peer: string): string => peer
   readonly #logger: Logger
-  /** A lack of room hits every item of a queue alike. */
-  readonly #roomLimit = new LogLimit(systemClock)
+  /** A lack of room or an outage hits every item of a queue alike. */
+  readonly #itemLimit = new LogLimit(systemClock)
   #hasLoggerFailed = false
 
   /** @throws InvalidArgumentError for a wrong option */
@@ -68,8 +68,8 @@ export class NodeLogger implements ComponentLogger {
   #fail (namespace: string | undefined, { kind, source, message, error }: Failure): void {
     const text = (note: string): string => this.#line(namespace, `${escapeLine(message)}${note}: ${errorText(error)}`)
     if (this.#logger instanceof ProcessWarnings) this.#logger.emitLimited(kind, `${namespace} ${source}`, text)
-    else if (kind !== 'room') this.#write(kind === 'clock' ? 'warn' : 'error', text(''))
-    else if (this.#roomLimit.pass(`${namespace} ${source}`) !== undefined) this.#write('warn', text(''))
+    else if (kind !== 'room' && kind !== 'ack') this.#write(kind === 'clock' ? 'warn' : 'error', text(''))
+    else if (this.#itemLimit.pass(`${kind} ${namespace} ${source}`) !== undefined) this.#write('warn', text(''))
   }
 
   #line (namespace: string | undefined, text: string): string {

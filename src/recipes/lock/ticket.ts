@@ -119,8 +119,9 @@ export function failureReason (error: unknown, caller: AbortSignal | undefined, 
   if (!held.aborted) return error
   // After a LockLostError a program joins the line again, which cannot succeed in this case.
   for (let cause: unknown = held.reason; cause instanceof Error; cause = cause.cause) if (cause instanceof ForeignClusterError) return cause
-  if (held.reason instanceof LockLostError) return held.reason
-  return new LockLostError(`${what}: the place in the line is lost: ${messageOf(held.reason)}`, { cause: held.reason })
+  // A lost ticket has the words for a holder, and the end of its lease as the cause.
+  const cause: unknown = held.reason instanceof LockLostError ? held.reason.cause : held.reason
+  return cause === undefined ? held.reason : new LockLostError(`${what}: the place in the line is lost: ${messageOf(cause)}`, { cause })
 }
 
 /** Revokes a lease. Waits for a second at most and never rejects. */

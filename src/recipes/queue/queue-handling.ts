@@ -67,7 +67,7 @@ export class Handling {
       if (offering !== undefined) await offering
       this.#rounds.handlerEnded()
       // The item is extended until this is settled, because an acknowledgement may wait for a new leader.
-      if ('result' in outcome) await this.#rounds.acknowledge(item, onDone)
+      if ('result' in outcome) await this.#rounds.acknowledge(item, onDone).catch((error: unknown) => { this.#onAckFailed(item, error) })
       else await this.#onFailure(item, outcome.error, stopExtending)
     } catch (error) {
       context.log('%s: %s', this.#nameOf(item), messageOf(error))
@@ -113,6 +113,14 @@ export class Handling {
       this.#warn(`the result of ${this.#nameOf(item)} is dropped`, error)
       return 'invalid'
     }
+  }
+
+  #onAckFailed (item: QueueItem, error: unknown): void {
+    const { queue, context: { log, signal: closed } } = this.init
+    // `consume` itself reports a closed handle.
+    if (closed.aborted) throw error
+    const message = `${this.#nameOf(item)} was handled, but its acknowledgement failed, so it may be handled again`
+    logFailure(log, { kind: 'ack', source: `queue ${queue}`, message, error })
   }
 
   async #onFailure (item: QueueItem, error: unknown, stopExtending: () => void): Promise<void> {

@@ -56,10 +56,10 @@ describe('the logger of a node', () => {
     expect(warnings()).toEqual(['RAFTMESH_DAMAGE damaged'])
   })
 
-  it('gives a logger one warning for a source that lacks room again and again', () => {
+  it.each(['room', 'ack'] as const)('gives a logger one warning for a source that fails for its %s again and again', kind => {
     const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() }
     const log = new NodeLogger(silent, { logger }).forComponent('raft')
-    for (const source of ['a', 'a', 'b', 'a']) logFailure(log, { kind: 'room', source, message: 'm', error: 1 })
+    for (const source of ['a', 'a', 'b', 'a']) logFailure(log, { kind, source, message: 'm', error: 1 })
     expect([logger.warn.mock.calls.length, logger.error.mock.calls.length]).toEqual([2, 0])
   })
 

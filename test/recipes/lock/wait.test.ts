@@ -9,6 +9,17 @@ let world: World
 beforeEach(() => { world = new World() })
 afterEach(() => { world.close() })
 
+it('tells a waiter that is cut off from its group that it has lost its place, and not the lock', async () => {
+  const [holder, waiter] = [world.client(), world.client()]
+  await world.run(holder.lock('x'))
+  const waiting = waiter.lock('x')
+  await world.until(() => world.group.keys().length === 2)
+  await world.advance(1_000)
+  waiter.fate = () => 'lost'
+  waiter.failing = () => true
+  await expect(world.run(waiting)).rejects.toMatchObject({ name: 'LockLostError', message: expect.stringContaining('the place in the line is lost') })
+})
+
 describe('the option wait', () => {
   it.each<[string, (client: SimClient) => Promise<{ token: number }>]>([
     ['a lock', async client => await client.lock('x', { wait: 0 })],

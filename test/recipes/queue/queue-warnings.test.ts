@@ -5,11 +5,8 @@ import type { ConsumeOptions } from '../../../src/recipes/queue/queue.js'
 
 const failed = 'the handler failed for item 1 of queue q, on attempt 1'
 
-it.each<[string, ConsumeOptions['onError'], string[][]]>([
-  ['is logged without onError', undefined, [[failed, 'no paper']]],
-  ['is not logged if onError gets it', () => {}, []],
-  ['is logged if onError rejects', async () => await Promise.reject(new Error('no ink')), [[`${failed} (no paper), and onError failed too`, 'no ink']]]
-])('the failure of a handler %s', async (_, onError, expected) => {
+/** Returns a queue with one item, and the message and the error of each failure that its client logs. */
+async function loggingQueue () {
   const world = new World()
   onTestFinished(() => { world.close() })
   const client = world.client()
@@ -18,10 +15,39 @@ it.each<[string, ConsumeOptions['onError'], string[][]]>([
   Object.assign(client['context'], { log: Object.assign(vi.fn(), { error: vi.fn(), failure }) })
   const queue = client.queue('q')
   await world.run(queue.push('letter'))
-  const stop = new AbortController()
+  return { world, client, queue, logged, stop: new AbortController() }
+}
+
+it.each<[string, ConsumeOptions['onError'], string[][]]>([
+  ['is logged without onError', undefined, [[failed, 'no paper']]],
+  ['is not logged if onError gets it', () => {}, []],
+  ['is logged if onError rejects', async () => await Promise.reject(new Error('no ink')), [[`${failed} (no paper), and onError failed too`, 'no ink']]]
+])('the failure of a handler %s', async (_, onError, expected) => {
+  const { world, queue, logged, stop } = await loggingQueue()
   await world.run(queue.consume(({ attempts }) => {
     if (attempts === 1) throw new Error('no paper')
     stop.abort()
   }, { onError, signal: stop.signal }))
   expect(logged).toEqual(expected)
+})
+
+it.each(['lost', 'refused'] as const)('logs an acknowledgement that is %s until the visibility ends', async fate => {
+  const { world, client, queue, logged, stop } = await loggingQueue()
+  await world.run(queue.consume(() => {
+    client.fate = () => fate
+    client.failing = () => true
+    stop.abort()
+  }, { signal: stop.signal }))
+  expect(logged).toEqual([['item 1 of queue q was handled, but its acknowledgement failed, so it may be handled again', expect.any(String)]])
+})
+
+it('does not log an acknowledgement that succeeds when it is repeated', async () => {
+  const { world, client, queue, logged, stop } = await loggingQueue()
+  await world.run(queue.consume(() => {
+    const fates = ['refused', 'unanswered'] as const
+    let tries = 0
+    client.fate = () => fates[tries++] ?? 'done'
+    stop.abort()
+  }, { signal: stop.signal }))
+  expect(logged).toEqual([])
 })
