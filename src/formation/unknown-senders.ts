@@ -116,7 +116,8 @@ export class UnknownSenders {
       answered = await this.#askEach(known.slice(from))
     }
     if (answered > 0 || known.length === 0 || this.#closing.aborted) return
-    const rest = others().filter(peer => !known.includes(peer))
+    // The senders first, because only a few are asked, and most nodes of a large pool have no copy of this group.
+    const rest = others().filter(peer => !known.includes(peer)).sort((a, b) => Number(this.#met.has(b)) - Number(this.#met.has(a)))
     if (await this.#askEach(rest) > 0) {
       this.ports.onProgress('no known member could be reached: another peer that serves the namespace sent the current list of members')
     } else this.ports.onProgress('dropping Raft messages of an unknown peer: nobody could be reached who knows whether it is a member')

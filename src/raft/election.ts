@@ -2,7 +2,7 @@ import { isVoter, votersOf } from './configuration.js'
 import { jointOutcome } from './quorum.js'
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate, delayHint, tickHint } from './roles.js'
 import type { RaftState } from './state.js'
-import type { PreVote, PreVoteReply, Vote, VoteReply } from './types.js'
+import type { MemberId, PreVote, PreVoteReply, Vote, VoteReply } from './types.js'
 
 /** Elections (Raft §5.2, §5.4.1) with pre-vote (Ongaro §9.6) and leader stickiness (§4.2.3). */
 
@@ -39,8 +39,8 @@ export function tickElection (s: RaftState): void {
  * A member does this when it starts, and a learner also when it has missed the leader's `quiesce` message. A voter campaigns in that case,
  * which wakes the group, but a learner would have no leader until the next write.
  */
-export function callLeader (s: RaftState): void {
-  for (const to of votersOf(s.configuration)) {
+export function callLeader (s: RaftState, among: Iterable<MemberId> = votersOf(s.configuration)): void {
+  for (const to of among) {
     if (to !== s.id) s.send({ type: 'heartbeat-reply', from: s.id, to, term: s.term, read: 0 })
   }
 }

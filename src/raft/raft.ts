@@ -280,9 +280,9 @@ export class Raft implements Core {
     this.#settle()
   }
 
-  callLeader (): void {
+  callLeader (among?: readonly MemberId[]): void {
     // The first term has no leader: the group is founded in it.
-    if (this.#s.term > 1) callLeader(this.#s)
+    if (this.#s.term > 1) callLeader(this.#s, among)
   }
 
   campaign (pre = true): void {

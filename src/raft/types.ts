@@ -357,8 +357,8 @@ export interface Core {
   readonly isReadRoundPartial: boolean
   /** Asks all members to confirm the reads that wait. */
   widenReadRound: () => void
-  /** Asks the others for the leader. Call it when this member has started. */
-  callLeader: () => void
+  /** Asks the voters, or the members `among`, for the leader. Call it when this member has started. */
+  callLeader: (among?: readonly MemberId[]) => void
   /**
    * Starts an election now. By default it begins with a pre-vote, which cannot disturb an active leader. With lease reads, nothing happens
    * while a leader is active.

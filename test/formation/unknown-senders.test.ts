@@ -80,6 +80,14 @@ describe('an unknown peer', () => {
     expect(vouched.get('E.1')).toBe(99)
   })
 
+  it('is asked before the many other peers that may be believed', async () => {
+    others = [...Array.from({ length: 40 }, (_, i) => `P${i}`), 'D']
+    answers = { D: report(99, 'D.1', 'E.1', 'X.1') }
+    senders.met('D.1')
+    await quiet()
+    expect(vouched.get('D.1')).toBe(99)
+  })
+
   it.each<[string, Partial<MembersReport>]>([
     ['of another group', { clusterId: new Uint8Array(32).fill(2) }],
     ['without members', { members: [] }],

@@ -57,6 +57,10 @@ describe('a namespace of a pool', () => {
     })
   }
 
+  it('without a key, believes only nodes of the pool about who the members are', () => {
+    expect(['host', 'friend', 'banned', 'stranger'].filter(peer => access({ ...listed, others: 'write' }).mayVouch(peer))).toEqual(['host'])
+  })
+
   it('gives each peer its role in the pool', () => {
     expect(rolesIn(access(listed), ['host', 'friend', 'reader', 'stranger', TOKEN])).toEqual(['admin', 'write', 'read', 'none', 'none'])
   })

@@ -62,6 +62,30 @@ describe('a pool with faulty disks', () => {
     })
   })
 
+  it('lets a copy catch up that was away while all other copies moved', async () => {
+    await inMacrotask(() => {
+      const world = new DiskWorld(1, { nodes: 5, optionsOf: () => ({ repairAfter: '1h' }) })
+      world.begin(world.nodes.slice(0, 3))
+      world.await('a name is created', 60_000, async () => await world.write(world.nodes[0], 'a'))
+      world.whenWhole()
+      const [away, ...drained] = world.nodes.slice(0, 3)
+      const added = world.nodes.slice(3)
+      world.begin(added)
+      world.whenStatus('all nodes vote in the directory', () => world.votersOf().length === 5)
+      world.crash(away)
+      world.whenStatus('the node is down', ({ nodes }) => nodes.some(({ state }) => state === 'down'))
+      for (const node of drained) {
+        world.outcome(node, async pool => { await pool.drain(node.peer) })
+        world.whenStatus('the copy has moved', () => !node.hosts.has('/raft/pool/a'))
+      }
+      expect(world.votersOf('a')).toEqual([away, ...added])
+      // The group becomes quiet.
+      world.pass(10_000)
+      world.start(away)
+      world.whenStatus('the copy follows', () => away.hosts.get('/raft/pool/a')?.leader !== undefined)
+    })
+  })
+
   it('relieves a short node, and moves nothing back once it has room', async () => {
     await inMacrotask(() => {
       const world = poolWith(4, 3, ['a', 'b', 'c'])

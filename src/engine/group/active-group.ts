@@ -314,8 +314,11 @@ export class ActiveGroup {
   get trustedPeers (): ReadonlySet<string> { return this.#members.trusted }
 
   vouch (members: Iterable<MemberId>, index: number): void {
-    if (this.#ended || !this.#members.vouch(members, index)) return
+    const named = [...members]
+    if (this.#ended || !this.#members.vouch(named, index)) return
     this.#host.peers.set(this.#owner, this.#members.peers)
+    // The greeting of a quiet leader was dropped, and no voter that this member knows may be left to wake the group.
+    this.run(core => { if (core.status().leader === undefined) core.callLeader(named) })
     this.requestTurn()
   }
 

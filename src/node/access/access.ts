@@ -80,11 +80,13 @@ export class Access {
   isAuthorized (peer: string): boolean { return this.#members.has(peer) || this.#policy?.authorized.includes(peer) === true }
 
   /**
-   * Whether this peer is believed about who the members are, when no known member responds. It must have the key, or be on the group's
-   * list.
+   * Whether this peer is believed about who the members are, when no known member responds. It must be on the group's list, or have the
+   * key, or be a node of the pool.
    */
   mayVouch (peer: string): boolean {
-    return this.isAllowList ? this.isAuthorized(peer) : this.ports.options.keys !== undefined && this.#mayHost(peer)
+    if (this.isAllowList) return this.isAuthorized(peer)
+    const { keys, poolRights } = this.ports.options
+    return keys === undefined ? poolRights?.roleOf(peer) === 'admin' : this.#mayHost(peer)
   }
 
   /**

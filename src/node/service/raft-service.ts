@@ -263,6 +263,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
           self: peerId, clock, random, port, store, engine, log: components.logger.forComponent('raft:space'),
           reserveBytes: this.#init.diskReserve,
           isLinked: peer => links.isUp(peer),
+          isStalled: peer => health?.facts.stalled.has(peer) === true,
           describe: names.describe,
           warn: message => { logger.warn(message, 'space') },
           onChange: () => { health?.onSpace() },

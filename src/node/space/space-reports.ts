@@ -22,6 +22,8 @@ export interface SpaceReportsInit {
   readonly engine: Pick<Engine, 'ledGroups' | 'neighbours'>
   readonly gauge: Pick<DiskGauge, 'reserveBytes' | 'size' | 'state'>
   readonly isLinked: (peer: string) => boolean
+  /** Returns whether a peer has reported that its disk does not finish its writes. */
+  readonly isStalled: (peer: string) => boolean
   /** Returns the name of a node for people. */
   readonly describe: (peer: string) => string
   /** Called when `shortages` may have changed, except when a report expires. */
@@ -91,12 +93,10 @@ export class SpaceReports {
 
   /** Returns the error for writes that make the state of a group grow. Undefined if they may go on. This node must lead the group. */
   refusal (group: Pick<GroupHandle, 'namespace' | 'status'>): DiskFullError | undefined {
-    const { self, gauge, isLinked, describe } = this.init
+    const { self, gauge, describe } = this.init
     if (this.#short.size === 0 && gauge.state === 'ok') return undefined
     const { voters, outgoing } = group.status().configuration
-    // A voter that is down takes no entries, however much room it has.
-    const helps = (peer: string): boolean => !this.isShort(peer) && (peer === self || isLinked(peer))
-    const lacksMajority = (members: readonly MemberId[]): boolean => members.map(peerOf).filter(helps).length <= members.length / 2
+    const lacksMajority = (members: readonly MemberId[]): boolean => members.map(peerOf).filter(this.#helps).length <= members.length / 2
     const needed = new Set([voters, outgoing].filter(lacksMajority).flat().map(peerOf))
     // A leader has to write each entry, even if the others have room.
     if (gauge.state === 'full') needed.add(self)
@@ -107,6 +107,12 @@ export class SpaceReports {
     if (nodes.length === 0) return undefined
     return new DiskFullError(`${SHORT_OF_SPACE}${group.namespace} refuses writes that need more, because ${nodes.join(', and ')}. ` +
       'Nothing was written. Delete data, or enlarge the disk')
+  }
+
+  /** Returns whether a node takes entries that need room. One that is down or stalled takes none, however much room it has. */
+  readonly #helps = (peer: string): boolean => {
+    const { self, isLinked, isStalled } = this.init
+    return !this.isShort(peer) && (peer === self || (isLinked(peer) && !isStalled(peer)))
   }
 
   #shortage (peer: string): DiskReport | undefined {
@@ -161,9 +167,9 @@ export class SpaceReports {
     const { progress, lastIndex } = group.status()
     // Without a majority that has room, no other leader could do better.
     if (this.refusal(group) !== undefined && this.init.gauge.state !== 'full') return undefined
-    return progress.find(({ member, learner, state, match }) => {
-      const peer = peerOf(member)
-      return !learner && state === 'replicate' && lastIndex - match <= MAX_LAG && !this.isShort(peer) && this.init.isLinked(peer)
+    // The longest log first: a stalled disk shows there before it is reported. Each attempt with such an heir would hold up all writes.
+    return progress.toSorted((a, b) => b.match - a.match).find(({ member, learner, state, match }) => {
+      return !learner && state === 'replicate' && lastIndex - match <= MAX_LAG && this.#helps(peerOf(member))
     })?.member
   }
 }

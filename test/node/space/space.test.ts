@@ -1,6 +1,6 @@
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { utf8Bytes } from '../../../src/base/bytes.js'
 import { silentLog } from '../../../src/base/log.js'
 import { BusyError, DiskFullError, errorFromWire, NotAuthorizedError } from '../../../src/errors.js'
@@ -42,15 +42,16 @@ describe('a leader', async () => {
   const group = { namespace: '/raft/x', status: () => ({ configuration }) } as unknown as GroupHandle
   let now = 0
 
-  async function reportsOf (freeMib: number, down: string[] = []): Promise<SpaceReports> {
+  async function reportsOf (freeMib: number, down: string[] = [], stalled: string[] = [], led: GroupHandle[] = []): Promise<SpaceReports> {
     return new SpaceReports({
       self: a,
       clock: { ...systemClock, now: () => now },
       log: silentLog,
       port: { request: async () => ({ id: 0 }) },
-      engine: { ledGroups: () => [], neighbours: new Set([b, c]) },
+      engine: { ledGroups: () => led, neighbours: new Set([b, c]) },
       gauge: await gaugeOf({ freeBytes: freeMib * MIB, totalBytes: 1e12 }, 100 * MIB),
       isLinked: peer => !down.includes(peer),
+      isStalled: peer => stalled.includes(peer),
       describe: peer => 'abc'[[a, b, c].indexOf(peer)]
     })
   }
@@ -70,6 +71,23 @@ describe('a leader', async () => {
     expect(reports.refusal(group)).toBeInstanceOf(DiskFullError)
     now += 10_000
     expect(reports.refusal(group)).toBeUndefined()
+  })
+
+  it('does not count on a voter whose disk is stalled', async () => {
+    expect((await reportsOf(500, [], [b])).refusal(group)).toBeUndefined()
+    expect((await reportsOf(60, [], [b])).refusal(group)?.message).toContain('node a has 60 MiB')
+  })
+
+  it.each([
+    ['is stalled', [b], 9], ['has a shorter log', [], 8]
+  ])('does not hand over to a voter that %s', async (_, stalled, match) => {
+    const progress = [match, 9].map((each, i) => ({ member: configuration.voters[i + 1], learner: false, state: 'replicate', match: each }))
+    const transfer = vi.fn(async () => {})
+    const reports = await reportsOf(10, [], stalled, [{ ...group, status: () => ({ configuration, progress, lastIndex: 9 }), transfer } as never])
+    reports.changed()
+    await vi.waitFor(() => { expect(transfer).toHaveBeenCalled() })
+    await reports.stop()
+    expect(transfer).toHaveBeenLastCalledWith(configuration.voters[2], expect.anything())
   })
 
   it('refuses growth if its own disk is full', async () => {

@@ -143,7 +143,7 @@ export class SimNode {
     const ownRelays = (): string[] => routers.placesOf(this).map(({ peer }) => peer)
     const space: NodeContext['space'] = engine === undefined || this.freeBytes === undefined
       ? undefined
-      : simulatedSpace(this, { clock, log, port, engine, describe: peer => world.nodeOf(peer)?.name ?? peer, onChange: () => { health?.onSpace() } })
+      : simulatedSpace(this, { clock, log, port, engine, describe: peer => world.nodeOf(peer)?.name ?? peer, isStalled: peer => health?.facts.stalled.has(peer) === true, onChange: () => { health?.onSpace() } })
     // Older versions report nothing.
     const health: NodeHealth | undefined = engine === undefined || this.commandSet < COMMAND_SET
       ? undefined

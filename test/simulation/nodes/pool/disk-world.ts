@@ -23,6 +23,9 @@ export class DiskWorld extends PoolWorld {
   /** The nodes that have been short of space since they started. The pool may avoid them for longer than a run lasts. */
   readonly #onceShort = new Set<SimNode>()
 
+  /** The nodes that hosted nothing when their disk stalled or failed. They may never write, and so never notice it. */
+  readonly #unprobed = new Set<SimNode>()
+
   constructor (seed: number, setting: PoolSetting, options: RunOptions = {}) {
     super(seed, setting, options)
     for (const node of this.nodes) node.freeBytes = FREE.ok
@@ -51,6 +54,7 @@ export class DiskWorld extends PoolWorld {
     if (fault === 'stalled') node.disk.stall(FOR_GOOD_MS)
     else node.disk.failNextWrite()
     // Only a write shows the fault.
+    if (node.hosts.size === 0) this.#unprobed.add(node)
     for (const host of node.hosts.values()) host.cluster.set('probe', '').catch((error: Error) => { this.trace(`a write fails: ${error.message}`) })
   }
 
@@ -60,6 +64,7 @@ export class DiskWorld extends PoolWorld {
     node.disk.heal()
     if (this.faults.get(node) === 'failed') this.crash(node)
     this.faults.delete(node)
+    this.#unprobed.delete(node)
     this.start(node)
   }
 
@@ -111,9 +116,11 @@ export class DiskWorld extends PoolWorld {
       const planning = this.faults.get(this.nodeOf(planner ?? '') as SimNode)
       return lackingCount + moveCount === 0 && planner !== undefined && planning !== 'failed' && planning !== 'stalled' &&
         names.map(name => this.votersOf(name)).every(voters => voters.length === 3 && voters.every(node => fit.includes(node))) &&
-        [...this.faults.keys()].every(({ name }) => alarms.some(alarm => alarm.includes(`node ${name} `)))
+        [...this.faults.keys()].every(node => this.#isUnused(node) || alarms.some(alarm => alarm.includes(`node ${node.name} `)))
     })
   }
+
+  #isUnused (node: SimNode): boolean { return this.#unprobed.has(node) && node.hosts.size === 0 }
 
   #restartAvoided (alarms: readonly string[]): void {
     const named = /Only avoided nodes could take them \((.*?)\)/.exec(alarms.join('\n'))?.[1] ?? ''
