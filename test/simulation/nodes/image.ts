@@ -133,8 +133,8 @@ export class Image {
   }
 
   private begin (index: number): void {
-    for (let i = this.start + 1; i <= Math.min(index, this.lastIndex); i++) this.entries.delete(i)
-    for (const at of this.configurations.keys()) if (at <= index) this.configurations.delete(at)
+    // By the keys and not by counting: the log of a restored group begins at a very high index.
+    for (const held of [this.entries, this.configurations]) for (const at of held.keys()) if (at <= index) held.delete(at)
     this.start = index
     this.lastIndex = Math.max(this.lastIndex, index)
   }
