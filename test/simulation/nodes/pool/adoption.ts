@@ -35,6 +35,8 @@ export class AdoptionStory {
       return
     }
     world.pass(1_000)
+    // With its three founders as the only voters, the directory could lose its majority too.
+    world.whenSeated()
     for (const node of holders.slice(1)) {
       world.lost.add(node)
       world.crash(node)

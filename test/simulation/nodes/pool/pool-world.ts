@@ -6,6 +6,7 @@ import { Violation } from '../oracle.js'
 import { World } from '../world.js'
 import { byteString } from '../../../../src/base/bytes.js'
 import { RaftMeshError } from '../../../../src/errors.js'
+import { SEATS } from '../../../../src/pool/options.js'
 import { createPool } from '../../../../src/pool/pool.js'
 import { decodeConfiguration } from '../../../../src/raft/configuration.js'
 import type { Plan } from '../plan.js'
@@ -104,6 +105,14 @@ export class PoolWorld extends World {
   begin (nodes: readonly SimNode[]): void {
     for (const node of nodes) this.start(node)
     this.whenWhole()
+  }
+
+  /** Waits until all seats of the directory have their votes. */
+  whenSeated (): void {
+    this.until('the directory has all its voters', SETTLE_MS, () => this.nodes.some(node => {
+      const configuration = node.hosts.get(POOL)?.group?.status().committedConfiguration
+      return configuration?.voters.length === SEATS && configuration.outgoing.length === 0
+    }))
   }
 
   /** Makes a call of a user. Resolves with undefined if the pool refuses it, or if the node is down or crashes. */
