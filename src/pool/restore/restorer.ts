@@ -99,7 +99,8 @@ export class PoolRestorer {
         throw new UnknownNamespaceError(`${namespace} has no group that could be recovered: check the name, or restore a backup`)
       }
       if (force || before.strays !== undefined || before.adoption !== undefined || !adopter.hasMajority(before)) return true
-      if (before.state === 'restoring') return false
+      // A new group may have lost a voter that the directory does not count yet. It has taken no write, so it can be replaced.
+      if (before.state === 'restoring') return options.missingStayOff === true
       throw new ConflictError(`${namespace} is not lost: a majority of its copies is up. A node counts as up for some seconds after ` +
         'its end. If the namespace stays without a leader, recover it with force')
     })

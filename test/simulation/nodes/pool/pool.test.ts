@@ -24,6 +24,18 @@ describe('a pool under faults', () => {
     expect(steps).toBeUndefined()
     expect([...groups].filter(id => id !== undefined)).toHaveLength(2)
   })
+
+  it('recovers a name again whose second voter is lost before the recovered group is ready', async () => {
+    const step: Step['step'] = (_world, node) => {
+      const host = node.hosts.get('/raft/pool/a')
+      const { voters = [], outgoing = [] } = host?.group?.status().configuration ?? {}
+      return host?.leading === false && voters.length === 2 && outgoing.length === 0 && voters.some(voter => voter.startsWith(node.peer))
+    }
+    const lines: string[] = []
+    const trace = (line: string): void => { lines.push(line) }
+    await inMacrotask(() => crashAtStep(3, { operation: 'recovery', crash: 'loss', step }, { trace }))
+    expect(lines.filter(line => line.includes('does not have its copies yet') && line.includes('could not the recovery'))).toHaveLength(1)
+  })
 })
 
 describe('the ledger of a pool', () => {
