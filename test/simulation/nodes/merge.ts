@@ -55,6 +55,8 @@ function merge (world: World): SeedResult {
   const { plan, scheduler, mesh, nemesis, clients } = world
   const members = world.nodes.filter(node => !node.isClient)
   const acknowledged: Acknowledged[] = []
+  /** Values whose call began before the groups met, and ended afterwards. They may overwrite the other side's in the merged group. */
+  const late = new Set<string>()
   let isOver = false
   let open = 0
   world.found()
@@ -73,6 +75,7 @@ function merge (world: World): SeedResult {
       } catch (error) {
         if (!(error instanceof RaftMeshError)) throw error
       }
+      if (haveMet && key !== value) late.add(value)
       await world.sleep(plan.thinkMs)
     }
   }
@@ -99,7 +102,8 @@ function merge (world: World): SeedResult {
   })
   isOver = true
   world.await('every call is answered', MERGE_MS, async () => { while (open > 0) await world.sleep(20) })
-  checkWrites(world, members, acknowledged)
+  checkWrites(world, members, acknowledged, late)
+  nemesis.end()
   world.await('all stop', MERGE_MS, async () => { await Promise.all(world.nodes.map(async node => { await node.stop() })) })
   return { simulatedMs: scheduler.now, acknowledged: acknowledged.length, reads: 0 }
 }
@@ -119,7 +123,7 @@ function cancelMerges (world: World, members: readonly SimNode[], isOver: () => 
   })
 }
 
-function checkWrites (world: World, members: readonly SimNode[], acknowledged: readonly Acknowledged[]): void {
+function checkWrites (world: World, members: readonly SimNode[], acknowledged: readonly Acknowledged[], late: ReadonlySet<string>): void {
   const rows = new Map<string, string>()
   world.await('all is read', MERGE_MS, async () => {
     const cluster = members[0].hosts.get(NAME)?.cluster
@@ -129,6 +133,7 @@ function checkWrites (world: World, members: readonly SimNode[], acknowledged: r
   const losers = new Set(members.flatMap(node => node.hosts.get(NAME)?.cluster.stats().setAside ?? []).map(({ clusterId }) => clusterId))
   const prefixes = ['', ...[...losers].map(id => Buffer.from(quarantinePrefix(id)).toString('latin1'))]
   for (const { key, value } of acknowledged) {
+    if (late.has(rows.get(key) ?? '')) continue
     if (!prefixes.some(prefix => rows.get(prefix + key) === value)) throw new Violation('every acknowledged write is in the result or in quarantine', `${key} is ${rows.get(key) ?? 'gone'}, and ${value} was acknowledged`)
   }
 }

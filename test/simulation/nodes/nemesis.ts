@@ -22,6 +22,7 @@ export class Nemesis {
   clocksStoodStill = false
   private readonly random: Random
   private active = false
+  private isEnded = false
   /** Number of lost or damaged disks. A group can only survive a limited number of them. */
   private losses = 0
   private isDeposing = false
@@ -61,6 +62,9 @@ export class Nemesis {
       if (!node.up) this.startNow(node)
     }
   }
+
+  /** Starts no more nodes. The timer of a long outage may still run when the run is over. */
+  end (): void { this.isEnded = true }
 
   /** Handles a permanent failure of a group on this node. The operator reads the error and follows its advice. */
   failed (node: SimNode, error: Error): void {
@@ -182,7 +186,7 @@ export class Nemesis {
   }
 
   private startNow (node: SimNode): void {
-    if (node.up) return
+    if (node.up || this.isEnded) return
     this.world.watch.started(node)
     node.start()
   }

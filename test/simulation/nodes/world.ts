@@ -275,6 +275,7 @@ export class World {
   }
 
   protected close (): void {
+    this.nemesis.end()
     this.await('all stop', CLOSE_MS, async () => { await Promise.all(this.nodes.map(async node => { await node.stop() })) })
   }
 
