@@ -103,8 +103,7 @@ function merge (world: World): SeedResult {
   isOver = true
   world.await('every call is answered', MERGE_MS, async () => { while (open > 0) await world.sleep(20) })
   checkWrites(world, members, acknowledged, late)
-  nemesis.end()
-  world.await('all stop', MERGE_MS, async () => { await Promise.all(world.nodes.map(async node => { await node.stop() })) })
+  world.close()
   return { simulatedMs: scheduler.now, acknowledged: acknowledged.length, reads: 0 }
 }
 

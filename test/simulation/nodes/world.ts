@@ -274,9 +274,11 @@ export class World {
     return { installed: stats.reduce((sum, { snapshotsInstalled }) => sum + snapshotsInstalled, 0), elections: stats.reduce((sum, { elections }) => sum + elections, 0) }
   }
 
-  protected close (): void {
+  close (): void {
     this.nemesis.end()
-    this.await('all stop', CLOSE_MS, async () => { await Promise.all(this.nodes.map(async node => { await node.stop() })) })
+    // If a restart is stopping a node already, the process may end before the second call does.
+    for (const node of this.nodes) node.stop().catch((error: Error) => { this.fail('a stop ends', String(error.stack)) })
+    this.until('all stop', CLOSE_MS, () => this.nodes.every(node => !node.up))
   }
 
   protected pass (ms: number): void {
