@@ -61,11 +61,11 @@ export class Damage {
     const { scheduler } = this.world
     if (!this.losses.mayLose() || node.disk.store.failure !== undefined) return
     const rows = node.disk.rows()
-    const epoch = epochOf(node)
+    const epoch = this.epochOf(node)
     const ageMs = this.random.int(20, 300)
     const giveUpAt = scheduler.now + ageMs + SAFE_WITHIN_MS
     const look = (): void => {
-      if (this.losses.mayLose() && epochOf(node) === epoch && this.othersHaveLogOf(node)) {
+      if (this.losses.mayLose() && this.epochOf(node) === epoch && this.othersHaveLogOf(node)) {
         node.crash()
         node.disk.replace(rows)
         this.record(node, 'is an older copy')
@@ -145,14 +145,15 @@ export class Damage {
       })
     })
   }
-}
 
-/** Returns the incarnation, term, vote and configuration of a node in all its groups, as text. */
-function epochOf (node: SimNode): string {
-  return JSON.stringify([...node.hosts.values()].map(({ group }) => {
-    const status = group?.status()
-    return [status?.id, status?.term, status?.vote, status?.configurationIndex]
-  }))
+  /** Returns the incarnation, term, vote and configuration of a node in all its groups, as text. The disk may be behind the memory. */
+  private epochOf (node: SimNode): string {
+    return JSON.stringify([...node.hosts].map(([namespace, { group }]) => {
+      const status = group?.status()
+      const { hard } = this.world.watch.imageOf(node, namespace)
+      return [status?.id, status?.term, status?.vote, status?.configurationIndex, hard?.term, hard?.vote]
+    }))
+  }
 }
 
 /** Resolves with undefined if the call ends with a documented error, which is normal among faults. */

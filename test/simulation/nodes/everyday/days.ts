@@ -4,12 +4,14 @@ import type { SimNode } from '../sim-node.js'
 
 const MINUTE = 60_000
 const HOUR = 60 * MINUTE
+/** Number of nodes that may come during the day. */
+const LATER = 20
 
 /** Stories that take minutes of real time. `npm run test:long` runs them. */
 export const days: readonly Story[] = [
   {
     name: 'a fourth, fifth and sixth node come and go for a day, and now and then one of the three is restarted or replaced',
-    setting: { nodes: 3, later: 20, thinkMs: 2 * MINUTE },
+    setting: { nodes: 3, later: LATER, thinkMs: 2 * MINUTE },
     needs: ['founding by majority', 'replacement'],
     run: async people => {
       const crew = [...people.all]
@@ -18,13 +20,14 @@ export const days: readonly Story[] = [
       people.expectsService = true
       const day = { over: false }
       const visits = [1, 2, 3].map(async () => { await visit(people, people.newcomer(), day) })
+      let spares = LATER - visits.length
       while (people.now < 24 * HOUR) {
         await people.sleep(people.random.int(30, 90) * MINUTE)
         const which = people.random.int(0, 2)
         // The other nodes must be ready before this one stops.
         await people.ready(...crew.filter((_, i) => i !== which))
         await people.stop(crew[which])
-        if (people.random.chance(0.5)) crew[which] = people.successorOf(crew[which])
+        if (people.random.chance(0.5) && spares-- > 0) crew[which] = people.successorOf(crew[which])
         await people.start(crew[which])
         await people.ready(crew[which])
       }

@@ -117,7 +117,9 @@ export class Handlers extends Program {
     const holder = { group, place, item }
     for (const other of this.holders) {
       if (other.group !== group || other.item.sequence !== item.sequence) continue
-      if (other.item.token >= item.token) this.fail(`${place.node.name} has item ${item.sequence} of ${group} with the token ${item.token}, and ${other.place.node.name} had it before with ${other.item.token}`)
+      // The response to an earlier take may come late. Its item must show then that it is lost.
+      const isLate = other.item.token > item.token && !isSure(holder)
+      if (other.item.token >= item.token && !isLate) this.fail(`${place.node.name} has item ${item.sequence} of ${group} with the token ${item.token}, and ${other.place.node.name} had it before with ${other.item.token}`)
       if (isSure(holder) && isSure(other)) this.fail(`${place.node.name} (token ${item.token}) has item ${item.sequence} of ${group}, and so does ${other.place.node.name} (token ${other.item.token})`)
     }
     this.holders.add(holder)
