@@ -127,6 +127,7 @@ describe('running clients follow a group', { timeout: 180_000 }, () => {
       for (const node of founders) {
         await node.stop()
         await untilReady([await start(node.name, FOUNDING)])
+        await sleep(OVERLAP_MS)
       }
     })
   })
