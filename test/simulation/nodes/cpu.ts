@@ -9,7 +9,8 @@ export class Cpu {
   /** Sets the load. `cost` returns the time that one event takes, in ms. Undefined ends the overload after the waiting events. */
   load (cost: (() => number) | undefined): void { this.cost = cost }
 
-  get overloaded (): boolean { return this.cost !== undefined }
+  /** Returns whether events are late: during the overload, and afterwards until those that have piled up are done. */
+  isOverloaded (now: number): boolean { return this.cost !== undefined || this.busyUntil > now }
 
   /** Returns the delay, in ms, of an event that arrives at `now`. Events keep their order, also after the overload. */
   waitFor (now: number): number {

@@ -153,7 +153,7 @@ export class EverydayWorld extends World {
       this.checks.push(new WriteCheck(this, client, {
         name: 'ordinary life does not stop the group',
         namespace,
-        isOwed: () => people.expectsService && ![...this.cpus.values()].some(cpu => cpu.overloaded),
+        isOwed: () => people.expectsService && ![...this.cpus.values()].some(cpu => cpu.isOverloaded(this.scheduler.now)),
         servers: () => this.serversFor(client, namespace, false)
       }))
     }
@@ -184,7 +184,7 @@ export class EverydayWorld extends World {
   /** Returns whether the member's process runs at normal speed, with the disk of its first start, and that disk works. */
   private isWell (member: MemberId): boolean {
     const node = this.nodes.find(({ peer }) => member.startsWith(peer))
-    return node?.life !== undefined && !node.life.paused && this.cpus.get(node)?.overloaded !== true && !this.lost.has(member) &&
+    return node?.life !== undefined && !node.life.paused && this.cpus.get(node)?.isOverloaded(this.scheduler.now) !== true && !this.lost.has(member) &&
       node.disk.stalledUntil <= this.scheduler.now
   }
 

@@ -115,7 +115,7 @@ export class People {
     this.world.disturbed()
     return () => {
       cpu.load(undefined)
-      this.world.trace(`${nodes.map(({ name }) => name).join(', ')}: no longer overloaded`)
+      this.world.trace(`${nodes.map(({ name }) => name).join(', ')}: no longer overloaded, with a backlog of ${Math.round(cpu.waitFor(this.now))} ms`)
       this.world.disturbed()
     }
   }
