@@ -1,6 +1,7 @@
+import { setMaxListeners } from 'node:events'
 import { CODE_P2P } from '@multiformats/multiaddr'
 import { defer } from '../../base/async/deferred.js'
-import { abortReason, pause, untilSettled, whenAborted } from '../../base/async/signals.js'
+import { abortReason, LinkedSignal, pause, untilSettled, whenAborted } from '../../base/async/signals.js'
 import { asError, ClosedError, UnavailableError } from '../../errors.js'
 import { signedAddressesFirst } from '../../libp2p/address-order.js'
 import { dialSettings } from '../../libp2p/dial-settings.js'
@@ -88,7 +89,7 @@ export class PeerDialer implements Dialer {
   readonly settings: DialSettings
   readonly #dials = new Map<string, Dial>()
   readonly #failures = new Map<string, DialFailure>()
-  #isStopped = false
+  readonly #stopping = new AbortController()
 
   readonly #onUpdate = ({ detail: { peer } }: Libp2pEvents['peer:update']): void => {
     if (this.#dials.size === 0) return
@@ -104,12 +105,14 @@ export class PeerDialer implements Dialer {
 
   constructor (private readonly components: DialComponents, private readonly clock: Clock) {
     this.settings = dialSettings(components.connectionManager)
+    setMaxListeners(0, this.#stopping.signal)
     components.events.addEventListener('peer:update', this.#onUpdate)
     components.events.addEventListener('connection:open', this.#onConnection)
   }
 
+  /** Ends all dials and handshakes. Call it before libp2p stops, which closes only the connections that it has at that moment. */
   stop (): void {
-    this.#isStopped = true
+    this.#stopping.abort(stopped())
     this.components.events.removeEventListener('peer:update', this.#onUpdate)
     this.components.events.removeEventListener('connection:open', this.#onConnection)
     for (const dial of this.#dials.values()) this.#end(dial, stopped())
@@ -144,7 +147,7 @@ export class PeerDialer implements Dialer {
 
   async #dial (peer: PeerId, goal: Goal, { signal, addresses = [] }: DialOptions): Promise<Connection> {
     signal?.throwIfAborted()
-    if (this.#isStopped) throw stopped()
+    if (this.#stopping.signal.aborted) throw stopped()
     if (peer.equals(this.components.peerId)) throw new UnavailableError(`Cannot dial ${peer.toString()}: it is this node`)
     const dial = this.#dials.get(keyOf(peer, goal)) ?? this.#begin(peer, goal)
     this.#add(dial, addresses.map(multiaddr => ({ multiaddr, isCertified: true })))
@@ -244,12 +247,13 @@ export class PeerDialer implements Dialer {
     if (await connectionGater.denyDialPeer?.(peer) === true || (!isQueued && await connectionGater.denyDialMultiaddr?.(target) === true)) {
       throw new Error('the connection gater denies it')
     }
-    signal.throwIfAborted()
+    // A handshake may outlast its dial. It must not outlast the node, or its socket would keep the process alive.
+    using limit = new LinkedSignal([signal, this.#stopping.signal])
+    limit.signal.throwIfAborted()
     const connection = isQueued
-      ? await connectionManager.openConnection(target, { signal, onProgress })
-      : await transportManager.dial(target, { signal, onProgress })
-    // A handshake may outlast its dial. libp2p has closed its connections by then, and this one would keep the process alive.
-    if (this.#isStopped) connection.abort(stopped())
+      ? await connectionManager.openConnection(target, { signal: limit.signal, onProgress })
+      : await transportManager.dial(target, { signal: limit.signal, onProgress })
+    if (this.#stopping.signal.aborted) connection.abort(stopped())
     if (connection.limits === undefined) return
     await connection.close()
     throw new Error('the relay limits the time or the bytes of a connection')

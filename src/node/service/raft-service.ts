@@ -391,12 +391,14 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     this.running?.balancer?.stop()
     await Promise.all([...this.#clients, ...this.#restingClients.values()].map(async client => { await client.close() }))
     if (this.running === undefined) return
+    const { space, deadlines, dialer } = this.running.node
     // The hand-over of leadership does not wait for a compaction.
-    const spaceStopped = this.running.node.space?.stop()
-    await closeNamespaces([...this.#hosts.values()], this.running.node.deadlines, error => {
+    const spaceStopped = space?.stop()
+    await closeNamespaces([...this.#hosts.values()], deadlines, error => {
       this.#log.error('a namespace did not close cleanly: %e', error)
     })
     await spaceStopped
+    dialer?.stop()
   }
 
   async stop (): Promise<void> {
@@ -425,7 +427,6 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     await connections.close()
     await node.engine?.stop()
     await links.close()
-    node.dialer?.stop()
     if (ownStore) await store?.close()
   }
 

@@ -145,17 +145,30 @@ it('a connection from the peer ends the dial, but not a handshake that the peer 
   expect(world.dials.map(({ signal }) => signal.aborted)).toEqual([true, false])
 })
 
-it('a handshake that ends after the stop leaves no open connection', async () => {
+it('a handshake that ends with the stop leaves no open connection', async () => {
   world.store(peer, [PUBLIC])
   const opening = open()
   await world.pass()
   world.dials[0].answer()
   world.connect(peer, PRIVATE)
   await opening
-  dialer.stop()
   const late = world.dials[0].connect()
+  dialer.stop()
   await world.pass()
   expect(late.status).toBe('aborted')
+})
+
+it('the stop ends a handshake that has outlasted its dial', async () => {
+  world.store(peer, [PUBLIC])
+  const opening = open()
+  await world.pass()
+  world.dials[0].answer()
+  world.connect(peer, PRIVATE)
+  await opening
+  await world.pass()
+  expect(world.dials[0].signal.aborted).toBe(false)
+  dialer.stop()
+  expect(world.dials[0].signal.aborted).toBe(true)
 })
 
 it('a dial of another service gets a head start', async () => {
