@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -43,9 +43,10 @@ describe.skipIf(missing !== undefined)(`the guide's program with Helia${missing 
     app = await mkdtemp(join(tmpdir(), 'raftmesh-helia-'))
     const overrides = /`("overrides": .*?)`/.exec(page)?.[1] ?? ''
     await writeFile(join(app, 'package.json'), `{ ${overrides} }`)
-    const packages = [...PACKAGES, ...SHARED.map(name => `${name}@${dependencies[name]}`)]
+    // With a link, raftmesh would keep the versions of its lock file, whose classes TypeScript tells apart from the newer ones of the app.
+    const { stdout: tarball } = await run('npm', ['pack', '--ignore-scripts', '--silent', '--pack-destination', app], { cwd: root })
+    const packages = [join(app, tarball.trim()), ...PACKAGES, ...SHARED.map(name => `${name}@${dependencies[name]}`)]
     await run('npm', ['install', '--ignore-scripts', '--no-audit', '--no-fund', '--prefer-offline', ...packages], { cwd: app })
-    await symlink(root, join(app, 'node_modules/raftmesh'))
   }, 15 * 60_000)
   afterEach(killPrograms)
   afterAll(async () => { await rm(app, { recursive: true, force: true }) })

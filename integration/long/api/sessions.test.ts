@@ -75,7 +75,7 @@ describe('a session', () => {
         while (sent.length < before + 600) await append(session, `tick ${count}/`, '.')
         const back = await mesh.start(victim.name)
         await back.call('join', { namespace: NS, options })
-        await back.call('barrier', { namespace: NS, timeoutMs: 20_000 })
+        await back.call('ready', { namespace: NS, timeoutMs: 20_000 })
       }
     } finally {
       going = false
