@@ -185,6 +185,8 @@ describe('three nodes', () => {
     const [held] = await client.queue('jobs').pop({ visibility: '10m' })
     free = RESERVE / 10
     await expect.poll(() => statesOf(nodes.all), wait).toEqual(['full', 'full', 'full'])
+    // A leader that noticed first may have handed over. These reads wait for its successor.
+    await Promise.all(clusters.map(async cluster => await cluster.get('key')))
     const leader = clusters.findIndex(cluster => cluster.isLeader())
     const { lastIndex } = clusters[leader].stats()
     const acknowledged = refusalOf(held.ack())
