@@ -84,7 +84,8 @@ describe('over a long distance', { timeout: 120_000 }, () => {
     }
     await leader.setRole(nodes[1].peerId, 'admin')
     // A backup contains the history, which the leader would otherwise compact at any time, also between the two.
-    await leader.compact(await leader.barrier())
+    const { revision } = await leader.set('last', '')
+    await leader.compact(revision)
     const expected = await sizeOf(leader)
     expect(await mostInFlight(async () => { expect(await sizeOf(client)).toBe(expected) })).toBeGreaterThan(3)
   })
