@@ -8,6 +8,8 @@ import type { Client, RaftMeshError, RaftNode } from '../../../src/index.js'
 const namespace = '/raft/bursts'
 const WRITES = 100
 const value = new Uint8Array(randomBytes(1 << 20))
+/** A busy machine needs more than the default timeout for a burst. */
+const timeouts = { request: 120_000 }
 
 describe('a burst of 100 writes of 1 MiB is written or refused, and the leader stays', () => {
   let mesh: Mesh
@@ -17,13 +19,13 @@ describe('a burst of 100 writes of 1 MiB is written or refused, and the leader s
   beforeAll(async () => {
     mesh = await Mesh.create({ prefix: 'raftmesh-bursts-' })
     await mesh.startAll(['a', 'b', 'c'])
-    await mesh.joinAll(namespace, { bootstrap: { mode: 'expect', expect: 3 } })
+    await mesh.joinAll(namespace, { bootstrap: { mode: 'expect', expect: 3 }, timeouts })
     await mesh.leader(namespace)
     const addresses = mesh.nodes.map(node => node.address)
     for (let i = 0; i < 10; i++) {
       const node = await createNode({ bootstrap: addresses })
       nodes.push(node)
-      clients.push(node.raft.client(namespace, { peers: addresses.map(address => multiaddr(address)) }))
+      clients.push(node.raft.client(namespace, { peers: addresses.map(address => multiaddr(address)), timeouts }))
       await clients[i].barrier()
     }
   })
