@@ -1,0 +1,152 @@
+import { pause } from '../../../src/base/async/signals.js'
+import type { Clock } from '../../../src/base/async/clock.js'
+import type { Client } from '../../../src/index.js'
+
+export interface BystanderOptions {
+  /** Of its lock, queue, cron job and key. */
+  readonly name: string
+  /** For the lock, in ms. Default: that of the library. */
+  readonly ttl?: number
+  /** For the job, in ms. Default: that of the library. */
+  readonly visibility?: number
+}
+
+export interface QuietWrite {
+  /** Wall time in ms. */
+  readonly began: number
+  readonly ms: number
+  readonly error?: string
+}
+
+export interface BystanderReport {
+  /** Why it lost its lock or its job. Empty if it kept both. */
+  readonly losses: { lock?: string, job?: string }
+  /** Number of cron ticks that ran. */
+  readonly ticks: number
+  readonly missedTicks: number
+  readonly writes: readonly QuietWrite[]
+}
+
+type Handle = Pick<Client, 'lock' | 'queue' | 'cron' | 'set' | 'txn'>
+
+const WRITE_EVERY_MS = 200
+/** Longest wait for the next cron tick. */
+const TICK_LIMIT_MS = 30_000
+
+/**
+ * Starts a modest user of a group. It holds a lock and a job, runs a cron job every second, and writes five times a second. Resolves when
+ * all of these work. Call the returned function to end them and get the report.
+ */
+export async function startBystander (handle: Handle, clock: Clock, options: BystanderOptions): Promise<() => Promise<BystanderReport>> {
+  const endLock = await holdLock(handle, options)
+  const endJob = await holdJob(handle, options)
+  const endTicks = await countTicks(handle, clock, options)
+  const endWrites = writeQuietly(handle, clock, options)
+  return async () => {
+    const [writes, ticks] = await Promise.all([endWrites(), endTicks()])
+    const losses: BystanderReport['losses'] = {}
+    await endLock().catch((error: unknown) => { losses.lock = String(error) })
+    await endJob().catch((error: unknown) => { losses.job = String(error) })
+    return { losses, ...ticks, writes }
+  }
+}
+
+/** Returns a sentence for each thing that the bystander has lost. */
+export function harmTo ({ losses, ticks, missedTicks, writes }: BystanderReport): string[] {
+  const failed = writes.filter(({ error }) => error !== undefined)
+  return [
+    ...Object.entries(losses).map(([what, why]) => `the ${what} was lost: ${why}`),
+    ...missedTicks > 0 ? [`${missedTicks} of ${ticks + missedTicks} cron ticks did not run`] : [],
+    ...failed.length > 0 ? [`${failed.length} of ${writes.length} quiet writes failed: ${failed[0].error}`] : []
+  ]
+}
+
+/** Returns the latency in ms that this share of the writes did not exceed. */
+export function latencyOf (writes: readonly QuietWrite[], share: number): number {
+  return writes.map(({ ms }) => ms).sort((a, b) => a - b)[Math.ceil(share * writes.length) - 1] ?? NaN
+}
+
+/** The returned function releases the lock, and rejects if it was lost. */
+async function holdLock (handle: Handle, { name, ttl }: BystanderOptions): Promise<() => Promise<void>> {
+  const lock = await handle.lock(name, { ttl })
+  return async () => {
+    lock.signal.throwIfAborted()
+    const { succeeded } = await handle.txn({ compare: [lock.fence()], then: [{ type: 'set', key: name, value: 'held' }] })
+    await lock.release()
+    if (!succeeded) throw new Error('Its key is gone, although its signal has not aborted')
+  }
+}
+
+/** The returned function finishes the job, and rejects if it was lost. */
+async function holdJob (handle: Handle, { name, visibility }: BystanderOptions): Promise<() => Promise<void>> {
+  const queue = handle.queue(name)
+  await queue.push('job')
+  const stop = new AbortController()
+  return await new Promise((resolve, reject) => {
+    const consuming = queue.consume(async item => {
+      await new Promise<void>(finish => {
+        resolve(async () => {
+          try {
+            item.signal.throwIfAborted()
+            await item.ack()
+          } finally {
+            stop.abort()
+            finish()
+            await consuming
+          }
+        })
+      })
+    }, { visibility, signal: stop.signal })
+    consuming.catch(reject)
+  })
+}
+
+async function countTicks (
+  handle: Handle, clock: Clock, { name }: BystanderOptions
+): Promise<() => Promise<Pick<BystanderReport, 'ticks' | 'missedTicks'>>> {
+  const seconds: number[] = []
+  let onTick = (): void => {}
+  const untilTick = async (second: number): Promise<void> => {
+    await new Promise<void>(resolve => {
+      const limit = clock.setTimer(TICK_LIMIT_MS, resolve)
+      onTick = () => {
+        if (seconds[seconds.length - 1] < second) return
+        limit.cancel()
+        resolve()
+      }
+    })
+  }
+  const subscription = await handle.cron.run(name, ({ tick }) => {
+    seconds.push(tick.getTime() / 1_000)
+    onTick()
+  })
+  await Promise.all([untilTick(0), handle.cron.add({ name, schedule: '* * * * * *', delivery: 'at-most-once' })])
+  if (seconds.length === 0) throw new Error(`The cron job ${name} did not run within ${TICK_LIMIT_MS} ms`)
+  return async () => {
+    // Ticks come in order, so a later one shows that those in between are missed and not only late.
+    const next = Math.floor(clock.wall() / 1_000) + 1
+    await untilTick(next)
+    await subscription.close()
+    await handle.cron.remove(name)
+    const ticks = seconds.filter(second => second <= next).length
+    return { ticks, missedTicks: next - seconds[0] + 1 - ticks }
+  }
+}
+
+function writeQuietly (handle: Handle, clock: Clock, { name }: BystanderOptions): () => Promise<QuietWrite[]> {
+  const writes: Array<Promise<QuietWrite>> = []
+  const stop = new AbortController()
+  const write = async (): Promise<QuietWrite> => {
+    const [began, start] = [clock.wall(), clock.now()]
+    const error = await handle.set(name, `${name} ${writes.length}`).then(() => undefined, String)
+    return { began, ms: clock.now() - start, error }
+  }
+  const writing = (async () => {
+    for (; !stop.signal.aborted; await pause(clock, WRITE_EVERY_MS)) writes.push(write())
+  })()
+  return async () => {
+    stop.abort()
+    await writing
+    return await Promise.all(writes)
+  }
+}
