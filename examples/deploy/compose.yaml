@@ -3,7 +3,7 @@
 #   podman compose -f examples/deploy/compose.yaml up --build --detach
 #   podman compose -f examples/deploy/compose.yaml exec node1 raftmesh status /raft/orders
 x-node: &node
-  image: raftmesh:0.1.0
+  image: raftmesh:0.2.0
   build: { context: ../.., dockerfile: examples/deploy/Containerfile }
   restart: unless-stopped
   depends_on: { key: { condition: service_completed_successfully } }
@@ -23,7 +23,7 @@ x-node: &node
 services:
   # Creates the key at the first start. Only the user of the nodes may read it, so it is not a file of yours.
   key:
-    image: raftmesh:0.1.0
+    image: raftmesh:0.2.0
     build: { context: ../.., dockerfile: examples/deploy/Containerfile }
     entrypoint: ["sh", "-c", "test -e /var/lib/raftmesh/orders.key || raftmesh keygen --out /var/lib/raftmesh/orders.key"]
     volumes: ["key:/var/lib/raftmesh"]

@@ -2,6 +2,7 @@
 import '../base/polyfill.js'
 import { readFile } from 'node:fs/promises'
 import { systemClock } from '../base/async/clock.js'
+import { COMMAND_SET } from '../base/command-set.js'
 import { execute, parseCommand } from './args.js'
 import { helpText } from './help.js'
 import { errorLines, exitCode, printLines, warningLine } from './output.js'
@@ -24,6 +25,8 @@ async function main (argv: readonly string[]): Promise<number> {
   }
   if ('version' in parsed) {
     output.out(await version())
+    // Scripts take all of standard output as the version.
+    output.err(`command set ${COMMAND_SET}`)
     return 0
   }
   const warnings = [...unknownVariables(process.env), ...emptyCredentials(parsed, process.env)]

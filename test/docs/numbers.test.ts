@@ -47,6 +47,12 @@ describe('the numbers in the manual are those of the code', () => {
     })
   })
 
+  it('for the newest release in the changelog', () => {
+    const { version } = JSON.parse(readFileSync(`${root}package.json`, 'utf8')) as { version: string }
+    const [, ...newest] = /^## ([\d.]+).*\n\nCommand set (\d+), data format (\d+)/m.exec(page('../CHANGELOG.md')) ?? []
+    expect(newest).toEqual([version, String(COMMAND_SET), constantIn('src/storage/node/node-store.ts', 'FORMAT')])
+  })
+
   it('for the defaults of options', () => {
     const { listen, ...defaults } = defaultsIn(page('reference/options.md'), 'option')
     const client = resolveClientOptions()

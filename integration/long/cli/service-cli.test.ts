@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { CliNode, launchCli, runCli } from '../../support/cli-process.js'
 import { DeadPorts } from '../../support/dead-ports.js'
 import type { Readable } from 'node:stream'
@@ -161,7 +162,10 @@ describe('raftmesh', () => {
     expect(JSON.parse((await run('start', '--json')).err)).toMatchObject({ error: { name: 'UsageError' } })
     await using dead = await DeadPorts.open()
     expect(await run('get', NS, 'k', '--peer', `${dead.address}/p2p/12D3KooWGC6SmnNVLgYMbNVBuBdtKAxVrQFZPGSPKBXZ5EXnTZUe`, '--timeout', '300')).toMatchObject({ code: 1, err: expect.stringContaining('get in /raft/demo gave up') as string })
-    expect((await run('--version')).out).toMatch(/^\d+\.\d+\.\d+$/)
+  })
+
+  it('prints its version for scripts, and its command set beside it', async () => {
+    expect(await run('--version')).toEqual({ code: 0, out: expect.stringMatching(/^\d+\.\d+\.\d+$/) as string, err: `command set ${COMMAND_SET}` })
   })
 
   it.skipIf(process.getuid === undefined)('does not use a default data directory that belongs to another user', async () => {
