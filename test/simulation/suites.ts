@@ -157,6 +157,16 @@ export const suites: readonly Suite[] = [
     }
   },
   {
+    name: 'floods',
+    seeds: 0,
+    longSeeds: 100,
+    hangMs: HANG_MS,
+    run: async seed => {
+      const [{ inMacrotask }, { runFlood }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/floods/run.js')])
+      return await inMacrotask(() => runFlood(seed))
+    }
+  },
+  {
     name: 'merge',
     // `npm test` runs a few in nodes/merge.test.ts.
     seeds: 0,

@@ -1,5 +1,6 @@
 import type { Clock, Timer } from '../../../src/base/async/clock.js'
 import type { Cpu } from './cpu.js'
+import type { Thread } from './thread.js'
 import type { Scheduler } from '../scheduler.js'
 
 const GRAIN_MS = 0.001
@@ -14,6 +15,8 @@ export class Life {
   readonly clock: LifeClock
   /** The processor of an overloaded machine. Events wait for their turn on it. */
   cpu: Cpu | undefined
+  /** Makes the process's own work take time. Without it, an event takes none. */
+  thread: Thread | undefined
   private pausedSince: number | undefined
   private held: Array<() => void> = []
   private readonly mourners = new Set<() => void>()
@@ -24,6 +27,9 @@ export class Life {
 
   get paused (): boolean { return this.pausedSince !== undefined }
 
+  /** The time that the current event has taken so far, in ms. */
+  get spent (): number { return this.thread?.spent ?? 0 }
+
   deliver (run: () => void): void {
     if (!this.alive) return
     const wait = this.cpu?.waitFor(this.scheduler.now) ?? 0
@@ -33,7 +39,7 @@ export class Life {
 
   /** Calls `run` after a number of simulated ms, if the process is still alive. */
   after (ms: number, run: () => void): void {
-    this.scheduler.after(ms, () => { this.deliver(run) })
+    this.scheduler.after(this.spent + ms, () => { this.deliver(run) })
   }
 
   async sleep (ms: number): Promise<void> {
@@ -43,6 +49,7 @@ export class Life {
   private serve (run: () => void): void {
     if (!this.alive) return
     if (this.pausedSince !== undefined) this.held.push(run)
+    else if (this.thread !== undefined) this.thread.run(() => { if (this.alive) run() })
     else run()
   }
 
@@ -82,7 +89,7 @@ export class LifeClock implements Clock {
     this.origin = scheduler.now
   }
 
-  now (): number { return 1_000 + (this.scheduler.now - this.origin - this.lost) * this.rate }
+  now (): number { return 1_000 + (this.scheduler.now + this.life.spent - this.origin - this.lost) * this.rate }
 
   wall (): number { return Math.floor(EPOCH + this.scheduler.now + this.wallOffset()) }
 

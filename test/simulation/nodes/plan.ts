@@ -62,6 +62,8 @@ export interface Plan {
   /** Programs that use raftmesh during the run. */
   readonly programs: readonly ProgramKind[]
   readonly older: readonly OlderNode[]
+  /** Whether every other node has very small budgets of memory. Default: true. */
+  readonly tight?: boolean
 }
 
 export const faultKinds = [

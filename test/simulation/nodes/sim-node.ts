@@ -29,7 +29,7 @@ import { Life } from './life.js'
 import { identities, protocolsOf, SimComponents } from './sim-components.js'
 import { SimDisk } from './sim-disk.js'
 import { SimNetwork } from './sim-network.js'
-import { SimPort } from './sim-port.js'
+import { simulatedPort } from './sim-port.js'
 import { simulatedSpace } from './sim-space.js'
 import { silentLog } from '../../../src/base/log.js'
 import type { Identity } from './sim-components.js'
@@ -123,14 +123,14 @@ export class SimNode {
     const store = this.isClient ? undefined : this.disk.open(life)
     const components = this.components.forService
     // Every other node has budgets so small that a short run exceeds them.
-    const isTight = this.index % 2 === 1
+    const isTight = this.index % 2 === 1 && world.plan.tight !== false
     const options = isTight ? { spareEntries: 16 } : {}
     const hasRoom = (bytes: number): boolean => space?.gauge.hasRoom(bytes) !== false
     const onFailure = (): void => { if (this.life === life && this.freeBytes !== undefined) this.network.close() }
     const engine: Engine | undefined = store === undefined ? undefined : new Engine({ store, network: this.network, clock, random, options, hasRoom, onFailure, logger: this.components.logger.forComponent('engine') })
     this.engine = engine
     const deadlines = new Deadlines(clock)
-    const port = new SimPort(world, this)
+    const port = simulatedPort(world, this, deadlines)
     const addresses = new AddressNotes(components, clock)
     const { events, peerStore, contentRouting: routing } = components
     const log = this.components.logger.forComponent('node')

@@ -1,35 +1,43 @@
 import { errorFromWire } from '../../../src/errors.js'
 import { serve } from '../../../src/node/member/requests/command-handlers.js'
+import { CommandStreams } from '../../../src/node/service/command-port.js'
 import { failureOf } from '../../../src/wire/command/commands.js'
 import { RequestLostError } from '../../../src/wire/index.js'
 import type { SimNode } from './sim-node.js'
 import type { World } from './world.js'
+import type { Deadlines } from '../../../src/base/async/deadlines.js'
 import type { CommandPort } from '../../../src/node/protocol/requests.js'
-import type { RequestBody, Response } from '../../../src/wire/index.js'
-import type { PeerId } from '@libp2p/interface'
+import type { RequestLimits } from '../../../src/wire/command/command-connection.js'
+import type { CommandConnection, CommandConnections, RequestBody, Response } from '../../../src/wire/index.js'
 
-/** The command streams of a node. Replaces CommandStreams. */
-export class SimPort implements CommandPort {
-  constructor (private readonly world: World, private readonly node: SimNode) {}
+/** Returns the port of a real node, with its windows for writes, on simulated connections. These count as always open. */
+export function simulatedPort (world: World, node: SimNode, deadlines: Deadlines): CommandPort {
+  const connections = { opened: (peer: string) => new SimConnection(world, node, peer) } as unknown as CommandConnections
+  return new CommandStreams(connections, deadlines, node.identity.peerId, async body => await serve(node.hosts, node.services, body, { peer: node.peer }))
+}
 
-  async request (peer: PeerId, body: RequestBody, { timeoutMs, signal }: { timeoutMs: number, signal?: AbortSignal }): Promise<Response> {
-    const { node, world } = this
-    const to = world.nodeOf(peer.toString())
-    if (to === undefined) throw new RequestLostError(`${peer.toString()} is no node`, false)
-    if (to === node) return { id: 0, ...await serve(node.hosts, node.services, body, { peer: node.peer }) }
+class SimConnection implements Pick<CommandConnection, 'request' | 'roundTripMs'> {
+  readonly roundTripMs = 0
+
+  constructor (private readonly world: World, private readonly node: SimNode, private readonly peer: string) {}
+
+  async request (body: RequestBody, { timeout, signal }: RequestLimits = {}): Promise<Response> {
+    const { node, world, peer } = this
+    const to = world.nodeOf(peer)
+    if (to === undefined) throw new RequestLostError(`${peer} is no node`, false)
     const life = node.alive
     return await new Promise<Response>((resolve, reject) => {
       let over = false
       const end = (settle: () => void): void => {
         if (over) return
         over = true
-        timer.cancel()
+        timer?.cancel()
         signal?.removeEventListener('abort', onAbort)
         settle()
       }
       const lose = (sent: boolean, why: string): void => { end(() => { reject(new RequestLostError(`${node.name} to ${to.name}: ${why}`, sent)) }) }
       const onAbort = (): void => { lose(true, 'given up by its caller') }
-      const timer = life.clock.setTimer(timeoutMs, () => { lose(true, 'no answer in time') })
+      const timer = timeout === undefined ? undefined : life.clock.setTimer(timeout.ms, () => { lose(true, 'no answer in time') })
       if (signal?.aborted === true) {
         lose(false, 'given up before it left')
         return
@@ -41,7 +49,7 @@ export class SimPort implements CommandPort {
         if (world.mesh.isLoud(node, to)) reset(false)
         return
       }
-      this.deliver(to, body, reset, answer => { end(() => { settleWith(answer, resolve, reject) }) })
+      this.deliver(to, asReceived(body), reset, answer => { end(() => { settleWith(answer, resolve, reject) }) })
     })
   }
 
@@ -67,6 +75,11 @@ export class SimPort implements CommandPort {
         (error: unknown) => { back({ id: 1, failure: failureOf(error) }) })
     })
   }
+}
+
+/** Copies the command of a write, because its sender frees it after the response. */
+function asReceived (body: RequestBody): RequestBody {
+  return body.propose === undefined ? body : { ...body, propose: { ...body.propose, command: new Uint8Array(body.propose.command) } }
 }
 
 function settleWith (answer: Response, resolve: (response: Response) => void, reject: (error: Error) => void): void {

@@ -301,11 +301,15 @@ export class World {
     const before = this.scheduler.now
     if (!this.scheduler.step()) throw new Violation('something is always going on', this.describe())
     drain()
+    this.afterEvent()
     this.events++
     this.sinceTime = this.scheduler.now > before ? 0 : this.sinceTime + 1
     if (this.sinceTime > MAX_AT_ONCE) throw new Violation('time goes on', `${MAX_AT_ONCE} events at the same moment: ${this.describe()}`)
     this.check()
   }
+
+  /** Called when an event and its promise reactions have run. */
+  protected afterEvent (): void {}
 
   protected check (): void {
     if (this.violation !== undefined) throw this.violation
