@@ -13,6 +13,7 @@ import { compareDistances, distanceReport } from './scenarios/distance.js'
 import { compareGroups, groupsReport } from './scenarios/groups.js'
 import { enduranceTable, measureEndurance } from './scenarios/endurance.js'
 import { measureNamespaces, namespacesTable } from './scenarios/namespaces.js'
+import { compareOverload, overloadReport } from './scenarios/overload.js'
 import { measurePlanner, PLANNER_SIZES, plannerTable } from './scenarios/planner.js'
 import { measurePool, poolTable } from './scenarios/pool.js'
 import { help, parseOptions, UsageError } from './support/options.js'
@@ -76,6 +77,8 @@ async function run (options: BenchOptions): Promise<void> {
   if (cold.length > 0) console.log(`\nWrites per second in the first ${options.seconds} s of a new group, ${method}\n\n${recipeTable(cold)}`)
   const distance = options.parts.includes('distance') ? await compareDistances(options, say) : []
   if (distance.length > 0) console.log(`\nLong distances, ${machine.cores} cores for everything\n\n${distanceReport(distance)}`)
+  const overload = options.parts.includes('overload') ? await compareOverload(options, say) : []
+  if (overload.length > 0) console.log(`\nFloods of ${options.overload.seconds} s, ${machine.cores} cores for everything\n\n${overloadReport(overload)}`)
 
   for (const operation of ['write', 'read'] as const) {
     if (!options.parts.includes(`${operation}s`)) continue
@@ -93,7 +96,7 @@ async function run (options: BenchOptions): Promise<void> {
   const { loads, failovers } = bench
   const report = {
     startedAt, machine, options, timeouts: TIMEOUTS, callers, loads, failovers, groups, namespaces, pool, planner, sizes, ranges, endurance, locks, queues,
-    cold, distance
+    cold, distance, overload
   }
   await writeFile(path, JSON.stringify(report, (_, value: unknown) => value instanceof RegExp ? value.source : value, 2))
   console.log(`\nResults as JSON: ${relative(process.cwd(), path)}`)

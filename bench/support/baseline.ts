@@ -18,7 +18,9 @@ export async function programsForBaseline (baseline: string): Promise<BaselinePr
   }
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-baseline-'))
   const root = join(directory, 'dist')
-  for (const folder of ['bench', 'test/support']) await cp(programPath(folder), join(root, folder), { recursive: true })
+  for (const folder of ['bench', 'test/support', 'integration/support/overload']) {
+    await cp(programPath(folder), join(root, folder), { recursive: true })
+  }
   await cp(resolve(baseline, 'package.json'), join(directory, 'package.json'))
   for (const folder of ['dist/src', 'node_modules']) await symlink(resolve(baseline, folder), join(directory, folder), 'junction')
   return { root, [Symbol.asyncDispose]: async () => { await rm(directory, { recursive: true, force: true }) } }

@@ -9,7 +9,7 @@ export type Part = typeof PARTS[number]
 export interface BenchOptions {
   readonly seconds: number
   readonly warmupSeconds: number
-  /** Warm-up of each load of the part `callers`. */
+  /** Warm-up of each load of the part `callers`, and of each system of the part `overload`. */
   readonly callersWarmupSeconds: number
   readonly rounds: number
   readonly concurrency: readonly number[]
@@ -36,11 +36,13 @@ export interface BenchOptions {
   readonly namespaces: readonly number[]
   readonly groups: readonly number[]
   readonly pool: PoolSizes
+  /** `factors` are the offered rates, as multiples of the capacity. */
+  readonly overload: { readonly operation: 'set' | 'push', readonly seconds: number, readonly factors: readonly number[] }
 }
 
 const PARTS = [
   'callers', 'writes', 'reads', 'failover', 'groups', 'namespaces', 'pool', 'planner', 'sizes', 'ranges', 'endurance', 'locks', 'queues',
-  'distance', 'cold'
+  'distance', 'cold', 'overload'
 ] as const
 /** The parts that run by default. The others take a minute or more each. */
 export const DEFAULT_PARTS: readonly Part[] = ['callers', 'writes', 'reads', 'failover']
@@ -48,9 +50,9 @@ const COMPARED: readonly string[] = ['own', ...PEERS, 'bullmq', 'nats']
 
 export const help = `npm run bench [-- OPTIONS]
 
-  --seconds N         length of each measurement (default 4)
+  --seconds N         length of each measurement (default 4, and 15 for overload)
   --rounds N          how often to repeat each measurement; the median is reported (default 3)
-  --warmup N          seconds of load before the first measurement of each part (default 30), and of each load of callers (default 6)
+  --warmup N          seconds of load before the first measurement of each part (default 30), and of each load of callers and overload (default 6)
   --concurrency LIST  numbers of requests in flight at the same time, for writes and reads (default 1,16,64,256,1024)
   --only PART         measure only this part (repeatable). Default: the first four
                         callers     HTTP, many connections, single requests and large values, against etcd. HTTP needs wrk
@@ -68,6 +70,7 @@ export const help = `npm run bench [-- OPTIONS]
                         queues      against BullMQ
                         distance    round trips of each call, large values and catching up, with 50 and 200 ms, against etcd
                         cold        the first seconds of a new group, one write at a time, against etcd
+                        overload    more writes than a group can do, beside a process that holds a lock, against etcd
   --load PATTERN      measure only the rows of callers, locks and queues that match this regular expression
   --peers LIST        what to compare the client with: own,etcd,hashicorp-raft,bullmq,nats (default), some of them, or none. "own" is
                       the leader's own handle. etcd, hashicorp-raft and nats need Go, which builds them and their load. An etcd, or a
@@ -79,6 +82,8 @@ export const help = `npm run bench [-- OPTIONS]
   --pool-nodes N      number of processes for --only pool (default 7, at least 5)
   --pool-names N      number of namespaces for --only pool (default 300, at least 10)
   --repair-after N    seconds until a node counts as lost, for --only pool (default 10)
+  --factors LIST      offered rates for --only overload, as multiples of the capacity (default 0.5,1,2,5)
+  --pushes            for --only overload: raftmesh gets pushes to a queue instead of writes of keys
   --value BYTES       size of a value (default 256)
   --keys N            number of different keys (default 10000)
   --many-keys N       largest number of keys for --only sizes (default 1000000)
@@ -136,6 +141,11 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
     failovers: Math.trunc(number(values.failovers, 3, 'failovers', 100)),
     namespaces: (values.namespaces ?? '1,100,1000').split(',').map(text => Math.trunc(number(text, 1, 'namespaces', 100_000))),
     groups: (values.groups ?? '100,1000').split(',').map(text => Math.ceil(number(text, 1, 'groups', 100_000))),
+    overload: {
+      operation: values.pushes === true ? 'push' : 'set',
+      seconds: number(values.seconds, 15, 'seconds', 3_600),
+      factors: (values.factors ?? '0.5,1,2,5').split(',').map(text => number(text, 1, 'factors', 100))
+    },
     pool: {
       nodes: atLeast(MIN_POOL_SIZES.nodes, values['pool-nodes'], POOL_SIZES.nodes, 'pool-nodes', 100),
       namespaces: atLeast(MIN_POOL_SIZES.namespaces, values['pool-names'], POOL_SIZES.namespaces, 'pool-names', 100_000),
@@ -167,6 +177,8 @@ interface Values {
   'pool-nodes'?: string
   'pool-names'?: string
   'repair-after'?: string
+  factors?: string
+  pushes?: boolean
   value?: string
   keys?: string
   'many-keys'?: string
@@ -195,6 +207,8 @@ function parse (argv: readonly string[]): { values: Values } {
         'pool-nodes': { type: 'string' },
         'pool-names': { type: 'string' },
         'repair-after': { type: 'string' },
+        factors: { type: 'string' },
+        pushes: { type: 'boolean' },
         value: { type: 'string' },
         keys: { type: 'string' },
         'many-keys': { type: 'string' },

@@ -12,9 +12,10 @@ import { programPath } from '../../../test/support/program.js'
 import { hasGo } from '../../support/go.js'
 import type { CallerResult } from '../../../bench/scenarios/callers.js'
 import type { GroupsResult } from '../../../bench/scenarios/groups.js'
+import type { OverloadResult } from '../../../bench/scenarios/overload.js'
 import type { AddressInfo } from 'node:net'
 
-interface Report { readonly callers: CallerResult[], readonly groups: GroupsResult[] }
+interface Report { readonly callers: CallerResult[], readonly groups: GroupsResult[], readonly overload: OverloadResult[] }
 
 async function bench (...flags: string[]): Promise<Report> {
   const shortest = ['--seconds', '0.5', '--rounds', '1', '--warmup', '0.5', '--keys', '100']
@@ -74,4 +75,13 @@ it('the benchmark measures writes, reads and a failover, and prints tables and J
     expect(load.errors).toEqual({})
   }
   expect(failovers[0]?.outages).toHaveLength(1)
+})
+
+it('the part overload accounts for every call, and watches a bystander', async () => {
+  const { overload } = await bench('--only', 'overload', '--factors', '2', '--seconds', '4')
+  expect(overload.map(({ system }) => system.split(' ')[0])).toEqual(hasGo ? ['raftmesh', 'etcd'] : ['raftmesh'])
+  for (const { system, offered, acknowledged, refused, unknown, usefulRate, quiet, recoveryMs } of overload) {
+    expect(acknowledged + refused + unknown, system).toBe(offered)
+    for (const measured of [usefulRate, quiet.p50, recoveryMs]) expect(measured, system).toBeGreaterThan(0)
+  }
 })

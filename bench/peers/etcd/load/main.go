@@ -29,6 +29,8 @@ type etcd struct {
 	target  target
 	clients []*clientv3.Client
 	probe   *probe
+	// observe ends the bystander, and returns its observation.
+	observe func() (any, error)
 }
 
 func main() {
@@ -41,6 +43,9 @@ func main() {
 		"probe":             load.Typed(cluster.startProbe),
 		"acknowledgedAfter": load.Typed(cluster.acknowledgedAfter),
 		"endProbe":          load.Typed(cluster.endProbe),
+		"flood":             load.Typed(cluster.flood),
+		"startBystander":    load.Typed(cluster.startBystander),
+		"endBystander":      load.Typed(cluster.endBystander),
 	})
 }
 
