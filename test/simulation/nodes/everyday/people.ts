@@ -107,14 +107,13 @@ export class People {
   /** Puts the nodes on one overloaded processor. Each event takes `meanMs`, with occasional long stalls. Returns a function to end this. */
   overload (nodes: readonly SimNode[], meanMs: number, stallMs: number): () => void {
     const random = this.world.random.fork()
-    const cpu = new Cpu()
-    cpu.load(() => random.chance(0.002) ? random.exponential(stallMs) : random.exponential(meanMs))
+    const cpu = new Cpu(() => random.chance(0.002) ? random.exponential(stallMs) : random.exponential(meanMs))
     for (const node of nodes) this.world.cpus.set(node, cpu)
     for (const node of nodes) if (node.life !== undefined) node.life.cpu = cpu
     this.world.trace(`${nodes.map(({ name }) => name).join(', ')}: overloaded`)
     this.world.disturbed()
     return () => {
-      cpu.load(undefined)
+      cpu.rest(this.now)
       this.world.trace(`${nodes.map(({ name }) => name).join(', ')}: no longer overloaded, with a backlog of ${Math.round(cpu.waitFor(this.now))} ms`)
       this.world.disturbed()
     }

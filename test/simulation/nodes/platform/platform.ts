@@ -164,10 +164,12 @@ class Platform {
     const { world, fleet, majority } = this
     const { life } = node
     const since = world.scheduler.now
+    const others = world.nodes.filter(other => other !== node && other.up && !other.isClient).map(other => ({ other, process: other.alive }))
     world.people.writeOnce(node).catch((error: Error) => {
       const isOwed = node.life === life && fleet.wanted.has(node) && majority.isOn && majority.excusedAt <= since
       // The member that got the write may stop before it responds.
-      const isCutShort = error instanceof UnknownOutcomeError && world.scheduler.now - since < world.plan.requestMs
+      const hasStopped = others.some(({ other, process }) => !process.alive || other.isStopping)
+      const isCutShort = hasStopped && error instanceof UnknownOutcomeError && world.scheduler.now - since < world.plan.requestMs
       if (isOwed && !isCutShort) world.fail('the first write of a new node succeeds', `${node.name}: ${error.name}: ${error.message}`)
     })
   }
