@@ -12,7 +12,7 @@
 export const layers = {
   'errors.ts': { uses: [] },
   'raft': { uses: [] },
-  'base': { uses: ['raft'], rooms: ['async', '.', 'memory'] },
+  'base': { uses: ['raft'], rooms: ['async', '.', 'memory', 'load'] },
   'crypto': { uses: [] },
   'libp2p': { uses: [] },
   'storage': { uses: ['raft', 'crypto'], rooms: ['.', 'directory', 'at-rest', 'group', 'node/journal', 'node/level-files', 'node', 'index.ts'] },

@@ -121,6 +121,12 @@ export interface ClusterStats {
   readonly proposals: number
   /** How long writes took until they were applied, while this member led. */
   readonly applyLatency: LatencyStats
+  /** How long the oldest committed entry has waited to be applied on this member, in ms. Absent without a group. */
+  readonly applyLagMs?: number | undefined
+  /** Number of calls that wait because the group is overloaded: those of this member's handle, and on the leader those of all callers. */
+  readonly waitingCalls?: number | undefined
+  /** Number of such calls that this member has refused since `join`. */
+  readonly refusedCalls?: number | undefined
   /** Number of reads on this member that were confirmed as linearizable. */
   readonly reads: number
   /** Number of times that this member stood for election. */
@@ -192,6 +198,10 @@ export interface NodeStats {
     readonly scans: number
     /** Number of requests for such pages that were refused. */
     readonly scansRefused: number
+    /** Number of calls of this node's clients and HTTP gateway that wait because their group is overloaded. */
+    readonly waitingCalls?: number | undefined
+    /** Number of such calls that were refused before they were sent. */
+    readonly refusedCalls?: number | undefined
   }
 }
 

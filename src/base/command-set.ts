@@ -21,7 +21,7 @@ export const COMMAND_SET = 7
 export const NEEDED_SETS = {
   marks: 2, appointedVoters: 3, kvCommands: 4, deletion: 5, quotas: 5, shownTokens: 5,
   dates: 6, sparedClock: 6, timedRates: 6, claimedTakes: 6, refundedRates: 6, cronRewind: 6, importedIds: 6,
-  followedJobs: 7, keyedJobs: 7
+  followedJobs: 7, keyedJobs: 7, givingUp: 7
 } as const
 
 /** Returns the command set that a configuration requires, or that a message of a node names. Nodes that know only set 1 name none. */

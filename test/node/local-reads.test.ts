@@ -91,7 +91,7 @@ describe('a stale read', () => {
 
   it('becomes linearizable when a node outside the group sends it to the members', async () => {
     const ask = vi.fn(async () => ({ rows: [], more: false }))
-    const host = { member: { isGuest: true, state: 'removed' }, kv: { checkBuiltIn: () => {} }, guest: { ask } }
+    const host = { member: { isGuest: true, state: 'removed' }, kv: { checkBuiltIn: () => {} }, guest: { ask }, node: { clock: new ManualClock() }, operations: {}, options: {} }
     await new Cluster(host as unknown as ClusterHost).scan({ consistency: 'stale' })
     expect(ask).toHaveBeenCalledExactlyOnceWith(expect.objectContaining({ consistency: 'linearizable' }), expect.anything())
   })

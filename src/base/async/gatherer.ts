@@ -8,7 +8,25 @@ export interface GathererInit<I, K, O> {
   readonly send: (inputs: readonly I[], options: K, signal: AbortSignal | undefined) => Promise<ReadonlyArray<O | Error>>
   /** Returns the error for a caller that has given up a call that was sent. */
   readonly givenUp: (input: I, reason: unknown) => unknown
+  /** Default: the groups of a turn are sent at once. */
+  readonly dispatcher?: Dispatcher<I, K>
 }
+
+export interface GatheredCall<I> {
+  readonly input: I
+  readonly size: number
+  readonly signal: AbortSignal | undefined
+  readonly reject: (reason: unknown) => void
+}
+
+/** Calls that may be sent together. */
+export interface Group<I, K> { readonly options: K, readonly calls: ReadonlyArray<GatheredCall<I>> }
+
+/** Sends a group, and settles its calls. Resolves with whether it got a response, and never rejects. */
+export type SendGroup<I, K> = (group: Group<I, K>) => Promise<boolean>
+
+/** Decides when the groups of a turn are sent. It may split a group, and reject calls in place of sending them. */
+export interface Dispatcher<I, K> { dispatch: (groups: ReadonlyArray<Group<I, K>>, send: SendGroup<I, K>) => void }
 
 export interface CallOptions<K> {
   /** Only calls of the same kind are sent together. Calls of one kind have equal `options`. */
@@ -20,16 +38,16 @@ export interface CallOptions<K> {
 }
 
 /** A call of one caller. It is itself the listener of its abort signal, so that a call costs no closure. */
-class Call<I, K, O> {
+class Call<I, K, O> implements GatheredCall<I> {
   constructor (
-    readonly input: I, readonly signal: AbortSignal | undefined, readonly resolve: (output: O) => void,
+    readonly input: I, readonly size: number, readonly signal: AbortSignal | undefined, readonly resolve: (output: O) => void,
     readonly reject: (reason: unknown) => void, private readonly givenUp: GathererInit<I, K, O>['givenUp']
   ) {}
 
   handleEvent (): void { this.reject(this.givenUp(this.input, this.signal?.reason)) }
 }
 
-interface Group<I, K, O> { readonly kind: string, readonly options: K, readonly calls: Array<Call<I, K, O>>, bytes: number }
+interface OpenGroup<I, K, O> { readonly kind: string, readonly options: K, readonly calls: Array<Call<I, K, O>>, bytes: number }
 
 /**
  * Gathers the calls of a turn of the event loop and sends them together, because a request costs more than what is in it. Calls leave in
@@ -39,7 +57,7 @@ interface Group<I, K, O> { readonly kind: string, readonly options: K, readonly 
  * on. Otherwise each caller can give up alone, and the group goes on.
  */
 export class Gatherer<I, K, O> {
-  readonly #groups: Array<Group<I, K, O>> = []
+  readonly #groups: Array<OpenGroup<I, K, O>> = []
 
   constructor (private readonly init: GathererInit<I, K, O>) {}
 
@@ -47,11 +65,11 @@ export class Gatherer<I, K, O> {
     const { signal } = options
     if (signal?.aborted === true) return Promise.reject(signal.reason)
     return new Promise<O>((resolve, reject) => {
-      this.#groupFor(options).calls.push(new Call(input, signal, resolve, reject, this.init.givenUp))
+      this.#groupFor(options).calls.push(new Call(input, options.size, signal, resolve, reject, this.init.givenUp))
     })
   }
 
-  #groupFor ({ kind, options, size }: CallOptions<K>): Group<I, K, O> {
+  #groupFor ({ kind, options, size }: CallOptions<K>): OpenGroup<I, K, O> {
     const { clock, maxCalls, maxBytes } = this.init
     const last = this.#groups.at(-1)
     if (last !== undefined && last.kind === kind && last.calls.length < maxCalls && last.bytes + size <= maxBytes) {
@@ -65,15 +83,17 @@ export class Gatherer<I, K, O> {
   }
 
   #flush (): void {
-    for (const group of this.#groups.splice(0)) void this.#send(group)
+    const groups = this.#groups.splice(0)
+    if (this.init.dispatcher === undefined) for (const group of groups) void this.#send(group)
+    else this.init.dispatcher.dispatch(groups, group => this.#send(group))
   }
 
-  async #send ({ options, calls: all }: Group<I, K, O>): Promise<void> {
-    const calls = all.filter(({ signal, reject }) => {
+  async #send ({ options, calls: all }: Group<I, K>): Promise<boolean> {
+    const calls = (all as ReadonlyArray<Call<I, K, O>>).filter(({ signal, reject }) => {
       if (signal?.aborted === true) reject(signal.reason)
       return signal?.aborted !== true
     })
-    if (calls.length === 0) return
+    if (calls.length === 0) return false
     const shared = calls.every(({ signal }) => signal === calls[0].signal)
     if (!shared) for (const call of calls) call.signal?.addEventListener('abort', call)
     try {
@@ -84,8 +104,10 @@ export class Gatherer<I, K, O> {
         if (output instanceof Error) calls[i].reject(output)
         else calls[i].resolve(output)
       }
+      return true
     } catch (error) {
       for (const { reject } of calls) reject(error)
+      return false
     } finally {
       if (!shared) for (const call of calls) call.signal?.removeEventListener('abort', call)
     }

@@ -9,6 +9,7 @@ import { farewell } from '../../raft/quiesce.js'
 import { corruptError } from '../../storage/damage.js'
 import { peerOf } from '../../wire/link/member-id.js'
 import { PendingWrites } from '../loop/pending-writes.js'
+import { ApplyLag } from './apply-lag.js'
 import { ApplyQueue, SMALL_PAGE_BYTES } from './apply-queue.js'
 import { GroupMembers } from './group-members.js'
 import { GroupSnapshots, noRoomError } from './group-snapshots.js'
@@ -103,6 +104,7 @@ export class ActiveGroup {
   readonly writes: PendingWrites
   /** Whether the group is in the engine's queue of groups with work. The engine sets it. */
   turnRequested = false
+  readonly applyLag = new ApplyLag()
 
   readonly #host: GroupHost
   readonly #owner: ActiveGroupInit['owner']
@@ -506,6 +508,7 @@ export class ActiveGroup {
       this.#host.writes.add(this)
     }
     this.#applies.push(committed)
+    if (committed.length > 0) this.applyLag.committed(committed[committed.length - 1].index, this.#host.clock.now())
     if (reads.length > 0) this.#counters.reads += this.#reads.handleResults(reads, this.#applies.applied)
     for (const fetch of fetches) void this.#fetch(fetch)
     for (const member of snapshots) this.#host.sender.send(this.#snapshots, member)
@@ -534,7 +537,9 @@ export class ActiveGroup {
     this.#core.applied(index)
     // A node may have thousands of busy groups. And entries that stay for seconds reach V8's old generation.
     this.#core.dropSent()
-    this.#proposals.applied(entries, results, this.#host.clock.now())
+    const now = this.#host.clock.now()
+    this.applyLag.applied(index, now)
+    this.#proposals.applied(entries, results, now)
     if (this.#proposals.queued > 0) this.requestTurn()
     this.#counters.reads += this.#reads.applied(index)
     // Report the new leader only now. Before, its state may lack writes that the previous leader acknowledged, and programs that learn who

@@ -48,6 +48,8 @@ export interface GroupHandle {
   readIndex: (options?: WaitOptions & { lease?: boolean }) => Promise<number>
   /** Highest index that a leader has confirmed for a recent read, or 0. A member that has applied less is behind a working leader. */
   readonly confirmedReadIndex: number
+  /** Time from the commit of the last applied entry until it was applied, in ms. */
+  readonly lastApplyLagMs: number
   /** Changes the members, the policy or the command set. Resolves with the index of the change once it is committed. Leader only. */
   changeMembers: (changes: readonly MemberChange[], options?: ConfigurationOptions) => Promise<number>
   /** Appends a mark (see `GroupInit.onMark`). Resolves with its index once it is applied on this node. Leader only. */

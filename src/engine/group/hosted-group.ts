@@ -54,6 +54,7 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
   get namespace (): string { return this.#init.namespace }
   get failure (): Error | undefined { return this.#active?.failure }
   get confirmedReadIndex (): number { return this.#active?.confirmedReadIndex ?? 0 }
+  get lastApplyLagMs (): number { return this.#active?.applyLag.lastMs ?? 0 }
   get closed (): boolean { return this.#peek(core => core.closed) }
 
   propose (commands: readonly Uint8Array[], { signal, waitMs }: ProposeOptions = {}): Promise<ProposalResult[]> {
@@ -111,6 +112,7 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
     return {
       ...this.#counters,
       applyLatency: { counts: [...this.#latency.counts], sum: this.#latency.sum },
+      applyLagMs: this.#active?.applyLag.oldestMs(this.#host.clock.now()) ?? 0,
       logBytes: storage.logBytes,
       appliedIndex: machine.appliedIndex,
       durableIndex: machine.durableIndex

@@ -22,6 +22,7 @@ import type { Attempt } from '../protocol/retry.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Join, RequestBody, Response } from '../../wire/index.js'
 import type { AbortOptions } from '../../base/async/signals.js'
+import type { LoadCounters } from '../../base/load/work-queue.js'
 import type { Log } from '../../base/log.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -64,6 +65,8 @@ export interface ClientInit {
   /** Signs this node's own request to join, for `joinVoter`. */
   readonly signJoin: (group: CurrentGroup, incarnation: string | undefined) => Promise<Join>
   readonly log: Log
+  /** Counts the calls that wait or are refused because of an overload. */
+  readonly counters?: LoadCounters | undefined
   readonly onClose?: () => void
   /** Makes requests wait for a group that is still forming, and reports that wait. Default: the wait counts towards their timeout. */
   readonly formingNotice?: FormingNotice | undefined
@@ -113,8 +116,11 @@ export class ClientRequests {
   /** The leader that the client is connecting to. It tries no more often than every {@link FOLLOW_AGAIN_MS}. */
   #following: { name: string, until: number } | undefined
   #mustCheckMembers: boolean
+  /** Number of requests that wait for a group of which a peer has said that it is forming. */
+  #awaitingGroup = 0
 
-  constructor (private readonly init: ClientInit) {
+  /** `onShortcut` is called when the client turns from a member that forwards its requests to the leader. */
+  constructor (private readonly init: ClientInit, private readonly onShortcut?: () => void) {
     this.#mustCheckMembers = init.options.accessToken !== undefined
     const { namespace, port, clock, random, options, trusts = trustedPeers(options) } = init
     const clusterId = init.clusterId ?? (options.clusterId === undefined ? undefined : fromString(options.clusterId, 'base16'))
@@ -132,6 +138,8 @@ export class ClientRequests {
 
   /** Cluster id of the client's group. Undefined until a peer has named it. */
   get clusterId (): Uint8Array | undefined { return this.#group.id }
+
+  get isForming (): boolean { return this.#awaitingGroup > 0 }
 
   get isDeleted (): boolean { return this.#group.isDeleted }
 
@@ -206,6 +214,7 @@ export class ClientRequests {
         if (this.#group.id === undefined) await this.#meetGroup(peer, Math.min(remainingMs, attemptMs), signal)
       } catch (error) {
         if (!(error instanceof NotFormedError)) throw error
+        if (forming === undefined) this.#awaitingGroup++
         forming = error
         await pause(clock, FORMING_POLL_MS, signal ?? this.signal)
       }
@@ -213,6 +222,7 @@ export class ClientRequests {
     try {
       while (this.#group.id === undefined) await this.#retry(what, meet, requestMs, options)
     } finally {
+      if (forming !== undefined) this.#awaitingGroup--
       waiting?.cancel()
     }
   }
@@ -327,9 +337,11 @@ export class ClientRequests {
     const leader = peerIdOrNone(name)
     if (leader === undefined) return
     this.#following = { name, until: now + FOLLOW_AGAIN_MS }
-    this.#finder.reach(leader, via).then(
-      reached => { if (reached) this.routing.leads(leader) },
-      () => { /* the member goes on forwarding */ })
+    this.#finder.reach(leader, via).then(reached => {
+      if (!reached) return
+      this.routing.leads(leader)
+      this.onShortcut?.()
+    }, () => { /* the member goes on forwarding */ })
   }
 
   async #find (ms: number, signal: AbortSignal | undefined, at?: PeerId | Multiaddr): Promise<PeerId> {

@@ -35,6 +35,7 @@ import type {
   ReadOptions, SessionOptions, Verification, VerifyOptions, VoteResult
 } from '../../api/api.js'
 import type { QuotaOptions, QuotaStatus } from '../../api/quota.js'
+import type { BacklogContext } from '../handle/backlog.js'
 import type { AskOptions, HandleContext, ProposeOptions } from '../handle/handle.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { Answer, Freshness, Query, QueryType } from '../protocol/queries.js'
@@ -75,16 +76,22 @@ export class Client extends KvHandle implements ClientApi {
     super()
     const { clock, random, newId, log, self, work } = init
     this.namespace = init.namespace
-    this.#requests = new ClientRequests(init)
+    this.#requests = new ClientRequests(init, () => { this.#writes.drain() })
     const { signal, routing } = this.#requests
     this.context = {
       self, clock, random, newId, log, work, signal, checkPeer: peer => { this.#chosen(peer) }, whyUnserved: () => routing.report()
     }
-    const { namespace } = this
-    this.#writes = new GatheredWrites({
-      namespace, clock, send: (what, command, options) => this.send(what, command, true, options), onBundle: freeWhenWritten
-    })
-    this.#reads = new GatheredReads(clock, <K extends QueryType>(query: Query<K>, options: AskOptions) => this.#ask(query, options))
+    const backlog: BacklogContext = {
+      clock,
+      namespace: this.namespace,
+      requestMs: init.options.requestMs,
+      counters: init.counters ?? { waitingCalls: 0, refusedCalls: 0 },
+      isClosed: () => signal.aborted,
+      isForming: () => this.#requests.isForming,
+      whyUnserved: () => routing.report()
+    }
+    this.#writes = new GatheredWrites({ ...backlog, send: (...write) => this.send(...write), onBundle: freeWhenWritten })
+    this.#reads = new GatheredReads(backlog, (query, options) => this.#ask(query, options))
   }
 
   get clusterId (): string | undefined {
@@ -102,7 +109,7 @@ export class Client extends KvHandle implements ClientApi {
     warnOfIgnored(options, 'apply', [...CALL_OPTIONS, 'timeoutMs'])
     if (!(command instanceof Uint8Array)) throw new InvalidArgumentError('The command must be a Uint8Array')
     // Copied, because it may be sent later or again, and the caller may reuse its buffer.
-    return await this.send('apply', new Uint8Array(command), false, options)
+    return await this.#writes.apply(new Uint8Array(command), options)
   }
 
   propose (what: string, command: Uint8Array, options?: ProposeOptions): Promise<Proposed> {
@@ -125,8 +132,7 @@ export class Client extends KvHandle implements ClientApi {
 
   async ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
     this.context.signal.throwIfAborted()
-    if (query.type === 'row') return await this.#reads.ask(query as Query<'row'>, options) as Answer<K>
-    return await this.#ask(query, options)
+    return await this.#reads.ask(query, options)
   }
 
   #ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {

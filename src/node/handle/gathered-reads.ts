@@ -1,17 +1,17 @@
 import { Gatherer } from '../../base/async/gatherer.js'
 import { asError } from '../../errors.js'
 import { withRefused } from '../protocol/refused-items.js'
+import { ONE_UNIT } from '../protocol/write-load.js'
+import { Backlog } from './backlog.js'
+import { SingleRequests } from './single-requests.js'
+import type { BacklogContext } from './backlog.js'
 import type { AskOptions } from './handle.js'
-import type { Clock } from '../../base/async/clock.js'
-import type { Answer, Query, RequiredFreshness } from '../protocol/queries.js'
+import type { WindowLimits } from '../../base/load/work-window.js'
+import type { Answer, Query, QueryType, RequiredFreshness } from '../protocol/queries.js'
 
 type Shared = RequiredFreshness & Pick<AskOptions, 'timeoutMs' | 'peer'>
 
-/** Sends a query of one key, or of many. */
-export interface SendRead {
-  (query: Query<'row'>, options: AskOptions): Promise<Answer<'row'>>
-  (query: Query<'rowsOf'>, options: AskOptions): Promise<Answer<'rowsOf'>>
-}
+export type SendRead = <K extends QueryType>(query: Query<K>, options?: AskOptions) => Promise<Answer<K>>
 
 /**
  * Maximum number of keys in one request. With hundreds in one, the caller and the member would wait for each other: one works only while
@@ -20,25 +20,42 @@ export interface SendRead {
 const MAX_KEYS = 64
 /** Maximum bytes of the keys in one request. */
 const MAX_KEY_BYTES = 1 << 20
+/** Unanswered reads of keys. */
+const KEYS_WINDOW: WindowLimits = { least: 256, first: 2_048, most: 16_384, delayMs: 100 }
+/** Unanswered queries of one other type. The first window has as many as a member reads pages for one peer at a time. */
+const QUERIES_WINDOW: WindowLimits = { least: 36, first: 144, most: 4_608, delayMs: 100 }
 
-/** Sends the reads of single keys of a turn together, which needs one read index. Reads with different options do not share a request. */
+/**
+ * Sends the reads of single keys of a turn together, which needs one read index. Reads with different options do not share a request.
+ *
+ * Queries wait in one backlog for each type and consistency, so that a stale read does not wait for one that needs a leader. Renewals and
+ * long polls never wait.
+ */
 export class GatheredReads {
-  readonly #gatherer: Gatherer<Uint8Array, Shared, Answer<'row'>>
+  readonly #keys: Partial<Record<string, Gatherer<Uint8Array, Shared, Answer<'row'>>>> = {}
+  readonly #queries: Partial<Record<string, SingleRequests>> = {}
 
-  constructor (clock: Pick<Clock, 'setImmediate'>, private readonly send: SendRead) {
-    this.#gatherer = new Gatherer({
-      clock,
+  constructor (private readonly context: BacklogContext, private readonly send: SendRead) {}
+
+  ask<K extends QueryType> (query: Query<K>, options: AskOptions = {}): Promise<Answer<K>> {
+    if (query.type === 'row') return this.#askRow(query as Query<'row'>, options) as Promise<Answer<K>>
+    if (query.type === 'keepAlive' || 'waitMs' in query) return this.send(query, options)
+    const kind = 'consistency' in query ? `${query.type} ${query.consistency}` : query.type
+    return (this.#queries[kind] ??= new SingleRequests(this.context, QUERIES_WINDOW)).run(limits => this.send(query, limits), options)
+  }
+
+  #askRow ({ key, consistency, maxAge }: Query<'row'>, { signal, timeoutMs, peer }: AskOptions): Promise<Answer<'row'>> {
+    const gatherer = this.#keys[consistency] ??= new Gatherer({
+      dispatcher: new Backlog<Uint8Array, Shared>(this.context, { window: KEYS_WINDOW, loadOf: () => ONE_UNIT }),
+      clock: this.context.clock,
       maxCalls: MAX_KEYS,
       maxBytes: MAX_KEY_BYTES,
       send: (keys, shared, signal) => this.#send(keys, shared, signal),
       givenUp: (_key, reason) => reason
     })
-  }
-
-  ask ({ key, consistency, maxAge }: Query<'row'>, { signal, timeoutMs, peer }: AskOptions = {}): Promise<Answer<'row'>> {
     const isPlain = timeoutMs === undefined && peer === undefined && consistency !== 'bounded'
-    const kind = isPlain ? consistency : `${consistency} ${maxAge} ${timeoutMs} ${String(peer)}`
-    return this.#gatherer.call(key, { kind, options: { consistency, maxAge, timeoutMs, peer }, size: key.byteLength, signal })
+    const kind = isPlain ? '' : `${maxAge} ${timeoutMs} ${String(peer)}`
+    return gatherer.call(key, { kind, options: { consistency, maxAge, timeoutMs, peer }, size: key.byteLength, signal })
   }
 
   async #send (

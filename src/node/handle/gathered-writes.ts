@@ -4,17 +4,21 @@ import { Gatherer } from '../../base/async/gatherer.js'
 import { encodeBundle, MAX_BUNDLE_BYTES, MAX_BUNDLE_COMMANDS } from '../../machine/index.js'
 import { givenUpError, resultsIn, unreadableResult } from '../protocol/kv-results.js'
 import { withRefused } from '../protocol/refused-items.js'
+import { PendingCommand } from '../protocol/pending-write.js'
+import { loadOfCommand, loadOfMachineCommand } from '../protocol/write-load.js'
+import { Backlog } from './backlog.js'
+import { SingleRequests } from './single-requests.js'
+import type { BacklogContext } from './backlog.js'
 import type { ProposeOptions } from './handle.js'
-import type { Clock } from '../../base/async/clock.js'
+import type { WindowLimits } from '../../base/load/work-window.js'
+import type { Load } from '../protocol/write-load.js'
 import type { Proposed } from '../protocol/proposed.js'
 
-interface Write { readonly what: string, readonly command: Uint8Array }
+interface Write { readonly what: string, readonly command: Uint8Array, readonly load: Load }
 
-export interface GatheredWritesInit {
-  readonly namespace: string
-  readonly clock: Pick<Clock, 'setImmediate'>
-  /** Sends a command, or a bundle of them. */
-  readonly send: (what: string, command: Uint8Array, options: ProposeOptions) => Promise<Proposed>
+export interface GatheredWritesInit extends BacklogContext {
+  /** Sends a command, or a bundle of them. `kv`: it is one for the key-value store. */
+  readonly send: (what: string, command: Uint8Array, kv: boolean, options: ProposeOptions) => Promise<Proposed>
   /** Called with each new bundle before it is sent. */
   readonly onBundle?: (bundle: Uint8Array) => void
 }
@@ -22,6 +26,8 @@ export interface GatheredWritesInit {
 /** The most bytes that a bundle adds to a command. */
 const LENGTH_BYTES = 4
 const PLAIN: ProposeOptions = {}
+/** Unanswered writes of a handle. The largest window has fewer requests than a member accepts from one peer. */
+const WINDOW: WindowLimits = { least: 512, first: 4_096, most: 49_152, delayMs: 200 }
 
 /**
  * Sends the writes of a turn as one bundle: one request, one log entry and one response. Each write has a result or an error of its own.
@@ -29,13 +35,17 @@ const PLAIN: ProposeOptions = {}
  */
 export class GatheredWrites {
   readonly #gatherer: Gatherer<Write, ProposeOptions, Proposed>
+  readonly #backlog: Backlog<Write, ProposeOptions>
+  #machineCommands: SingleRequests | undefined
   /** Number of writes that had to travel alone or last. */
   #alone = 0
   /** Changes after a write that must be the last of its bundle. */
   #round = ''
 
   constructor (private readonly init: GatheredWritesInit) {
+    this.#backlog = new Backlog(init, { window: WINDOW, loadOf: ({ load }) => load })
     this.#gatherer = new Gatherer({
+      dispatcher: this.#backlog,
       clock: init.clock,
       maxCalls: MAX_BUNDLE_COMMANDS,
       maxBytes: MAX_BUNDLE_BYTES,
@@ -46,10 +56,11 @@ export class GatheredWrites {
 
   propose (what: string, command: Uint8Array, options: ProposeOptions = {}): Promise<Proposed> {
     const { signal, timeoutMs, attemptMs, forward, peer, alone, last } = options
-    const round = this.#round
+    const load = loadOfCommand(new PendingCommand(command))
+    const round = load.priority === 'cron' ? 'cron' : this.#round
     if (last === true) this.#round = `round ${++this.#alone}`
     const isPlain = timeoutMs === undefined && attemptMs === undefined && forward === undefined && peer === undefined
-    return this.#gatherer.call({ what, command }, {
+    return this.#gatherer.call({ what, command, load }, {
       kind: alone === true ? `alone ${++this.#alone}` : isPlain ? round : `${round} ${timeoutMs} ${attemptMs} ${forward} ${String(peer)}`,
       options: isPlain ? PLAIN : { timeoutMs, attemptMs, forward, peer },
       size: command.byteLength + LENGTH_BYTES,
@@ -57,13 +68,26 @@ export class GatheredWrites {
     })
   }
 
+  /** Sends a command for a program's own state machine. It shares no bundle, because it sees the index of its entry. */
+  apply (command: Uint8Array, options: ProposeOptions = {}): Promise<Proposed> {
+    this.#machineCommands ??= new SingleRequests(this.init, WINDOW)
+    const send = (limits: ProposeOptions): Promise<Proposed> => this.init.send('apply', command, false, limits)
+    return this.#machineCommands.run(send, options, loadOfMachineCommand(command), command.byteLength)
+  }
+
+  /** Lets later writes wait for those in flight. Call it when they will take a shorter path, on which they could overtake them. */
+  drain (): void {
+    this.#backlog.drain()
+    this.#machineCommands?.drain()
+  }
+
   async #send (writes: readonly Write[], options: ProposeOptions): Promise<ReadonlyArray<Proposed | Error>> {
     const { what, command } = writes[0]
-    if (writes.length === 1) return [await this.init.send(what, unshared(command), options)]
+    if (writes.length === 1) return [await this.init.send(what, unshared(command), true, options)]
     const name = writes.every(write => write.what === what) ? what : 'a write'
     const bundle = copyCommands(writes.map(({ command }) => command), encodeBundle)
     this.init.onBundle?.(bundle)
-    const { index, result, refused } = await this.init.send(name, bundle, options)
+    const { index, result, refused } = await this.init.send(name, bundle, true, options)
     const all = withRefused(resultsIn(result).map((result): Proposed => ({ index, result })), refused)
     if (all.length !== writes.length) throw unreadableResult(`${all.length} results for ${writes.length} commands`)
     return all

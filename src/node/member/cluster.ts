@@ -41,6 +41,7 @@ import type {
   RoleOptions, Session, SessionOptions, Verification, VerifyOptions, VoteResult, WriteOptions
 } from '../../api/api.js'
 import type { QuotaOptions, QuotaStatus } from '../../api/quota.js'
+import type { BacklogContext } from '../handle/backlog.js'
 import type { AskOptions, HandleContext, ProposeOptions } from '../handle/handle.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { SessionInit } from '../handle/session.js'
@@ -102,7 +103,7 @@ export class Cluster extends KvHandle implements ClusterApi {
 
   protected get context (): HandleContext {
     const { member: { signal }, node: { clock, random, newId, self, work }, log, options } = this.host
-    const whyUnserved = (): string => this.#member.leader === undefined ? this.#member.leaderless().message : ''
+    const whyUnserved = (): string => this.#whyLeaderless()
     return { self: self.toString(), clock, random, newId, log, work, signal, maxOperations: options.limits.batch, whyUnserved }
   }
 
@@ -125,7 +126,7 @@ export class Cluster extends KvHandle implements ClusterApi {
     // Copied before the first wait, because the caller may reuse its buffer as soon as this call returns.
     const own = copyOf(command)
     if (this.#isStarting) await this.#whenStarted(options)
-    return await this.host.operations.propose(PendingWrite.of(own), false, this.#requestOptions(options))
+    return await this.#writes.apply(own, options)
   }
 
   async propose (what: string, command: Uint8Array, options?: ProposeOptions): Promise<Proposed> {
@@ -141,8 +142,7 @@ export class Cluster extends KvHandle implements ClusterApi {
     // A member serves these from its own disk, without a leader.
     const isLocal = query.type === 'changes' || ('consistency' in query && query.consistency === 'stale')
     if (isLocal ? this.#member.isForming : this.#isStarting) await this.#whenStarted(options)
-    if (query.type === 'row') return await this.#reads.ask(query as Query<'row'>, options) as Answer<K>
-    return await this.#ask(query, options)
+    return await this.#reads.ask(query, options)
   }
 
   async #ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
@@ -324,7 +324,7 @@ export class Cluster extends KvHandle implements ClusterApi {
     const pendingMerges = accepts.length === 0 ? {} : { pendingMerges: accepts }
     const quota = this.localQuota()
     const optional = { ...pendingMerges, ...quota.usage === undefined ? {} : { quota }, ...this.#soundness() }
-    return { ...stats, ...optional, atRest, setAside, servedThrough: route.servedThrough?.toString() }
+    return { ...stats, ...optional, ...this.host.operations.counters, atRest, setAside, servedThrough: route.servedThrough?.toString() }
   }
 
   async dropSetAside (incarnation?: string): Promise<void> {
@@ -379,20 +379,23 @@ export class Cluster extends KvHandle implements ClusterApi {
   }
 
   get #writes (): GatheredWrites {
-    const { namespace, host: { node: { clock }, operations } } = this
+    const { operations } = this.host
     return this.#madeWrites ??= new GatheredWrites({
-      namespace,
-      clock,
-      send: async (_what, bytes, options) => await operations.propose(PendingWrite.of(bytes), true, this.#requestOptions(options))
+      ...this.#backlogContext,
+      send: async (_what, bytes, kv, options) => await operations.propose(PendingWrite.of(bytes), kv, this.#requestOptions(options))
     })
   }
 
   get #reads (): GatheredReads {
-    const { clock } = this.host.node
-    return this.#madeReads ??= new GatheredReads(clock, async <K extends QueryType>(query: Query<K>, options: AskOptions) => {
-      return await this.#ask(query, options)
-    })
+    return this.#madeReads ??= new GatheredReads(this.#backlogContext, async (query, options) => await this.#ask(query, options))
   }
+
+  get #backlogContext (): BacklogContext {
+    const { namespace, host: { member, node: { clock }, operations: { counters }, options: { requestMs } } } = this
+    return { namespace, clock, requestMs, counters, isClosed: () => member.isStopping, whyUnserved: () => this.#whyLeaderless() }
+  }
+
+  #whyLeaderless (): string { return this.#member.leader === undefined ? this.#member.leaderless().message : '' }
 
   async #changePolicy (edit: PolicyEdit, options: ChangeOptions | undefined): Promise<void> {
     const expectedIndex = checkExpectedIndex(options)

@@ -18,6 +18,8 @@ export class PendingCommand {
 }
 
 const NONE: readonly RefusedItem[] = []
+/** Such a bundle is checked at once, so that a quiet caller does not wait for the checks of a flood. */
+const SMALL_BUNDLE = { commands: 16, bytes: 4_096 }
 
 /**
  * A write under way: the commands that go on, and the refusals of the others. A single command is a list of one, and its refusal is thrown.
@@ -89,7 +91,7 @@ export class PendingWrite {
 
   /** Like {@link check}, but lets other work run during a large bundle. Returns a promise only if it had to wait. */
   checkInTurns (check: Check<PendingCommand>, slice: TimeSlice): PendingWrite | Promise<PendingWrite> {
-    if (!this.isBundle) return this.check(check)
+    if (!this.isBundle || this.#isSmall) return this.check(check)
     const checked = partitionInTurns(this.commands, check, slice)
     return checked instanceof Promise ? checked.then(rest => this.#with(rest)) : this.#with(checked)
   }
@@ -111,6 +113,8 @@ export class PendingWrite {
   settle (done: Proposed = { index: 0, result: this.bytes }): Proposed {
     return this.refused.length === 0 ? done : { ...done, refused: bothRefused(this.refused, done.refused) }
   }
+
+  get #isSmall (): boolean { return this.bytes.byteLength <= SMALL_BUNDLE.bytes && this.commands.length <= SMALL_BUNDLE.commands }
 
   #with ({ accepted, refused }: Partition<PendingCommand>): PendingWrite {
     return refused.length === 0 ? this : new PendingWrite(accepted, true, bothRefused(this.refused, refused))

@@ -12,7 +12,12 @@ const RETRY = { minMs: 5, maxMs: 250 }
 const KEY_TRIES = 3
 /** Last part of its timeout in which a write is not sent to a busy group again. Its outcome would likely be unknown, and not refused. */
 const TOO_LATE_PART = 1 / 4
-/** The same after any other refusal, with an upper limit in ms. */
+/**
+ * A write that has waited for this part of its timeout in a queue, and was refused there, is not sent again. Later writes of its handle,
+ * such as the release of its lock, have waited behind it and go on now.
+ */
+const HELD_PART = 2 / 5
+/** Like {@link TOO_LATE_PART} after any other refusal, with an upper limit in ms. */
 const LAST_MOMENT = { part: 1 / 20, maxMs: 500 }
 
 /** A message with more characters, such as one with advice, is not repeated in the list of the peers that were tried. */
@@ -46,11 +51,13 @@ function retryAfter<T> (firstFailure: unknown, attempt: Attempt<T>, endsAt: numb
   let last: RaftMeshError | undefined
   let best: { error: RaftMeshError, rank: number } | undefined
   let keyless = 0
+  let attemptAt = endsAt - timeoutMs
   return retry(async () => {
     if (last === undefined) throw firstFailure
     const left = endsAt - clock.now()
     const tooLateMs = last instanceof BusyError ? timeoutMs * TOO_LATE_PART : Math.min(timeoutMs * LAST_MOMENT.part, LAST_MOMENT.maxMs)
     if (options.write && left < tooLateMs) throw last
+    attemptAt = clock.now()
     return await attempt(left)
   }, {
     clock, random, signal,
@@ -59,6 +66,7 @@ function retryAfter<T> (firstFailure: unknown, attempt: Attempt<T>, endsAt: numb
       const error = checkAgain(failure, options)
       // A single peer may have the wrong key. If several refuse this node's key, it is wrong here, and waiting does not help.
       if (error instanceof EncryptionKeyError && ++keyless === KEY_TRIES) throw error
+      if (options.write && error instanceof BusyError && clock.now() - attemptAt >= timeoutMs * HELD_PART) throw error
       last = error
       const rank = rankOf(error, clock.now() >= endsAt)
       if (best === undefined || rank >= best.rank) best = { error, rank }

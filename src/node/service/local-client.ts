@@ -9,7 +9,7 @@ import type { RequestSender } from '../member/requests/command-handlers.js'
 import type { NodeContext } from '../peers/node-context.js'
 import type { Request, Response } from '../../wire/index.js'
 
-export interface LocalClientInit extends Pick<ClientInit, 'namespace' | 'clusterId' | 'onClose'> {
+export interface LocalClientInit extends Pick<ClientInit, 'namespace' | 'clusterId' | 'counters' | 'onClose'> {
   readonly node: Pick<NodeContext, 'self' | 'clock' | 'random' | 'newId' | 'logger'>
   /** Peer id or token whose rights decide. */
   readonly principal: string
@@ -24,10 +24,11 @@ const REQUEST_MS = 10_000
  * Creates a client whose requests are all served by this node, as if `principal` had sent them. The node forwards them like those of a
  * peer, so the leader checks the rights, too.
  */
-export function makeLocalClient ({ node, principal, serve, namespace, clusterId, onClose }: LocalClientInit): Client {
+export function makeLocalClient ({ node, principal, serve, namespace, clusterId, counters, onClose }: LocalClientInit): Client {
   return new Client({
     namespace,
     clusterId,
+    counters,
     onClose,
     options: resolveClientOptions({ timeouts: { request: REQUEST_MS, attempt: REQUEST_MS } }),
     port: {

@@ -61,6 +61,7 @@ import { checkBackupPlace } from '../../api/backup-options.js'
 import { checkPeer, resolveClientOptions, resolveInit, resolveJoinOptions, SPACE_OVERRIDES } from '../../api/options.js'
 import { checkNamespace } from '../../api/validate.js'
 import { isTokenName } from '../access/policy.js'
+import type { LoadCounters } from '../../base/load/work-queue.js'
 import type { CommandPort } from '../protocol/requests.js'
 import type {
   Client as ClientApi, ClientOptions, Cluster, JoinOptions, LeaveOptions, NodeStats, Raft, RaftEvents, RaftInit
@@ -133,6 +134,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   /** The namespaces that `join` was ever called for, and whether that call is still running. */
   readonly #isLoading = new Map<string, boolean>()
   readonly pools = new NodePools()
+  readonly #clientLoad: LoadCounters = { waitingCalls: 0, refusedCalls: 0 }
   readonly #clients = new Set<Client>()
   /** Clients that rest are here instead, so that they go once the program has dropped them. */
   readonly #restingClients = new WeakMembers<Client>()
@@ -566,6 +568,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       namespace,
       clusterId: guest?.clusterId,
       trusts: guest?.trusts,
+      counters: this.#clientLoad,
       options: resolved,
       // A timeout that the program has chosen also limits the wait for the group.
       formingNotice: options?.timeouts?.request === undefined ? node.formingNotice : undefined,
@@ -636,7 +639,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         watches: node.polls.waiting,
         watchesRefused: node.polls.refused,
         scans: node.scans.waiting,
-        scansRefused: node.scans.refused
+        scansRefused: node.scans.refused,
+        ...this.#clientLoad
       }
     }
   }
@@ -664,6 +668,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       node,
       serve,
       namespace,
+      counters: this.#clientLoad,
       principal: isTokenName(principal) ? principal : checkPeer(principal, 'principal').toString(),
       clusterId: host.member.groupId,
       onClose: () => { this.#clients.delete(client) }

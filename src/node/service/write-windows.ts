@@ -69,7 +69,7 @@ export class WriteWindows {
       deadlines: this.deadlines,
       ms: waitMs,
       signal,
-      late: () => new BusyError(`${target} has not answered earlier writes of ${window.bytes} bytes yet: send fewer at a time`),
+      late: () => new BusyError(`${target} is overloaded, and has not answered earlier writes of ${window.bytes} bytes: send fewer`),
       aborted: cause => new RequestLostError('the request was aborted before it was sent', false, { cause })
     })
   }

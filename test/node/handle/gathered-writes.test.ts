@@ -6,6 +6,7 @@ import { GatheredReads } from '../../../src/node/handle/gathered-reads.js'
 import { GatheredWrites } from '../../../src/node/handle/gathered-writes.js'
 import { bothRefused, partition, partitionInTurns, withRefused } from '../../../src/node/protocol/refused-items.js'
 import { TimeSlice } from '../../../src/base/async/time-slice.js'
+import { backlogContext } from '../support/backlog-context.js'
 import { ManualClock } from '../support/manual-clock.js'
 import type { SendRead } from '../../../src/node/handle/gathered-reads.js'
 import type { Answer, Query } from '../../../src/node/protocol/queries.js'
@@ -56,8 +57,7 @@ describe('the writes of a turn', () => {
     const clock = new ManualClock()
     const sent: Array<[string, string[]]> = []
     const writes = new GatheredWrites({
-      namespace: '/raft/t',
-      clock,
+      ...backlogContext(clock),
       send: async (what, command) => {
         sent.push([what, isBundle(command) ? decodeBundle(command).map(text) : [text(command)]])
         return answer(command)
@@ -121,20 +121,20 @@ describe('the reads of a turn', () => {
       const at = query.keys.slice(0, 3).findIndex(key => text(key) === 'x')
       return { rows: found.map(row), revision: 3, age: 0, refused: at < 0 ? [] : [{ position: at, failure: { name: 'NotAuthorizedError', message: 'no' } }] }
     }
-    const reads = new GatheredReads(clock, send as SendRead)
+    const reads = new GatheredReads(backlogContext(clock), send as SendRead)
     const get = async (key: string, consistency: 'linearizable' | 'stale' = 'linearizable'): Promise<string> => text((await reads.ask({ type: 'row', key: bytes(key), consistency, maxAge: 0 })).row?.value ?? bytes('none'))
     const calls = outcomes(['a', 'b', 'x', 'c', 'd'].map(async key => await get(key)))
     const stale = get('e', 'stale')
     await clock.advance(0)
     expect(await calls).toEqual(['a', 'b', 'NotAuthorizedError', 'c', 'd'])
     expect(await stale).toBe('e')
-    expect(sent).toEqual([['a', 'b', 'x', 'c', 'd'], ['e'], ['c', 'd']])
+    expect(sent).toEqual([['a', 'b', 'x', 'c', 'd'], ['c', 'd'], ['e']])
   })
 
   it('travel in several requests if they are many, so that the first ones have their rows early', async () => {
     const clock = new ManualClock()
     const sent: number[] = []
-    const reads = new GatheredReads(clock, (async (query: Query<'rowsOf'>) => {
+    const reads = new GatheredReads(backlogContext(clock), (async (query: Query<'rowsOf'>) => {
       sent.push(query.keys.length)
       return { rows: query.keys.map(() => undefined), revision: sent.length, age: 0, refused: [] }
     }) as unknown as SendRead)
@@ -147,7 +147,7 @@ describe('the reads of a turn', () => {
   it('have their rows even if a later response is lost', async () => {
     const clock = new ManualClock()
     let responses = 0
-    const reads = new GatheredReads(clock, (async () => {
+    const reads = new GatheredReads(backlogContext(clock), (async () => {
       if (++responses > 1) throw new BusyError('later')
       return { rows: [undefined], revision: 3, age: 0, refused: [] }
     }) as unknown as SendRead)

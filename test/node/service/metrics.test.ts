@@ -18,7 +18,7 @@ const counters = raftMetrics(source).filter(({ isCounter }) => isCounter).map(({
 
 /** Returns statistics in which every counter has the value `count`. */
 function counted (namespace: string, count: number): ClusterStats {
-  const counts = { elections: count, leaderChanges: count, snapshotsTaken: count, snapshotsInstalled: count, repairs: count }
+  const counts = { elections: count, refusedCalls: count, leaderChanges: count, snapshotsTaken: count, snapshotsInstalled: count, repairs: count }
   return { ...emptyStats(namespace, 'leader'), ...counts, leader: 'a', term: count, faultTolerance: -1 }
 }
 
@@ -60,7 +60,7 @@ describe.each([
 ])('the metrics in %s', (_name, connect) => {
   it('count each event once, however often they are scraped', async () => {
     const scrape = connect()
-    expect(counters).toHaveLength(6)
+    expect(counters).toHaveLength(7)
     for (const count of [1, 1, 1, 1, 1, 3, 3]) {
       namespaces = [counted('/raft/a', count), counted('/raft/b', 0)]
       for (const found of await Promise.all([scrape(), scrape()])) {

@@ -3,6 +3,7 @@ import {
 } from '../../../errors.js'
 import { encodeSnapshotFacts } from '../../../backup/backup.js'
 import { equalBytes } from '../../../base/bytes.js'
+import { commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
 import { checkIncarnation, decodeChanges } from '../membership/member-changes.js'
 import { guestError } from '../member-state.js'
 import { answerForPool } from './pool-requests.js'
@@ -257,13 +258,16 @@ async function proposeToKv (host: RequestHost, bytes: Uint8Array, options: Reque
   // that still has leases may want to give them up.
   if ((host.kv.state?.leasesOf(by) ?? 0) === 0) access.check(by, [{ role: 'write', some: 'write' }])
   const checks = new WriteChecks(host, by)
-  const checking = checks.check(bytes, options)
+  const checking = host.operations.arrivals.inTurn(by, checks.check(bytes, options))
   const write = checking instanceof Promise ? await checking : checking
   host.workers.serves(by)
   if (write.commands.length === 0) return answerToWrite(host, write.settle())
   const leaseOwner = checks.grantsLease ? access.ownerFor(by) : undefined
-  // An older leader refuses a peer that has lost its role. So this member forwards what the peer gives up in its own name.
-  const checked = checks.givingUp === write.commands.length ? { ...options, origin: undefined } : options
+  // An older leader refuses a peer that has lost its role. So this member forwards what the peer gives up in its own name. A newer leader
+  // must know the caller, to keep its writes in order.
+  const isInOwnName = checks.givingUp === write.commands.length && !host.member.leading &&
+    commandSetOf(host.member.group?.status().configuration ?? {}) < NEEDED_SETS.givingUp
+  const checked = isInOwnName ? { ...options, origin: undefined } : options
   const done = await host.operations.propose(write, true, leaseOwner === undefined ? checked : { leaseOwner, ...checked })
   return answerToWrite(host, fitResults(done))
 }

@@ -9,6 +9,8 @@ import { timeLimit } from '../../../base/async/signals.js'
 import { NEEDED_SETS } from '../../../base/command-set.js'
 import { takesSpace } from '../../../machine/index.js'
 import { withoutResults } from '../../../machine/kv/definitions/dropped-results.js'
+import { Admission } from './admission.js'
+import { ArrivalOrder } from './arrival-order.js'
 import { CatchUp } from './catch-up.js'
 import { checkKnown } from './command-gate.js'
 import { SharedReads } from './shared-reads.js'
@@ -27,6 +29,7 @@ import { withQuotaErrors } from '../../protocol/quota-results.js'
 import { QUEUED_PART, requireField } from '../../protocol/requests.js'
 import { CutOffError, NotMemberError, refusalOf, retryRequest } from '../../protocol/retry.js'
 import { verificationOf } from '../../protocol/verification.js'
+import type { LoadCounters } from '../../../base/load/work-queue.js'
 import type { LeaderRoute } from './leader-route.js'
 import type { RoundPacerInit } from './round-pacer.js'
 import type { SharedEntriesInit } from './shared-writes.js'
@@ -79,8 +82,12 @@ const POLICY_TRIES = 10
  * Carries out the requests of this node's own program and of peers: here if this member leads, or else by forwarding them to the leader.
  */
 export class MemberOperations {
+  /** Counts the calls of this node's program, and on the leader the writes of all callers. */
+  readonly counters: LoadCounters = { waitingCalls: 0, refusedCalls: 0 }
   /** Created for the first request that needs them, because a node may have thousands of groups that get none. */
   #entries: SharedEntries | undefined
+  #admission: Admission | undefined
+  #arrivals: ArrivalOrder | undefined
   #forwards: SharedForwards | undefined
   /** Exists during a shortage of disk space, in the directory of a pool. */
   #allowance: ReserveAllowance | undefined
@@ -88,6 +95,8 @@ export class MemberOperations {
   #madeCatchUp: CatchUp | undefined
 
   constructor (private readonly init: MemberOperationsInit) {}
+
+  get arrivals (): ArrivalOrder { return this.#arrivals ??= new ArrivalOrder() }
 
   /** Carries out a call here if this member leads, or else forwards it to the leader. Waits for a leader while there is none. */
   readonly callLeader = <T>(call: LeaderCall<T>, options: RequestOptions, elsewhere = options.elsewhere): Promise<T> => {
@@ -152,12 +161,12 @@ export class MemberOperations {
     return write.settle(await guest().send('a write', write.bytes, kv, { signal, attemptMs, timeoutMs }))
   }
 
-  #callFor (write: PendingWrite, kv: boolean, { leaseOwner }: RequestOptions): LeaderCall<Proposed> {
+  #callFor (write: PendingWrite, kv: boolean, options: RequestOptions): LeaderCall<Proposed> {
     const { namespace } = this.init.member
     return {
       what: 'a write',
       write: true,
-      here: (group, ms) => this.#proposeAtLeader(group, write, kv, leaseOwner, ms * QUEUED_PART),
+      here: (group, ms) => this.#proposeAtLeader(group, write, kv, options, ms * QUEUED_PART),
       action: { propose: { command: write.bytes, kv } },
       read: (response, peer) => {
         const done = requireField(response.proposed, 'the result of a proposal', peer, true)
@@ -166,21 +175,23 @@ export class MemberOperations {
     }
   }
 
-  /** Makes one attempt. A write that waits for no command set is appended before this returns, so writes keep their order. */
+  /** Makes one attempt. A write that waits for no command set is queued before this returns, so writes keep their order. */
   async #proposeAtLeader (
-    group: GroupHandle, write: PendingWrite, kv: boolean, leaseOwner: string | undefined, waitMs: number
+    group: GroupHandle, write: PendingWrite, kv: boolean, { origin, leaseOwner }: RequestOptions, waitMs: number
   ): Promise<Proposed> {
     const { member, membership: { commandSets }, node } = this.init
     const noSpace = node.space?.reports.refusal(group)
     if (!kv && noSpace !== undefined) throw noSpace
-    if (!kv) return await append(group, write.bytes, waitMs)
+    const admission = this.#admissionOf(group)
+    const request = { kv, origin, waitMs }
+    if (!kv) return await admission.run(write, request, ms => append(group, write.bytes, ms))
 
     const entries = this.#entriesOf(group)
     const fitting = this.#checkSpace(write, noSpace)
     const checking = commandSets === undefined || commandSets.isComplete ? fitting : checkKnown(fitting, commandSets)
     const known = checking instanceof Promise ? await checking : checking
     if (known.commands.length === 0) return known.settle()
-    const done = withQuotaErrors(await entries.append(known, leaseOwner, waitMs), member.namespace)
+    const done = withQuotaErrors(await admission.run(known, request, ms => entries.append(known, leaseOwner, ms)), member.namespace)
     const dates = this.init.datesCheckedAfter(write)
     if (dates !== undefined) await dates
     return done
@@ -197,6 +208,13 @@ export class MemberOperations {
     // An acknowledgement must succeed, so it loses its result instead.
     return write.replace(({ decoded }) => withoutResults(decoded))
       .check(({ decoded }) => takesSpace(decoded) && this.#allowance?.admits(decoded) !== true ? noSpace : undefined)
+  }
+
+  #admissionOf (group: GroupHandle): Admission {
+    if (this.#admission?.group === group) return this.#admission
+    const { member, node: { clock }, options: { limits } } = this.init
+    const isLeading = (): boolean => member.leading && member.group === group
+    return this.#admission = new Admission(group, { clock, isLeading, counters: this.counters, maxBytes: limits.uncommitted })
   }
 
   #entriesOf (group: GroupHandle): SharedEntries {

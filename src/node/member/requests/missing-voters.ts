@@ -17,6 +17,8 @@ export interface VoterFacts {
   readonly isResuming: boolean
   /** A lower `minVoters` would have let orderly stops shrink the group further. */
   readonly mayShrinkFurther: boolean
+  /** How long the oldest committed entry has waited to be applied, in ms. Default: 0. */
+  readonly applyLagMs?: number | undefined
   /** Set if peers say that the group goes on without this member, and a person must decide: the text for that person. */
   readonly stranded: string | undefined
   /** Peers that are known to run although this member does not reach them, and the text that says so. */
@@ -24,6 +26,9 @@ export interface VoterFacts {
   /** Returns a peer's name and address. Undefined if the caller may not know the members. */
   readonly describe: ((peer: string) => string) | undefined
 }
+
+/** From this lag in applying on, a call that times out has waited for the state machine, and not for other members. */
+const OVERLOADED_LAG_MS = 250
 
 const SHRINK = 'To run fewer nodes, set minVoters: 1 (--min-voters 1) before you scale down. '
 const RECOVER = 'If the voters are gone for good, use "raftmesh recover"'
@@ -33,7 +38,10 @@ const REJOIN_OR_RECOVER = 'If the group runs on other nodes now, run "raftmesh l
 
 /** Says why a group does not serve a call, and what to do. It blames the majority only if that is missing. */
 export function explainVoters (facts: VoterFacts): string {
-  const { configuration, unreachable, leader, self, isResuming, mayShrinkFurther, stranded, apart, describe } = facts
+  const { configuration, unreachable, leader, self, isResuming, mayShrinkFurther, stranded, apart, describe, applyLagMs = 0 } = facts
+  if (leader !== undefined && applyLagMs >= OVERLOADED_LAG_MS) {
+    return `this member is overloaded, and ${Math.round(applyLagMs)} ms behind in applying committed writes. Try again after a pause`
+  }
   // Links between followers say nothing about the majority of a leader.
   if (leader !== undefined && leader !== self) return `the leader, ${describe?.(leader) ?? leader}, has not responded in time. Try again`
   if (stranded !== undefined) return stranded
@@ -73,6 +81,7 @@ export function whyUnserved (parts: MemberParts, origin?: string): string {
     self: node.self.toString(),
     isResuming: member.isResuming,
     mayShrinkFurther: options.minVoters > 1 && options.keepsVotes !== true,
+    applyLagMs: member.group?.stats().applyLagMs,
     stranded: membership.stranded,
     apart: missingPath === undefined ? undefined : { peers: runningPeersApart, description: missingPath },
     describe: origin === undefined || membership.access.mayRead(origin) ? describe : undefined

@@ -5,6 +5,7 @@ import { emptyPolicy, encodePolicy, EVERYBODY, setRole } from '../../../../src/n
 import { handleRequest } from '../../../../src/node/member/requests/command-handlers.js'
 import { encode, MAX_PAGE, PAGE, toSet, toTxn } from '../../../../src/node/handle/kv-operations.js'
 import { MemberQueries } from '../../../../src/node/local-kv/member-queries.js'
+import { ArrivalOrder } from '../../../../src/node/member/requests/arrival-order.js'
 import { MemberOperations } from '../../../../src/node/member/requests/member-operations.js'
 import { MemberState } from '../../../../src/node/member/member-state.js'
 import { PollLimit, SCANS } from '../../../../src/node/peers/poll-limit.js'
@@ -41,6 +42,7 @@ interface Fields { policy?: string, member?: object, membership?: object, kv?: o
 
 function fake ({ policy, ...fields }: Fields = {}): Fake {
   const operations = {
+    arrivals: new ArrivalOrder() as never,
     propose: vi.fn(async (write: PendingWrite) => write.settle({ index: 5, result: Uint8Array.of(1) })), latest: vi.fn(async () => ({ index: 9, revision: 7 })), changeMembers: vi.fn(async () => 6), transfer: vi.fn(async () => {}),
     admit: vi.fn(async () => ({ clusterId: new Uint8Array(32) })),
     callLeader: vi.fn(async ({ here }: { here: (group: unknown) => Promise<unknown> }) => await here(member.group))
@@ -369,7 +371,7 @@ describe('handleRequest', () => {
   it('forwards in its own name what a peer without a role gives up, because an older leader would refuse that peer', async () => {
     const state = { revision: 9, leasesOf: () => 1, leaseOwner: () => 'weak', leaseKeys: async () => [utf8('\0lock/a\0')] }
     const policy = encodePolicy(setRole(emptyPolicy, 'weak', new Uint8Array(0), 'none'))
-    const { host, operations } = fake({ policy, kv: { state, readable: async () => ({ kv: state }) } })
+    const { host, operations } = fake({ policy, member: { leading: false, group: undefined }, kv: { state, readable: async () => ({ kv: state }) } })
     const command = encode({ type: 'revoke', leases: [3], expired: false })
     await handleRequest(host, request({ propose: { command, kv: true } }), { peer: 'weak' })
     expect(operations.propose).toHaveBeenCalledWith(writeOf(command), true, expect.objectContaining({ origin: undefined }))

@@ -1,0 +1,206 @@
+import { Deadlines } from '../async/deadlines.js'
+import { Fifo } from '../async/fifo.js'
+import { WorkWindow } from './work-window.js'
+import type { Clock } from '../async/clock.js'
+import type { Deadline } from '../async/deadlines.js'
+import type { WindowLimits } from './work-window.js'
+
+/** An amount of work, and the calls and bytes that it consists of. */
+export interface Amount { work: number, calls: number, bytes: number }
+
+export interface Task extends Readonly<Amount> {
+  /** The tasks of one caller start in order. */
+  readonly caller: string
+  /** It ends other work, so it may pass a full window. */
+  readonly isUrgent: boolean
+  /** Longest wait for its start, in ms. */
+  readonly waitMs: number
+  /** Starts the work. It must not throw, and must call `end` once. `isServed`: the work was done, so its latency has a meaning. */
+  readonly start: (end: (isServed: boolean) => void) => void
+  /** Called in place of `start` after `waitMs`. May return a task that goes on waiting in its place. */
+  readonly onOverdue: () => Task | undefined
+}
+
+/** Calls that wait now, and calls that were refused because of an overload. Several queues can share these counters. */
+export interface LoadCounters { waitingCalls: number, refusedCalls: number }
+
+export interface WorkQueueInit {
+  readonly clock: Clock
+  readonly window: WindowLimits
+  readonly counters: LoadCounters
+  /** True: waiting has no point any more. All tasks start, and so fail with the real reason. */
+  readonly isClosed: () => boolean
+  /** True: the work in flight may be stuck on a path that later work would not take. So one task starts after each stall. */
+  readonly probes?: () => boolean
+  /** Returns the part of the latest latency that is known to come from load, in ms. */
+  readonly lagMs?: () => number
+}
+
+/** A task in its line. `task` is undefined once it has left. */
+interface Place { task: Task | undefined, startBy: number, deadline?: Deadline }
+interface Line extends Amount { readonly caller: string, readonly places: Fifo<Place>, credit: number }
+
+/** Work that each line may start in a round. */
+const QUANTUM = 128
+/** Urgent work that may be in flight beside a full window. */
+const URGENT_WORK = 1_024
+/** The same for the tasks of callers that have nothing waiting: a part of the window, within these limits. */
+const QUIET_WORK = { part: 1 / 4, least: 32, most: 256 }
+const STALL_MS = 500
+const CHECK_MS = 100
+const NOTHING: Readonly<Amount> = { work: 0, calls: 0, bytes: 0 }
+
+/**
+ * Starts tasks while a {@link WorkWindow} has room. The others wait in one line for each caller, and the lines get equal shares of work
+ * (deficit round robin). A bounded lane leads past the full window, for urgent tasks and for small tasks of quiet callers. No task
+ * overtakes one of its own caller.
+ */
+export class WorkQueue {
+  readonly window: WorkWindow
+  readonly #lines = new Map<string, Line>()
+  readonly #round = new Fifo<Line>()
+  readonly #waiting: Amount = { ...NOTHING }
+  /** Exists while tasks wait. */
+  #deadlines: Deadlines | undefined
+  #laneWork = 0
+  #isDraining = false
+  /** Time at which a task last entered the window, or was served in it. */
+  #movedAt = -Infinity
+
+  constructor (private readonly init: WorkQueueInit) { this.window = new WorkWindow(init.window) }
+
+  get waiting (): Readonly<Amount> { return this.#waiting }
+  waitingOf (caller: string): Readonly<Amount> { return this.#lines.get(caller) ?? NOTHING }
+  /** Whether the next task starts at once, whatever it is. */
+  get isFree (): boolean { return this.#lines.size === 0 && this.#hasRoom }
+
+  add (task: Task): void {
+    if (this.isFree) this.#startInWindow(task)
+    else if (this.waitingOf(task.caller).calls === 0 && this.#fitsLane(task)) this.#startInLane(task)
+    else this.#enqueue(task)
+  }
+
+  /** Starts nothing until the work in flight has ended or stalls. Call it when later tasks will take a shorter path than earlier ones. */
+  drain (): void { this.#isDraining = !this.window.isEmpty }
+
+  get #hasRoom (): boolean { return this.window.hasRoom && !this.#isDraining }
+
+  #fitsLane ({ work, isUrgent }: Task): boolean {
+    const { part, least, most } = QUIET_WORK
+    return !this.#isDraining && this.#laneWork + work <= (isUrgent ? URGENT_WORK : Math.min(Math.max(this.window.size * part, least), most))
+  }
+
+  #startInWindow (task: Task): void {
+    const { clock, lagMs } = this.init
+    const flight = this.window.enter(task.work, this.#movedAt = clock.now())
+    task.start(isServed => {
+      this.window.leave(flight)
+      if (isServed) this.window.adapt(flight, this.#movedAt = clock.now(), lagMs?.() ?? 0)
+      if (this.window.isEmpty) this.#isDraining = false
+      this.#fillWindow()
+    })
+  }
+
+  #startInLane (task: Task): void {
+    const { work } = task
+    this.#laneWork += work
+    task.start(() => { this.#laneWork -= work })
+  }
+
+  #enqueue (task: Task): void {
+    let line = this.#lines.get(task.caller)
+    if (line === undefined) {
+      line = { ...NOTHING, caller: task.caller, places: new Fifo(), credit: QUANTUM }
+      this.#lines.set(task.caller, line)
+      this.#round.push(line)
+    }
+    if (this.#deadlines === undefined) {
+      this.#deadlines = new Deadlines(this.init.clock)
+      this.#checkLater()
+    }
+    const place: Place = { task: undefined, startBy: 0 }
+    line.places.push(place)
+    this.#occupy(line, place, task)
+  }
+
+  #occupy (line: Line, place: Place, task: Task): void {
+    place.task = task
+    place.startBy = this.init.clock.now() + task.waitMs
+    place.deadline = this.#deadlines?.add(task.waitMs, () => {
+      this.#expire(line, place)
+      this.#startUrgent(line)
+    })
+    this.#count(line, task, 1)
+  }
+
+  #vacate (line: Line, place: Place): Task {
+    const task = place.task as Task
+    place.task = undefined
+    place.deadline?.cancel()
+    this.#count(line, task, -1)
+    return task
+  }
+
+  #count (line: Line, { work, calls, bytes }: Task, sign: 1 | -1): void {
+    for (const amount of [line, this.#waiting]) {
+      amount.work += sign * work
+      amount.calls += sign * calls
+      amount.bytes += sign * bytes
+    }
+    this.init.counters.waitingCalls += sign * calls
+  }
+
+  #expire (line: Line, place: Place): void {
+    const rest = this.#vacate(line, place).onOverdue()
+    if (rest !== undefined) this.#occupy(line, place, rest)
+  }
+
+  /** Returns the first place of a line whose task may still start. The timer of an overdue one may be late. */
+  #firstOf (line: Line): Place | undefined {
+    const now = this.init.clock.now()
+    for (let place = line.places.first; place !== undefined; place = line.places.first) {
+      if (place.task === undefined) line.places.shift()
+      else if (now > place.startBy) this.#expire(line, place)
+      else return place
+    }
+    return undefined
+  }
+
+  #startUrgent (line: Line): void {
+    for (let place = this.#firstOf(line); place?.task?.isUrgent === true && this.#fitsLane(place.task); place = this.#firstOf(line)) {
+      this.#startInLane(this.#vacate(line, place))
+    }
+  }
+
+  #fillWindow (): void { while (this.#lines.size > 0 && (this.#hasRoom || this.init.isClosed())) this.#startNext() }
+
+  /** Starts the task whose turn it is, and forgets the empty lines before it. */
+  #startNext (): void {
+    for (let line = this.#round.first; line !== undefined; line = this.#round.first) {
+      const place = this.#firstOf(line)
+      if (place !== undefined && line.credit > 0) {
+        const task = this.#vacate(line, place)
+        line.credit -= task.work
+        this.#startInWindow(task)
+        this.#startUrgent(line)
+        return
+      }
+      this.#round.shift()
+      line.credit += QUANTUM
+      if (place === undefined) this.#lines.delete(line.caller)
+      else this.#round.push(line)
+    }
+    this.#deadlines?.close()
+    this.#deadlines = undefined
+  }
+
+  #checkLater (): void {
+    this.#deadlines?.add(CHECK_MS, () => {
+      this.#checkLater()
+      const isStalled = this.init.clock.now() - this.#movedAt >= STALL_MS && this.init.probes?.() === true
+      if (isStalled) this.#isDraining = false
+      if (isStalled || this.#waiting.calls === 0) this.#startNext()
+      this.#fillWindow()
+    })
+  }
+}

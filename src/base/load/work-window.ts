@@ -1,0 +1,66 @@
+/** Sizes are in units of work. One unit is about a small `set`. */
+export interface WindowLimits {
+  readonly least: number
+  readonly first: number
+  readonly most: number
+  /** How long work may wait for earlier work once it is in flight, in ms. */
+  readonly delayMs: number
+}
+
+/** Work that has started and not ended. */
+export interface Flight {
+  readonly work: number
+  /** Work that was in flight before it. */
+  readonly ahead: number
+  readonly startedAt: number
+  /** The window had its least size and still had room, so it cannot be the cause of a long latency. */
+  readonly measuresPath: boolean
+}
+
+/** Longest latency that is put down to the network and the disks, in ms. */
+const MAX_PATH_MS = 1_500
+/** Work may have to wait for one round that is under way, such as a sync, before its own begins. */
+const PATH_ROUNDS = 2
+const MAX_GROWTH = 4
+
+/**
+ * Limits the work in flight to what ends soon. The cost of a unit depends on the commands and on how busy the machines are, so it is
+ * measured. By Little's law, a flight and the work ahead of it, divided by its latency, give the rate. The window is that rate times the
+ * latency of the empty path plus `delayMs`. So it follows the distance, too.
+ */
+export class WorkWindow {
+  #size: number
+  #used = 0
+  #shortestMs = Infinity
+  #latencyMs = 0
+
+  constructor (private readonly limits: WindowLimits) { this.#size = limits.first }
+
+  get size (): number { return this.#size }
+  get isEmpty (): boolean { return this.#used === 0 }
+  /** The size of the next work does not count, so the largest command gets in. */
+  get hasRoom (): boolean { return this.#used < this.#size }
+  /** Latency of the last flight that was served. */
+  get latencyMs (): number { return this.#latencyMs }
+
+  enter (work: number, now: number): Flight {
+    const flight = { work, ahead: this.#used, startedAt: now, measuresPath: this.#size === this.limits.least && this.hasRoom }
+    this.#used += work
+    return flight
+  }
+
+  leave ({ work }: Flight): void { this.#used -= work }
+
+  /** Learns from a flight that was served. `lagMs`: a part of its latency that is known to come from load. */
+  adapt ({ work, ahead, startedAt, measuresPath }: Flight, now: number, lagMs: number): void {
+    const { least, most, delayMs } = this.limits
+    const latencyMs = this.#latencyMs = now - startedAt
+    const restMs = Math.max(0, latencyMs - lagMs)
+    if (measuresPath || restMs < this.#shortestMs) this.#shortestMs = restMs
+    const wantedMs = Math.min(PATH_ROUNDS * this.#shortestMs, restMs, MAX_PATH_MS) + delayMs
+    const fitting = (ahead + work) * Math.min(wantedMs / latencyMs, MAX_GROWTH)
+    // A fast flight says nothing against a larger window, and one slow flight may have met a pause.
+    const size = latencyMs <= wantedMs ? Math.max(this.#size, fitting) : Math.min(this.#size, Math.max(fitting, this.#size / 2))
+    this.#size = Math.min(Math.max(size, least), most)
+  }
+}

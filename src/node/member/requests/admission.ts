@@ -1,0 +1,74 @@
+import { WorkQueue } from '../../../base/load/work-queue.js'
+import { BusyError } from '../../../errors.js'
+import { loadOfCommand, loadOfMachineCommand, totalLoad } from '../../protocol/write-load.js'
+import type { Clock } from '../../../base/async/clock.js'
+import type { LoadCounters } from '../../../base/load/work-queue.js'
+import type { WindowLimits } from '../../../base/load/work-window.js'
+import type { GroupHandle } from '../../../engine/index.js'
+import type { PendingWrite } from '../../protocol/pending-write.js'
+import type { Proposed } from '../../protocol/proposed.js'
+
+/** Work in the log that is not applied yet. Every other write and every linearizable read waits for it. */
+const WINDOW: WindowLimits = { least: 64, first: 1_024, most: 65_536, delayMs: 50 }
+/** While so many commands wait, a caller that has one of them gets no more in. */
+export const MAX_ADMISSION_CALLS = 250_000
+
+export interface AdmissionInit {
+  readonly clock: Clock
+  readonly counters: LoadCounters
+  /** Like {@link MAX_ADMISSION_CALLS}, in bytes. */
+  readonly maxBytes: number
+  readonly isLeading: () => boolean
+}
+
+export interface AdmissionRequest {
+  /** Whether the write is one for the KV. */
+  readonly kv: boolean
+  /** Peer id or token of the caller. Default: the program of this node. */
+  readonly origin?: string | undefined
+  /** Longest wait for a place in the log, in ms. */
+  readonly waitMs: number
+}
+
+/**
+ * Lets only those writes into the leader's log that it can apply soon. The others wait before the log, where callers get equal shares, and
+ * where a write that runs out of time can still be refused. The leader's own proposals, such as expiries, do not come through here.
+ */
+export class Admission {
+  readonly #queue: WorkQueue
+
+  constructor (readonly group: GroupHandle, private readonly init: AdmissionInit) {
+    const { clock, counters, isLeading } = init
+    this.#queue = new WorkQueue({ clock, counters, window: WINDOW, isClosed: () => !isLeading(), lagMs: () => group.lastApplyLagMs })
+  }
+
+  /** Calls `append` when it is the write's turn, with the rest of `waitMs`. If there is room, that is before this returns. */
+  run (write: PendingWrite, { kv, origin = '', waitMs }: AdmissionRequest, append: (ms: number) => Promise<Proposed>): Promise<Proposed> {
+    const { clock, maxBytes } = this.init
+    const { work, priority } = kv ? totalLoad(write.commands, loadOfCommand) : loadOfMachineCommand(write.bytes)
+    const caller = priority === 'cron' ? `${origin} cron` : origin
+    const calls = kv ? write.commands.length : 1
+    const { waiting } = this.#queue
+    if ((waiting.calls >= MAX_ADMISSION_CALLS || waiting.bytes >= maxBytes) && this.#queue.waitingOf(caller).calls > 0) {
+      return Promise.reject(this.#refuse(calls))
+    }
+    const appendBy = clock.now() + waitMs
+    return new Promise((resolve, reject) => {
+      this.#queue.add({
+        caller, work, calls, waitMs,
+        bytes: write.bytes.byteLength,
+        isUrgent: priority !== 'plain',
+        start: end => {
+          append(appendBy - clock.now()).then(done => { resolve(done); end(true) }, (error: Error) => { reject(error); end(false) })
+        },
+        onOverdue: () => { reject(this.#refuse(calls)) }
+      })
+    })
+  }
+
+  #refuse (calls: number): BusyError {
+    this.init.counters.refusedCalls += calls
+    return new BusyError(`${this.group.namespace} is overloaded: its leader gets more writes than it can apply, and ` +
+      `${this.#queue.waiting.calls} others wait there. Nothing was written: make fewer calls at a time, or try again after a pause`)
+  }
+}
