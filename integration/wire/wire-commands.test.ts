@@ -176,6 +176,26 @@ describe('command service', () => {
     await again
   })
 
+  it('a renewal overtakes queued requests, and has a bounded reserve at both ends', async () => {
+    const held = new Held()
+    const isRenewal: boolean[] = []
+    await serve(async (request, context) => {
+      isRenewal.push(request.keepAlive !== undefined)
+      return request.keepAlive === undefined ? await held.handle(request, context) : {}
+    }, { maxInflight: 2 })
+    const c = await connect({ maxInflight: 2 })
+    const renewal = { ...getOf(''), get: undefined, keepAlive: { leases: [1] } }
+    const first = c.request(getOf('a'))
+    await c.request(renewal)
+    const second = c.request(getOf('b'))
+    await held.of('b')
+    expect(await Promise.allSettled([c.request(renewal), c.request(renewal)]))
+      .toMatchObject([{ status: 'fulfilled' }, { reason: { name: 'BusyError' } }])
+    expect(isRenewal).toEqual([true, false, false, true])
+    for (const key of ['a', 'b']) (await held.of(key)).answer({})
+    await Promise.all([first, second])
+  })
+
   it('also limits the bytes in flight', async () => {
     const held = new Held()
     await serve(held.handle)

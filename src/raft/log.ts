@@ -1,7 +1,7 @@
 import { assert, assertIndex, fail, LostEntriesError } from './assert.js'
 import { TermRuns } from './term-runs.js'
 import { EntryWindow, entryBytes } from './window.js'
-import type { Entry, InitialState, RestingMember, SnapshotMeta } from './types.js'
+import type { Entry, InitialState, RestingMember, SnapshotMeta, UnappliedLog } from './types.js'
 
 /**
  * The log of one member. These indexes say how far each step has come:
@@ -191,6 +191,12 @@ export class RaftLog {
     this.#appliedTime = this.#window.get(index)?.time ?? this.#appliedTime
     this.applied = index
     this.#evict()
+  }
+
+  /** Returns the unapplied entries after the index `after`. */
+  unapplied (after: number): UnappliedLog {
+    const from = Math.max(after, this.applied) + 1
+    return { applied: this.applied, entries: from > this.lastIndex ? [] : this.#window.slice(from, this.#window.next, Infinity) }
   }
 
   /** Returns the entries from `from` on, which must be in memory: at most `maxBytes`, but at least one if there is one. */

@@ -20,7 +20,7 @@ import { continueTransfer, loseTarget, onTimeoutNow, startTransfer, tickTransfer
 import { dataBytes } from './window.js'
 import type {
   Core, Entry, EntryKind, HardState, InitialState, LinkCheck, MemberChange, MemberId, Message, Proposed, RaftOptions, RaftStatus, Ready,
-  RestingMember, Role, SnapshotMeta, SoftState, StorageAck, StorageWrite
+  RestingMember, Role, SnapshotMeta, SoftState, StorageAck, StorageWrite, UnappliedLog
 } from './types.js'
 
 /** The empty list in every `Ready` that has nothing to report in a field. */
@@ -74,6 +74,8 @@ export class Raft implements Core {
   get replicated (): number { return this.#s.isLeader ? this.#s.tracker.lowestMatch : this.commit }
   get quiesced (): boolean { return this.#s.quiesced }
   get closed (): boolean { return this.#s.options.closes?.(this.#s.configuration.policy) ?? false }
+
+  unapplied (after: number): UnappliedLog { return this.#s.log.unapplied(after) }
 
   step (m: Message): void {
     const s = this.#s

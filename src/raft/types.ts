@@ -415,6 +415,8 @@ export interface Core {
   readonly leader: MemberId | undefined
   readonly commit: number
   readonly uncommittedBytes: number
+  /** Returns the unapplied entries after the index `after`, committed or not. Leader only. */
+  unapplied: (after: number) => UnappliedLog
   readonly firstIndex: number
   readonly lastIndex: number
   readonly lastTerm: number
@@ -428,3 +430,6 @@ export interface Core {
   readonly closed: boolean
   status: () => RaftStatus
 }
+
+/** The last applied index, and entries that follow it. */
+export interface UnappliedLog { readonly applied: number, readonly entries: readonly Entry[] }

@@ -590,6 +590,24 @@ describe('a follower', () => {
   })
 })
 
+describe('a leader that applies slowly', () => {
+  it('confirms that it leads without waiting, and shows its backlog', async () => {
+    const world = await World.group(three)
+    const applied = await world.propose('first')
+    const { handle, journal } = await world.leader()
+    const gate = defer()
+    journal.gate = async () => { await gate.promise }
+    const written = handle.propose([Uint8Array.of(1), Uint8Array.of(2)])
+    await world.until(() => handle.status().commit === applied + 2)
+    await world.settle(handle.confirmLeader())
+    expect(handle.unapplied(0)).toMatchObject({ applied, entries: [{ index: applied + 1 }, { index: applied + 2 }] })
+    expect(handle.unapplied(applied + 1).entries).toMatchObject([{ index: applied + 2 }])
+    gate.resolve()
+    await world.settle(written)
+    expect(handle.unapplied(0)).toEqual({ applied: applied + 2, entries: [] })
+  })
+})
+
 describe('restart', () => {
   it('finds the last commit index, even if nothing was written after it', async () => {
     const world = await World.group(['a'])

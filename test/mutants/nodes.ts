@@ -105,8 +105,8 @@ export const engine = [
     {
       name: 'read-before-apply',
       bug: 'A read returns when it is confirmed, before the entries up to its index are applied',
-      find: 'if (result.index <= applied) {',
-      replace: 'if (result.index <= Infinity) {',
+      find: 'if (result.index <= applied ||',
+      replace: 'if (result.index <= Infinity ||',
       caughtBy: 'nodes',
       seeds: 80
     }

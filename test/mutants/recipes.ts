@@ -114,7 +114,14 @@ export const recipes = [
     {
       name: 'keep-alive-by-deposed-leader',
       bug: 'A leader renews leases without checking that it still leads',
-      find: '    await this.init.group.readIndex()\n',
+      find: 'await this.#confirm(leadership, group.confirmLeader())',
+      replace: '',
+      caughtBy: 'test/node/leader/lease-keeper.test.ts'
+    },
+    {
+      name: 'renewal-confirms-ended-lease',
+      bug: 'A renewal confirms a lease whose end is committed, but not applied yet',
+      find: 'leadership.pendingEnds.update()',
       replace: '',
       caughtBy: 'test/node/leader/lease-keeper.test.ts'
     },

@@ -224,6 +224,11 @@ export class ActiveGroup {
     return this.#reads.add(this.#host.clock.now(), lease, signal)
   }
 
+  confirmLeader (): Promise<number> {
+    this.requestTurn()
+    return this.#reads.add(this.#host.clock.now(), false, undefined, false)
+  }
+
   /** Has the core append an entry of its own, such as a configuration. Resolves with its index once it is applied. */
   async append (request: (core: Core) => Proposed, signal?: AbortSignal): Promise<number> {
     signal?.throwIfAborted()

@@ -1,5 +1,5 @@
 import type { StoreCorruptError } from '../../errors.js'
-import type { MemberChange, MemberId, RaftStatus } from '../../raft/types.js'
+import type { MemberChange, MemberId, RaftStatus, UnappliedLog } from '../../raft/types.js'
 import type { GroupEvents, GroupStats } from '../loop/types.js'
 import type { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
 
@@ -46,6 +46,10 @@ export interface GroupHandle {
    * if it holds one.
    */
   readIndex: (options?: WaitOptions & { lease?: boolean }) => Promise<number>
+  /** Like {@link readIndex}, but does not wait until this node has applied the index. */
+  confirmLeader: () => Promise<void>
+  /** Returns the unapplied entries after the index `after`, committed or not. Leader only. */
+  unapplied: (after: number) => UnappliedLog
   /** Highest index that a leader has confirmed for a recent read, or 0. A member that has applied less is behind a working leader. */
   readonly confirmedReadIndex: number
   /** Time from the commit of the last applied entry until it was applied, in ms. */

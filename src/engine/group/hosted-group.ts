@@ -9,7 +9,7 @@ import { ActiveGroup } from './active-group.js'
 import { GroupEventQueue } from './group-events.js'
 import { endedError } from './proposals.js'
 import type { StoreCorruptError } from '../../errors.js'
-import type { Core, InitialState, MemberChange, MemberId, RaftStatus, RestingMember } from '../../raft/types.js'
+import type { Core, InitialState, MemberChange, MemberId, RaftStatus, RestingMember, UnappliedLog } from '../../raft/types.js'
 import type { GroupInit } from '../loop/options.js'
 import type { PeerGroup } from '../loop/peers.js'
 import type { Resting } from '../loop/rest-timer.js'
@@ -66,6 +66,10 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
     if (this.#isOver) return Promise.reject(endedError(this.namespace, this.failure))
     return this.wake().readIndex(lease === true, signal)
   }
+
+  async confirmLeader (): Promise<void> { await this.#wakeOrThrow().confirmLeader() }
+
+  unapplied (after: number): UnappliedLog { return this.#peek(core => core.unapplied(after)) }
 
   async changeMembers (changes: readonly MemberChange[], options: ConfigurationOptions = {}): Promise<number> {
     const { signal, expectedIndex, policy, commandSet } = options

@@ -11,7 +11,7 @@ class Read extends WaitingCall<number> {
   index = 0
 
   constructor (
-    readonly lease: boolean, readonly deadline: number, signal: AbortSignal | undefined,
+    readonly lease: boolean, readonly needsState: boolean, readonly deadline: number, signal: AbortSignal | undefined,
     resolve: (index: number) => void, reject: (error: Error) => void
   ) {
     super(signal, resolve, reject)
@@ -50,9 +50,12 @@ export class Reads {
   /** Whether there are reads to start, and fewer than the maximum number of rounds. */
   get issuable (): boolean { return this.#waiting.length > 0 && this.#rounds.size < MAX_ROUNDS }
 
-  add (now: number, lease: boolean, signal: AbortSignal | undefined): Promise<number> {
+  /** `needsState`: false if the caller waits only for the confirmation, and not until its index is applied. */
+  add (now: number, lease: boolean, signal: AbortSignal | undefined, needsState = true): Promise<number> {
     if (signal?.aborted === true) return Promise.reject(abortReason(signal))
-    return new Promise((resolve, reject) => { this.#waiting.push(new Read(lease, now + this.#leaderWaitMs, signal, resolve, reject)) })
+    return new Promise((resolve, reject) => {
+      this.#waiting.push(new Read(lease, needsState, now + this.#leaderWaitMs, signal, resolve, reject))
+    })
   }
 
   issue (core: Core, now: number): void {
@@ -84,7 +87,7 @@ export class Reads {
       this.confirmedIndex = Math.max(this.confirmedIndex, result.index)
       for (const read of reads) {
         read.index = result.index
-        if (result.index <= applied) {
+        if (result.index <= applied || !read.needsState) {
           read.done(read.index)
           answered++
         } else {

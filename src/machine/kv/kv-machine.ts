@@ -571,6 +571,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   leasePeer (lease: number): string | undefined { return this.#leases.peerOf(lease) }
 
+  leaseClaim (lease: number): string | undefined { return this.#leases.claimOf(lease) }
+
   observe (observer: KvObserver): () => void {
     this.#observers.add(observer)
     return () => { this.#observers.delete(observer) }

@@ -1,6 +1,8 @@
 import { NotLeaderError, RaftMeshError } from '../../errors.js'
 import { decodeKvResult, encodeKvCommand } from '../../machine/index.js'
 import { pause } from '../../base/async/signals.js'
+import { PendingEnds } from './pending-ends.js'
+import type { UnappliedLog } from '../../raft/types.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { KvState } from '../../machine/types.js'
 import type { Log } from '../../base/log.js'
@@ -18,13 +20,17 @@ export interface LeasingGroup {
   leads: () => number | undefined
   /** Resolves once a majority has confirmed a leader after the call, and everything committed before the call is applied here. */
   readIndex: () => Promise<unknown>
+  /** Resolves once a majority has confirmed a leader after the call. */
+  confirmLeader: () => Promise<void>
+  /** Returns the unapplied entries after the index `after`, committed or not. */
+  unapplied: (after: number) => UnappliedLog
   /** Rejects with outcome `unknown` only when this member stops leading. */
   propose: (command: Uint8Array) => Promise<{ readonly result: Uint8Array }>
 }
 
 export interface LeaseKeeperInit {
   readonly namespace: string
-  readonly state: Pick<KvState, 'leases' | 'observe'>
+  readonly state: Pick<KvState, 'leaseClaim' | 'leases' | 'observe'>
   readonly group: LeasingGroup
   readonly clock: Clock
   readonly heartbeatMs: number
@@ -54,6 +60,7 @@ interface Kept {
 interface Leadership {
   readonly term: number
   readonly leases: Map<number, Kept>
+  readonly pendingEnds: PendingEnds
   over: boolean
   /** Number of commands under way. */
   batches: number
@@ -75,6 +82,10 @@ interface Leadership {
  * the proposal was refused, the lease goes on and the keep-alives succeed. If it was committed, the lease does not exist any more. The
  * outcome is unknown only if this member stops leading. The keep-alives then fail, and the holders ask the next leader, which has either
  * applied that `revoke` or will never see it.
+ *
+ * **A keep-alive does not wait for the backlog in applying.** A leadership begins when all entries of earlier terms are applied, and all
+ * later ones are in this member's log. So a lease that exists here, and that no unapplied entry may end, also exists after the backlog. For
+ * any other lease, the keep-alive waits like a linearizable read.
  *
  * One timer serves all leases, and fires when the first one may expire. If it fires late, the process was paused (GC, SIGSTOP) while
  * requests waited in its sockets, and all deadlines move by the length of the pause. Memory grows with the number of leases (at most
@@ -115,14 +126,24 @@ export class LeaseKeeper {
    */
   async keepAlive (ids: readonly number[]): Promise<LeaseTime[]> {
     const arrived = this.init.clock.now()
-    const leadership = await this.#confirmed()
-    return await Promise.all(ids.map(async id => await this.#extend(leadership, id, arrived)))
+    const { group } = this.init
+    const leadership = this.#leadership
+    this.#check(leadership)
+    await this.#confirm(leadership, group.confirmLeader())
+    leadership.pendingEnds.update()
+    let applying: Promise<void> | undefined
+    return await Promise.all(ids.map(async id => {
+      if (!this.#outlastsBacklog(leadership, id)) await (applying ??= this.#confirm(leadership, group.readIndex()))
+      return await this.#extend(leadership, id, arrived)
+    }))
   }
 
   /** Returns the remaining time of leases without extending them. */
   async timeToLive (ids: readonly number[]): Promise<LeaseTime[]> {
-    const { leases } = await this.#confirmed()
-    return ids.map(id => this.#view(id, leases.get(id)))
+    const leadership = this.#leadership
+    this.#check(leadership)
+    await this.#confirm(leadership, this.init.group.readIndex())
+    return ids.map(id => this.#view(id, leadership.leases.get(id)))
   }
 
   close (): void {
@@ -131,14 +152,19 @@ export class LeaseKeeper {
     this.#stopObserving()
   }
 
-  /** Confirms that this member leads. It checks twice: if the term is still the same at the end, this member has led all the time. */
-  async #confirmed (): Promise<Leadership> {
-    const leadership = this.#leadership
+  /**
+   * Waits for a round that has begun during `leadership`. A round also succeeds on a follower, through its leader. But if the term is still
+   * the same at the end, this member has led all the time.
+   */
+  async #confirm (leadership: Leadership, round: Promise<unknown>): Promise<void> {
+    await round
     this.#check(leadership)
-    // This also succeeds on a follower, through its leader, so it is no proof without the two checks.
-    await this.init.group.readIndex()
-    this.#check(leadership)
-    return leadership
+  }
+
+  #outlastsBacklog ({ leases, pendingEnds }: Leadership, id: number): boolean {
+    const { state } = this.init
+    // The two lists differ in the middle of a page of entries. The state has then forgotten the claim of a lease that it has ended.
+    return leases.has(id) && state.leases().has(id) && !pendingEnds.has(id, state.leaseClaim(id))
   }
 
   #check (leadership: Leadership | undefined): asserts leadership is Leadership {
@@ -165,7 +191,8 @@ export class LeaseKeeper {
 
   #begin (term: number): void {
     this.#end()
-    const leadership: Leadership = { term, leases: new Map(), over: false, batches: 0 }
+    const pendingEnds = new PendingEnds(this.init.group.unapplied)
+    const leadership: Leadership = { term, leases: new Map(), pendingEnds, over: false, batches: 0 }
     this.#leadership = leadership
     for (const [id, ttl] of this.init.state.leases()) this.#keep(leadership, id, ttl)
   }

@@ -255,7 +255,12 @@ function makeLeaderServices ({ group, state, feed, time }: OpenKv, init: LocalKv
       namespace, state, clock, log,
       heartbeatMs: options.timings.heartbeatMs,
       notesExpiry: () => commandSetOf(group.status().configuration) >= NEEDED_SETS.kvCommands,
-      group: { leads, propose, readIndex: async () => await group.readIndex() }
+      group: {
+        leads, propose,
+        readIndex: async () => await group.readIndex(),
+        confirmLeader: async () => { await group.confirmLeader() },
+        unapplied: after => group.unapplied(after)
+      }
     }),
     quota: new QuotaCounter({ state, clock, log, propose }),
     history: new HistoryKeeper({

@@ -101,15 +101,9 @@ export class MemberQueries {
       const arrivedAt = this.init.node.clock.now()
       if (sender !== undefined) this.init.workers.serves(sender.by)
       return await this.#atLeader(query, 'a keep-alive', options, async group => {
-        // No lease outlives its group.
+        const kept = group.closed ? [] : await this.#keepAlive(query.leases, options, sender)
+        // No lease outlives its group, which may have closed meanwhile.
         if (group.closed) return query.leases.map(id => ({ id, ttl: 0 }))
-        if (sender !== undefined) {
-          // A stale read is enough here: the keep-alive below succeeds only if this member is confirmed as the leader, with all earlier
-          // writes applied.
-          const { kv } = await this.init.kv.readable(STALE, options)
-          await new LeaseRights(kv, this.init.access, sender.by).check(query.leases)
-        }
-        const kept = await this.init.kv.atLeader.leases.keepAlive(query.leases)
         this.init.workers.kept(query.leases, arrivedAt)
         return kept
       })
@@ -228,6 +222,17 @@ export class MemberQueries {
       rows.push(due === undefined ? row : { ...row, ttl: ttlAt(due, clock.time()) })
     }
     return rows
+  }
+
+  async #keepAlive (leases: readonly number[], options: RequestOptions, sender: QuerySender | undefined): Promise<Answer<'keepAlive'>> {
+    if (sender !== undefined) {
+      // A stale read is enough, because a leader has applied every write that was acknowledged.
+      const { kv } = await this.init.kv.readable(STALE, options)
+      await new LeaseRights(kv, this.init.access, sender.by).check(leases)
+    }
+    const kept = await this.init.kv.atLeader.leases.keepAlive(leases)
+    sender?.check()
+    return kept
   }
 
   async #leaseStatus (lease: number, options: RequestOptions): Promise<Answer<'leaseStatus'>> {

@@ -3,7 +3,9 @@ import {
 } from '../../errors.js'
 import { RequestLostError } from '../stream/errors.js'
 import { FramedStream } from '../stream/framed-stream.js'
-import { COMMAND_MAJOR, COMMAND_MINOR, checkCommandHello, decodeCommandFrame, encodeCommandHello, requestBytes } from './commands.js'
+import {
+  COMMAND_MAJOR, COMMAND_MINOR, checkCommandHello, decodeCommandFrame, encodeCommandHello, isRenewal, limitFactor, requestBytes
+} from './commands.js'
 import { COMMAND_BOX_OVERHEAD, CommandSeal, CommandFrameBuilder } from './command-seal.js'
 import { Outbox } from './outbox.js'
 import { copyResponseBytes } from './response-bytes.js'
@@ -119,7 +121,7 @@ export class CommandConnection implements AsyncDisposable {
     // Set again, because nothing in the body may replace it.
     request.id = id
     const size = requestBytes(request) + (keys === undefined ? 0 : COMMAND_BOX_OVERHEAD + body.namespace.length)
-    const refused = this.#refusal(size, signal) ?? (keys === undefined ? undefined : this.#sealingError(body.namespace))
+    const refused = this.#refusal(request, size, signal) ?? (keys === undefined ? undefined : this.#sealingError(body.namespace))
     if (refused !== undefined) return Promise.reject(refused)
     // Not an async function, which would create a second promise for each of tens of thousands of requests a second.
     return new Promise<Response>((resolve, reject) => {
@@ -129,7 +131,7 @@ export class CommandConnection implements AsyncDisposable {
       this.#bytes += size
       if (signal !== undefined) this.#watch(signal, request.id)
       if (keys !== undefined && this.#seal === undefined) this.#waitingForSalt.add(pending)
-      else this.#outbox.push(pending, size)
+      else this.#outbox.push(pending, size, isRenewal(request))
     })
   }
 
@@ -143,12 +145,13 @@ export class CommandConnection implements AsyncDisposable {
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
 
-  #refusal (size: number, signal: AbortSignal | undefined): Error | undefined {
+  #refusal (request: Request, size: number, signal: AbortSignal | undefined): Error | undefined {
     if (this.#closeReason !== undefined) return this.#lostError(false, this.#closeReason)
     if (signal?.aborted === true) return new RequestLostError('the request was aborted before it was sent', false, { cause: signal.reason })
     const { maxFrameBytes, maxInflight, maxInflightBytes } = this.init
     if (size > maxFrameBytes) return new TooLargeError(`a request of about ${size} bytes is over the frame limit of ${maxFrameBytes} bytes`)
-    if (this.#pending.size < maxInflight && this.#bytes + size <= maxInflightBytes) return undefined
+    const factor = limitFactor(request)
+    if (this.#pending.size < factor * maxInflight && this.#bytes + size <= factor * maxInflightBytes) return undefined
     return new BusyError(`${this.#pending.size} requests with ${this.#bytes} bytes are waiting for ${this.peer}: send fewer at a time`)
   }
 

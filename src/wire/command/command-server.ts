@@ -4,6 +4,7 @@ import { systemClock } from '../../base/async/clock.js'
 import { BusyError, ClosedError, InvalidArgumentError, MalformedFrameError } from '../../errors.js'
 import { COMMAND_PROTOCOL, namespaceProtocol } from '../protocol-names.js'
 import { CommandStream } from './command-stream.js'
+import { limitFactor } from './commands.js'
 import { BrokenSealError } from '../stream/errors.js'
 import { DEFAULT_MAX_FRAME_BYTES } from '../stream/frames.js'
 import { LogLimit } from '../stream/log-limit.js'
@@ -178,8 +179,9 @@ export class CommandServer implements NamespaceService, AsyncDisposable {
     const most = this.options.maxInflight ?? 8_192
     const mostBytes = this.options.maxInflightBytes ?? 64 * 1024 * 1024
     return {
-      enter: size => {
-        if (load.inflight >= most || (load.inflight > 0 && load.bytes + size > mostBytes)) {
+      enter: (size, request) => {
+        const factor = limitFactor(request)
+        if (load.inflight >= factor * most || (load.inflight > 0 && load.bytes + size > factor * mostBytes)) {
           this.#counters.busy++
           return new BusyError(`${load.inflight} of your requests (${load.bytes} bytes) are in progress on this node: send fewer at a time`)
         }

@@ -26,7 +26,7 @@ export interface RequestContext {
 /** Limits what one peer may have in flight. `size` is the approximate size of a request in bytes. */
 export interface Admission {
   /** Counts a request. Returns an error if it exceeds the limit. */
-  enter: (size: number) => Error | undefined
+  enter: (size: number, request: Request) => Error | undefined
   leave: (size: number) => void
 }
 
@@ -147,7 +147,7 @@ export class CommandStream {
     const size = requestBytes(request)
     const refused = this.#contexts.has(request.id)
       ? new BusyError(`request id ${request.id} is in use: wait for its response, or use another id`)
-      : this.init.admission.enter(size)
+      : this.init.admission.enter(size, request)
     if (refused !== undefined) {
       this.#answer(request.id, { failure: failureOf(refused) }, envelope)
       return

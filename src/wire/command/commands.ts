@@ -225,3 +225,9 @@ function textBytes (...texts: string[]): number {
   for (const t of texts) size += 3 * t.length + ELEMENT_BYTES
   return size
 }
+
+/** Returns whether a request renews leases. It overtakes queued requests, because a flood must not cost a lease. */
+export const isRenewal = ({ keepAlive, propose }: Request): boolean => keepAlive !== undefined && propose === undefined
+
+/** Returns the factor for the limits on what is in flight. Renewals have a reserve, which other requests cannot use up. */
+export const limitFactor = (request: Request): number => isRenewal(request) ? 1.25 : 1

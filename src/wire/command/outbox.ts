@@ -16,6 +16,8 @@ export interface OutboxInit<T> {
 export class Outbox<T> {
   #items: T[] = []
   #sizes: number[] = []
+  /** Number of urgent items. They are the first ones. */
+  #urgent = 0
   #scheduled = false
   #queued = 0
   #ended = false
@@ -25,11 +27,16 @@ export class Outbox<T> {
   /** Number of queued bytes. They wait until the end of the turn, or longer if the peer reads too slowly. */
   get bytes (): number { return this.#queued }
 
-  /** Queues an item. `size` is the most bytes that it can take in a frame. */
-  push (item: T, size: number): void {
+  /** Queues an item. `size` is the most bytes that it can take in a frame. An urgent item overtakes all that are not. */
+  push (item: T, size: number, isUrgent = false): void {
     if (this.#ended) return
-    this.#items.push(item)
-    this.#sizes.push(size)
+    if (isUrgent) {
+      this.#items.splice(this.#urgent, 0, item)
+      this.#sizes.splice(this.#urgent++, 0, size)
+    } else {
+      this.#items.push(item)
+      this.#sizes.push(size)
+    }
     this.#queued += size
     if (this.#scheduled) return
     this.#scheduled = true
@@ -45,6 +52,7 @@ export class Outbox<T> {
   remove (item: T): void {
     const at = this.#items.indexOf(item)
     if (at < 0) return
+    if (at < this.#urgent) this.#urgent--
     this.#items.splice(at, 1)
     this.#queued -= this.#sizes.splice(at, 1)[0]
   }
@@ -85,6 +93,7 @@ export class Outbox<T> {
       count++
     }
     this.#queued -= size
+    this.#urgent = Math.max(0, this.#urgent - count)
     this.#sizes.splice(0, count)
     return this.#items.splice(0, count)
   }

@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { BusyError, NotLeaderError, UnknownOutcomeError } from '../../../src/errors.js'
+import { encodeBundle, encodeKvCommand as encode } from '../../../src/machine/index.js'
+import { CLAIM_BYTES } from '../../../src/machine/kv/commands/kv-types.js'
 import { settle } from '../support/manual-clock.js'
 import { Leasing } from '../support/leasing.js'
 
@@ -93,6 +95,84 @@ describe('a lease on the leader', () => {
     await group.clock.advance(500 + SLACK + 100)
     expect(group.revoked).toEqual([ids, [ids[2]]])
     expect(group.leases.size).toBe(0)
+  })
+})
+
+describe('a keep-alive behind a backlog', () => {
+  const put = encode({ type: 'put', key: Uint8Array.of(1), value: Uint8Array.of(1) })
+  const revoke = (id: number): Uint8Array => encode({ type: 'revoke', leases: [id], expired: false })
+  const cancel = encode({ type: 'line-cancel', claim: new Uint8Array(CLAIM_BYTES), ttl: 1_000 })
+  const queue = 'q'
+
+  /** Returns the ttl if it comes without more applying. */
+  async function ttlNow (kept: Promise<Array<{ ttl: number }>>): Promise<number | 'waits'> {
+    return await Promise.race([kept.then(([{ ttl }]) => ttl), settle().then(() => 'waits' as const)])
+  }
+
+  it('does not wait for writes, invalid commands or the ends of other leases', async () => {
+    const group = leading()
+    const [id, other] = [group.grant(1_000), group.grant(1_000)]
+    group.commit(encodeBundle([put, revoke(other), cancel, Uint8Array.of(255)]))
+    group.commit(encode({ type: 'queue-purge', queue, table: 'ready', from: 0, to: 9 }))
+    for (let i = 0; i < 10; i++) {
+      expect(await ttlNow(group.keeper.keepAlive([id]))).toBe(1_000)
+      await group.clock.advance(500)
+    }
+  })
+
+  it.each<[string, (lease: number) => Uint8Array]>([
+    ['a revocation', revoke],
+    ['a cancelled ticket', () => cancel],
+    ['an acknowledgement', lease => encode({ type: 'queue-ack', queue, lease, items: [1] })],
+    ['a release', lease => encode({ type: 'queue-release', queue, lease, items: [] })],
+    ['a failure', lease => encode({ type: 'queue-fail', queue, lease, sequence: 1, final: false, delay: 0, worker: '', message: '' })],
+    ['a transaction', lease => encode({ type: 'txn', compare: [], then: [], else: [{ type: 'ack', queue, lease, sequence: 1 }] })],
+    ['a purge of taken items', () => encode({ type: 'queue-purge', queue, table: 'taken', from: 0, to: 9 })],
+    ['a wrapped command in a bundle', lease => {
+      const session = encode({ type: 'session', lease: 9, sequence: 1, acknowledged: 0, command: revoke(lease) })
+      const command = encode({ type: 'owned', owner: 'a', command: session })
+      return encodeBundle([put, Uint8Array.of(255), encode({ type: 'stamped', stamp: { now: 1, wall: 1, term: 1 }, command })])
+    }]
+  ])('does not confirm a lease that %s ends', async (_name, command) => {
+    const group = leading()
+    const id = group.grant(1_000)
+    group.claims.set(id, '00'.repeat(CLAIM_BYTES))
+    group.commit(put)
+    expect(await ttlNow(group.keeper.keepAlive([id]))).toBe(1_000)
+    group.commit(command(id))
+    const kept = [group.keeper.keepAlive([id]), group.keeper.keepAlive([id])]
+    expect(await Promise.all(kept.map(ttlNow))).toEqual(['waits', 'waits'])
+    group.applyBacklog(id)
+    expect(await Promise.all(kept.map(ttlNow))).toEqual([0, 0])
+  })
+
+  it('does not confirm a ticket that a half-applied page has cancelled', async () => {
+    const group = leading()
+    const id = group.grant(1_000)
+    group.commit(cancel)
+    group.leases.delete(id)
+    expect(await ttlNow(group.keeper.keepAlive([id]))).toBe('waits')
+  })
+
+  it('waits for a configuration, and not for the backlog after that', async () => {
+    const group = leading()
+    const id = group.grant(1_000)
+    group.commit(new Uint8Array(0), 'config')
+    const kept = group.keeper.keepAlive([id])
+    expect(await ttlNow(kept)).toBe('waits')
+    group.applyBacklog()
+    group.commit(put)
+    expect([await ttlNow(kept), await ttlNow(group.keeper.keepAlive([id]))]).toEqual([1_000, 1_000])
+  })
+
+  it('waits for the grant of a lease that is not known yet', async () => {
+    const group = leading()
+    group.commit(encode({ type: 'grant', ttl: 1_000 }))
+    const kept = group.keeper.keepAlive([1])
+    expect(await ttlNow(kept)).toBe('waits')
+    group.grant(1_000)
+    group.applyBacklog()
+    expect(await ttlNow(kept)).toBe(1_000)
   })
 })
 

@@ -4,6 +4,7 @@ import { encodeKvResult } from '../../../src/machine/kv/definitions/kv-result.js
 import { LeaseKeeper } from '../../../src/node/leader/lease-keeper.js'
 import { ManualClock } from './manual-clock.js'
 import { silentLog } from '../../../src/base/log.js'
+import type { Entry } from '../../../src/raft/types.js'
 import type { KvObserver } from '../../../src/machine/types.js'
 
 /** A clock whose time can also pass without firing any timer. */
@@ -27,6 +28,10 @@ export class Leasing {
   /** Maximum number of leases that one revocation ends. */
   perRevoke = Infinity
   confirm: () => Promise<void> = async () => {}
+  readonly claims = new Map<number, string>()
+  readonly #log: Entry[] = []
+  #applied = 0
+  readonly #reads: Array<() => void> = []
   readonly keeper = this.makeKeeper()
 
   makeKeeper (): LeaseKeeper {
@@ -35,10 +40,19 @@ export class Leasing {
       clock: this.clock,
       heartbeatMs: 50,
       log: silentLog,
-      state: { leases: () => this.leases, observe: observer => { this.observers.add(observer); return () => { this.observers.delete(observer) } } },
+      state: {
+        leases: () => this.leases,
+        leaseClaim: id => this.claims.get(id),
+        observe: observer => { this.observers.add(observer); return () => { this.observers.delete(observer) } }
+      },
       group: {
         leads: () => this.term,
-        readIndex: async () => { await this.confirm() },
+        confirmLeader: async () => { await this.confirm() },
+        readIndex: async () => {
+          await this.confirm()
+          if (this.#applied < this.#log.length) await new Promise<void>(resolve => { this.#reads.push(resolve) })
+        },
+        unapplied: after => ({ applied: this.#applied, entries: this.#log.slice(Math.max(after, this.#applied)) }),
         propose: async bytes => {
           const command = decodeKvCommand(bytes)
           if (command.type !== 'revoke' || !command.expired) throw new Error(`unexpected ${command.type}`)
@@ -51,6 +65,18 @@ export class Leasing {
         }
       }
     })
+  }
+
+  /** Commits an entry. Reads wait until {@link applyBacklog}. */
+  commit (data: Uint8Array, kind: Entry['kind'] = 'command'): void {
+    this.#log.push({ index: this.#log.length + 1, term: this.term ?? 0, time: 0, kind, data })
+  }
+
+  /** `ended`: the leases that the backlog ends. */
+  applyBacklog (...ended: number[]): void {
+    this.end(...ended)
+    this.#applied = this.#log.length
+    for (const resolve of this.#reads.splice(0)) resolve()
   }
 
   grant (ttl: number): number {

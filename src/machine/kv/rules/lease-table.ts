@@ -53,6 +53,8 @@ export class LeaseTable {
 
   peerOf (id: number): string | undefined { return this.#claimOf.get(id)?.peer }
 
+  claimOf (id: number): string | undefined { return this.#claimOf.get(id)?.claim }
+
   ownerOf (id: number): string | undefined { return this.#ownerOf.get(id)?.name }
 
   /** Returns the number of leases of an owner. */
