@@ -97,6 +97,8 @@ export interface ClientRequestOptions extends AbortOptions {
   readonly timeoutMs?: number
   /** How long a write that was sent waits for that peer, in ms. Its outcome is then unknown. Default: until the timeout. */
   readonly attemptMs?: number
+  /** For a renewal: the client avoids a member that has not responded after this many ms, but accepts its response until the timeout. */
+  readonly overdueMs?: number
   /** Sends the request only to this peer. */
   readonly at?: PeerId | Multiaddr
   /** Called with the error of each attempt that fails. */
@@ -229,10 +231,11 @@ export class ClientRequests {
 
   /** Sends one request to one peer. The routing learns from the response, or from its absence, which peer to use next. */
   async #attempt<T> (action: Action, read: Read<T>, remainingMs: number, options: ClientRequestOptions): Promise<T> {
-    const { signal, write = false, waitMs = 0, anyone = false, at } = options
+    const { signal, write = false, waitMs = 0, anyone = false, at, overdueMs } = options
     this.#checkOpen()
     this.#finder.used?.()
-    const peer = this.#pick(waitMs > 0, anyone, at) ?? await this.#find(remainingMs, signal, at)
+    const known = overdueMs === undefined ? this.#pick(waitMs > 0, anyone, at) : this.routing.pickToRenew()
+    const peer = known ?? await this.#find(remainingMs, signal, at)
     if (this.#group.id === undefined) {
       const startedAt = this.init.clock.now()
       await this.#meetGroup(peer, Math.min(remainingMs, this.init.options.attemptMs), signal)
@@ -241,13 +244,15 @@ export class ClientRequests {
     const { attemptMs, keys, accessToken } = this.init.options
     // A read that gets no response is sent to another peer. A write that has been sent must not be sent again, so it waits until the
     // timeout, unless its caller can repeat it.
-    const timeoutMs = Math.min(remainingMs, write ? options.attemptMs ?? Infinity : attemptMs + waitMs)
+    const readMs = overdueMs === undefined ? attemptMs + waitMs : Infinity
+    const timeoutMs = Math.min(remainingMs, write ? options.attemptMs ?? Infinity : readMs)
     try {
       const body: RequestBody = {
         namespace: this.init.namespace, clusterId: this.#group.id, forwarded: false, timeoutMs: peerTimeout(timeoutMs), ...action
       }
       if (accessToken !== undefined) body.accessToken = accessToken
-      const response = await this.init.port.request(peer, body, { timeoutMs, connectMs: Math.min(timeoutMs, attemptMs), signal, keys })
+      const sent = this.init.port.request(peer, body, { timeoutMs, connectMs: Math.min(timeoutMs, attemptMs), signal, keys })
+      const response = await (overdueMs === undefined ? sent : this.#avoidIfOverdue(peer, sent, Math.min(overdueMs, attemptMs)))
       const answer = read(response, peer)
       this.routing.served(peer, anyone)
       if (body.clusterId === this.#group.id) this.init.options.binding?.served(peer)
@@ -288,6 +293,15 @@ export class ClientRequests {
       return new UnavailableError(`Peer ${peer.toString()} is in another group of ${this.init.namespace}, and did not say whether that ` +
         `group has replaced this client's (${asError(cause).message}): try again`, { cause })
     }
+  }
+
+  #avoidIfOverdue (peer: PeerId, sent: Promise<Response>, ms: number): Promise<Response> {
+    let onEnd: (() => void) | undefined
+    const timer = this.init.clock.setTimer(ms, () => { onEnd = this.routing.overdue(peer) })
+    return sent.finally(() => {
+      timer.cancel()
+      onEnd?.()
+    })
   }
 
   /** The first peer that responds decides which group this client belongs to. */

@@ -33,6 +33,8 @@ interface PeerRecord {
   busyUntil: number
   /** Gets no polls of watches before this time, see {@link DISTRUST_MS}. */
   distrustedUntil: number
+  /** Number of renewals whose response is overdue, and is still waited for. */
+  overdue: number
   /** Error message of the last request, if it failed. */
   problem?: string
 }
@@ -181,6 +183,14 @@ export class ClientRouting {
     return [...lines, ...(more > 0 ? [`and ${more} more`] : [])].join('; ')
   }
 
+  /** The response of the peer to a renewal is overdue. Call the returned function when that request has ended. */
+  overdue (id: PeerId): () => void {
+    const record = this.#records.get(id.toString())
+    if (record === undefined) return () => {}
+    if (record.overdue++ === 0) this.failed(id)
+    return () => { record.overdue-- }
+  }
+
   /** The peer refused a long poll because it was busy. */
   busy (id: PeerId): void {
     const record = this.#records.get(id.toString())
@@ -200,6 +210,12 @@ export class ClientRouting {
   pickToWait (): PeerId | undefined {
     const now = this.clock.now()
     return this.#best(record => Math.max(record.restsUntil, record.busyUntil) <= now) ?? this.pick()
+  }
+
+  /** Like `pick`, for a renewal: avoids peers that owe a response to an earlier one, unless all do. */
+  pickToRenew (): PeerId | undefined {
+    const now = this.clock.now()
+    return this.#best(record => record.restsUntil <= now && record.overdue === 0) ?? this.pick()
   }
 
   /** Returns each of the members in turn, for requests that any of them can serve. This takes load off the leader. */
@@ -257,7 +273,7 @@ export class ClientRouting {
     if (record === undefined) {
       if (!this.trusts(id)) return undefined
       if (this.#records.size >= MAX_PEERS) this.#dropWorst()
-      record = { id, key, serving: false, hosting: false, failures: 0, restsUntil: 0, busyUntil: 0, distrustedUntil: 0 }
+      record = { id, key, serving: false, hosting: false, failures: 0, restsUntil: 0, busyUntil: 0, distrustedUntil: 0, overdue: 0 }
       this.#records.set(key, record)
     }
     return record

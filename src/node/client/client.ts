@@ -155,6 +155,7 @@ export class Client extends KvHandle implements ClientApi {
       (response, peer) => decodeResponse(response, peer, brief), {
         signal: options?.signal,
         timeoutMs: options?.timeoutMs,
+        overdueMs: options?.overdueMs,
         at: this.#chosen(options?.peer),
         // Messages carry no id, so a retry could deliver this one twice.
         write: query.type === 'publish',

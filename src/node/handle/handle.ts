@@ -11,9 +11,10 @@ import { readResult, readResultOf, unreadableResult } from '../protocol/kv-resul
 import { checkTopic } from '../../api/kv-limits.js'
 import { jsonView } from './json-view.js'
 import { holdLease, keepLease } from './lease.js'
+import { Renewals } from '../../recipes/shared/renewals.js'
 import { sendWithDates } from './dated-writes.js'
 import { checkCount } from '../../api/kv-limits.js'
-import type { KeptLeases } from './lease.js'
+import type { KeptLeases, LeaseContext } from './lease.js'
 import { subscribe } from './live-subscription.js'
 import { toSpan } from '../protocol/spans.js'
 import { namedBarrier } from '../../recipes/lock/barrier.js'
@@ -90,6 +91,8 @@ export interface ProposeOptions extends WriteOptions {
 export interface AskOptions extends AbortOptions, Pick<ReadOptions, 'peer'> {
   /** Default: the timeout of the handle. */
   readonly timeoutMs?: number
+  /** For a renewal: a client avoids a member that has not responded after this many ms, but accepts its response until the timeout. */
+  readonly overdueMs?: number
 }
 
 /** Maximum bytes of changes in one response. */
@@ -123,6 +126,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   /** Longest wait of a query at a member for a change or a message, in ms. */
   protected abstract readonly pollMs: number
   #madeLeases: KeptLeases | undefined
+  #madeLeaseContext: LeaseContext | undefined
   #recipes: RecipeContext | undefined
 
   async set (key: Key, value: Value, options?: SetOptions): Promise<Written> {
@@ -257,7 +261,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   get leases (): KeptLeases { return this.#madeLeases ??= leaseCalls(this) }
 
   async lease (options?: LeaseOptions): Promise<Lease> {
-    return await holdLease({ ...this.context, namespace: this.namespace, leases: this.leases }, options)
+    return await holdLease(this.#leaseContext, options)
   }
 
   async publish (topic: string, data: Value, options?: AbortOptions): Promise<number> {
@@ -321,18 +325,31 @@ export abstract class KvHandle implements KeyValue, Recipes {
   /** The context for the recipes of this handle. */
   protected get recipes (): RecipeContext {
     if (this.#recipes !== undefined) return this.#recipes
-    const leaseContext = { ...this.context, namespace: this.namespace, leases: this.leases }
     return this.#recipes = {
       ...this.context,
       kv: this,
       live: this.#live,
       waitForItems: async (wanted, signal) => await this.ask({ type: 'items', ...wanted, waitMs: this.pollMs }, { signal }),
-      keepLease: async (grant, options) => await keepLease(leaseContext, grant, options),
+      keepLease: async (grant, options) => await keepLease(this.#leaseContext, grant, options),
+      keepRenewing: lease => this.#leaseContext.renewals.keep(lease),
       run: async (command, options) => {
         const last = command.type === 'queue-take'
         return readResult((await this.propose(command.type, encode(command), last ? { ...options, last } : options)).result)
       }
     }
+  }
+
+  get #leaseContext (): LeaseContext {
+    if (this.#madeLeaseContext !== undefined) return this.#madeLeaseContext
+    const { namespace, context: { clock, log, signal } } = this
+    const renewals = new Renewals({
+      namespace, clock, log,
+      send: async (leases, limits) => {
+        const kept = await this.ask({ type: 'keepAlive', leases }, limits)
+        return leases.map((id, i) => kept[i].ttl === 0 ? noLease(this, id) : undefined)
+      }
+    })
+    return this.#madeLeaseContext = { namespace, clock, log, signal, renewals, leases: this.leases }
   }
 
   #askOptions (options: ReadOptions | undefined): AskOptions | undefined {
@@ -364,11 +381,12 @@ export abstract class KvHandle implements KeyValue, Recipes {
   }
 }
 
+function noLease ({ namespace }: KvHandle, id: number): LeaseNotFoundError {
+  return new LeaseNotFoundError(`There is no lease ${id} in ${namespace} (any more): it has expired or was revoked`)
+}
+
 /** The operations on leases of a handle. */
 function leaseCalls (handle: KvHandle): KeptLeases {
-  const noLease = (id: number): LeaseNotFoundError => {
-    return new LeaseNotFoundError(`There is no lease ${id} in ${handle.namespace} (any more): it has expired or was revoked`)
-  }
   return {
     grant: async options => {
       checkOptions(options, ['ttl', 'signal'], 'the options of grant')
@@ -379,18 +397,18 @@ function leaseCalls (handle: KvHandle): KeptLeases {
     keepAlive: async (id, options) => {
       checkOptions(options, ['signal', 'timeoutMs'], 'the options of keepAlive')
       const [kept] = await handle.ask({ type: 'keepAlive', leases: [checkLease(id)] }, options)
-      if (kept === undefined || kept.ttl === 0) throw noLease(id)
+      if (kept === undefined || kept.ttl === 0) throw noLease(handle, id)
       return { ttl: kept.ttl }
     },
     revoke: async (id, options) => {
       checkSignal(options, 'revoke')
       const { result } = await handle.propose('revoke', encode({ type: 'revoke', leases: [checkLease(id)], expired: false }), options)
-      if (readResultOf('counted', result).count === 0) throw noLease(id)
+      if (readResultOf('counted', result).count === 0) throw noLease(handle, id)
     },
     timeToLive: async (id, options) => {
       checkSignal(options, 'timeToLive')
       const { ttl, remaining, keys, holder } = await handle.ask({ type: 'leaseStatus', lease: checkLease(id) }, options)
-      if (ttl === 0) throw noLease(id)
+      if (ttl === 0) throw noLease(handle, id)
       return { id, ttl, remaining, keys, ...(holder === undefined ? {} : { holder }) }
     },
     list: async options => {

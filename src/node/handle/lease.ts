@@ -6,13 +6,13 @@ import { startOfLease } from '../../recipes/shared/late-grant.js'
 import { resolveTtl } from '../../recipes/shared/lease-ttl.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Grant, KeepOptions } from '../../recipes/shared/late-grant.js'
+import type { Renewals } from '../../recipes/shared/renewals.js'
 import type { Lease, LeaseOperations, LeaseOptions } from '../../recipes/key-value.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Log } from '../../base/log.js'
 
-/** Number of keep-alives within one ttl, and of tries for a request whose response was lost. */
+/** Number of tries for a request whose response was lost. */
 const TRIES = 3
-const TRY_AGAIN_MS = 250
 
 /** Lease operations with a timeout for each keep-alive. After a timeout a client asks another member next, but not after an abort. */
 export interface KeptLeases extends LeaseOperations {
@@ -23,7 +23,7 @@ export interface LeaseContext {
   readonly namespace: string
   readonly leases: KeptLeases
   readonly clock: Clock
-  readonly random: () => number
+  readonly renewals: Renewals
   /** Aborts when the handle is closed. */
   readonly signal: AbortSignal
   readonly log: Log
@@ -69,7 +69,7 @@ export class HeldLease implements Lease {
   readonly #lost = new LazyAbortController()
   #until: number
   #timer: Timer | undefined
-  #keepTimer: Timer | undefined
+  readonly #stopRenewing: () => void
   #revoking: Promise<void> | undefined
   /** Why the keep-alives have failed since the last one that succeeded. */
   #failure: unknown
@@ -79,9 +79,18 @@ export class HeldLease implements Lease {
     this.id = id
     this.ttl = ttl
     this.#until = sentAt + ttl
+    this.#stopRenewing = context.renewals.keep({
+      id, ttl,
+      deadline: () => this.#until,
+      onRenewed: from => {
+        this.#failure = undefined
+        this.#until = Math.max(this.#until, from + ttl)
+      },
+      onEnded: error => { this.#lose(error.message, error) },
+      onFailure: error => { this.#failure = error }
+    })
     this.#stopListening = whenAborted(context.signal, this.#onClosed)
     this.#watch()
-    this.#keepAt(this.#nextAfter(sentAt))
   }
 
   /** Checks the clock first, because after a pause of the process this getter may run before the timer. */
@@ -124,47 +133,6 @@ export class HeldLease implements Lease {
     }
   }
 
-  /** Returns the time of the keep-alive after the one at `from`. Random, so that a program does not extend all its leases at once. */
-  #nextAfter (from: number): number { return from + this.ttl / TRIES * (0.8 + 0.2 * this.context.random()) }
-
-  #keepAt (time: number): void {
-    if (this.#lost.aborted) return
-    const { clock } = this.context
-    this.#keepTimer = clock.setTimer(Math.max(0, time - clock.now()), () => { void this.#keep() })
-  }
-
-  async #keep (): Promise<void> {
-    const { clock, leases, log, namespace } = this.context
-    const interval = this.ttl / TRIES
-    const startedAt = clock.now()
-    try {
-      await this.#attempt(this.#lost.signal, async signal => { await leases.keepAlive(this.id, { signal, timeoutMs: interval * 0.75 }) })
-      this.#failure = undefined
-      this.#until = Math.max(this.#until, startedAt + this.ttl)
-      this.#keepAt(this.#nextAfter(startedAt))
-    } catch (error) {
-      if (error instanceof LeaseNotFoundError) this.#lose(error.message, error)
-      if (this.#lost.aborted) return
-      this.#failure = error
-      log('%s: lease %d was not kept alive, and is tried again: %s', namespace, this.id, (error as Error).message)
-      this.#keepAt(clock.now() + Math.min(TRY_AGAIN_MS, interval / 4))
-    }
-  }
-
-  /** Limits one try, so that there is time for the next. The member that does not answer may be dead. */
-  async #attempt (ending: AbortSignal, run: (signal: AbortSignal) => Promise<void>): Promise<void> {
-    const limit = new AbortController()
-    const stop = (): void => { limit.abort(ending.reason) }
-    ending.addEventListener('abort', stop)
-    const timer = this.context.clock.setTimer(this.ttl / TRIES, () => { limit.abort(new RaftMeshError('no response in time')) })
-    try {
-      await run(limit.signal)
-    } finally {
-      timer.cancel()
-      ending.removeEventListener('abort', stop)
-    }
-  }
-
   readonly #onClosed = (): void => {
     this.#lose(`The handle of ${this.context.namespace} is closed, so lease ${this.id} is not kept alive any more`)
   }
@@ -187,7 +155,7 @@ export class HeldLease implements Lease {
   #lose (message: string, cause?: unknown): void {
     if (this.#lost.aborted) return
     this.#timer?.cancel()
-    this.#keepTimer?.cancel()
+    this.#stopRenewing()
     this.#stopListening?.()
     this.#lost.abort(() => new LeaseLostError(message, { cause }))
   }

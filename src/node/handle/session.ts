@@ -2,11 +2,10 @@ import { setMaxListeners } from 'node:events'
 import { SessionExpiredError } from '../../errors.js'
 import { checkOptions } from '../../base/arguments.js'
 import { KvHandle } from './handle.js'
-import { holdLease } from './lease.js'
 import { SessionWrites } from './session-writes.js'
 import type { AskOptions, HandleContext } from './handle.js'
 import type { Proposed } from '../protocol/proposed.js'
-import type { HeldLease } from './lease.js'
+import type { Lease } from '../../recipes/key-value.js'
 import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { SessionWritesInit } from './session-writes.js'
 import type { WriteOptions } from '../../recipes/key-value.js'
@@ -25,8 +24,7 @@ export interface SessionInit {
 /** Opens a session. If the response of the grant is lost, that lease expires by itself. */
 export async function openSession (init: SessionInit, options: SessionOptions = {}): Promise<SessionApi> {
   checkOptions(options, ['ttl', 'signal'], 'the options of session')
-  const { handle: { namespace, leases }, context } = init
-  return new Session(init, await holdLease({ ...context, namespace, leases }, options))
+  return new Session(init, await init.handle.lease(options))
 }
 
 /** A handle whose writes happen exactly once; see {@link SessionWrites}. It reads through the handle that opened it. */
@@ -38,7 +36,7 @@ class Session extends KvHandle implements SessionApi {
   readonly #over = new AbortController()
   readonly #writes: SessionWrites
 
-  constructor (private readonly init: SessionInit, private readonly held: HeldLease) {
+  constructor (private readonly init: SessionInit, private readonly held: Lease) {
     super()
     this.namespace = init.handle.namespace
     this.id = held.id

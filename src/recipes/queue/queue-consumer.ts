@@ -162,7 +162,8 @@ class Work {
   async untilIdle (): Promise<void> { await Promise.all(this.#held) }
 }
 
-type Checked = Pick<HandlingInit, 'visibility' | 'timeout' | 'backoff' | 'retry' | 'onError' | 'worker'> & { readonly concurrency: number }
+type Checked = Pick<HandlingInit, 'timeout' | 'backoff' | 'retry' | 'onError' | 'worker'> &
+  { readonly concurrency: number, readonly visibility: number }
 
 const CONSUME_OPTIONS = ['concurrency', 'visibility', 'timeout', 'backoff', 'retry', 'onError', 'worker', 'signal']
 

@@ -24,7 +24,6 @@ type Outcome = { readonly error: unknown } | { readonly result: unknown }
 export interface HandlingInit {
   readonly queue: string
   readonly context: RecipeContext
-  readonly visibility: number
   readonly timeout: number | undefined
   readonly backoff: number
   readonly retry: { readonly minMs: number, readonly maxMs: number, readonly jitter: number } | undefined
@@ -58,7 +57,7 @@ export class Handling {
       await giveBack([item])
       return
     }
-    const stopExtending = this.#keepExtending(item)
+    const stopExtending = TakenItem.keepExtending(item)
     try {
       this.#rounds.handlerStarted()
       const outcome = await this.#call(item)
@@ -78,13 +77,11 @@ export class Handling {
   }
 
   /** Holds an item until `turn` resolves, the item is lost, or the consumer ends. */
-  async keepUntil (item: QueueItem, turn: Promise<void>): Promise<void> {
-    const stopExtending = this.#keepExtending(item)
+  async keepUntil (item: TakenItem, turn: Promise<void>): Promise<void> {
+    const stopExtending = TakenItem.keepExtending(item)
     using linked = new LinkedSignal([this.init.ending, item.signal])
     await raceSignal(turn, linked.signal).catch(() => { /* `handle` gives the item back */ })
     stopExtending()
-    // The next renewal is a third of the visibility away, which could be too late after this pause.
-    if (!linked.signal.aborted) item.extend().catch(() => { /* `handle` goes on extending it */ })
   }
 
   /** Calls the handler. After its timeout it has failed, and it is abandoned if it does not end soon. */
@@ -183,25 +180,6 @@ export class Handling {
       stopExtending()
       using linked = new LinkedSignal([this.init.ending, lossOf(item)])
       await retryTransient(this.init.context, linked.signal, send).catch((last: unknown) => { throw linked.signal.aborted ? error : last })
-    }
-  }
-
-  /** Extends an item until the result is called. Three times per visibility, so that a single failure does not lose the item. */
-  #keepExtending (item: QueueItem): () => void {
-    const { context: { clock, log }, visibility } = this.init
-    let isStopped = false
-    const extend = (): void => {
-      if (hasEnded(item)) return
-      item.extend().then(again, (error: unknown) => {
-        if (isTransient(error)) again()
-        else if (!isStopped) log('%s is no longer extended: %s', this.#nameOf(item), messageOf(error))
-      })
-    }
-    const again = (): void => { if (!isStopped) timer = clock.setTimer(visibility / 3, extend) }
-    let timer = clock.setTimer(visibility / 3, extend)
-    return () => {
-      isStopped = true
-      timer.cancel()
     }
   }
 

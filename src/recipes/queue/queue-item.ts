@@ -100,8 +100,12 @@ export class VisibilityLease {
   /** Also aborts when a shutdown has no more time, although the items are still held. */
   readonly #unwanted = new AbortController()
   readonly #ignoreShutdown: (() => void) | undefined
+  readonly #ignoreClosing: (() => void) | undefined
   readonly #open = new Set<number>()
   readonly #ends = new Map<number, End>()
+  /** The open items that a consumer works on. The lease is renewed while there are any. */
+  readonly #kept = new Set<number>()
+  #stopRenewing: (() => void) | undefined
   #deadline: number
   #timer: Timer | undefined
   #extending: Promise<void> | undefined
@@ -118,8 +122,7 @@ export class VisibilityLease {
     const overdue = context.work?.overdue
     this.#ignoreShutdown = overdue === undefined ? undefined : whenAborted(overdue, () => { this.#unwanted.abort(overdue.reason) })
     this.#arm()
-    if (context.signal.aborted) this.#onClosed()
-    else context.signal.addEventListener('abort', this.#onClosed, { once: true })
+    this.#ignoreClosing = whenAborted(context.signal, this.#onClosed)
   }
 
   /** Checks the clock, because after a pause of the process the timer may not have fired yet. */
@@ -144,7 +147,29 @@ export class VisibilityLease {
   settle (sequence: number, end: End): void {
     this.#ends.set(sequence, end)
     this.#open.delete(sequence)
+    this.#stopKeeping(sequence)
     if (this.#open.size === 0) this.#stopWatching()
+  }
+
+  /** Renews the lease until the item has ended, or the returned function is called. */
+  keep (sequence: number): () => void {
+    if (this.#open.has(sequence) && !this.signal.aborted) {
+      this.#kept.add(sequence)
+      this.#stopRenewing ??= this.context.keepRenewing({
+        id: this.lease,
+        ttl: this.ttl,
+        deadline: () => this.#deadline,
+        onRenewed: sent => { this.#renewed(sent) },
+        onEnded: error => { this.lose(error) }
+      })
+    }
+    return () => { this.#stopKeeping(sequence) }
+  }
+
+  #stopKeeping (sequence: number): void {
+    if (!this.#kept.delete(sequence) || this.#kept.size > 0) return
+    this.#stopRenewing?.()
+    this.#stopRenewing = undefined
   }
 
   /** Renews the lease for all its items. Concurrent calls share one keep-alive. */
@@ -164,8 +189,9 @@ export class VisibilityLease {
 
   #stopWatching (): void {
     this.#timer?.cancel()
+    this.#stopRenewing?.()
     this.#ignoreShutdown?.()
-    this.context.signal.removeEventListener('abort', this.#onClosed)
+    this.#ignoreClosing?.()
   }
 
   async #extendOnce (): Promise<void> {
@@ -178,6 +204,11 @@ export class VisibilityLease {
       throw error
     }
     this.signal.throwIfAborted()
+    this.#renewed(sent)
+  }
+
+  #renewed (sent: number): void {
+    if (this.signal.aborted) return
     this.#deadline = Math.max(this.#deadline, sent + this.ttl)
     this.#arm()
   }
@@ -218,6 +249,9 @@ export class TakenItem implements QueueItem {
     const shared = this.#visibility.itemSignal
     return this.#ownSignal ?? shared
   }
+
+  /** Extends an item until it has ended, or the returned function is called. */
+  static keepExtending (item: TakenItem): () => void { return item.#visibility.keep(item.sequence) }
 
   /** Gives an item a signal of its own, which can abort without those of the items that were taken with it. */
   static separateSignal (item: TakenItem): LinkedSignal {

@@ -3,6 +3,7 @@ import type { KeyValue, Lease, WriteOptions } from '../key-value.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { KvAnswer, LineCommand, QueueCommand } from '../../machine/kv/commands/kv-types.js'
 import type { Log } from '../../base/log.js'
+import type { RenewedLease } from './renewals.js'
 import type { RunningWork } from './running-work.js'
 
 export interface CommandOptions extends WriteOptions {
@@ -32,6 +33,8 @@ export interface RecipeContext {
   readonly waitForItems: (wanted: ItemsWanted, signal: AbortSignal) => Promise<ItemsOutcome>
   /** Keeps a lease alive that a command has just granted. */
   readonly keepLease: (grant: Grant, options: KeepOptions) => Promise<Lease>
+  /** Renews a lease whose deadline the caller watches itself, until the returned function is called. */
+  readonly keepRenewing: (lease: RenewedLease) => () => void
   /** Returns 16 random hex digits, which nobody can guess. */
   readonly newId: () => string
   /** Peer id of this node, if known. */

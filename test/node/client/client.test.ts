@@ -80,6 +80,17 @@ describe('a client whose member cannot read its data', () => {
   })
 })
 
+describe('a renewal that is overdue', () => {
+  it('goes on waiting for its member, while the next one goes to another', async () => {
+    const kept: Response = { id: 1, leaseList: { leases: [{ id: 7, ttlMs: 10_000 }], more: false } }
+    const { clock, client, asked } = setup(new Map<PeerId, Answer[]>([[a, [written(7), 'silence']], [b, [kept]]]))
+    const lease = await run(clock, client.lease())
+    await clock.advance(6_000)
+    expect(asked.slice(1).map(({ peer, timeoutMs }) => [peer, timeoutMs])).toEqual([[a, 10_000], [b, 10_000]])
+    expect(lease.remaining()).toBeGreaterThan(9_000)
+  })
+})
+
 describe('a client with an access token', () => {
   const state = (commandSet: number): Response => ({ id: 1, stats: { json: JSON.stringify({ commandSet }) } })
 

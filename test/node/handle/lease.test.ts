@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { ClosedError, InvalidArgumentError, LeaseLostError, LeaseNotFoundError, UnavailableError, UnknownOutcomeError } from '../../../src/errors.js'
 import { holdLease } from '../../../src/node/handle/lease.js'
+import { Renewals } from '../../../src/recipes/shared/renewals.js'
 import { StallingClock } from '../support/leasing.js'
 import { settle } from '../support/manual-clock.js'
 import type { Lease, LeaseOperations } from '../../../src/recipes/key-value.js'
@@ -18,17 +19,24 @@ class Leases {
 
   async hold (ttl?: number): Promise<Lease> {
     const unused = async (): Promise<never> => { throw new Error('not asked for') }
+    const log = Object.assign((format: string) => { this.logged.push(format) }, { error: () => {} })
+    const context = { namespace: '/raft/t', clock: this.clock, log }
+    const keepAlive = async (signal: AbortSignal | undefined): Promise<undefined> => {
+      this.sent.push(this.clock.now())
+      await this.answer(signal)
+    }
+    const asEnd = (error: unknown): Error => {
+      if (error instanceof LeaseNotFoundError) return error
+      throw error
+    }
     return await holdLease({
-      namespace: '/raft/t',
-      clock: this.clock,
-      random: () => 1,
+      ...context,
       signal: this.closing.signal,
-      log: Object.assign((format: string) => { this.logged.push(format) }, { error: () => {} }),
+      renewals: new Renewals({ ...context, send: async (_ids, { signal }) => [await keepAlive(signal).catch(asEnd)] }),
       leases: {
         grant: async options => await this.grant(options),
         keepAlive: async (_id, options) => {
-          this.sent.push(this.clock.now())
-          await this.answer(options?.signal)
+          await keepAlive(options?.signal)
           return { ttl: 0 }
         },
         revoke: async id => {

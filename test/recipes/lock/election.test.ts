@@ -122,6 +122,7 @@ describe('election', () => {
       const a = world.client()
       const leadership = await world.run(a.election('e').campaign('0'))
       const told = observed(world.client())
+      await world.until(() => told.length > 0)
       let n = 0
       a.fate = what => what === 'txn' && n++ % 2 === 0 ? fate : 'done'
       await world.run(Promise.all(['1', '2', '3', '4'].map(async value => { await leadership.proclaim(value) })))

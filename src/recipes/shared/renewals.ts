@@ -1,0 +1,157 @@
+import { messageOf, NotAuthorizedError, TooLargeError } from '../../errors.js'
+import type { Clock, Timer } from '../../base/async/clock.js'
+import type { Log } from '../../base/log.js'
+
+/** Number of renewals within one ttl. */
+const RENEWALS = 3
+/** Renewals are sent at multiples of this fraction of the ttl, so that many leases share a timer and a request. */
+const STEPS = 15
+/** A request is overdue after this part of the ttl. The next one is sent then, because the member may be dead. */
+const OVERDUE = { part: 1 / 4, maxMs: 5_000 }
+/** Least time from the sending of a request that has failed to the next one. */
+const RETRY = { part: 1 / 12, maxMs: 250 }
+/** Longest wait for a response. It bounds the number of requests that are under way for a lease with a long ttl. */
+const MAX_WAIT_MS = 30_000
+/** Leases that are due together are spread over this many requests, because a lease that must wait delays its whole request. */
+const REQUESTS = 8
+/** Maximum number of leases in a request. The leader may have to read the keys of each to check the rights. */
+const MAX_REQUEST_LEASES = 32
+
+/** A lease, as its holder sees it. The holder notices by itself when the deadline has passed, and stops the renewals. */
+export interface RenewedLease {
+  readonly id: number
+  readonly ttl: number
+  /** Returns the time until which the lease certainly lasts (monotonic, ms). */
+  readonly deadline: () => number
+  /** The group has confirmed a request. The lease lasts for its ttl from `sentAt`. */
+  readonly onRenewed: (sentAt: number) => void
+  /** The group does not have the lease any more. */
+  readonly onEnded: (error: Error) => void
+  readonly onFailure?: (error: unknown) => void
+}
+
+export interface RenewalLimits { readonly signal: AbortSignal, readonly timeoutMs: number, readonly overdueMs: number }
+
+export interface RenewalsInit {
+  readonly namespace: string
+  readonly clock: Clock
+  readonly log: Log
+  /** Sends one keep-alive. Returns an error for each lease that does not exist, and undefined for the others. */
+  readonly send: (ids: readonly number[], limits: RenewalLimits) => Promise<ReadonlyArray<Error | undefined>>
+}
+
+interface Kept {
+  readonly lease: RenewedLease
+  /** Its next renewal. Undefined once it is stopped. */
+  slot?: Slot | undefined
+  /** The requests under way, the oldest first. */
+  readonly requests: Request[]
+  /** It was in a request that was refused as a whole, so it shares no more requests. */
+  isAlone: boolean
+}
+
+/** The leases of one ttl that are due at the same time. */
+interface Slot { readonly name: string, readonly at: number, readonly due: Set<Kept>, readonly timer: Timer }
+interface Request { readonly leases: readonly Kept[], readonly unwanted: AbortController }
+
+const partOf = (ttl: number, { part, maxMs }: typeof RETRY): number => Math.min(ttl * part, maxMs)
+const isStopped = ({ slot }: Kept): boolean => slot === undefined
+
+/** Returns the time of the next regular renewal. */
+function nextRenewal ({ ttl, deadline }: RenewedLease): number {
+  const step = ttl / STEPS
+  return Math.floor((deadline() - ttl + ttl / RENEWALS) / step) * step
+}
+
+/**
+ * Renews the leases of one handle: those of locks, jobs, cron workers and sessions.
+ *
+ * A request that fails is repeated at once. One that is overdue is repeated too, but is not given up: under load, each request may be as
+ * slow, and only a late response can keep the lease.
+ */
+export class Renewals {
+  readonly #slots = new Map<string, Slot>()
+
+  constructor (private readonly init: RenewalsInit) {}
+
+  /** Renews a lease until the returned function is called. */
+  keep (lease: RenewedLease): () => void {
+    const kept: Kept = { lease, slot: undefined, requests: [], isAlone: false }
+    this.#plan(kept, nextRenewal(lease))
+    return () => {
+      this.#unplan(kept)
+      for (const { leases, unwanted } of kept.requests) if (leases.every(isStopped)) unwanted.abort()
+    }
+  }
+
+  #plan (kept: Kept, at: number): void {
+    const { clock } = this.init
+    const { ttl } = kept.lease
+    const name = `${ttl} ${at}`
+    this.#unplan(kept)
+    kept.slot = this.#slots.get(name)
+    if (kept.slot === undefined) {
+      const due = new Set<Kept>()
+      kept.slot = { name, at, due, timer: clock.setTimer(Math.max(0, at - clock.now()), () => { this.#renewAll([...due], ttl) }) }
+      this.#slots.set(name, kept.slot)
+    }
+    kept.slot.due.add(kept)
+  }
+
+  #unplan (kept: Kept): void {
+    const { slot } = kept
+    if (slot === undefined) return
+    kept.slot = undefined
+    slot.due.delete(kept)
+    if (slot.due.size > 0) return
+    slot.timer.cancel()
+    this.#slots.delete(slot.name)
+  }
+
+  #renewAll (due: readonly Kept[], ttl: number): void {
+    const now = this.init.clock.now()
+    for (const kept of due) this.#plan(kept, now + partOf(ttl, OVERDUE))
+    // After a pause of the process, this timer may fire before those of the holders.
+    const lasting = due.filter(({ lease }) => lease.deadline() > now)
+    const sharing = lasting.filter(({ isAlone }) => !isAlone)
+    const size = Math.min(Math.ceil(sharing.length / REQUESTS), MAX_REQUEST_LEASES)
+    for (const kept of lasting) if (kept.isAlone) void this.#renew([kept], ttl, now)
+    for (let i = 0; i < sharing.length; i += size) void this.#renew(sharing.slice(i, i + size), ttl, now)
+  }
+
+  async #renew (leases: readonly Kept[], ttl: number, sentAt: number): Promise<void> {
+    const request = { leases, unwanted: new AbortController() }
+    for (const { requests } of leases) requests.push(request)
+    // A client must turn away from the silent member before the next request leaves.
+    const overdueMs = 0.9 * partOf(ttl, OVERDUE)
+    const limits = { signal: request.unwanted.signal, timeoutMs: Math.min(ttl, MAX_WAIT_MS), overdueMs }
+    try {
+      const ends = await this.init.send(leases.map(({ lease }) => lease.id), limits)
+      leases.forEach((kept, i) => { this.#answered(kept, sentAt, ends[i]) })
+    } catch (error) {
+      if (!limits.signal.aborted) this.#failed(request, error, sentAt + partOf(ttl, RETRY))
+    } finally {
+      for (const { requests } of leases) requests.splice(requests.indexOf(request), 1)
+    }
+  }
+
+  #answered (kept: Kept, sentAt: number, end: Error | undefined): void {
+    if (isStopped(kept)) return
+    if (end === undefined) kept.lease.onRenewed(sentAt)
+    else kept.lease.onEnded(end)
+    const next = nextRenewal(kept.lease)
+    if (kept.slot !== undefined && kept.slot.at < next) this.#plan(kept, next)
+  }
+
+  #failed (request: Request, error: unknown, retryAt: number): void {
+    const { namespace, log } = this.init
+    const leases = request.leases.filter(kept => !isStopped(kept))
+    log('%s: the renewal of lease %s is tried again: %s', namespace, leases.map(({ lease }) => lease.id).join(', '), messageOf(error))
+    for (const kept of leases) {
+      kept.isAlone ||= error instanceof NotAuthorizedError || error instanceof TooLargeError
+      kept.lease.onFailure?.(error)
+      // A later request may be under way, or may have succeeded.
+      if (kept.requests.at(-1) === request) this.#plan(kept, Math.max(retryAt, nextRenewal(kept.lease)))
+    }
+  }
+}
