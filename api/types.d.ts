@@ -303,6 +303,9 @@ declare module 'raftmesh' {
     readonly logBytes: number;
     readonly proposals: number;
     readonly applyLatency: LatencyStats;
+    readonly applyLagMs?: number | undefined;
+    readonly waitingCalls?: number | undefined;
+    readonly refusedCalls?: number | undefined;
     readonly reads: number;
     readonly elections: number;
     readonly leaderChanges: number;
@@ -1255,6 +1258,8 @@ declare module 'raftmesh' {
       readonly watchesRefused: number;
       readonly scans: number;
       readonly scansRefused: number;
+      readonly waitingCalls?: number | undefined;
+      readonly refusedCalls?: number | undefined;
     };
   }
   class NodeStore implements AsyncDisposable {

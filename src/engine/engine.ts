@@ -4,6 +4,7 @@ import { commandSetOf } from '../base/command-set.js'
 import { ClosedError, InvalidArgumentError, StorePoisonedError, asError } from '../errors.js'
 import { Fifo } from '../base/async/fifo.js'
 import { SharedBudget } from '../base/memory/shared-budget.js'
+import { LongTurn } from './loop/long-turn.js'
 import { RestTimer } from './loop/rest-timer.js'
 import { HostedGroup } from './group/hosted-group.js'
 import { defaultEngineOptions } from './loop/options.js'
@@ -77,6 +78,8 @@ export class Engine implements GroupHost {
   readonly #groupsWithWork = new Fifo<ActiveGroup>()
   #turnTimer: Timer | undefined
   readonly #beforeTurn = new Set<() => void>()
+  readonly #longTurn: LongTurn
+  #isInTurn = false
   #started = false
   #stopped = false
   #failure: Error | undefined
@@ -93,6 +96,10 @@ export class Engine implements GroupHost {
     this.log = logger ?? silentLog
     this.options = { ...defaultEngineOptions, ...options }
     this.ticker = new Ticker(this.clock, this.options.tickGrainMs)
+    this.#longTurn = new LongTurn(this.clock, blockedMs => {
+      const pings = [...this.#groups.values()].map(group => group.leadWhileBlocked(blockedMs)).every(Boolean)
+      network.flushWhileBlocked?.({ pings })
+    })
     this.restTimer = new RestTimer(this.clock)
     this.peers = new Peers(network, this.clock, this.options)
     this.builder = new SnapshotBuilder(this.clock, this.options.snapshotBuilds, this.log)
@@ -180,6 +187,12 @@ export class Engine implements GroupHost {
     }
   }
 
+  /**
+   * Call it for each call of the program. A burst of them in one turn of the event loop can take seconds. Meanwhile, the groups that
+   * this node leads go on sending heartbeats. If the burst lasts too long, they hand over, because a blocked leader serves nobody.
+   */
+  noteCall (): void { if (!this.#isInTurn && !this.#stopped) this.#longTurn.check() }
+
   requestTurn (group: ActiveGroup): void {
     if (group.turnRequested) return
     group.turnRequested = true
@@ -235,6 +248,7 @@ export class Engine implements GroupHost {
     this.#runBeforeTurn()
     this.#turnTimer = undefined
     this.#turns++
+    this.#isInTurn = true
     const now = this.clock.now()
     const ends = now + this.options.turnMs
     const isOver = (): boolean => this.clock.now() >= ends
@@ -253,6 +267,7 @@ export class Engine implements GroupHost {
     this.writes.flush()
     this.observer?.onTurn()
     for (const group of worked) group.apply(isOver)
+    this.#isInTurn = false
     if (this.#groupsWithWork.length > 0) this.#schedule()
   }
 

@@ -1,6 +1,7 @@
 import { Socket } from 'node:net'
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { free, isWorthFreeing } from '../base/memory/free.js'
+import { corkForTurn } from './corked-sockets.js'
 import { hasFields } from './known-object.js'
 import { portableNoise } from './noise-crypto.js'
 import { addNoiseShortcuts } from './noise-shortcuts.js'
@@ -82,20 +83,8 @@ export function corkSocket (connection: unknown): boolean {
   const { socket } = known
   if (!(socket instanceof Socket)) return false
   raiseHighWaterMark(socket)
-  let corked = false
-  const uncork = (): void => {
-    corked = false
-    socket.uncork()
-  }
-  const cork = (): void => {
-    if (corked) return
-    corked = true
-    socket.cork()
-    // This runs before the event loop continues, so nothing waits longer than the callback that sends it.
-    process.nextTick(uncork)
-  }
   const write = (data: Uint8Array): boolean => {
-    cork()
+    corkForTurn(socket)
     // Only noise writes to the connection, and it keeps no ciphertext.
     return isWorthFreeing(data) ? socket.write(data, () => { free(data) }) : socket.write(data)
   }

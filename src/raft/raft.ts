@@ -448,6 +448,8 @@ export class Raft implements Core {
   dropSent (): void { this.#s.log.dropCache(this.#s.isLeader ? firstUnsent(this.#s) : Infinity) }
   rest (): RestingMember | undefined { return this.hasReady() ? undefined : restingMember(this.#s, this.#savedCommit) }
 
+  heartbeat (): void { if (this.#s.isLeader && !this.#s.quiesced) sendHeartbeats(this.#s) }
+
   wake (): void { wake(this.#s) }
 
   stepDown (): void {

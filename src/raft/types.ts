@@ -357,6 +357,8 @@ export interface Core {
   readonly isReadRoundPartial: boolean
   /** Asks all members to confirm the reads that wait. */
   widenReadRound: () => void
+  /** Sends heartbeats without a tick, if this member leads a group that is not quiet. */
+  heartbeat: () => void
   /** Asks the voters, or the members `among`, for the leader. Call it when this member has started. */
   callLeader: (among?: readonly MemberId[]) => void
   /**

@@ -22,6 +22,8 @@ const MAX_PATH_MS = 1_500
 /** Work may have to wait for one round that is under way, such as a sync, before its own begins. */
 const PATH_ROUNDS = 2
 const MAX_GROWTH = 4
+/** If the path takes more than this part of a flight's time, the next flight must travel while the one before it is worked on. */
+const OVERLAP_PART = 1 / 10
 
 /**
  * Limits the work in flight to what ends soon. The cost of a unit depends on the commands and on how busy the machines are, so it is
@@ -31,6 +33,8 @@ const MAX_GROWTH = 4
 export class WorkWindow {
   #size: number
   #used = 0
+  #flights = 0
+  #overlaps = false
   #shortestMs = Infinity
   #latencyMs = 0
 
@@ -39,17 +43,21 @@ export class WorkWindow {
   get size (): number { return this.#size }
   get isEmpty (): boolean { return this.#used === 0 }
   /** The size of the next work does not count, so the largest command gets in. */
-  get hasRoom (): boolean { return this.#used < this.#size }
+  get hasRoom (): boolean { return this.#used < this.#size || (this.#overlaps && this.#flights === 1 && this.#used < this.limits.first) }
   /** Latency of the last flight that was served. */
   get latencyMs (): number { return this.#latencyMs }
 
   enter (work: number, now: number): Flight {
-    const flight = { work, ahead: this.#used, startedAt: now, measuresPath: this.#size === this.limits.least && this.hasRoom }
+    const flight = { work, ahead: this.#used, startedAt: now, measuresPath: this.#size === this.limits.least && this.#used < this.#size }
+    this.#flights++
     this.#used += work
     return flight
   }
 
-  leave ({ work }: Flight): void { this.#used -= work }
+  leave ({ work }: Flight): void {
+    this.#flights--
+    this.#used -= work
+  }
 
   /** Learns from a flight that was served. `lagMs`: a part of its latency that is known to come from load. */
   adapt ({ work, ahead, startedAt, measuresPath }: Flight, now: number, lagMs: number): void {
@@ -57,7 +65,9 @@ export class WorkWindow {
     const latencyMs = this.#latencyMs = now - startedAt
     const restMs = Math.max(0, latencyMs - lagMs)
     if (measuresPath || restMs < this.#shortestMs) this.#shortestMs = restMs
-    const wantedMs = Math.min(PATH_ROUNDS * this.#shortestMs, restMs, MAX_PATH_MS) + delayMs
+    const pathMs = Math.min(PATH_ROUNDS * this.#shortestMs, restMs, MAX_PATH_MS)
+    this.#overlaps = pathMs > OVERLAP_PART * latencyMs * work / (ahead + work)
+    const wantedMs = pathMs + delayMs
     const fitting = (ahead + work) * Math.min(wantedMs / latencyMs, MAX_GROWTH)
     // A fast flight says nothing against a larger window, and one slow flight may have met a pause.
     const size = latencyMs <= wantedMs ? Math.max(this.#size, fitting) : Math.min(this.#size, Math.max(fitting, this.#size / 2))

@@ -446,6 +446,15 @@ export class ActiveGroup {
     this.#updateTicking()
   }
 
+  /** Like {@link run}, but queues the messages of the core at once, because no turn can begin. */
+  runWhileBlocked (work: (core: Core) => void): void {
+    this.run(core => {
+      work(core)
+      this.#collect()
+      this.#messageBatcher.flush()
+    })
+  }
+
   /** Sends the messages that had to wait until these writes are durable, and tells the core. */
   onDurable (writes: readonly DurableWrite[]): void {
     if (this.#ended) return

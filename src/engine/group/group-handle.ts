@@ -54,6 +54,8 @@ export interface GroupHandle {
   readonly confirmedReadIndex: number
   /** Time from the commit of the last applied entry until it was applied, in ms. */
   readonly lastApplyLagMs: number
+  /** How long the oldest committed entry has waited to be applied, in ms. 0 if there is none. */
+  readonly applyLagMs: number
   /** Changes the members, the policy or the command set. Resolves with the index of the change once it is committed. Leader only. */
   changeMembers: (changes: readonly MemberChange[], options?: ConfigurationOptions) => Promise<number>
   /** Appends a mark (see `GroupInit.onMark`). Resolves with its index once it is applied on this node. Leader only. */

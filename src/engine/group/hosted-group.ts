@@ -20,6 +20,9 @@ import type { Trimmable } from './group-snapshots.js'
 import type { ProposalResult } from './proposals.js'
 import type { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
 
+/** Election timeouts for which a leader keeps its place during a burst. An election could stop the group for just as long. */
+const BLOCKED_TIMEOUTS = 2
+
 /**
  * One group on this node, from its opening to its end. The layers above the engine know it as a {@link GroupHandle}.
  *
@@ -55,6 +58,7 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
   get failure (): Error | undefined { return this.#active?.failure }
   get confirmedReadIndex (): number { return this.#active?.confirmedReadIndex ?? 0 }
   get lastApplyLagMs (): number { return this.#active?.applyLag.lastMs ?? 0 }
+  get applyLagMs (): number { return this.#active?.applyLag.oldestMs(this.#host.clock.now()) ?? 0 }
   get closed (): boolean { return this.#peek(core => core.closed) }
 
   propose (commands: readonly Uint8Array[], { signal, waitMs }: ProposeOptions = {}): Promise<ProposalResult[]> {
@@ -116,11 +120,19 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
     return {
       ...this.#counters,
       applyLatency: { counts: [...this.#latency.counts], sum: this.#latency.sum },
-      applyLagMs: this.#active?.applyLag.oldestMs(this.#host.clock.now()) ?? 0,
       logBytes: storage.logBytes,
       appliedIndex: machine.appliedIndex,
       durableIndex: machine.durableIndex
     }
+  }
+
+  /** See `Engine.noteCall`. Returns false if this member leads, and should no longer. */
+  leadWhileBlocked (blockedMs: number): boolean {
+    if (!this.isLeading || this.ended) return true
+    const keepsLead = blockedMs < BLOCKED_TIMEOUTS * this.#init.timings.electionMs
+    if (keepsLead) this.#active?.runWhileBlocked(core => { core.heartbeat() })
+    else this.wake().runWhileBlocked(core => { core.transfer(undefined) })
+    return keepsLead
   }
 
   addEventListener<K extends keyof GroupEvents> (type: K, listener: (event: GroupEvents[K]) => void): void {

@@ -19,8 +19,6 @@ export interface GroupCounters {
 /** Counters and gauges of one group on this node, for status, metrics and benchmarks. */
 export interface GroupStats extends Readonly<GroupCounters> {
   readonly applyLatency: LatencyStats
-  /** How long the oldest committed entry has waited to be applied, in ms. */
-  readonly applyLagMs: number
   readonly logBytes: number
   readonly appliedIndex: number
   readonly durableIndex: number

@@ -67,6 +67,8 @@ const MAX_READ_BYTES = 8 * 1024 * 1024
  * heartbeats.
  */
 const TURN_MS = 5
+/** The same for all machines of a node together. */
+const SHARED_TURN_MS = 20
 /** Maximum number of cells that a range reads one by one. Each may come from the disk, and nothing else runs meanwhile. */
 const MAX_CELLS_NOW = 128
 /** Number of commands between two looks at the clock. */
@@ -119,6 +121,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   readonly #log: ReadableLog | undefined
   readonly #buffer: WriteBuffer
   readonly #cacheBudget: KvBudgets['caches'] | undefined
+  readonly #shared: Pick<KvBudgets, 'longRuns'>
   readonly #clock: MachineClock
   readonly #closing = new LazyAbortController()
   readonly #history: History
@@ -176,6 +179,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     this.#tables = new KvTables({ store, namespace, slot, log, vault: this.#vault }, 1)
     this.#history = new History(options.namespace)
     this.#clock = options.clock ?? systemClock
+    this.#shared = options.budgets ?? { longRuns: 0 }
     this.#cacheBudget = options.budgets?.caches
     const historyBatchBytes = options.budgets?.historyBatchBytes ?? HISTORY_BATCH_BYTES
     this.#buffer = new WriteBuffer({
@@ -283,8 +287,10 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     const wait = this.#runUntilBlocked(run)
     if (wait === undefined) return this.#finishApply(run)
     const done = this.#runRest(run, wait).then(() => this.#finishApply(run))
+    this.#shared.longRuns++
+    const onEnd = (): void => { this.#shared.longRuns-- }
     // This copy is only for waiting. The caller gets the error.
-    this.#applying = done.catch(() => {})
+    this.#applying = done.then(onEnd, onEnd)
     return done
   }
 
@@ -329,7 +335,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   /** Runs the commands of an entry that have no result yet. Returns what the next one must wait for. */
   #runCommands (run: ApplyRun, { commands, results }: OpenEntry, time: number): Wait | undefined {
     while (results.length < commands.length) {
-      if (++run.steps % STEP === 0 && this.#clock.now() - run.since > TURN_MS) return YIELD
+      if (++run.steps % STEP === 0 && this.#clock.now() - run.since > this.#turnMs) return YIELD
       try {
         results.push(this.#runCommand(run, commands[results.length], time))
       } catch (thrown) {
@@ -343,6 +349,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     }
     return undefined
   }
+
+  get #turnMs (): number { return Math.min(TURN_MS, SHARED_TURN_MS / this.#shared.longRuns) }
 
   #runCommand (run: ApplyRun, bytes: Uint8Array, time: number): Uint8Array {
     let command: KvCommand

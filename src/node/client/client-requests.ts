@@ -15,6 +15,7 @@ import { peerTimeout, requireField } from '../protocol/requests.js'
 import { HandleClosedError, NoPeerError, RANK, rankOf, retryRequest } from '../protocol/retry.js'
 import { RequestLostError, UnreachableError } from '../../wire/index.js'
 import type { ResolvedClientOptions } from '../../api/options.js'
+import type { BacklogContext } from '../handle/backlog.js'
 import type { FormingNotice } from '../peers/forming-notice.js'
 import type { CurrentGroup } from '../peers/own-join.js'
 import type { CommandPort, SendOptions } from '../protocol/requests.js'
@@ -67,6 +68,7 @@ export interface ClientInit {
   readonly log: Log
   /** Counts the calls that wait or are refused because of an overload. */
   readonly counters?: LoadCounters | undefined
+  readonly engine?: BacklogContext['engine']
   readonly onClose?: () => void
   /** Makes requests wait for a group that is still forming, and reports that wait. Default: the wait counts towards their timeout. */
   readonly formingNotice?: FormingNotice | undefined

@@ -86,6 +86,7 @@ export class Client extends KvHandle implements ClientApi {
       namespace: this.namespace,
       requestMs: init.options.requestMs,
       counters: init.counters ?? { waitingCalls: 0, refusedCalls: 0 },
+      engine: init.engine,
       isClosed: () => signal.aborted,
       isForming: () => this.#requests.isForming,
       whyUnserved: () => routing.report()

@@ -20,7 +20,7 @@ const RESERVE = { ms: 3_000, latencies: 4 }
 const URGENT_PART = 9 / 10
 /** The calls of a turn with more work are sent in parts, because nothing else is applied during a bundle. */
 const WHOLE_TURN_WORK = 4_096
-const PART_WORK = 512
+const PART_WORK = 256
 /** Rejecting a whole burst in one turn would block the process, which may be the leader's. */
 const REFUSALS_PER_TURN = 2_048
 
@@ -31,6 +31,8 @@ export interface BacklogContext {
   /** Timeout of a call that names none, in ms. */
   readonly requestMs: number
   readonly counters: LoadCounters
+  /** See `Engine.noteCall`. */
+  readonly engine?: { noteCall: () => void } | undefined
   readonly isClosed: () => boolean
   /** True while calls wait for a group that is forming. That time does not count towards their timeout. */
   readonly isForming?: () => boolean

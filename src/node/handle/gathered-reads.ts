@@ -38,6 +38,7 @@ export class GatheredReads {
   constructor (private readonly context: BacklogContext, private readonly send: SendRead) {}
 
   ask<K extends QueryType> (query: Query<K>, options: AskOptions = {}): Promise<Answer<K>> {
+    this.context.engine?.noteCall()
     if (query.type === 'row') return this.#askRow(query as Query<'row'>, options) as Promise<Answer<K>>
     if (query.type === 'keepAlive' || 'waitMs' in query) return this.send(query, options)
     const kind = 'consistency' in query ? `${query.type} ${query.consistency}` : query.type

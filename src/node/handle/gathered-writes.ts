@@ -11,6 +11,7 @@ import { SingleRequests } from './single-requests.js'
 import type { BacklogContext } from './backlog.js'
 import type { ProposeOptions } from './handle.js'
 import type { WindowLimits } from '../../base/load/work-window.js'
+import type { KvCommand } from '../../machine/index.js'
 import type { Load } from '../protocol/write-load.js'
 import type { Proposed } from '../protocol/proposed.js'
 
@@ -54,9 +55,11 @@ export class GatheredWrites {
     })
   }
 
-  propose (what: string, command: Uint8Array, options: ProposeOptions = {}): Promise<Proposed> {
+  /** `decoded`: the command, if the caller has decoded it already. */
+  propose (what: string, command: Uint8Array, options: ProposeOptions = PLAIN, decoded?: KvCommand): Promise<Proposed> {
+    this.init.engine?.noteCall()
     const { signal, timeoutMs, attemptMs, forward, peer, alone, last } = options
-    const load = loadOfCommand(new PendingCommand(command))
+    const load = loadOfCommand(new PendingCommand(command, decoded))
     const round = load.priority === 'cron' ? 'cron' : this.#round
     if (last === true) this.#round = `round ${++this.#alone}`
     const isPlain = timeoutMs === undefined && attemptMs === undefined && forward === undefined && peer === undefined
@@ -70,6 +73,7 @@ export class GatheredWrites {
 
   /** Sends a command for a program's own state machine. It shares no bundle, because it sees the index of its entry. */
   apply (command: Uint8Array, options: ProposeOptions = {}): Promise<Proposed> {
+    this.init.engine?.noteCall()
     this.#machineCommands ??= new SingleRequests(this.init, WINDOW)
     const send = (limits: ProposeOptions): Promise<Proposed> => this.init.send('apply', command, false, limits)
     return this.#machineCommands.run(send, options, loadOfMachineCommand(command), command.byteLength)

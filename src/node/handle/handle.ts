@@ -49,7 +49,7 @@ import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { SubscriptionInit } from './live-subscription.js'
 import type { Clock } from '../../base/async/clock.js'
-import type { TxnCommand } from '../../machine/kv/commands/kv-types.js'
+import type { KvAnswer, TxnCommand } from '../../machine/kv/commands/kv-types.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Log } from '../../base/log.js'
 import type { RunningWork } from '../../recipes/shared/running-work.js'
@@ -130,11 +130,18 @@ export abstract class KvHandle implements KeyValue, Recipes {
   #recipes: RecipeContext | undefined
 
   async set (key: Key, value: Value, options?: SetOptions): Promise<Written> {
+    return await this.#set(key, value, options)
+  }
+
+  /** A function of its own, so that a waiting call keeps only the encoded command in memory. */
+  #set (key: Key, value: Value, options: SetOptions | undefined): Promise<Written> {
     const command = toSet(key, value, options)
-    if (command.type !== 'txn') return await this.#write('set', singleUse(encode(command)), options)
-    const own = toKey(key)
+    return command.type === 'txn' ? this.#setIfHeld(toKey(key), command, options) : this.#write('set', singleUse(encode(command)), options)
+  }
+
+  async #setIfHeld (key: Uint8Array, command: TxnCommand, options: SetOptions | undefined): Promise<Written> {
     const done = await this.#transact('set', command, options)
-    checkHeld(done, own, options?.version)
+    checkHeld(done, key, options?.version)
     return { revision: done.revision }
   }
 
@@ -332,9 +339,9 @@ export abstract class KvHandle implements KeyValue, Recipes {
       waitForItems: async (wanted, signal) => await this.ask({ type: 'items', ...wanted, waitMs: this.pollMs }, { signal }),
       keepLease: async (grant, options) => await keepLease(this.#leaseContext, grant, options),
       keepRenewing: lease => this.#leaseContext.renewals.keep(lease),
-      run: async (command, options) => {
+      run: (command, options) => {
         const last = command.type === 'queue-take'
-        return readResult((await this.propose(command.type, encode(command), last ? { ...options, last } : options)).result)
+        return this.propose(command.type, encode(command), last ? { ...options, last } : options).then(answerOf)
       }
     }
   }
@@ -369,10 +376,9 @@ export abstract class KvHandle implements KeyValue, Recipes {
     checkPeer(options.peer)
   }
 
-  async #write (what: string, command: Uint8Array, options: WriteOptions | undefined): Promise<Written> {
+  #write (what: string, command: Uint8Array, options: WriteOptions | undefined): Promise<Written> {
     this.#checkPeer(options)
-    const { result } = await this.propose(what, command, options)
-    return { revision: readResultOf('written', result).revision }
+    return this.propose(what, command, options).then(writtenOf)
   }
 
   async #transact (what: string, command: TxnCommand, options: ProposeOptions | undefined): Promise<TxnResult> {
@@ -384,6 +390,9 @@ export abstract class KvHandle implements KeyValue, Recipes {
 function noLease ({ namespace }: KvHandle, id: number): LeaseNotFoundError {
   return new LeaseNotFoundError(`There is no lease ${id} in ${namespace} (any more): it has expired or was revoked`)
 }
+
+const answerOf = ({ result }: Proposed): KvAnswer => readResult(result)
+const writtenOf = ({ result }: Proposed): Written => ({ revision: readResultOf('written', result).revision })
 
 /** The operations on leases of a handle. */
 function leaseCalls (handle: KvHandle): KeptLeases {

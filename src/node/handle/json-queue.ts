@@ -96,7 +96,7 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
     settings: queue.settings.bind(queue),
     configure: queue.configure.bind(queue),
     push: async (value, options) =>
-      await whenReady(codec.encode(value, `The item for queue ${name}`), async ({ text }) => await queue.push(text, options)),
+      await whenReady(codec.encode(value, `The item for queue ${name}`), ({ text }) => queue.push(text, options)),
     pushMany: async (items, options) => {
       if (!Array.isArray(items)) throw new InvalidArgumentError(`pushMany needs an array of items, got ${describe(items)}`)
       const encoded = encodeList(items, MAX_TXN_OPS, 'The list of pushMany', encodeItem)

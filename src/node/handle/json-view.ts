@@ -30,7 +30,7 @@ export function jsonView<T, Input> (
     keys: kv.keys.bind(kv),
     set: async (key, value, options) => {
       const own = toKey(key)
-      return await whenReady(codec.encode(value, valueOf(own)), async ({ text }) => await kv.set(own, text, options))
+      return await whenReady(codec.encode(value, valueOf(own)), ({ text }) => kv.set(own, text, options))
     },
     get: async (key, options) => {
       const own = toKey(key)

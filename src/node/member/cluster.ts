@@ -129,11 +129,16 @@ export class Cluster extends KvHandle implements ClusterApi {
     return await this.#writes.apply(own, options)
   }
 
-  async propose (what: string, command: Uint8Array, options?: ProposeOptions): Promise<Proposed> {
-    this.host.kv.checkBuiltIn(what)
-    checkKvCommand(command, this.host.options.limits)
-    if (this.#isStarting) await this.#whenStarted(options)
-    return await this.#writes.propose(what, command, options)
+  /** Not `async`, because each waiting function takes about 400 bytes, and a burst has hundreds of thousands of calls. */
+  propose (what: string, command: Uint8Array, options?: ProposeOptions): Promise<Proposed> {
+    try {
+      this.host.kv.checkBuiltIn(what)
+      const decoded = checkKvCommand(command, this.host.options.limits)
+      if (!this.#isStarting) return this.#writes.propose(what, command, options, decoded)
+    } catch (error) {
+      return Promise.reject(error)
+    }
+    return this.#whenStarted(options).then(() => this.#writes.propose(what, command, options))
   }
 
   async ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
@@ -391,8 +396,8 @@ export class Cluster extends KvHandle implements ClusterApi {
   }
 
   get #backlogContext (): BacklogContext {
-    const { namespace, host: { member, node: { clock }, operations: { counters }, options: { requestMs } } } = this
-    return { namespace, clock, requestMs, counters, isClosed: () => member.isStopping, whyUnserved: () => this.#whyLeaderless() }
+    const { namespace, host: { member, node: { clock, engine }, operations: { counters }, options: { requestMs } } } = this
+    return { namespace, clock, engine, requestMs, counters, isClosed: () => member.isStopping, whyUnserved: () => this.#whyLeaderless() }
   }
 
   #whyLeaderless (): string { return this.#member.leader === undefined ? this.#member.leaderless().message : '' }

@@ -105,7 +105,7 @@ export function viewStats (group: GroupHandle, facts: MemberFacts): ClusterStats
     logBytes: stats.logBytes,
     proposals: stats.proposals,
     applyLatency: stats.applyLatency,
-    applyLagMs: Math.round(stats.applyLagMs),
+    applyLagMs: Math.round(group.applyLagMs),
     reads: stats.reads,
     elections: stats.elections,
     leaderChanges: stats.leaderChanges,

@@ -11,7 +11,7 @@ import type { Check, Partition, RefusedItem } from './refused-items.js'
 export class PendingCommand {
   #decoded: KvCommand | undefined
 
-  constructor (readonly bytes: Uint8Array) {}
+  constructor (readonly bytes: Uint8Array, decoded?: KvCommand) { this.#decoded = decoded }
 
   get decoded (): KvCommand { return this.#decoded ??= decodeKvCommand(this.bytes) }
   set decoded (command: KvCommand) { this.#decoded = command }

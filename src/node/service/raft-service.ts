@@ -568,6 +568,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       namespace,
       clusterId: guest?.clusterId,
       trusts: guest?.trusts,
+      engine: node.engine,
       counters: this.#clientLoad,
       options: resolved,
       // A timeout that the program has chosen also limits the wait for the group.

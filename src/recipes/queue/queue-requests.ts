@@ -47,14 +47,14 @@ export interface Take {
 export const attemptMsAfter = (failed: number): number => FIRST_ATTEMPT_MS * 2 ** Math.floor(failed / EQUAL_ATTEMPTS)
 
 /** Runs a command of a queue, and returns its result, which must have this type. */
-export async function runExpecting<T extends KvAnswer['type']> (
+export function runExpecting<T extends KvAnswer['type']> (
   context: RecipeContext, type: T, command: QueueCommand, options?: CommandOptions
 ): Promise<Extract<KvAnswer, { type: T }>> {
-  const answer = await context.run(command, options)
-  if (answer.type !== type) {
-    throw new UnknownOutcomeError(`The response to ${command.type} is not readable: the peer may run an incompatible version of raftmesh`)
-  }
-  return answer as Extract<KvAnswer, { type: T }>
+  const what = command.type
+  return context.run(command, options).then(answer => {
+    if (answer.type === type) return answer as Extract<KvAnswer, { type: T }>
+    throw new UnknownOutcomeError(`The response to ${what} is not readable: the peer may run an incompatible version of raftmesh`)
+  })
 }
 
 /** Takes items. If the response is lost, repeats the take with the same claim. A group without command set 6 gets one plain take. */

@@ -5,7 +5,7 @@ import { decodeFinishedCounters, decodeKeep, keepsItems } from '../../machine/kv
 import { decodeLinkCounts, hasTies } from '../../machine/kv/rules/queue-link-rows.js'
 import { decodeCounters, decodeSequence, decodeSettings, MAX_QUEUE_ITEMS, queueKeys } from '../../machine/kv/rules/queue-rows.js'
 import { InvalidArgumentError, QuotaExceededError } from '../../errors.js'
-import { checkDuration, checkInteger, checkNumber, checkOptions, checkWait, describe, toBytes } from '../../base/arguments.js'
+import { checkDuration, checkInteger, checkNumber, checkOptions, checkWait, describe, viewBytes } from '../../base/arguments.js'
 import { checkList } from '../../base/list-limits.js'
 import { warnOnce } from '../../base/warn.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
@@ -187,18 +187,21 @@ export class Queue {
   }
 
   /** Adds an item to the end of the queue, or of the items with its priority. Throws BusyError if the queue is full. */
-  async push (value: Value, options: PushOptions = {}): Promise<Pushed> {
+  async push (value: Value, options: PushOptions = {}): Promise<Pushed> { return await this.#push(value, options) }
+
+  /** Not `async`, so that a waiting push keeps only its encoded command in memory. */
+  #push (value: Value, options: PushOptions): Promise<Pushed> {
     checkOptions(options, [...ITEM_OPTIONS, ...WRITE], 'the options of push')
     const write = { signal: options.signal, forward: options.forward }
     const { priority, delay, at, ...names } = checkItemOptions(options, this.#context.clock)
-    const bytes = toBytes(value, 'The value')
+    const bytes = viewBytes(value, 'The value')
     if (priority + delay > 0 || at !== undefined || hasTies(names)) {
       const { id, pendingId, key } = options
-      return (await this.pushMany([{ id, pendingId, key, priority, ...at === undefined ? { delay } : { at }, value: bytes }], write))[0]
+      const item = { id, pendingId, key, priority, ...at === undefined ? { delay } : { at }, value: bytes }
+      return this.pushMany([item], write).then(([pushed]) => pushed)
     }
-    const { sequence, fresh } = await this.#run('pushed', { type: 'queue-push', queue: this.name, ...names, value: bytes }, write)
-      .catch(async (error: unknown) => await this.#explainRefusal(error, options.signal))
-    return { sequence, fresh }
+    return this.#run('pushed', { type: 'queue-push', queue: this.name, ...names, value: bytes }, write)
+      .then(({ sequence, fresh }) => ({ sequence, fresh }), (error: unknown) => this.#explainRefusal(error, options.signal))
   }
 
   /**
@@ -475,10 +478,10 @@ export class Queue {
     return done
   }
 
-  async #run<T extends KvAnswer['type']> (
+  #run<T extends KvAnswer['type']> (
     type: T, command: QueueCommand, options: WriteOptions | undefined
   ): Promise<Extract<KvAnswer, { type: T }>> {
-    return await runExpecting(this.#context, type, command, options)
+    return runExpecting(this.#context, type, command, options)
   }
 }
 

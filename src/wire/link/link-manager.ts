@@ -3,6 +3,7 @@ import { setMaxListeners } from 'node:events'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { MalformedFrameError, UnavailableError, errorFromWire, asError } from '../../errors.js'
 import { systemClock } from '../../base/async/clock.js'
+import { uncorkSockets } from '../../libp2p/corked-sockets.js'
 import { DEFAULT_MAX_FRAME_BYTES } from '../stream/frames.js'
 import { GroupKeyRings } from './group-key-rings.js'
 import { InboundStreams, maxStreamsPerPeer } from './inbound-streams.js'
@@ -222,6 +223,12 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
     const lanes = [...this.#lanesToFlush]
     this.#lanesToFlush.clear()
     for (const lane of lanes) lane.flush()
+  }
+
+  flushWhileBlocked ({ pings }: { pings: boolean }): void {
+    this.flush()
+    if (pings) for (const link of this.#links.values()) link.pingIfIdle()
+    uncorkSockets()
   }
 
   stats (): LinkStats {

@@ -176,6 +176,8 @@ export class Link {
     if (this.#held) this.#connect()
   }
 
+  pingIfIdle (): void { this.control.pingIfIdle(this.host.timings.livenessMs, this.#held) }
+
   /**
    * Sends a ping if needed, and checks whether the peer is silent. `lateMs`: how long this process was stopped. Silence in
    * that time does not count.
@@ -188,7 +190,7 @@ export class Link {
       if (this.#heardAt !== undefined) this.#heardAt = Math.min(this.#heardAt + lateMs, now)
       this.#attachedAt = Math.min(this.#attachedAt + lateMs, now)
     }
-    this.control.pingIfIdle(timings.livenessMs, this.#held)
+    this.pingIfIdle()
     if (this.#isUp && now - (this.#heardAt ?? 0) > timings.deadMs) {
       counters.silences++
       const heard = this.#heardAt

@@ -53,6 +53,8 @@ export interface Network {
   send: (frame: GroupFrame) => void
   /** Sends the queued frames now. Without this call, they leave in the next round of the event loop. */
   flush?: () => void
+  /** Sends the queued frames and the pings that are due, although the event loop is blocked. */
+  flushWhileBlocked?: (options: { pings: boolean }) => void
   /** Sets the peers to keep a link to, which are the members of all groups. They are dialled with a back-off until they can be reached. */
   setPeers: (peers: ReadonlySet<string>) => void
   isUp: (peer: string) => boolean

@@ -50,10 +50,10 @@ export class Output {
     return this
   }
 
-  finish (): Uint8Array {
+  finish (allocate?: (length: number) => Uint8Array): Uint8Array {
     if (this.#parts.length === 0) return new Uint8Array(this.#small)
     this.#flush()
-    return concatAll(this.#parts)
+    return concatAll(this.#parts, allocate)
   }
 
   #flush (): void {

@@ -91,7 +91,8 @@ export const isPlainWrite = (bytes: Uint8Array): boolean => bytes[0] === PUT || 
 
 export function encodeKvCommand (command: KvCommand): Uint8Array {
   if (command.type === 'put' && (command.lease ?? 0) === 0 && command.ttl === undefined) return encodePut(command.key, command.value)
-  return definitionOf(command).write(new Output(), command).finish()
+  // Pushes come in bursts, and are copied into a bundle like puts.
+  return definitionOf(command).write(new Output(), command).finish(command.type === 'queue-push' ? allocateShared : undefined)
 }
 
 /**

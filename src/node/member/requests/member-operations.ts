@@ -77,6 +77,8 @@ interface Latest { readonly index: number, readonly revision?: number | undefine
 
 /** How often an edit of the policy is tried, if another change commits first each time. */
 const POLICY_TRIES = 10
+/** The leader sets the pace of a flood. A slower follower sends its watches there, or its workers would learn of their runs too late. */
+const MAX_WATCH_LAG_MS = 500
 
 /**
  * Carries out the requests of this node's own program and of peers: here if this member leads, or else by forwarding them to the leader.
@@ -284,6 +286,9 @@ export class MemberOperations {
     this.init.route.check()
     const refusal = this.#refusal()
     if (refusal !== undefined) throw refusal
+    const { namespace, group, leading, leader } = this.init.member
+    if (leading || leader === undefined || (group?.applyLagMs ?? 0) < MAX_WATCH_LAG_MS) return
+    throw new CutOffError(`This member of ${namespace} is overloaded, and applies changes later than its leader: ask another`)
   }
 
   /** Says why this node's disk takes no log entries. Undefined if it takes them. */

@@ -81,7 +81,7 @@ export function whyUnserved (parts: MemberParts, origin?: string): string {
     self: node.self.toString(),
     isResuming: member.isResuming,
     mayShrinkFurther: options.minVoters > 1 && options.keepsVotes !== true,
-    applyLagMs: member.group?.stats().applyLagMs,
+    applyLagMs: member.group?.applyLagMs,
     stranded: membership.stranded,
     apart: missingPath === undefined ? undefined : { peers: runningPeersApart, description: missingPath },
     describe: origin === undefined || membership.access.mayRead(origin) ? describe : undefined

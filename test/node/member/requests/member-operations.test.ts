@@ -65,3 +65,11 @@ it('a leader that is short of space refuses commands one by one, and decides ane
   await operations.propose(PendingWrite.of(encodeKvCommand({ ...ack, result: new Uint8Array(2_000) })), true, { timeoutMs: 10_000 })
   expect(log.at(-1)).toEqual(encodeKvCommand({ ...ack, result: 'disk' }))
 })
+
+it('a follower that lags in applying gives its watches to another member', () => {
+  const group = { applyLagMs: 100 }
+  const operations = new MemberOperations({ member: { leader: 'other', group }, node: {}, route: { check: () => {} } } as unknown as MemberOperationsInit)
+  expect(operations.checkFollowing).not.toThrow()
+  group.applyLagMs = 600
+  expect(operations.checkFollowing).toThrow('overloaded')
+})

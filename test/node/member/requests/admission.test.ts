@@ -1,0 +1,123 @@
+import { describe, expect, it } from 'vitest'
+import { defer } from '../../../../src/base/async/deferred.js'
+import { BusyError, NotLeaderError } from '../../../../src/errors.js'
+import { encodeBundle, encodeKvCommand } from '../../../../src/machine/index.js'
+import { Admission } from '../../../../src/node/member/requests/admission.js'
+import { ArrivalOrder } from '../../../../src/node/member/requests/arrival-order.js'
+import { PendingWrite } from '../../../../src/node/protocol/pending-write.js'
+import { retryRequest } from '../../../../src/node/protocol/retry.js'
+import { ManualClock, settle } from '../../support/manual-clock.js'
+import type { GroupHandle } from '../../../../src/engine/index.js'
+import type { TxnOp } from '../../../../src/machine/kv/commands/kv-types.js'
+
+const put = (key = 'k') => ({ type: 'put', key: Buffer.from(key), value: new Uint8Array(1) }) as const
+const puts = (count: number) => encodeBundle(Array(count).fill(encodeKvCommand(put())))
+const txn = (then: TxnOp[]) => encodeKvCommand({ type: 'txn', compare: [], then, else: [] })
+const release = encodeKvCommand({ type: 'revoke', leases: [1], expired: false })
+
+/** A leader that applies an entry every 100 ms. */
+function leader (maxBytes = Infinity) {
+  const clock = new ManualClock()
+  const state = { isLeading: true, freeAt: 0, log: [] as string[], counters: { waitingCalls: 0, refusedCalls: 0 } }
+  const group = { namespace: '/raft/t', lastApplyLagMs: Infinity } as GroupHandle
+  const admission = new Admission(group, { clock, maxBytes, counters: state.counters, isLeading: () => state.isLeading })
+  const write = async (origin: string, bytes: Uint8Array, name = origin) => await admission.run(PendingWrite.of(bytes), { kv: true, origin, waitMs: 5_000 }, async () => {
+    if (!state.isLeading) throw new NotLeaderError('no')
+    state.log.push(name)
+    state.freeAt = Math.max(state.freeAt, clock.now()) + 100
+    await new Promise<void>(resolve => clock.setTimer(state.freeAt - clock.now(), resolve))
+    return { index: 1, result: bytes }
+  }).then(() => 'done', (error: Error) => error)
+  const flood = async (origin: string, count: number, size = 1_024) => await Promise.all(Array.from({ length: count }, async () => await write(origin, puts(size))))
+  return { clock, state, write, flood }
+}
+
+describe('the admission of a leader', () => {
+  it('keeps a flood out of the log, and refuses what does not get in within its time', async () => {
+    const { clock, state, flood } = leader()
+    const ends = flood('a', 100)
+    expect(state).toMatchObject({ log: ['a'], counters: { waitingCalls: 99 * 1_024 } })
+    await clock.advance(6_000)
+    const refused = (await ends).filter(end => end !== 'done')
+    expect(refused).toHaveLength(100 - state.log.length)
+    expect(state.log.length).toBeGreaterThanOrEqual(50)
+    expect(refused[0]).toMatchObject({ name: 'BusyError', outcome: 'refused', message: expect.stringContaining('overloaded') })
+    expect(state.counters).toEqual({ waitingCalls: 0, refusedCalls: refused.length * 1_024 })
+    expect(clock.pending).toBe(0)
+  })
+
+  it('gives callers equal shares of work, and lets the largest command in', async () => {
+    const { clock, state, flood, write } = leader()
+    void flood('large', 50, 2_048)
+    void flood('small', 50, 512)
+    void write('batch', encodeKvCommand({ type: 'batch', ops: Array(10_000).fill(put()) }))
+    await clock.advance(2_650)
+    expect(state.log.indexOf('batch')).toBe(3)
+    expect(state.log.filter(name => name === 'small').length / state.log.slice(1).filter(name => name === 'large').length).toBeCloseTo(4, 0)
+  })
+
+  it("lets a quiet caller and cron pass, but not a release behind its caller's own writes", async () => {
+    const { clock, state, flood, write } = leader()
+    void flood('a', 3)
+    void write('a', release, 'own release')
+    void write('a', txn([put('\0cron/progress/job')]), 'cron')
+    void write('quiet', puts(1))
+    void write('b', release, 'other release')
+    expect(state.log).toEqual(['a', 'cron', 'quiet', 'other release'])
+    await clock.advance(1_000)
+    expect(state.log.slice(4)).toEqual(['a', 'a', 'own release'])
+  })
+
+  it('bounds the lane, and keeps a large transaction with an acknowledgement out of it', () => {
+    const { state, flood, write } = leader()
+    void flood('a', 2)
+    void write('large', txn([...Array(500).fill(put()), { type: 'ack', queue: 'q', lease: 1, sequence: 1 }]))
+    for (let i = 0; i < 1_000; i++) void write('b', release)
+    expect(state.log).toEqual(['a', ...Array(256).fill('b')])
+  })
+
+  it('refuses a flood at once when its queue is full, but no other caller', async () => {
+    const { clock, flood, write } = leader(1_000)
+    void flood('a', 2)
+    expect(await write('a', puts(1))).toBeInstanceOf(BusyError)
+    const other = flood('b', 1)
+    await clock.advance(500)
+    expect(await other).toEqual(['done'])
+  })
+
+  it('gives its writes back when it stops leading', async () => {
+    const { clock, state, flood } = leader()
+    state.freeAt = Infinity
+    void flood('a', 1)
+    const ends = flood('a', 2)
+    state.isLeading = false
+    await clock.advance(200)
+    expect(await ends).toEqual([expect.any(NotLeaderError), expect.any(NotLeaderError)])
+  })
+})
+
+describe('the order of the writes of a caller', () => {
+  it('holds if the checks of an earlier one take longer, or fail', async () => {
+    const order = new ArrivalOrder()
+    const [slow, through] = [defer<string>(), [] as string[]]
+    const arrive = async (caller: string, checking: string | Promise<string>) => through.push(await order.inTurn(caller, checking))
+    const ends = Promise.allSettled([arrive('a', slow.promise), arrive('a', Promise.reject(new Error('no'))), arrive('a', 'release'), arrive('b', 'other')])
+    await settle()
+    slow.resolve('bundle')
+    await ends
+    expect(through).toEqual(['other', 'bundle', 'release'])
+    expect(order.inTurn('a', 'next')).toBe('next')
+  })
+
+  it('holds because a write that a queue has given up is not sent again', async () => {
+    const clock = new ManualClock()
+    const waits = [0, 4_800, 0]
+    const end = retryRequest(async () => {
+      await new Promise<void>(resolve => clock.setTimer(waits.shift() ?? 0, resolve))
+      throw new BusyError('overloaded')
+    }, { clock, random: () => 0, what: 'set', write: true, timeoutMs: 10_000 }).catch((error: Error) => error)
+    await clock.advance(10_000)
+    expect(await end).toBeInstanceOf(BusyError)
+    expect(waits).toEqual([0])
+  })
+})
