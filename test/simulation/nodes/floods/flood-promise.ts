@@ -7,6 +7,8 @@ import type { FloodPlan } from './flood-plan.js'
 const USEFUL_SHARE = 0.8
 /** Lowest share of the mean rate of all senders that each of them must get. */
 const FAIR_SHARE = 0.25
+/** Share of the default timeout during which a burst must be sent. The rest is kept for the last responses. */
+const SENDING_SHARE = 0.7
 const UNKNOWN_SHARE = 0.001
 /** Longest quiet write during a flood: a fifth of its timeout. */
 const QUIET_WRITE_MS = 2_000
@@ -32,7 +34,7 @@ export function brokenPromises (plan: FloodPlan, { reports, bystander, elections
   const errors = JSON.stringify(Object.assign({}, ...reports.map(report => report.errors)))
   const elapsedMs = Math.max(...reports.map(report => report.elapsedMs))
   // A burst that is refused at once must not look efficient.
-  const usefulShare = acknowledged * plan.applyMs / Math.max(elapsedMs, plan.shape === 'burst' ? USEFUL_SHARE * deadlineMs : 0)
+  const usefulShare = acknowledged * plan.applyMs / Math.max(elapsedMs, plan.shape === 'burst' ? SENDING_SHARE * deadlineMs : 0)
   const shares = reports.map(report => report.acknowledged)
   const slowestMs = latencyOf(bystander.writes, 1)
   const checks: Array<[holds: boolean, otherwise: string]> = [
