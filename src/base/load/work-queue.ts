@@ -1,7 +1,7 @@
 import { Deadlines } from '../async/deadlines.js'
 import { Fifo } from '../async/fifo.js'
 import { WorkWindow } from './work-window.js'
-import type { Clock } from '../async/clock.js'
+import type { Clock, Timer } from '../async/clock.js'
 import type { Deadline } from '../async/deadlines.js'
 import type { WindowLimits } from './work-window.js'
 
@@ -46,6 +46,8 @@ const QUANTUM = 128
 const URGENT_WORK = 1_024
 /** The same for the tasks of callers that have nothing waiting: a part of the window, within these limits. */
 const QUIET_WORK = { part: 1 / 4, least: 32, most: 256 }
+/** Time between two waves, as a part of the latency. */
+const WAVE_PART = 2 / 5
 const STALL_MS = 500
 const CHECK_MS = 100
 const NOTHING: Readonly<Amount> = { work: 0, calls: 0, bytes: 0 }
@@ -63,6 +65,9 @@ export class WorkQueue {
   /** Exists while tasks wait. */
   #deadlines: Deadlines | undefined
   #laneWork = 0
+  /** The waiting work that has started last, at about the same time. */
+  #wave = { at: -Infinity, work: 0 }
+  #nextWave: Timer | undefined
   #isDraining = false
   /** Time at which a task last entered the window, or was served in it. */
   #movedAt = -Infinity
@@ -172,7 +177,24 @@ export class WorkQueue {
     }
   }
 
-  #fillWindow (): void { while (this.#lines.size > 0 && (this.#hasRoom || this.init.isClosed())) this.#startNext() }
+  #fillWindow (): void { while (this.#lines.size > 0 && (this.init.isClosed() || (this.#hasRoom && this.#keepsPace()))) this.#startNext() }
+
+  /**
+   * Returns whether the next waiting task may start now. If not, tries again later. Tasks that start together also end together, and
+   * nothing is worked on while their successors travel. So only half of the window starts at a time.
+   */
+  #keepsPace (): boolean {
+    const { clock, window: { delayMs } } = this.init
+    const now = clock.now()
+    const restMs = this.#wave.at + Math.min(this.window.latencyMs * WAVE_PART, delayMs) - now
+    if (restMs < 1) this.#wave = { at: now, work: 0 }
+    if (this.#wave.work < this.window.size / 2 || this.#waiting.calls === 0) return true
+    this.#nextWave ??= clock.setTimer(restMs, () => {
+      this.#nextWave = undefined
+      this.#fillWindow()
+    })
+    return false
+  }
 
   /** Starts the task whose turn it is, and forgets the empty lines before it. */
   #startNext (): void {
@@ -181,6 +203,7 @@ export class WorkQueue {
       if (place !== undefined && line.credit > 0) {
         const task = this.#vacate(line, place)
         line.credit -= task.work
+        this.#wave.work += task.work
         this.#startInWindow(task)
         this.#startUrgent(line)
         return

@@ -65,9 +65,8 @@ export class WorkWindow {
     const latencyMs = this.#latencyMs = now - startedAt
     const restMs = Math.max(0, latencyMs - lagMs)
     if (measuresPath || restMs < this.#shortestMs) this.#shortestMs = restMs
-    const pathMs = Math.min(PATH_ROUNDS * this.#shortestMs, restMs, MAX_PATH_MS)
-    this.#overlaps = pathMs > OVERLAP_PART * latencyMs * work / (ahead + work)
-    const wantedMs = pathMs + delayMs
+    this.#overlaps = restMs > OVERLAP_PART * latencyMs * work / (ahead + work)
+    const wantedMs = Math.min(PATH_ROUNDS * this.#shortestMs, restMs, MAX_PATH_MS) + delayMs
     const fitting = (ahead + work) * Math.min(wantedMs / latencyMs, MAX_GROWTH)
     // A fast flight says nothing against a larger window, and one slow flight may have met a pause.
     const size = latencyMs <= wantedMs ? Math.max(this.#size, fitting) : Math.min(this.#size, Math.max(fitting, this.#size / 2))
