@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { InvalidArgumentError } from '../errors.js'
 import { parseNumber } from '../base/values.js'
+import type { SharedClient } from './shared-clients.js'
 import type { Caller } from './callers.js'
 import type { EventSource } from './event-stream.js'
 import type { GatewayContext } from './gateway-context.js'
@@ -46,8 +47,8 @@ export interface NamespaceCall<Q = unknown, B = unknown> extends Call<Q, B> {
   readonly cluster: Cluster | undefined
   /** Has the rights of the caller. Other requests use it too, unless the endpoint has `ownClient`. */
   readonly client: Client
-  /** Returns one more client with the rights of the caller. The handler must close it. */
-  readonly connect: () => Promise<Client>
+  /** Returns the shared client for a use that may outlast the request. The handler must release it. */
+  readonly share: () => SharedClient | Promise<SharedClient>
 }
 
 interface Description<Q extends z.ZodType, B extends z.ZodType | 'bytes' | undefined> {
@@ -73,8 +74,8 @@ interface Description<Q extends z.ZodType, B extends z.ZodType | 'bytes' | undef
   /** Only for the operator, and only if the gateway's option `admin` is set. */
   readonly admin?: boolean | undefined
   /**
-   * The handler leaves something running in its client, such as a watch or the renewal of a lease. So each request gets a client of its
-   * own, which is closed after the response, or at the end of its stream.
+   * The handler leaves something running in its client, such as the renewal of a lease. So each request gets a client of its
+   * own, which is closed after the response.
    */
   readonly ownClient?: boolean | undefined
 }

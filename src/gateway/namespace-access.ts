@@ -4,6 +4,7 @@ import { HttpError, stillStarting, unknownNamespace } from './http-errors.js'
 import type { Caller } from './callers.js'
 import type { GatewayContext } from './gateway-context.js'
 import type { Pooled } from './served-pools.js'
+import type { TokenUse } from './pool-tokens.js'
 import type { SharedClient } from './shared-clients.js'
 import type { Client, Cluster } from '../api/api.js'
 
@@ -44,11 +45,11 @@ export function accessOf (context: GatewayContext, caller: Caller, ns: string | 
 }
 
 /** Returns the way of an access token to a namespace of a pool on other nodes. `client` shows the token to them. */
-export function tokenAccess (namespace: string, { pool, name }: Pooled, accessToken: string, client: Client): NamespaceAccess {
+export function tokenAccess (namespace: string, { pool, name }: Pooled, accessToken: string, { client, share }: TokenUse): NamespaceAccess {
   return {
     namespace,
     cluster: undefined,
-    share: () => ({ client, release: keep }),
+    share,
     connect: async () => await pool.client(name, { accessToken }),
     isAdmin: async () => await hasAdminRole(client)
   }

@@ -4,6 +4,9 @@ import type { Client } from '../api/api.js'
 import type { Pooled } from './served-pools.js'
 import type { SharedClient } from './shared-clients.js'
 
+/** `share` begins another use, which may last longer than this one. */
+export interface TokenUse extends SharedClient { readonly share: () => SharedClient }
+
 interface TokenClient {
   readonly client: Promise<Client>
   /** The newest check of the token. It rejects if the token has no role. */
@@ -36,7 +39,7 @@ export class PoolTokens {
   constructor (private readonly clock: Clock) {}
 
   /** Returns the client of a token. The caller must release it. Undefined if there is no such namespace, or the token has no role in it. */
-  async take (token: string, pooled: Pooled): Promise<SharedClient | undefined> {
+  async take (token: string, pooled: Pooled): Promise<TokenUse | undefined> {
     const key = JSON.stringify([pooled.pool.name, pooled.name, token])
     const entry = this.#entries.get(key) ?? this.#add(key, token, pooled)
     if (this.clock.now() - entry.checkedAt >= CHECKED_MS) entry.check = this.#check(entry)
@@ -47,7 +50,12 @@ export class PoolTokens {
     }
     try {
       await entry.check
-      return { client: await entry.client, release }
+      const client = await entry.client
+      const share = (): SharedClient => {
+        entry.users++
+        return { client, release }
+      }
+      return { client, release, share }
     } catch (error) {
       this.#retire(key, entry)
       release()
@@ -58,7 +66,9 @@ export class PoolTokens {
 
   /** Closes the clients that have not been used for a while. */
   sweep (): void {
-    for (const [key, entry] of this.#entries) if (this.clock.now() - entry.checkedAt >= UNUSED_MS) this.#retire(key, entry)
+    for (const [key, entry] of this.#entries) {
+      if (entry.users === 0 && this.clock.now() - entry.checkedAt >= UNUSED_MS) this.#retire(key, entry)
+    }
   }
 
   /** Closes each client when its requests have ended. */

@@ -22,7 +22,6 @@ import type { Exchange, RequestHead, Responder } from './exchange.js'
 import type { GatewayContext } from './gateway-context.js'
 import type { NamespaceAccess } from './namespace-access.js'
 import type { JsonShape } from '../base/json-limits.js'
-import type { Client } from '../api/api.js'
 
 const login = z.strictObject({ secret: z.string().max(1_000) })
 const MAX_LOGIN_BYTES = 2_000
@@ -131,7 +130,7 @@ export class RequestServer {
     if (pooled === undefined || !caller.isValid()) return undefined
     if (servingMember(context, namespace) !== undefined && served.isOpenTo(caller, namespace)) return undefined
     return poolTokens.take(token, pooled).then(shared => {
-      return shared && { caller, access: tokenAccess(namespace, pooled, token, shared.client), release: shared.release }
+      return shared && { caller, access: tokenAccess(namespace, pooled, token, shared), release: shared.release }
     })
   }
 
@@ -153,20 +152,20 @@ export class RequestServer {
     const sharing = endpoint.ownClient === true ? undefined : share()
     const shared = sharing instanceof Promise ? await sharing : sharing
     const client = shared?.client ?? await connect()
-    let own = shared === undefined ? client : undefined
+    const release = async (): Promise<void> => { await (shared === undefined ? client.close() : shared.release()) }
+    let isStreaming = false
     try {
       const stream = (source: EventSource): Reply => {
-        const reply = this.#stream(caller, source, own)
-        own = undefined
+        const reply = this.#stream(caller, source, release)
+        isStreaming = true
         return reply
       }
       const shape = endpoint.shapeOf?.(cluster ?? { limits: defaultLimits })
       const body = endpoint.body === undefined ? undefined : await this.#bodyOf(endpoint, running, shape)
       const signal = exchange.signal()
-      return await endpoint.handle({ caller, request, context, body, signal, params, query, stream, namespace, cluster, client, connect })
+      return await endpoint.handle({ caller, request, context, body, signal, params, query, stream, namespace, cluster, client, share })
     } finally {
-      shared?.release()
-      if (own !== undefined) await own.close()
+      if (!isStreaming) await release()
     }
   }
 
@@ -193,10 +192,10 @@ export class RequestServer {
       : 'This gateway does not offer changes of members, leadership, tokens and pools: give it a secret, or see its option admin')
   }
 
-  /** `client`: closed at the end of the stream. */
-  #stream (caller: Caller, source: EventSource, client?: Client): Reply {
+  /** `release`: called at the end of the stream. */
+  #stream (caller: Caller, source: EventSource, release?: () => Promise<void>): Reply {
     return this.context.streams.respond(caller, signal => {
-      signal.addEventListener('abort', () => { void client?.close() }, { once: true })
+      signal.addEventListener('abort', () => { void release?.() }, { once: true })
       return source(signal)
     })
   }

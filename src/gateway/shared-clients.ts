@@ -15,12 +15,21 @@ class CountedClient implements SharedClient {
 
   constructor (readonly client: Client, readonly cluster: Cluster, readonly clusterId: string | undefined) {}
 
+  get isClosed (): boolean { return this.#isRetired && this.users === 0 }
+
+  take (): void {
+    this.users++
+    this.isRecent = true
+    this.#isRetired = false
+  }
+
   release (): void {
     if (--this.users === 0 && this.#isRetired) void this.client.close()
   }
 
   /** Closes the client as soon as no request uses it. */
   retire (): void {
+    if (this.#isRetired) return
     this.#isRetired = true
     if (this.users === 0) void this.client.close()
   }
@@ -41,9 +50,9 @@ export class SharedClients {
   take (principal: string, cluster: Cluster): SharedClient {
     const found = this.#entries.get(cluster.namespace)?.get(principal)
     // A client belongs to one group, and the node may have joined another one of this name.
-    const entry = found?.cluster === cluster && found.clusterId === cluster.clusterId ? found : this.#add(principal, cluster)
-    entry.users++
-    entry.isRecent = true
+    const isUsable = found?.cluster === cluster && found.clusterId === cluster.clusterId && !found.isClosed
+    const entry = isUsable ? found : this.#add(principal, cluster)
+    entry.take()
     if (this.#isClosed) this.close()
     return entry
   }
@@ -52,10 +61,9 @@ export class SharedClients {
   sweep (): void {
     for (const [namespace, entries] of this.#entries) {
       for (const [principal, entry] of entries) {
-        if (!entry.isRecent) {
-          entries.delete(principal)
-          entry.retire()
-        }
+        if (!entry.isRecent) entry.retire()
+        // A client with open streams stays, so that later streams share its requests.
+        if (entry.isClosed) entries.delete(principal)
         entry.isRecent = false
       }
       if (entries.size === 0) this.#entries.delete(namespace)

@@ -2,8 +2,9 @@ import { nextTurn } from '../base/async/clock.js'
 import { defer } from '../base/async/deferred.js'
 import { encodeEvent, encodeProgress } from './event-stream.js'
 import type { ServerEvent } from './event-stream.js'
+import type { SharedClient } from './shared-clients.js'
 import type { Clock } from '../base/async/clock.js'
-import type { Client, KeyRange, Watch, WatchEvent } from '../api/api.js'
+import type { KeyRange, Watch, WatchEvent } from '../api/api.js'
 
 /** Keys that several clients watch together, because they have the same rights. */
 export interface WatchScope {
@@ -11,8 +12,8 @@ export interface WatchScope {
   /** Peer id or token whose rights decide. */
   readonly principal: string
   readonly range: KeyRange
-  /** Returns a new client with these rights. */
-  readonly connect: () => Promise<Client>
+  /** Returns a client with these rights. */
+  readonly share: () => SharedClient | Promise<SharedClient>
 }
 
 /** The changes of one revision as an encoded event. */
@@ -43,7 +44,7 @@ export class SharedWatches {
    * @param begin - starts a watch of the client's own, at a revision
    */
   async * follow (
-    scope: WatchScope, revision: number, begin: (revision: number) => Promise<Watch>, signal: AbortSignal
+    scope: WatchScope, revision: number, begin: (revision: number, signal: AbortSignal) => Promise<Watch>, signal: AbortSignal
   ): AsyncGenerator<Uint8Array> {
     for (let position = revision; !signal.aborted;) {
       const shared = this.#join(scope, position)
@@ -59,7 +60,7 @@ export class SharedWatches {
         shared.leave()
       }
       if (signal.aborted) return
-      await using own = await begin(position)
+      await using own = await begin(position, signal)
       const batch = await this.#nextProgress(own)
       position = own.revision
       for (const changes of byRevision(batch)) yield encodeEvent(this.toEvent(changes))
@@ -105,8 +106,8 @@ export class SharedWatches {
     return shared
   }
 
-  #start (name: string, { range, connect }: WatchScope, position: number): SharedWatch {
-    const shared = new SharedWatch(this.clock, connect(), range, position, this.toEvent, () => {
+  #start (name: string, { range, share }: WatchScope, position: number): SharedWatch {
+    const shared = new SharedWatch(this.clock, Promise.resolve(share()), range, position, this.toEvent, () => {
       if (this.#shared.get(name) === shared) this.#shared.delete(name)
     })
     this.#shared.set(name, shared)
@@ -129,7 +130,7 @@ class SharedWatch {
   #isOver = false
 
   constructor (
-    private readonly clock: Clock, private readonly client: Promise<Client>, range: KeyRange, revision: number,
+    private readonly clock: Clock, private readonly use: Promise<SharedClient>, range: KeyRange, revision: number,
     private readonly toEvent: (changes: readonly WatchEvent[]) => ServerEvent, private readonly onEnd: () => void
   ) {
     this.#start = revision
@@ -173,7 +174,8 @@ class SharedWatch {
     if (this.#isOver) return
     this.#isOver = true
     this.onEnd()
-    void this.client.then(async client => { await client.close() }, () => { /* there is none to close */ })
+    void this.#watch?.return?.()
+    void this.use.then(use => { use.release() }, () => { /* there is none to release */ })
     for (const wake of [...this.#waiting]) wake()
   }
 
@@ -186,7 +188,7 @@ class SharedWatch {
 
   async #run (range: KeyRange, revision: number): Promise<void> {
     try {
-      const watch = this.#watch = await (await this.client).watch({ ...range, revision })
+      await using watch = this.#watch = await (await this.use).client.watch({ ...range, revision })
       while (!this.#isOver) {
         for (const changes of byRevision(await watch.nextBatch())) this.#add(changes)
         this.#end = watch.revision

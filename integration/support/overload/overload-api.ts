@@ -1,5 +1,6 @@
 import type { BystanderOptions, BystanderReport } from './bystander.js'
 import type { FloodReport, FloodShape } from './flood.js'
+import type { WaitKind } from './waits.js'
 import type { NodeMethods } from '../../../test/support/node-api.js'
 
 export interface ConnectOptions {
@@ -23,6 +24,12 @@ export interface FloodOptions {
   readonly url?: string
 }
 
+export interface WaitOptions {
+  readonly namespace: string
+  readonly kind: WaitKind
+  readonly count: number
+}
+
 /** A process uses its client after `connect`, and otherwise its member. */
 export interface OverloadMethods {
   connect: (options: ConnectOptions) => Promise<void>
@@ -33,6 +40,12 @@ export interface OverloadMethods {
   stored: (options: Pick<FloodOptions, 'namespace' | 'operation' | 'name'>) => Promise<number>
   startBystander: (options: BystanderOptions & { namespace: string }) => Promise<void>
   endBystander: (args: null) => Promise<BystanderReport>
+  /** Starts so many waits at once, each for an event of its own. */
+  startWaits: (options: WaitOptions) => Promise<void>
+  /** Causes the events of the next waits, and returns the time until all have arrived, in ms. */
+  endWaits: (options: { count: number }) => Promise<number>
+  /** Returns the CPU time of the process, and the number of waits that its member has refused. */
+  waitCosts: (args: null) => Promise<{ cpuMs: number, refused: number }>
   /** Starts the gateway of a member, and returns its URL. */
   serveHttp: (args: null) => Promise<string>
 }

@@ -8,6 +8,7 @@ import { createNode } from '../../../src/index.js'
 import { cluster, node, served } from '../../../test/support/node-process.js'
 import { startBystander } from './bystander.js'
 import { flood } from './flood.js'
+import { startWaits } from './waits.js'
 import type { IncomingMessage } from 'node:http'
 import type { Client, Cluster } from '../../../src/index.js'
 import type { BystanderReport } from './bystander.js'
@@ -16,6 +17,7 @@ import type { FloodOptions, OverloadMethods } from './overload-api.js'
 let client: Client | undefined
 let floods = new AbortController()
 let endBystander: (() => Promise<BystanderReport>) | undefined
+let endWaits: ((count: number) => Promise<void>) | undefined
 const agent = new Agent({ keepAlive: true, maxFreeSockets: Infinity })
 
 const handleOf = (namespace: string): Client | Cluster => client ?? cluster(namespace)
@@ -61,6 +63,17 @@ const methods: OverloadMethods = {
   endBystander: async () => {
     if (endBystander === undefined) throw new Error('There is no bystander: call startBystander first')
     return await endBystander()
+  },
+  startWaits: async ({ namespace, kind, count }) => { endWaits = await startWaits(handleOf(namespace), kind, count) },
+  endWaits: async ({ count }) => {
+    if (endWaits === undefined) throw new Error('There are no waits: call startWaits first')
+    const startedAt = systemClock.now()
+    await endWaits(count)
+    return systemClock.now() - startedAt
+  },
+  waitCosts: async () => {
+    const { user, system } = process.cpuUsage()
+    return { cpuMs: (user + system) / 1_000, refused: client === undefined ? node().raft.stats().used.watchesRefused : 0 }
   },
   serveHttp: async () => (await (await import('../../../src/gateway/index.js')).serveHttp(node())).url
 }

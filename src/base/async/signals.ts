@@ -1,4 +1,3 @@
-import { anySignal } from 'any-signal'
 import { asError } from '../../errors.js'
 import type { Clock, Timer } from './clock.js'
 
@@ -24,21 +23,29 @@ export function timeLimit (clock: Clock, ms: number): AbortSignal {
  */
 export class LinkedSignal implements Disposable {
   readonly #own = new AbortController()
-  readonly #linked: ReturnType<typeof anySignal>
+  readonly #links: Array<() => void> = []
   readonly #timers: Timer[] = []
 
-  constructor (signals: ReadonlyArray<AbortSignal | undefined>) { this.#linked = anySignal([...signals, this.#own.signal]) }
+  constructor (signals: ReadonlyArray<AbortSignal | undefined>) {
+    const abort = (): void => { this.#abort(signals.findLast(signal => signal?.aborted === true)?.reason) }
+    for (const signal of signals) if (signal !== undefined && !this.signal.aborted) this.#links.push(whenAborted(signal, abort))
+  }
 
-  get signal (): AbortSignal { return this.#linked }
+  get signal (): AbortSignal { return this.#own.signal }
 
   /** Aborts with the error that `late` returns, unless this is disposed within `ms`. */
   limit (clock: Clock, ms: number, late: () => Error): void {
-    this.#timers.push(clock.setTimer(ms, () => { this.#own.abort(late()) }))
+    this.#timers.push(clock.setTimer(ms, () => { this.#abort(late()) }))
   }
 
   [Symbol.dispose] (): void {
     for (const timer of this.#timers) timer.cancel()
-    this.#linked.clear()
+    for (const unlink of this.#links) unlink()
+  }
+
+  #abort (reason: unknown): void {
+    this.#own.abort(reason)
+    this[Symbol.dispose]()
   }
 }
 

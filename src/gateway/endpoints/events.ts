@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { whenAborted } from '../../base/async/signals.js'
 import { CompactedError } from '../../errors.js'
 import { accepts } from '../accepts.js'
 import { namespaceEndpoint } from '../endpoint.js'
@@ -69,15 +70,22 @@ export const eventEndpoints: readonly Endpoint[] = [
       },
       ...overAnswer
     },
-    ownClient: true,
     handle: async ({ client, query, request, signal, stream }) => {
       const events = client.eventLog(query.log)
       if (accepts(request, 'text/event-stream')) {
         if (isOver(request)) return noContent()
         const after = lastEventId(request) ?? query.after ?? await events.lastIndex({ signal })
-        // Before the response, so that missing rights become its status. The end of the stream closes the client, and with it this.
+        // Before the response, so that missing rights become its status.
         const heard = await events.listen({ after })
-        return stream(() => eventsOf(heard, after))
+        try {
+          return stream(ending => {
+            whenAborted(ending, () => { void heard.return() })
+            return eventsOf(heard, after)
+          })
+        } catch (error) {
+          await heard.return()
+          throw error
+        }
       }
       const { after, limit } = query
       const found = await events.read({ after, limit, signal })

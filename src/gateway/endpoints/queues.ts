@@ -160,7 +160,6 @@ export const queueEndpoints: readonly Endpoint[] = [
       wait: queryDuration.pipe(z.number().max(MAX_WAIT)).optional().describe('How long to wait until it is done or dead, in ms')
     }),
     answers: { 200: { description: 'The item', body: details }, 404: { description: 'It was removed, pruned or never pushed' } },
-    ownClient: true,
     handle: async ({ caller, client, params, query: { sequence, id, pendingId, wait }, signal }) => {
       const names = [sequence, id, pendingId === undefined ? undefined : { pendingId }].filter(name => name !== undefined)
       if (names.length !== 1) throw new InvalidArgumentError('Give either sequence, id or pendingId')

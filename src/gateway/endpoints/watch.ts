@@ -72,9 +72,8 @@ export const watchEndpoints: readonly Endpoint[] = [
       },
       ...overAnswer
     },
-    ownClient: true,
     handle: async call => {
-      const { query, client, connect, request, signal, stream, namespace, caller: { principal, isOperator }, context: { watches } } = call
+      const { query, client, share, request, signal, stream, namespace, caller: { principal, isOperator }, context: { watches } } = call
       if (isOver(request)) return noContent()
       const [key, prefix] = [optionalBytes(query, 'key'), optionalBytes(query, 'prefix')]
       checkOpenKey(key)
@@ -83,10 +82,10 @@ export const watchEndpoints: readonly Endpoint[] = [
       const revision = last === undefined ? query.revision : last + 1
       const range = key !== undefined ? { key } : prefix === undefined || prefix.byteLength === 0 ? {} : { prefix }
       if (!isOperator) await checkMayRead(client, range, signal)
-      const begin = async (revision: number | undefined): Promise<Watch> => await client.watch({ ...range, revision })
-      await using watch = await begin(revision)
+      const begin = (revision: number | undefined, signal: AbortSignal): Promise<Watch> => client.watch({ ...range, revision, signal })
+      await using watch = await begin(revision, signal)
       const first = watch.revision
-      return stream(signal => changesOf(first, () => watches.follow({ namespace, principal, range, connect }, first, begin, signal)))
+      return stream(signal => changesOf(first, () => watches.follow({ namespace, principal, range, share }, first, begin, signal)))
     }
   })
 ]

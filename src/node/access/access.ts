@@ -103,6 +103,12 @@ export class Access {
     return this.#policy?.roles.every(rule => rule.peer !== peer && rule.peer !== EVERYBODY) === true
   }
 
+  /** Returns what the rights of a peer depend on. They stay the same for as long as these values do. */
+  basisOf (peer: string): readonly unknown[] {
+    const { policy, fallback } = this.#rulesFor(peer)
+    return [this.isMember(peer), policy, fallback]
+  }
+
   /** Whether the peer may read at least one key. */
   mayRead (peer: string): boolean { return this.isMember(peer) || atLeast(this.#best(peer), 'read') }
 

@@ -79,6 +79,9 @@ const FORMING_POLL_MS = 250
 /** How long to wait before the client tries again to connect to the same leader, in ms. */
 const FOLLOW_AGAIN_MS = 5_000
 
+/** Longest pause of a refused long poll for each one that pauses, in ms. */
+const REFUSED_POLL_MS = 10
+
 /** How long a client without a group looks for a newer one of the name, if a peer has deleted one, in ms. */
 const NEWER_GROUP_MS = 1_000
 
@@ -93,8 +96,8 @@ export interface ClientRequestOptions extends AbortOptions {
   readonly write?: boolean
   /** How long the peer may wait for an event before it responds, in ms. It is added to the timeout. */
   readonly waitMs?: number
-  /** Whether any member can serve the request as well as the leader. */
-  readonly anyone?: boolean
+  /** Whether any member can serve the request as well as the leader. `same`: it should be the one that served the last such. */
+  readonly anyone?: boolean | 'same'
   /** Default: the timeout of the client's options. */
   readonly timeoutMs?: number
   /** How long a write that was sent waits for that peer, in ms. Its outcome is then unknown. Default: until the timeout. */
@@ -122,6 +125,7 @@ export class ClientRequests {
   #mustCheckMembers: boolean
   /** Number of requests that wait for a group of which a peer has said that it is forming. */
   #awaitingGroup = 0
+  #refusedPolls = 0
 
   /** `onShortcut` is called when the client turns from a member that forwards its requests to the leader. */
   constructor (private readonly init: ClientInit, private readonly onShortcut?: () => void) {
@@ -256,7 +260,7 @@ export class ClientRequests {
       const sent = this.init.port.request(peer, body, { timeoutMs, connectMs: Math.min(timeoutMs, attemptMs), signal, keys })
       const response = await (overdueMs === undefined ? sent : this.#avoidIfOverdue(peer, sent, Math.min(overdueMs, attemptMs)))
       const answer = read(response, peer)
-      this.routing.served(peer, anyone)
+      this.routing.served(peer, anyone !== false)
       if (body.clusterId === this.#group.id) this.init.options.binding?.served(peer)
       // While the client uses one member, all others that it knows could be replaced one by one.
       if (this.#group.isPinned) this.#finder.refresh(peer)
@@ -279,11 +283,23 @@ export class ClientRequests {
       this.#learn(peer, error, signal)
       // The address that the caller gave may be newer than those that this node knows.
       if (at !== undefined && error instanceof RequestLostError) this.#finder.search(at)
-      if (error instanceof BusyError && waitMs > 0) this.routing.busy(peer)
+      if (anyone === 'same' && signal?.aborted !== true) this.routing.pickAnother()
+      if (error instanceof BusyError && waitMs > 0) await this.#backOff(peer, remainingMs, signal)
       // A write that may have been done before the deletion keeps its outcome.
       const mayBeDone = error instanceof RequestLostError || (error instanceof RaftMeshError && error.outcome === 'unknown')
       if (!mayBeDone || this.#closing.signal.aborted) this.#checkOpen()
       throw options.explain?.(error, peer) ?? error
+    }
+  }
+
+  /** Delays a long poll that was refused. The more polls are refused, the longer each one waits, so their rate hardly grows. */
+  async #backOff (peer: PeerId, remainingMs: number, signal: AbortSignal | undefined): Promise<void> {
+    const { clock, random } = this.init
+    this.routing.busy(peer)
+    try {
+      await pause(clock, Math.min(random() * ++this.#refusedPolls * REFUSED_POLL_MS, remainingMs), signal ?? this.signal)
+    } finally {
+      this.#refusedPolls--
     }
   }
 
@@ -322,11 +338,12 @@ export class ClientRequests {
     }
   }
 
-  #pick (waits: boolean, anyone: boolean, at?: PeerId | Multiaddr): PeerId | undefined {
+  #pick (waits: boolean, anyone: boolean | 'same', at?: PeerId | Multiaddr): PeerId | undefined {
     if (at !== undefined) {
       const peer = peerOfAddress(at)
       return this.routing.knows(peer) ? peer : undefined
     }
+    if (anyone === 'same') return this.routing.pickSame()
     if (anyone) return this.routing.pickAny()
     return waits ? this.routing.pickToWait() : this.routing.pick()
   }

@@ -51,6 +51,8 @@ export class ClientRouting {
   readonly #waiting = new Set<() => void>()
   #leaderRecord: PeerRecord | undefined
   #current: PeerRecord | undefined
+  /** The member that keeps this client's set of watches. */
+  #watching: PeerRecord | undefined
   /** Counts polls of watches. Starts at a random number, so that the clients spread over the members. */
   #turn: number
   /** Counts the responses of the client's own group. */
@@ -161,6 +163,7 @@ export class ClientRouting {
     if (record === undefined) return
     if (this.#leaderRecord === record) this.#leaderRecord = undefined
     if (this.#current === record) this.#current = undefined
+    if (this.#watching === record) this.#watching = undefined
     record.serving = record.serving && !gone
     record.hosting = record.hosting && !gone
     record.failures++
@@ -227,6 +230,14 @@ export class ClientRouting {
     return members.length === 0 ? this.pickToWait() : members[this.#turn++ % members.length]?.id
   }
 
+  /** Like `pickAny`, but stays with one member until that fails, or {@link pickAnother} is called. */
+  pickSame (): PeerId | undefined {
+    this.#watching ??= this.#records.get(this.pickAny()?.toString() ?? '')
+    return this.#watching?.id
+  }
+
+  pickAnother (): void { this.#watching = undefined }
+
   #best (ready: (record: PeerRecord) => boolean): PeerId | undefined {
     if (this.#leaderRecord !== undefined && ready(this.#leaderRecord)) return this.#leaderRecord.id
     if (this.#current !== undefined && ready(this.#current)) return this.#current.id
@@ -281,6 +292,7 @@ export class ClientRouting {
 
   #drop (record: PeerRecord): void {
     this.#records.delete(record.key)
+    if (this.#watching === record) this.#watching = undefined
     if (this.#leaderRecord === record) this.#leaderRecord = undefined
     if (this.#current === record) this.#current = undefined
   }

@@ -5,6 +5,7 @@ import { hex } from '../../base/bytes.js'
 import { backupStream, decodeSnapshotFacts } from '../../backup/backup.js'
 import { parseAddresses, peerIdOrNone, peerOfAddress } from '../peers/addresses.js'
 import { ClientRequests } from './client-requests.js'
+import { LongPolls } from '../handle/long-polls.js'
 import { GatheredReads } from '../handle/gathered-reads.js'
 import { GatheredWrites } from '../handle/gathered-writes.js'
 import { commandSetOf } from '../../base/command-set.js'
@@ -69,6 +70,7 @@ export class Client extends KvHandle implements ClientApi {
   readonly #requests: ClientRequests
   readonly #writes: GatheredWrites
   readonly #reads: GatheredReads
+  #madePolls: LongPolls | undefined
   /** Revision that the newest barrier has confirmed. No later read may come from an older state. */
   #barrierRevision = 0
 
@@ -133,7 +135,12 @@ export class Client extends KvHandle implements ClientApi {
 
   async ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
     this.context.signal.throwIfAborted()
-    return await this.#reads.ask(query, options)
+    return await ('waitMs' in query ? this.#polls : this.#reads).ask(query, options)
+  }
+
+  get #polls (): LongPolls {
+    const { context, namespace, pollMs } = this
+    return this.#madePolls ??= new LongPolls({ ...context, namespace, pollMs, send: (query, options) => this.#ask(query, options) })
   }
 
   #ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
@@ -161,7 +168,7 @@ export class Client extends KvHandle implements ClientApi {
         // Messages carry no id, so a retry could deliver this one twice.
         write: query.type === 'publish',
         waitMs: 'waitMs' in brief ? brief.waitMs : 0,
-        anyone: query.type === 'changes'
+        anyone: 'atLeader' in query && !query.atLeader ? 'same' : query.type === 'changes'
       })
   }
 

@@ -1,4 +1,5 @@
 import { InvalidArgumentError, LeaseNotFoundError, ProtocolVersionError, UnavailableError } from '../../errors.js'
+import { Gatherer } from '../../base/async/gatherer.js'
 import { copyOf } from '../../base/bytes.js'
 import { singleUse } from '../../wire/index.js'
 import { checkNumber, checkOptions, checkSignal, toBytes, warnOfMisplaced, withOwnBytes } from '../../base/arguments.js'
@@ -48,6 +49,7 @@ import type { Semaphore } from '../../recipes/lock/semaphore.js'
 import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { SubscriptionInit } from './live-subscription.js'
+import type { WatchProgress } from './watch.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { KvAnswer, TxnCommand } from '../../machine/kv/commands/kv-types.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -93,6 +95,7 @@ export interface AskOptions extends AbortOptions, Pick<ReadOptions, 'peer'> {
   readonly timeoutMs?: number
   /** For a renewal: a client avoids a member that has not responded after this many ms, but accepts its response until the timeout. */
   readonly overdueMs?: number
+  readonly progress?: WatchProgress
 }
 
 /** Maximum bytes of changes in one response. */
@@ -127,6 +130,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   protected abstract readonly pollMs: number
   #madeLeases: KeptLeases | undefined
   #madeLeaseContext: LeaseContext | undefined
+  #revisions: Gatherer<undefined, undefined, number> | undefined
   #recipes: RecipeContext | undefined
 
   async set (key: Key, value: Value, options?: SetOptions): Promise<Written> {
@@ -254,15 +258,27 @@ export abstract class KvHandle implements KeyValue, Recipes {
     const first = options.revision === undefined ? undefined : checkNumber(options.revision, 1, 'revision', limits)
     return new KvWatch({
       namespace: this.namespace,
-      revision: first ?? await this.latestRevision(options) + 1,
-      poll: async (position, signal) => {
-        return await this.ask({ type: 'changes', span, position, waitMs: this.pollMs, maxBytes: WATCH_BYTES }, { signal })
+      revision: first ?? await this.#sharedRevision(options.signal) + 1,
+      poll: async (position, signal, progress) => {
+        return await this.ask({ type: 'changes', span, position, waitMs: this.pollMs, maxBytes: WATCH_BYTES }, { signal, progress })
       },
       clock,
       random,
       log,
       signals: [options.signal, signal]
     })
+  }
+
+  /** Like {@link latestRevision}, with one request for all watches that begin together. */
+  #sharedRevision (signal: AbortSignal | undefined): Promise<number> {
+    this.#revisions ??= new Gatherer({
+      clock: { setImmediate: fire => Promise.resolve().then(fire) },
+      maxCalls: Infinity,
+      maxBytes: Infinity,
+      send: async ({ length }, _options, signal) => new Array<number>(length).fill(await this.latestRevision({ signal })),
+      givenUp: (_input, reason) => reason
+    })
+    return this.#revisions.call(undefined, { kind: 'revision', options: undefined, size: 0, signal })
   }
 
   get leases (): KeptLeases { return this.#madeLeases ??= leaseCalls(this) }
@@ -288,7 +304,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
       subscribe: async (topic, options) => {
         const { clock, random, signal } = this.context
         const poll: SubscriptionInit['poll'] = async (position, signal) => {
-          return await this.ask({ type: 'listen', topic, position, waitMs: this.pollMs }, { signal })
+          return await this.ask({ type: 'listen', topic, position, waitMs: position.epoch === 0 ? 0 : this.pollMs }, { signal })
         }
         return await subscribe({ namespace: this.namespace, topic, poll, clock, random, signals: [options?.signal, signal] })
       }

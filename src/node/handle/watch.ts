@@ -1,6 +1,7 @@
 import { retry } from '../../base/async/backoff.js'
 import { CompactedError } from '../../errors.js'
 import { isTransient } from '../../recipes/shared/waiting.js'
+import { laterPosition } from '../protocol/queries.js'
 import { PolledEvents } from './polled-events.js'
 import type { Answer, WatchPosition } from '../protocol/queries.js'
 import type { Clock } from '../../base/async/clock.js'
@@ -10,12 +11,18 @@ import type { Log } from '../../base/log.js'
 
 const RETRY = { minMs: 20, maxMs: 2_000 }
 
+/** Tells a watch how far it has got during a poll. A poll that shares a request returns only with changes, so it sets `quietBefore`. */
+export interface WatchProgress {
+  /** Returns a revision before which the poll has no changes to report. */
+  quietBefore?: () => number
+}
+
 export interface WatchInit {
   readonly namespace: string
   /** The first revision that the watch reports. */
   readonly revision: number
   /** Requests the changes from a position on. Waits for a while if there are none. Each call may reach another member. */
-  readonly poll: (position: WatchPosition, signal: AbortSignal) => Promise<Answer<'changes'>>
+  readonly poll: (position: WatchPosition, signal: AbortSignal, progress: WatchProgress) => Promise<Answer<'changes'>>
   readonly clock: Clock
   readonly random: () => number
   readonly log: Log
@@ -33,13 +40,16 @@ export class KvWatch extends PolledEvents<WatchEvent> implements Watch {
   #position: WatchPosition
   /** Events of the revision at `position`. The next response has the rest of it. */
   #begun: WatchEvent[] = []
+  readonly #progress: WatchProgress = {}
 
   constructor (private readonly init: WatchInit) {
     super(init.signals, `The watch of ${init.namespace} is closed: begin another at its revision`)
     this.#position = { revision: init.revision, skip: 0 }
   }
 
-  get revision (): number { return this.ready[0]?.revision ?? this.#position.revision }
+  get revision (): number { return this.ready[0]?.revision ?? this.#reached.revision }
+
+  get #reached (): WatchPosition { return this.#position = laterPosition(this.#position, this.#progress.quietBefore?.() ?? 0) }
 
   async nextBatch (): Promise<readonly WatchEvent[]> { return await this.turns.run(async () => (await this.fill()).splice(0)) }
 
@@ -63,7 +73,7 @@ export class KvWatch extends PolledEvents<WatchEvent> implements Watch {
   async #ask (): Promise<Answer<'changes'>> {
     const { clock, random, log, namespace, poll } = this.init
     const { signal } = this
-    return await retry(async () => await poll(this.#position, signal), {
+    return await retry(async () => await poll(this.#reached, signal, this.#progress), {
       clock, random, signal,
       backoff: RETRY,
       check: error => {

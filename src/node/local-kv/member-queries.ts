@@ -1,4 +1,4 @@
-import { BusyError, NoLeaderError, UnavailableError } from '../../errors.js'
+import { BusyError, InvalidArgumentError, NoLeaderError, UnavailableError } from '../../errors.js'
 import { checkInteger } from '../../base/arguments.js'
 import { resolvesWithin } from '../../base/async/deadlines.js'
 import { MAX_PAGE, PAGE } from '../handle/kv-operations.js'
@@ -6,13 +6,18 @@ import { LeaseRights } from '../access/lease-rights.js'
 import { checkAnyTopic, checkKey, checkValue } from '../../api/kv-limits.js'
 import { LOST_WORKER_TOPIC } from '../leader/cron-worker-presence.js'
 import { mayRelay } from '../protocol/leader-call.js'
-import { queryNames, withoutStaleness } from '../protocol/queries.js'
+import { isWait, queryNames, withoutStaleness } from '../protocol/queries.js'
 import { queryCodecs } from '../protocol/query-codec.js'
 import { CutOffError } from '../protocol/retry.js'
 import { holderName } from '../access/lease-rights.js'
 import { quotaStatus } from '../protocol/quota-results.js'
 import { dueTimeOf, ttlAt } from '../../machine/kv/rules/expiry.js'
 import { MAX_QUEUE_ITEMS, queueKeys } from '../../machine/kv/rules/queue-rows.js'
+import { rightsForQuery } from '../access/kv-rights.js'
+import { ChangeWaits } from './change-waits.js'
+import { LeaderWaits } from './leader-waits.js'
+import { WaitSets } from './wait-sets.js'
+import type { WaitCaller } from './wait-sets.js'
 import type { LocalKv, ReadableKv, ReadingMember } from './local-kv.js'
 import type { Access } from '../access/access.js'
 import type { LeaseAccess } from '../access/lease-rights.js'
@@ -21,7 +26,7 @@ import type { CronWorkerPresence } from '../leader/cron-worker-presence.js'
 import type { NodeContext } from '../peers/node-context.js'
 import type { PollLimit } from '../peers/poll-limit.js'
 import type { CallLeader, LeaderCall, RequestOptions } from '../protocol/leader-call.js'
-import type { Answer, LeaseTtl, Query, QueryType, RowWithTtl } from '../protocol/queries.js'
+import type { Answer, LeaseTtl, Query, QueryType, RowWithTtl, WaitType } from '../protocol/queries.js'
 import type { KvRow } from '../../machine/kv/commands/kv-types.js'
 import type { KvState } from '../../machine/types.js'
 
@@ -36,10 +41,10 @@ export interface QuerySender {
 
 export interface MemberQueriesInit {
   readonly member: ReadingMember
-  readonly node: Pick<NodeContext, 'self' | 'clock' | 'deadlines' | 'idleConsumers' | 'polls' | 'readSlice' | 'scans'>
+  readonly node: Pick<NodeContext, 'self' | 'clock' | 'deadlines' | 'idleConsumers' | 'polls' | 'readSlice' | 'scans' | 'sharedWaits'>
   readonly options: Pick<ResolvedJoinOptions, 'limits' | 'requestMs'>
   readonly kv: Pick<LocalKv, 'atLeader' | 'readable' | 'state'>
-  readonly access: Pick<Access, 'ownerFor'> & LeaseAccess
+  readonly access: Pick<Access, 'basisOf' | 'check' | 'ownerFor'> & LeaseAccess
   readonly workers: Pick<CronWorkerPresence, 'kept' | 'lostElsewhere' | 'serves'>
   readonly callLeader: CallLeader
   /** Throws CutOffError if this member has followed no leader for an election timeout, or if its disk takes no entries. */
@@ -58,6 +63,9 @@ const READ_STEP = 16
 const MAX_WAIT_ELSEWHERE_MS = 10_000
 /** Part of the caller's timeout that a query may wait for. The rest is for the way back. */
 const WAITING_PART = 0.9
+
+/** Longest wait for a message or an item in a set, in ms. It then ends without one, like a poll of its own. */
+const WAIT_IN_SET_MS = 24 * 3_600_000
 
 const STALE = { consistency: 'stale', maxAge: 0 } as const
 
@@ -133,18 +141,33 @@ export class MemberQueries {
         return this.init.kv.atLeader.live.publish(query.topic, saying)
       }, true)
     },
-    listen: async (query, options, sender) => await this.#polled(sender, async () => {
+    listen: async (query, options, sender) => await this.#polled(isWait(query) ? sender : undefined, async () => {
       checkAnyTopic(query.topic)
       const waitMs = Math.min(query.waitMs, options.timeoutMs * WAITING_PART)
       const signal = options.signal ?? sender?.signal
       const owner = sender === undefined ? undefined : this.init.access.ownerFor(sender.by)
-      const heard = await this.#atLeader({ ...query, waitMs }, 'a wait for messages', options,
+      const heard = await this.#atLeader({ ...query, waitMs }, 'a wait for messages', { ...options, signal },
         async () => await this.init.kv.atLeader.live.listen(query.topic, { from: query.position, waitMs, signal, owner }))
       sender?.check()
       return heard
     }),
-    items: async (query, options, sender) => await this.#items(query, options, sender)
+    items: async (query, options, sender) => await this.#items(query, options, sender),
+    updateWaits: async (query, options, sender) => {
+      const here = async (): Promise<Answer<'updateWaits'>> => await this.#updateWaits(query, options, sender)
+      return await (query.atLeader ? this.#atLeader(query, queryNames.updateWaits, options, here) : here())
+    },
+    pollWaits: async (query, options, sender) => await this.#polled(sender, async () => {
+      const limits = { ...options, signal: options.signal ?? sender?.signal }
+      if (!query.atLeader) return await this.#pollWaits(query, limits, sender)
+      const brief = { ...query, waitMs: Math.min(query.waitMs, MAX_WAIT_ELSEWHERE_MS) }
+      const found = await this.#atLeader(brief, queryNames.pollWaits, limits,
+        async (_group, timeoutMs) => await this.#pollWaits(brief, { ...limits, timeoutMs }, sender))
+      sender?.check()
+      return found
+    })
   }
+
+  #madeSets: WaitSets | undefined
 
   constructor (private readonly init: MemberQueriesInit) {}
 
@@ -271,10 +294,7 @@ export class MemberQueries {
       checkRoute()
       const { kv, feed } = await this.init.kv.readable(STALE, options)
       const { group } = member
-      // The group that takes over counts on from above the last revision of this one, and a watch cannot go on from there.
-      if (group?.closed === true) {
-        throw new UnavailableError(`${member.namespace} is being taken over by another group of its name: try again in a moment`)
-      }
+      this.#checkNotTakenOver()
       const left = endsAt - clock.now()
       // Begins before the page is read, so that no change falls between the two.
       const wait = feed.wait(span, query.position.revision)
@@ -297,11 +317,75 @@ export class MemberQueries {
     }
   }
 
+  /** The group that takes over counts on from above the last revision of this one, and a watch cannot go on from there. */
+  #checkNotTakenOver (): void {
+    const { group, namespace } = this.init.member
+    if (group?.closed !== true) return
+    throw new UnavailableError(`${namespace} is being taken over by another group of its name: try again in a moment`)
+  }
+
+  get #sets (): WaitSets { return this.#madeSets ??= new WaitSets(this.init.node) }
+
+  #callerOf (sender: QuerySender | undefined): WaitCaller {
+    return { by: sender?.by, check: query => { if (sender !== undefined) this.init.access.check(sender.by, rightsForQuery(query)) } }
+  }
+
+  async #updateWaits (
+    query: Query<'updateWaits'>, options: RequestOptions, sender: QuerySender | undefined
+  ): Promise<Answer<'updateWaits'>> {
+    const { access, checkRoute, kv, node: { readSlice } } = this.init
+    checkRoute()
+    const { kv: state, feed } = await kv.readable(STALE, options)
+    while (readSlice.isOver) await readSlice.next()
+    if (kv.state !== state) return { answers: [], isLost: true }
+    this.#checkNotTakenOver()
+    const owner = sender === undefined ? undefined : access.ownerFor(sender.by)
+    return this.#sets.update(query, this.#callerOf(sender), events => query.atLeader
+      ? new LeaderWaits(feed, async (wait, signal) => await this.#waitInSet(wait, signal, owner), events)
+      : new ChangeWaits(feed, events))
+  }
+
+  async #waitInSet (query: Query<WaitType>, signal: AbortSignal, owner: string | undefined): Promise<Answer<'listen' | 'items'>> {
+    if (query.type === 'changes') throw new InvalidArgumentError('This set of waits takes no watches: send them in a set of their own')
+    const { consumers, live } = this.init.kv.atLeader
+    if (query.type === 'items') {
+      this.#checkItems(query)
+      return await consumers.wait({ ...query, waitMs: WAIT_IN_SET_MS }, signal)
+    }
+    checkAnyTopic(query.topic)
+    return await live.listen(query.topic, { from: query.position, waitMs: WAIT_IN_SET_MS, signal, owner })
+  }
+
+  async #pollWaits (query: Query<'pollWaits'>, options: RequestOptions, sender: QuerySender | undefined): Promise<Answer<'pollWaits'>> {
+    const { access, checkRoute, member } = this.init
+    const checkServing = (): void => {
+      checkRoute()
+      member.checkOpen()
+      this.#checkNotTakenOver()
+      sender?.check()
+    }
+    // A member that is cut off has forwarded the updates, so it must forward the polls too.
+    checkRoute()
+    const { group } = member
+    const found = await this.#sets.poll(query, this.#callerOf(sender), {
+      waitMs: Math.min(query.waitMs, options.timeoutMs * WAITING_PART), signal: options.signal, checkServing,
+      rights: () => sender === undefined ? [] : access.basisOf(sender.by)
+    })
+    if (found.isLost) return found
+    this.#checkStillOpen(group)
+    sender?.check()
+    return found
+  }
+
+  #checkItems ({ queue, limit }: Query<'items'>): void {
+    checkKey(queueKeys(queue).counters, this.init.options.limits)
+    checkInteger(limit, 1, MAX_QUEUE_ITEMS, 'limit')
+  }
+
   /** These waits have a limit of their own, because each consumer may also watch its queue. */
   async #items (query: Query<'items'>, options: RequestOptions, sender: QuerySender | undefined): Promise<Answer<'items'>> {
-    const { kv, node: { idleConsumers }, options: { limits } } = this.init
-    checkKey(queueKeys(query.queue).counters, limits)
-    checkInteger(query.limit, 1, MAX_QUEUE_ITEMS, 'limit')
+    const { kv, node: { idleConsumers } } = this.init
+    this.#checkItems(query)
     const signal = options.signal ?? sender?.signal
     const waitMs = Math.min(query.waitMs, options.timeoutMs * WAITING_PART, MAX_WAIT_ELSEWHERE_MS)
     const wait = async (): Promise<Answer<'items'>> => await this.#atLeader({ ...query, waitMs }, queryNames.items, { ...options, signal },

@@ -1,5 +1,6 @@
 import { copyOf } from '../../base/bytes.js'
 import { copyOfRow } from '../handle/kv-operations.js'
+import { copyResponseBytes } from '../../wire/index.js'
 import type { Answer, QueryType } from '../protocol/queries.js'
 import type { KvEvent } from '../../machine/kv/commands/kv-types.js'
 
@@ -16,6 +17,8 @@ const COPIES: { readonly [K in QueryType]: (answer: Answer<K>) => Answer<K> } = 
   leases: page => page,
   quota: found => found,
   items: outcome => outcome,
+  updateWaits: refusals => refusals,
+  pollWaits: found => ({ ...found, answers: found.answers.map(copyResponseBytes) }),
   publish: listeners => listeners,
   listen: heard => ({ ...heard, messages: heard.messages.map(({ data, publisher }) => ({ data: copyOf(data), publisher })) })
 }

@@ -29,6 +29,8 @@ const FEW = 4
 export class Waiters {
   readonly #byKey = new LazyMap<string, Set<Waiter>>()
   readonly #ranged = new LazyMap<Waiter, Range>()
+  /** The waiters for ranges by the prefix that all their keys have, and these by its length. */
+  readonly #byPrefix = new LazyMap<number, Map<string, Set<Waiter>>>()
   #size = 0
 
   get size (): number { return this.#size }
@@ -62,9 +64,11 @@ export class Waiters {
       for (const [key, revision] of revisions) for (const waiter of this.#byKey.get(key) ?? []) notify(waiter, revision)
     }
     if (this.#ranged.size === 0) return
-    const sorted = new SortedRevisions(revisions, changes[0].revision)
-    for (const [waiter, range] of this.#ranged) {
-      if (waiter.first !== undefined) continue
+    let sorted: SortedRevisions | undefined
+    for (const waiter of this.#candidates(revisions)) {
+      const range = this.#ranged.get(waiter)
+      if (range === undefined || waiter.first !== undefined) continue
+      sorted ??= new SortedRevisions(revisions, changes[0].revision)
       const revision = sorted.firstWithin(range)
       if (revision !== undefined) notify(waiter, revision)
     }
@@ -83,6 +87,14 @@ export class Waiters {
 
   * #all (): Generator<Waiter> { for (const waiters of [this.#ranged, ...this.#byKey.values()]) yield * waiters.keys() }
 
+  /** Returns the waiters whose ranges may contain one of the keys. */
+  #candidates (changed: ReadonlyMap<string, number>): Iterable<Waiter> {
+    if (changed.size * this.#byPrefix.size >= this.#ranged.size) return this.#ranged.keys()
+    const found = new Set<Set<Waiter> | undefined>()
+    for (const [length, prefixes] of this.#byPrefix) for (const key of changed.keys()) found.add(prefixes.get(key.slice(0, length)))
+    return [...found].flatMap(waiters => [...waiters ?? []])
+  }
+
   #addToKey (waiter: Waiter, key: string): () => void {
     const waiters = this.#byKey.get(key) ?? new Set()
     this.#byKey.set(key, waiters.add(waiter))
@@ -94,8 +106,26 @@ export class Waiters {
 
   #addRanged (waiter: Waiter, range: Range): () => void {
     this.#ranged.set(waiter, range)
-    return () => { this.#ranged.delete(waiter) }
+    const prefix = commonPrefix(range)
+    const prefixes = this.#byPrefix.get(prefix.length) ?? new Map<string, Set<Waiter>>()
+    const waiters = prefixes.get(prefix) ?? new Set()
+    this.#byPrefix.set(prefix.length, prefixes.set(prefix, waiters.add(waiter)))
+    return () => {
+      this.#ranged.delete(waiter)
+      waiters.delete(waiter)
+      if (waiters.size === 0) prefixes.delete(prefix)
+      if (prefixes.size === 0) this.#byPrefix.delete(prefix.length)
+    }
   }
+}
+
+/** Returns a prefix of all keys in a range. */
+function commonPrefix ({ from, to = '' }: Range): string {
+  let length = 0
+  while (length < from.length && from[length] === to[length]) length++
+  // All keys from "ab" to before "ac" begin with "ab".
+  const isNext = to.length === length + 1 && to.charCodeAt(length) === from.charCodeAt(length) + 1
+  return from.slice(0, isNext ? length + 1 : length)
 }
 
 function notify (waiter: Waiter, revision: number): void {

@@ -12,6 +12,7 @@ import { checkCommand, checkKey, checkKvCommand } from '../../api/kv-limits.js'
 import { SCHEDULED_BACKUPS } from '../../api/backup-options.js'
 import { checkPeer } from '../../api/options.js'
 import { checkExpectedIndex } from '../../api/validate.js'
+import { LongPolls } from '../handle/long-polls.js'
 import { GatheredReads } from '../handle/gathered-reads.js'
 import { GatheredWrites } from '../handle/gathered-writes.js'
 import { KvHandle } from '../handle/handle.js'
@@ -91,6 +92,7 @@ export class Cluster extends KvHandle implements ClusterApi {
   readonly #member: MemberState
   #madeWrites: GatheredWrites | undefined
   #madeReads: GatheredReads | undefined
+  #madePolls: LongPolls | undefined
   #restartWait: RestartWait | undefined
   /** Exists while there are listeners, because it takes 2 KB. */
   #events: TypedEventEmitter<ClusterEvents> | undefined
@@ -147,7 +149,12 @@ export class Cluster extends KvHandle implements ClusterApi {
     // A member serves these from its own disk, without a leader.
     const isLocal = query.type === 'changes' || ('consistency' in query && query.consistency === 'stale')
     if (isLocal ? this.#member.isForming : this.#isStarting) await this.#whenStarted(options)
-    return await this.#reads.ask(query, options)
+    return await ('waitMs' in query ? this.#polls : this.#reads).ask(query, options)
+  }
+
+  get #polls (): LongPolls {
+    const { namespace, pollMs } = this
+    return this.#madePolls ??= new LongPolls({ ...this.context, namespace, pollMs, send: (query, options) => this.#ask(query, options) })
   }
 
   async #ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {

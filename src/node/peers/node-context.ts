@@ -144,6 +144,8 @@ export interface NodeContext {
   readonly objectionsToStop?: () => Promise<ReadonlyArray<{ readonly namespace?: string, readonly why: string }>>
   /** Limits the polls of peers that wait on this node. */
   readonly polls: PollLimit
+  /** Limits the waits that peers keep in sets on this node. */
+  readonly sharedWaits: PollLimit
   /** Limits the pages of rows and leases that this node reads for peers at the same time. */
   readonly scans: PollLimit
   /** Limits the consumers of peers that wait on this node until the leader calls them. */

@@ -3,8 +3,12 @@ import { BusyError } from '../../errors.js'
 /** All peers together may have this many times the limit of one peer. */
 const ALL = 8
 
+/** A peer may have this many times as many shared waits as long polls. */
+export const WAITS_PER_POLL = 64
+
 /** Descriptions of the limited requests, for error messages. */
 const POLLS = 'wait on this node for a change or a message'
+export const SHARED_WAITS = 'are in sets of waits on this node'
 export const SCANS = 'read pages of rows or leases on this node'
 
 /**
@@ -22,22 +26,22 @@ export class PollLimit {
   get refused (): number { return this.#refused }
 
   /**
-   * Counts a request of a peer. Returns a function to call when the request has ended.
+   * Counts a request of a peer, `weight` times. Returns a function to call when the request has ended.
    *
    * @throws BusyError if there are too many
    */
-  enter (peer: string): () => void {
+  enter (peer: string, weight = 1): () => void {
     const waiting = this.#peers.get(peer) ?? 0
-    if (waiting >= this.perPeer || this.#waiting >= ALL * this.perPeer) {
+    if (waiting + weight > this.perPeer || this.#waiting + weight > ALL * this.perPeer) {
       this.#refused++
       throw new BusyError(`${this.#waiting} requests ${this.what}, and ${waiting} of them are yours: ` +
         'use another node, or send fewer at a time')
     }
-    this.#waiting++
-    this.#peers.set(peer, waiting + 1)
+    this.#waiting += weight
+    this.#peers.set(peer, waiting + weight)
     return () => {
-      this.#waiting--
-      const left = (this.#peers.get(peer) ?? 1) - 1
+      this.#waiting -= weight
+      const left = (this.#peers.get(peer) ?? weight) - weight
       if (left === 0) this.#peers.delete(peer)
       else this.#peers.set(peer, left)
     }

@@ -3,6 +3,7 @@ import type { KeySpan } from '../../machine/types.js'
 import type { KvChange, KvRow } from '../../machine/kv/commands/kv-types.js'
 import type { ItemsOutcome, ItemsWanted } from '../../recipes/shared/context.js'
 import type { RefusedItem } from './refused-items.js'
+import type { WaitAnswer } from '../../wire/index.js'
 
 /** How fresh the state must be that a query reads. */
 export interface RequiredFreshness {
@@ -31,6 +32,11 @@ export interface PageFreshness extends Freshness {
  */
 export interface WatchPosition { readonly revision: number, readonly skip: number }
 
+/** Returns the start of `revision`, unless `position` has reached it. */
+export function laterPosition (position: WatchPosition, revision: number): WatchPosition {
+  return revision > position.revision ? { revision, skip: 0 } : position
+}
+
 /** A row with the ms that its key has left, if it has a ttl. */
 export interface RowWithTtl extends KvRow { readonly ttl?: number }
 
@@ -44,6 +50,17 @@ export interface LeaseTtl {
 export interface TopicMessage { readonly data: Uint8Array, readonly publisher: string }
 /** Position of a subscriber in the messages of a topic. Both fields 0: only new messages. */
 export interface TopicPosition { readonly epoch: number, readonly position: number }
+
+/** The long polls that can share requests. */
+export type WaitType = 'changes' | 'listen' | 'items'
+export interface NumberedWait { readonly id: number, readonly query: Query<WaitType> }
+/** The watches up to `lastId` that are still in their set have no changes before `revision`. */
+export interface QuietMark { readonly lastId: number, readonly revision: number }
+
+/** Names a set of waits. `sequence` counts the requests of one type for that set. */
+interface SetRequest { readonly set: string, readonly atLeader: boolean, readonly sequence: number }
+/** The answers are still encoded, because only the handle knows their queries. `isLost`: the caller must open a new set. */
+interface SetAnswers { readonly answers: readonly WaitAnswer[], readonly quiet?: QuietMark | undefined, readonly isLost: boolean }
 
 /** All requests that a namespace serves without writing to its log, with their results. */
 export interface Queries {
@@ -91,6 +108,10 @@ export interface Queries {
   }
   /** Waits up to `waitMs` until the leader calls an idle consumer of a queue. */
   items: { asks: ItemsWanted & { readonly waitMs: number }, answer: ItemsOutcome }
+  /** Changes a set of waits, which the first request opens. The answers are the refusals of single waits. */
+  updateWaits: { asks: SetRequest & { readonly add: readonly NumberedWait[], readonly cancel: readonly number[] }, answer: SetAnswers }
+  /** Waits up to `waitMs` for answers. A wait leaves its set with its answer. */
+  pollWaits: { asks: SetRequest & { readonly waitMs: number }, answer: SetAnswers }
 }
 
 export type QueryType = keyof Queries
@@ -107,7 +128,9 @@ export const queryNames: Readonly<Record<QueryType, string>> = {
   quota: 'quota',
   publish: 'publish',
   listen: 'subscribe',
-  items: 'a wait for items'
+  items: 'a wait for items',
+  updateWaits: 'a wait',
+  pollWaits: 'a wait'
 }
 
 export type Query<K extends QueryType = QueryType> = { [T in K]: { readonly type: T } & Queries[T]['asks'] }[K]
@@ -124,4 +147,15 @@ export function mayBeStale<K extends QueryType> (query: Query<K>): boolean {
  */
 export function withoutStaleness<K extends QueryType> (query: Query<K>): Query<K> {
   return mayBeStale(query) ? { ...query, consistency: 'linearizable' } : query
+}
+
+/** Returns whether a query waits for one kind of event. The first poll of a subscription does not. */
+export function isWait (query: Query): query is Query<WaitType> {
+  return query.type === 'changes' || query.type === 'items' || (query.type === 'listen' && query.position.epoch !== 0)
+}
+
+/** Returns the approximate size of the keys or the name in a wait. */
+export function bytesOfWait (query: Query<WaitType>): number {
+  if (query.type === 'changes') return query.span.from.byteLength + (query.span.to?.byteLength ?? 0)
+  return (query.type === 'listen' ? query.topic : query.queue).length
 }

@@ -1,10 +1,10 @@
-import { UnavailableError } from '../../errors.js'
+import { InvalidArgumentError, UnavailableError } from '../../errors.js'
 import { checkChanges, checkRows } from './answers.js'
 import { decodeConsistency, encodeConsistency, requireField } from './requests.js'
-import type { Answer, Freshness, Query, QueryType, RequiredFreshness, RowWithTtl } from './queries.js'
+import type { Answer, Freshness, Query, QueryType, RequiredFreshness, RowWithTtl, WaitType } from './queries.js'
 import type { KvChange, KvEvent, KvRow } from '../../machine/kv/commands/kv-types.js'
 import type { KeySpan } from '../../machine/types.js'
-import type { Freshness as WireFreshness, Got, Request, RequestBody, Response, Row, RowChange } from '../../wire/index.js'
+import type { Freshness as WireFreshness, Got, Request, RequestBody, Response, Row, RowChange, Wait, WaitAnswer } from '../../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
 
 type Bytes = Uint8Array<ArrayBuffer>
@@ -15,10 +15,10 @@ type ResponseBody = Omit<Response, 'id'>
 interface QueryCodec<K extends QueryType> {
   readonly encodeRequest: (query: Query<K>) => RequestAction
   /** Returns undefined if the request is of another kind. */
-  readonly decodeRequest: (request: Omit<Request, 'id'>) => Query<K> | undefined
+  readonly decodeRequest: (request: RequestAction) => Query<K> | undefined
   readonly encodeResponse: (answer: Answer<K>) => ResponseBody
   /** @throws UnavailableError if the response does not fit the query */
-  readonly decodeResponse: (response: Response, peer: PeerId, query: Query<K>) => Answer<K>
+  readonly decodeResponse: (response: Response, peer: PeerId | string, query: Query<K>) => Answer<K>
 }
 
 const EMPTY = new Uint8Array(0)
@@ -190,8 +190,45 @@ const items: QueryCodec<'items'> = {
   }
 }
 
+const setAnswers = {
+  encodeResponse: (found: Answer<'pollWaits'>) => ({ waitAnswers: { ...found, answers: [...found.answers] } }),
+  decodeResponse: (response: Response, peer: PeerId | string) => requireField(response.waitAnswers, 'the answers of waits', peer)
+}
+
+const updateWaits: QueryCodec<'updateWaits'> = {
+  encodeRequest: ({ set, atLeader, sequence, add, cancel }) => ({
+    updateWaits: { set, atLeader, sequence, add: add.map(({ id, query }) => encodeWait(id, query)), cancel: [...cancel] }
+  }),
+  decodeRequest: ({ updateWaits }) => {
+    if (updateWaits === undefined) return undefined
+    return { type: 'updateWaits', ...updateWaits, add: updateWaits.add.map(wait => ({ id: wait.id, query: decodeWait(wait) })) }
+  },
+  ...setAnswers
+}
+
+const pollWaits: QueryCodec<'pollWaits'> = {
+  encodeRequest: ({ set, atLeader, sequence, waitMs }) => ({ pollWaits: { set, atLeader, sequence, waitMs: Math.ceil(waitMs) } }),
+  decodeRequest: ({ pollWaits }) => pollWaits === undefined ? undefined : { type: 'pollWaits', ...pollWaits },
+  ...setAnswers
+}
+
+function encodeWait<K extends WaitType> (id: number, query: Query<K>): Wait {
+  return { id, ...queryCodecs[query.type as K].encodeRequest(query) }
+}
+
+function decodeWait (wait: Wait): Query<WaitType> {
+  const query = changes.decodeRequest(wait) ?? listen.decodeRequest(wait) ?? items.decodeRequest(wait)
+  if (query === undefined) throw new InvalidArgumentError('A wait holds nothing that this version knows: upgrade this node, or ask another')
+  return query
+}
+
+/** @throws UnavailableError if the answer does not fit the query */
+export function decodeWaitAnswer<K extends WaitType> (answer: WaitAnswer, query: Query<K>, namespace: string): Answer<K> {
+  return queryCodecs[query.type as K].decodeResponse(answer, `in ${namespace}`, query)
+}
+
 export const queryCodecs: { readonly [K in QueryType]: QueryCodec<K> } = {
-  row, rowsOf, rows, changes, keepAlive, leaseStatus, leases, quota, publish, listen, items
+  row, rowsOf, rows, changes, keepAlive, leaseStatus, leases, quota, publish, listen, items, updateWaits, pollWaits
 }
 
 /** Returns the query in a request, or undefined if the request is something else. */
@@ -281,6 +318,6 @@ function encodeSpan ({ from, to }: KeySpan): { from: Bytes, to?: Bytes } {
 /** Takes the span out of a message, which has other fields, too. */
 function decodeSpan ({ from, to }: KeySpan): KeySpan { return { from, ...(to === undefined ? {} : { to }) } }
 
-function wrong (peer: PeerId, what: string): UnavailableError {
+function wrong (peer: PeerId | string, what: string): UnavailableError {
   return new UnavailableError(`Peer ${peer.toString()} sent ${what}: it may run an incompatible version`)
 }

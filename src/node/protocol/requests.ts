@@ -46,7 +46,7 @@ export function peerTimeout (remainingMs: number): number {
  *
  * @throws UnavailableError if it is missing, or for a write UnknownOutcomeError
  */
-export function requireField<T> (value: T | undefined, name: string, peer: PeerId, write = false): T {
+export function requireField<T> (value: T | undefined, name: string, peer: PeerId | string, write = false): T {
   if (value !== undefined) return value
   const message = `The response of peer ${peer.toString()} lacks ${name}: it may run an incompatible version`
   throw write ? new UnknownOutcomeError(message) : new UnavailableError(message)

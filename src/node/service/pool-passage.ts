@@ -102,7 +102,7 @@ function isWrite ({ propose, publish, changeMembers, changePolicy, transfer, des
 }
 
 /** Returns how long a member may wait or work before it responds, in ms. */
-function waitOf ({ changes, listen, waitForItems, verify, readSnapshot }: Action): number {
+function waitOf ({ changes, listen, waitForItems, pollWaits, verify, readSnapshot }: Action): number {
   const isLong = verify !== undefined || (readSnapshot !== undefined && readSnapshot.id === undefined)
-  return isLong ? Infinity : (changes ?? listen ?? waitForItems)?.waitMs ?? 0
+  return isLong ? Infinity : (changes ?? listen ?? waitForItems ?? pollWaits)?.waitMs ?? 0
 }

@@ -50,7 +50,7 @@ import { objectionsToStop } from './safe-to-stop.js'
 import { OpenWarning } from './open-warning.js'
 import { NamespaceHost } from '../member/namespace-host.js'
 import { signOwnJoin } from '../peers/own-join.js'
-import { PollLimit, SCANS } from '../peers/poll-limit.js'
+import { PollLimit, SCANS, SHARED_WAITS, WAITS_PER_POLL } from '../peers/poll-limit.js'
 import { Scrubs } from '../peers/scrubs.js'
 import { StopWindow } from '../peers/stop-window.js'
 import { NodeHealth } from '../health/node-health.js'
@@ -335,6 +335,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         objectionsToStop: async () => await this.objectionsToStop(),
         isOperator,
         polls: new PollLimit(limits.watches),
+        sharedWaits: new PollLimit(WAITS_PER_POLL * limits.watches, SHARED_WAITS),
         idleConsumers: new PollLimit(limits.watches),
         scans: new PollLimit(limits.scans, SCANS),
         checkSlice: new TimeSlice(clock, CHECKS_MS),
@@ -638,7 +639,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         queuedBytes: linked.queuedBytes,
         joinsRefused: node.joins.refused,
         watches: node.polls.waiting,
-        watchesRefused: node.polls.refused,
+        watchesRefused: node.polls.refused + node.sharedWaits.refused,
         scans: node.scans.waiting,
         scansRefused: node.scans.refused,
         ...this.#clientLoad

@@ -229,7 +229,7 @@ export class CommandStream {
       this.init.onError(`a handler returned an invalid response: ${asError(err).stack}`)
       response.failure = failureOf(err)
       response.got = response.gotMany = response.proposed = response.rowList = response.changeList = undefined
-      response.leaseList = response.leaseState = response.messageList = undefined
+      response.leaseList = response.leaseState = response.messageList = response.waitAnswers = undefined
       response.memberList = response.peerList = response.stats = response.formation = undefined
       return responseBytes(response)
     }
@@ -268,7 +268,7 @@ function copyBytes (request: Request): Request {
   const { get, publish } = request
   if (get !== undefined) get.key = get.key.slice()
   if (request.getMany !== undefined) request.getMany.keys = request.getMany.keys.map(key => key.slice())
-  for (const span of [request.scan, request.changes]) {
+  for (const span of [request.scan, request.changes, ...request.updateWaits?.add.map(({ changes }) => changes) ?? []]) {
     if (span === undefined) continue
     span.from = span.from.slice()
     span.to = span.to?.slice()

@@ -11,7 +11,7 @@ import type { Lists } from '../stream/list-budget.js'
 import type { Failure, LeaderLoad, Refused, Request, Response, Row } from './pb/command.js'
 
 export const COMMAND_MAJOR = 1
-export const COMMAND_MINOR = 5
+export const COMMAND_MINOR = 6
 
 /** Maximum number of requests, of responses and of cancellations in one frame. */
 const MAX_ITEMS = 16_384
@@ -21,6 +21,9 @@ const MAX_LIST = 65_536
 const MAX_READ_KEYS = 1_024
 /** Maximum number of leases that one request keeps alive. */
 const MAX_KEEP_ALIVE_LEASES = 1_024
+
+/** Maximum number of waits that one request adds to a set, and that it cancels. */
+export const MAX_WAITS = 512
 
 /** Maximum number of places in one request. A namespace has one for each of its encryption keys. */
 export const MAX_PLACES = 1_024
@@ -37,6 +40,7 @@ const limits = {
     changeMembers: { changes: 1_024 },
     getMany: { keys: MAX_READ_KEYS },
     keepAlive: { leases: MAX_KEEP_ALIVE_LEASES },
+    updateWaits: { add: MAX_WAITS, cancel: MAX_WAITS },
     meet: { places: MAX_PLACES, reports: MAX_PLACES },
     leaderLoad: { groups: MAX_HANDED_GROUPS, chosen: MAX_HANDED_GROUPS }
   },
@@ -46,6 +50,7 @@ const limits = {
     joined: { members: { members: 4_096, members$: { addresses: 256 } } },
     rowList: { rows: MAX_LIST },
     changeList: { changes: MAX_LIST },
+    waitAnswers: { answers: MAX_WAITS, answers$: { changeList: { changes: MAX_LIST }, messageList: { messages: MAX_LIST } } },
     leaseList: { leases: MAX_LIST },
     leaseState: { keys: MAX_LIST },
     messageList: { messages: MAX_LIST },
@@ -59,14 +64,14 @@ const limits = {
 /**
  * The lists in a frame by field number, for {@link checkLists}. 1: requests, with changes of members, places, groups and keys. 2:
  * responses, with refused commands, rows, members, peers, changes of rows, leases, keys of a lease, published messages, places, groups and
- * values. 5: sealed boxes and refusals.
+ * values. Both have waits in field 150. 5: sealed boxes and refusals.
  */
 export const COMMAND_LISTS: Lists = {
-  1: { 16: { 1: {} }, 35: { 1: {}, 4: {} }, 39: { 2: {}, 3: {} }, 40: { 1: {} } },
+  1: { 16: { 1: {} }, 35: { 1: {}, 4: {} }, 39: { 2: {}, 3: {} }, 40: { 1: {} }, 150: { 4: {} } },
   2: {
     10: { 3: {} }, 12: { 1: {} }, 14: { 1: { 4: {} } }, 16: { 3: { 1: { 4: {} } } }, 17: { 1: {} },
     20: { 1: {} }, 21: { 1: {} }, 22: { 3: {} }, 24: { 1: {} }, 30: { 1: {}, 3: {} }, 34: { 2: {}, 3: {} },
-    35: { 1: {}, 3: {} }
+    35: { 1: {}, 3: {} }, 150: { 1: { 3: { 1: {} }, 4: { 1: {} } } }
   },
   5: { 1: {}, 2: {} }
 }
@@ -144,6 +149,13 @@ export function requestBytes (r: Request): number {
   if (r.keepAlive !== undefined) size += 10 * r.keepAlive.leases.length
   if (r.publish !== undefined) size += r.publish.data.byteLength + textBytes(r.publish.topic)
   if (r.waitForItems !== undefined) size += textBytes(r.waitForItems.queue)
+  if (r.pollWaits !== undefined) size += textBytes(r.pollWaits.set)
+  if (r.updateWaits !== undefined) {
+    size += textBytes(r.updateWaits.set) + 10 * r.updateWaits.cancel.length
+    for (const { changes, listen, waitForItems } of r.updateWaits.add) {
+      size += (changes?.from.byteLength ?? 0) + (changes?.to?.byteLength ?? 0) + textBytes(listen?.topic ?? '', waitForItems?.queue ?? '')
+    }
+  }
   if (r.listen !== undefined) size += textBytes(r.listen.topic)
   if (r.formation !== undefined) size += r.formation.message.byteLength
   if (r.join !== undefined) size += r.join.body.byteLength + r.join.publicKey.byteLength + r.join.signature.byteLength
@@ -182,6 +194,7 @@ export function responseBytes (r: Response): number {
   if (r.changeList !== undefined) {
     for (const { row, deleted } of r.changeList.changes) size += row === undefined ? deleted.byteLength + ELEMENT_BYTES : rowBytes(row) + 16
   }
+  if (r.waitAnswers !== undefined) for (const answer of r.waitAnswers.answers) size += responseBytes(answer)
   if (r.leaseList !== undefined) size += ELEMENT_BYTES * r.leaseList.leases.length
   if (r.leaseState !== undefined) for (const k of r.leaseState.keys) size += k.byteLength + ELEMENT_BYTES
   if (r.messageList !== undefined) for (const { data, publisher } of r.messageList.messages) size += data.byteLength + textBytes(publisher)

@@ -16,6 +16,7 @@ export function copyResponseBytes (response: Response): Response {
       change.deleted = copyOf(change.deleted)
     }
   }
+  if (response.waitAnswers !== undefined) for (const answer of response.waitAnswers.answers) copyResponseBytes(answer)
   if (response.leaseState !== undefined) response.leaseState.keys = response.leaseState.keys.map(copyOf)
   if (response.messageList !== undefined) for (const message of response.messageList.messages) message.data = copyOf(message.data)
   if (response.snapshotPart !== undefined) response.snapshotPart.data = copyOf(response.snapshotPart.data)

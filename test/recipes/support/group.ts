@@ -98,6 +98,7 @@ export class SimGroup {
         return this.calls === 'declined' ? 'declined' : await this.consumers.wait(query, signal)
       }
       case 'quota': throw new Error('quotas are not simulated here')
+      case 'updateWaits': case 'pollWaits': throw new Error('sets of waits are not simulated here')
       case 'publish':
       case 'listen': throw new Error('live topics are not simulated here')
     }

@@ -172,6 +172,7 @@ export class SimNode {
       exchange,
       joins: new JoinLimit(clock, 30),
       polls: new PollLimit(1_024),
+      sharedWaits: new PollLimit(65_536),
       idleConsumers: new PollLimit(1_024),
       scans: new PollLimit(16),
       checkSlice: new TimeSlice(clock, 5),

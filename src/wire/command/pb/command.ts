@@ -550,6 +550,8 @@ export interface Request {
   backupPiece?: BackupPiece
   readKnownGroup?: ReadKnownGroup
   waitForItems?: WaitForItems
+  updateWaits?: UpdateWaits
+  pollWaits?: PollWaits
 }
 
 export namespace Request {
@@ -855,6 +857,16 @@ export namespace Request {
         if (obj.waitForItems != null) {
           w.uint32(1122)
           WaitForItems.codec().encode(obj.waitForItems, w)
+        }
+
+        if (obj.updateWaits != null) {
+          w.uint32(1202)
+          UpdateWaits.codec().encode(obj.updateWaits, w)
+        }
+
+        if (obj.pollWaits != null) {
+          w.uint32(1210)
+          PollWaits.codec().encode(obj.pollWaits, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1206,6 +1218,18 @@ export namespace Request {
               })
               break
             }
+            case 150: {
+              obj.updateWaits = UpdateWaits.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.updateWaits
+              })
+              break
+            }
+            case 151: {
+              obj.pollWaits = PollWaits.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.pollWaits
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -1267,6 +1291,7 @@ export interface Response {
   backupReport?: BackupReport
   memberClocks?: MemberClocks
   itemsAwaited?: ItemsAwaited
+  waitAnswers?: WaitAnswers
 }
 
 export namespace Response {
@@ -1462,6 +1487,11 @@ export namespace Response {
         if (obj.itemsAwaited != null) {
           w.uint32(1122)
           ItemsAwaited.codec().encode(obj.itemsAwaited, w)
+        }
+
+        if (obj.waitAnswers != null) {
+          w.uint32(1202)
+          WaitAnswers.codec().encode(obj.waitAnswers, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1693,6 +1723,12 @@ export namespace Response {
             case 140: {
               obj.itemsAwaited = ItemsAwaited.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.itemsAwaited
+              })
+              break
+            }
+            case 150: {
+              obj.waitAnswers = WaitAnswers.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.waitAnswers
               })
               break
             }
@@ -4195,6 +4231,583 @@ export namespace ItemsAwaited {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ItemsAwaited>): ItemsAwaited {
     return decodeMessage(buf, ItemsAwaited.codec(), opts)
+  }
+}
+
+export interface UpdateWaits {
+  set: string
+  atLeader: boolean
+  sequence: number
+  add: Wait[]
+  cancel: number[]
+}
+
+export namespace UpdateWaits {
+  let _codec: Codec<UpdateWaits>
+
+  export const codec = (): Codec<UpdateWaits> => {
+    if (_codec == null) {
+      _codec = message<UpdateWaits>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.set != null && obj.set !== '')) {
+          w.uint32(10)
+          w.string(obj.set)
+        }
+
+        if ((obj.atLeader != null && obj.atLeader !== false)) {
+          w.uint32(16)
+          w.bool(obj.atLeader)
+        }
+
+        if ((obj.sequence != null && obj.sequence !== 0)) {
+          w.uint32(24)
+          w.uint64Number(obj.sequence)
+        }
+
+        if (obj.add != null && obj.add.length > 0) {
+          for (const value of obj.add) {
+            w.uint32(34)
+            Wait.codec().encode(value, w)
+          }
+        }
+
+        if (obj.cancel != null && obj.cancel.length > 0) {
+          for (const value of obj.cancel) {
+            w.uint32(40)
+            w.uint64Number(value)
+          }
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          set: '',
+          atLeader: false,
+          sequence: 0,
+          add: [],
+          cancel: []
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.set = reader.string()
+              break
+            }
+            case 2: {
+              obj.atLeader = reader.bool()
+              break
+            }
+            case 3: {
+              obj.sequence = reader.uint64Number()
+              break
+            }
+            case 4: {
+              if (opts.limits?.add != null && obj.add.length === opts.limits.add) {
+                throw new MaxLengthError('Decode error - repeated field "add" had too many elements')
+              }
+
+              obj.add.push(Wait.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.add$
+              }))
+              break
+            }
+            case 5: {
+              if (opts.limits?.cancel != null && obj.cancel.length === opts.limits.cancel) {
+                throw new MaxLengthError('Decode error - repeated field "cancel" had too many elements')
+              }
+
+              obj.cancel.push(reader.uint64Number())
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<UpdateWaits>): Uint8Array {
+    return encodeMessage(obj, UpdateWaits.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<UpdateWaits>): UpdateWaits {
+    return decodeMessage(buf, UpdateWaits.codec(), opts)
+  }
+}
+
+export interface Wait {
+  id: number
+  changes?: Changes
+  listen?: Listen
+  waitForItems?: WaitForItems
+}
+
+export namespace Wait {
+  let _codec: Codec<Wait>
+
+  export const codec = (): Codec<Wait> => {
+    if (_codec == null) {
+      _codec = message<Wait>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.id != null && obj.id !== 0)) {
+          w.uint32(8)
+          w.uint64Number(obj.id)
+        }
+
+        if (obj.changes != null) {
+          w.uint32(18)
+          Changes.codec().encode(obj.changes, w)
+        }
+
+        if (obj.listen != null) {
+          w.uint32(26)
+          Listen.codec().encode(obj.listen, w)
+        }
+
+        if (obj.waitForItems != null) {
+          w.uint32(34)
+          WaitForItems.codec().encode(obj.waitForItems, w)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          id: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.id = reader.uint64Number()
+              break
+            }
+            case 2: {
+              obj.changes = Changes.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.changes
+              })
+              break
+            }
+            case 3: {
+              obj.listen = Listen.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.listen
+              })
+              break
+            }
+            case 4: {
+              obj.waitForItems = WaitForItems.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.waitForItems
+              })
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<Wait>): Uint8Array {
+    return encodeMessage(obj, Wait.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Wait>): Wait {
+    return decodeMessage(buf, Wait.codec(), opts)
+  }
+}
+
+export interface PollWaits {
+  set: string
+  atLeader: boolean
+  sequence: number
+  waitMs: number
+}
+
+export namespace PollWaits {
+  let _codec: Codec<PollWaits>
+
+  export const codec = (): Codec<PollWaits> => {
+    if (_codec == null) {
+      _codec = message<PollWaits>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.set != null && obj.set !== '')) {
+          w.uint32(10)
+          w.string(obj.set)
+        }
+
+        if ((obj.atLeader != null && obj.atLeader !== false)) {
+          w.uint32(16)
+          w.bool(obj.atLeader)
+        }
+
+        if ((obj.sequence != null && obj.sequence !== 0)) {
+          w.uint32(24)
+          w.uint64Number(obj.sequence)
+        }
+
+        if ((obj.waitMs != null && obj.waitMs !== 0)) {
+          w.uint32(32)
+          w.uint32(obj.waitMs)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          set: '',
+          atLeader: false,
+          sequence: 0,
+          waitMs: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.set = reader.string()
+              break
+            }
+            case 2: {
+              obj.atLeader = reader.bool()
+              break
+            }
+            case 3: {
+              obj.sequence = reader.uint64Number()
+              break
+            }
+            case 4: {
+              obj.waitMs = reader.uint32()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<PollWaits>): Uint8Array {
+    return encodeMessage(obj, PollWaits.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<PollWaits>): PollWaits {
+    return decodeMessage(buf, PollWaits.codec(), opts)
+  }
+}
+
+export interface WaitAnswers {
+  answers: WaitAnswer[]
+  quiet?: QuietMark
+  isLost: boolean
+}
+
+export namespace WaitAnswers {
+  let _codec: Codec<WaitAnswers>
+
+  export const codec = (): Codec<WaitAnswers> => {
+    if (_codec == null) {
+      _codec = message<WaitAnswers>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (obj.answers != null && obj.answers.length > 0) {
+          for (const value of obj.answers) {
+            w.uint32(10)
+            WaitAnswer.codec().encode(value, w)
+          }
+        }
+
+        if (obj.quiet != null) {
+          w.uint32(18)
+          QuietMark.codec().encode(obj.quiet, w)
+        }
+
+        if ((obj.isLost != null && obj.isLost !== false)) {
+          w.uint32(24)
+          w.bool(obj.isLost)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          answers: [],
+          isLost: false
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              if (opts.limits?.answers != null && obj.answers.length === opts.limits.answers) {
+                throw new MaxLengthError('Decode error - repeated field "answers" had too many elements')
+              }
+
+              obj.answers.push(WaitAnswer.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.answers$
+              }))
+              break
+            }
+            case 2: {
+              obj.quiet = QuietMark.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.quiet
+              })
+              break
+            }
+            case 3: {
+              obj.isLost = reader.bool()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<WaitAnswers>): Uint8Array {
+    return encodeMessage(obj, WaitAnswers.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<WaitAnswers>): WaitAnswers {
+    return decodeMessage(buf, WaitAnswers.codec(), opts)
+  }
+}
+
+export interface WaitAnswer {
+  id: number
+  failure?: Failure
+  changeList?: ChangeList
+  messageList?: TopicMessageList
+  itemsAwaited?: ItemsAwaited
+}
+
+export namespace WaitAnswer {
+  let _codec: Codec<WaitAnswer>
+
+  export const codec = (): Codec<WaitAnswer> => {
+    if (_codec == null) {
+      _codec = message<WaitAnswer>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.id != null && obj.id !== 0)) {
+          w.uint32(8)
+          w.uint64Number(obj.id)
+        }
+
+        if (obj.failure != null) {
+          w.uint32(18)
+          Failure.codec().encode(obj.failure, w)
+        }
+
+        if (obj.changeList != null) {
+          w.uint32(26)
+          ChangeList.codec().encode(obj.changeList, w)
+        }
+
+        if (obj.messageList != null) {
+          w.uint32(34)
+          TopicMessageList.codec().encode(obj.messageList, w)
+        }
+
+        if (obj.itemsAwaited != null) {
+          w.uint32(42)
+          ItemsAwaited.codec().encode(obj.itemsAwaited, w)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          id: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.id = reader.uint64Number()
+              break
+            }
+            case 2: {
+              obj.failure = Failure.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.failure
+              })
+              break
+            }
+            case 3: {
+              obj.changeList = ChangeList.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.changeList
+              })
+              break
+            }
+            case 4: {
+              obj.messageList = TopicMessageList.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.messageList
+              })
+              break
+            }
+            case 5: {
+              obj.itemsAwaited = ItemsAwaited.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.itemsAwaited
+              })
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<WaitAnswer>): Uint8Array {
+    return encodeMessage(obj, WaitAnswer.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<WaitAnswer>): WaitAnswer {
+    return decodeMessage(buf, WaitAnswer.codec(), opts)
+  }
+}
+
+export interface QuietMark {
+  lastId: number
+  revision: number
+}
+
+export namespace QuietMark {
+  let _codec: Codec<QuietMark>
+
+  export const codec = (): Codec<QuietMark> => {
+    if (_codec == null) {
+      _codec = message<QuietMark>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.lastId != null && obj.lastId !== 0)) {
+          w.uint32(8)
+          w.uint64Number(obj.lastId)
+        }
+
+        if ((obj.revision != null && obj.revision !== 0)) {
+          w.uint32(16)
+          w.uint64Number(obj.revision)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          lastId: 0,
+          revision: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.lastId = reader.uint64Number()
+              break
+            }
+            case 2: {
+              obj.revision = reader.uint64Number()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<QuietMark>): Uint8Array {
+    return encodeMessage(obj, QuietMark.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<QuietMark>): QuietMark {
+    return decodeMessage(buf, QuietMark.codec(), opts)
   }
 }
 
