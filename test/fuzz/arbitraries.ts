@@ -41,6 +41,11 @@ const requestBody = oneOf({
   listLeases: fc.record({ after: count, limit: small }),
   publish: fc.record({ topic: text, data: blob }),
   listen: fc.record({ topic: text, epoch: count, position: count, waitMs: small }),
+  updateWaits: fc.record({
+    set: text, atLeader: fc.boolean(), sequence: count, cancel: fc.array(count, { maxLength: 3 }),
+    add: fc.array(fc.record({ id: count, changes: fc.record({ from: blob, to: blob, revision: count, skip: small, waitMs: small, maxBytes: small }) }), { maxLength: 3 })
+  }),
+  pollWaits: fc.record({ set: text, atLeader: fc.boolean(), sequence: count, waitMs: small }),
   waitForItems: fc.record({ queue: text, limit: small, after: count, waitMs: small }),
   barrier: none,
   members: none,
@@ -69,6 +74,10 @@ const responseBody = oneOf({
   leaseList: fc.record({ leases: fc.array(fc.record({ id: count, ttlMs: fc.nat() }), { maxLength: 6 }), more: fc.boolean() }),
   leaseState: fc.record({ ttlMs: fc.nat(), remainingMs: fc.nat(), keys: fc.array(blob, { maxLength: 6 }), holder: fc.constantFrom('peer', 'token:ci') }),
   published: fc.record({ subscribers: fc.nat() }),
+  waitAnswers: fc.record({
+    answers: fc.array(fc.record({ id: count, failure: fc.record({ name: text, message: text }) }), { maxLength: 3 }),
+    quiet: fc.record({ lastId: count, revision: count }), isLost: fc.boolean()
+  }),
   itemsAwaited: fc.record({ take: fc.boolean(), declined: fc.boolean() }),
   messageList: fc.record({ messages: fc.array(fc.record({ data: blob, publisher: text }), { maxLength: 6 }), epoch: count, position: count, missed: fc.boolean() }),
   index: fc.record({ index: count }),

@@ -4,6 +4,7 @@ import { LinkedSignal } from '../../base/async/signals.js'
 import { NoResultError } from '../../errors.js'
 import { decodeFinished, decodeKeep, keepsItems } from '../../machine/kv/rules/queue-finished-rows.js'
 import { decodeItem, decodeSequence } from '../../machine/kv/rules/queue-rows.js'
+import { WaitTurns } from '../shared/wait-turns.js'
 import { retryTransient, watchUntil } from '../shared/waiting.js'
 import { idText, readPage, toEntry, withDetails } from './queue-listing.js'
 import { checkSequence, describeItem, keyOfName } from './queue-operations.js'
@@ -35,6 +36,9 @@ export interface GetItemOptions extends AbortOptions {
 /** The states in the order of an item's life. Reads in this order miss an item only if it moves back meanwhile. */
 const STATES = ['delayed', 'ready', 'taken', 'dead', 'done'] as const
 const NO_ID = new Uint8Array(0)
+
+/** A lookup takes six reads, and the other reads of the handle must not queue behind those of all waiters. */
+const lookups = new WaitTurns(256)
 
 const WHY_DROPPED: Record<DropReason, string> = {
   'too-large': 'it was too large. Store large results elsewhere, and return their keys',
@@ -86,8 +90,8 @@ export class Lookup {
     const { context, keys, queue } = this
     using linked = new LinkedSignal([options.signal, context.signal])
     const { signal } = linked
-    const [target, keep] = await retryTransient(context, signal, async () =>
-      await Promise.all([this.resolve(item, signal), context.kv.get(keys.keep, { signal }).then(decodeKeep)]))
+    const [target, keep] = await retryTransient(context, signal, async () => await lookups.run(context, signal, async () =>
+      await Promise.all([this.resolve(item, signal), context.kv.get(keys.keep, { signal }).then(decodeKeep)])))
     if (keep === undefined || !keepsItems(keep)) {
       throw new NoResultError(`Queue ${queue} keeps no results: set them up with configure({ keep }) before the push`, 'not-kept')
     }
@@ -113,7 +117,7 @@ export class Lookup {
     let first: Located | undefined
     return await retryTransient(context, signal, async () => {
       for (;;) {
-        const found = await this.#find(target, signal)
+        const found = await lookups.run(context, signal, async () => await this.#find(target, signal))
         if (found === undefined || (first !== undefined && !isSameItem(first, found))) return undefined
         first ??= found
         if (found.state === 'done' || found.state === 'dead') return await this.#toStatus(found, signal)

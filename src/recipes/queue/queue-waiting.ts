@@ -3,6 +3,7 @@ import { LinkedSignal, pause } from '../../base/async/signals.js'
 import { InvalidArgumentError, messageOf } from '../../errors.js'
 import { decodeCounters, queueKeys } from '../../machine/kv/rules/queue-rows.js'
 import { NewerCommand } from '../shared/newer-command.js'
+import { WaitTurns } from '../shared/wait-turns.js'
 import { watchUntil } from '../shared/waiting.js'
 import type { RecipeContext } from '../shared/context.js'
 
@@ -15,6 +16,8 @@ const LEAVE_MS = 250
 const OVER = new Error('the wait for items is over')
 
 const leaderCalls = new NewerCommand()
+/** Each push wakes all that watch its queue, so only a few consumers of a handle do. The next one begins when one of them takes. */
+const watchers = new WaitTurns(8)
 
 /** Waits until an item of one queue is probably ready: until the leader calls this consumer, or a watch shows such an item. */
 export class Waiting {
@@ -74,11 +77,15 @@ export class Waiting {
     }
   }
 
+  async #watch (after: number, delayMs: () => number, signal: AbortSignal): Promise<void> {
+    await watchers.run(this.context, signal, async () => { await this.#watchCounters(after, delayMs, signal) }, this.queue)
+  }
+
   /**
    * Watches the counters, because watching the items would send their values to every waiting consumer. All that watch notice a new item,
    * but only one gets it. So after a delay, the consumer checks that the item is still there before it writes to the log.
    */
-  async #watch (after: number, delayMs: () => number, signal: AbortSignal): Promise<void> {
+  async #watchCounters (after: number, delayMs: () => number, signal: AbortSignal): Promise<void> {
     const { kv, clock } = this.context
     for (let seen = after; ;) {
       const heard = await watchUntil(this.context, { key: this.#counters }, seen, signal, batch => {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { isWithin, keyAfter } from '../../../src/base/bytes.js'
 import { Waiters } from '../../../src/node/local-kv/waiters.js'
+import { toSpan } from '../../../src/node/protocol/spans.js'
 import { bytes, random } from '../../storage/support.js'
 import type { KvChange } from '../../../src/machine/kv/commands/kv-types.js'
 import type { KeySpan } from '../../../src/machine/types.js'
@@ -18,6 +19,22 @@ const deleted = (revision: number, ...keys: string[]): KvChange => ({ revision, 
 const only = (key: string): KeySpan => ({ from: bytes(key), to: keyAfter(bytes(key)) })
 
 describe('waiters', () => {
+  it('for other prefixes are not looked at for a change', () => {
+    const waiters = new Waiters()
+    const looked = new Set<number>()
+    for (let n = 0; n < 1_000; n++) {
+      const waiter = new Proxy<Waiter>({ first: undefined, position: 1, wake: () => {} }, {
+        get: (target, name: keyof Waiter) => {
+          looked.add(n)
+          return target[name]
+        }
+      })
+      waiters.add(waiter, toSpan({ prefix: `user/${n}` }))
+    }
+    waiters.changed([deleted(5, 'user/123/name')])
+    expect(looked).toEqual(new Set([1, 12, 123]))
+  })
+
   it('get the first change in their range, the same as with a comparison of every change', () => {
     for (let seed = 1; seed <= 200; seed++) {
       const next = random(seed)

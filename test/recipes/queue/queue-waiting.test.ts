@@ -55,6 +55,16 @@ describe('idle workers', () => {
     expect(sent.get('items')).toBe(calls === 'frozen' ? 3 : 1)
   })
 
+  it.each(['declined', 'frozen'] as const)('watch a queue a few at a time, and all get items if the leader is %s', async calls => {
+    world.group.calls = calls
+    const client = world.client()
+    const pops = Promise.all(Array.from({ length: 40 }, () => client.queue('q').pop({ wait: Infinity })))
+    await world.advance(WATCH_AFTER_MS + 200)
+    expect(client.sent.get('changes')).toBeLessThan(20)
+    await world.run(q.pushMany(Array.from({ length: 40 }, () => ({ value: 'x' }))))
+    expect((await world.run(pops)).flat()).toHaveLength(40)
+  })
+
   it('are called for an item whose delay or visibility has ended, and for one that was released', async () => {
     await world.run(q.pushMany([{ value: 'x' }, { value: 'y' }, { value: 'z', delay: 500 }]))
     const [item] = await world.run(q.pop())
