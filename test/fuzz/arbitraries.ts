@@ -45,7 +45,7 @@ const requestBody = oneOf({
     set: text, atLeader: fc.boolean(), sequence: count, cancel: fc.array(count, { maxLength: 3 }),
     add: fc.array(fc.record({ id: count, changes: fc.record({ from: blob, to: blob, revision: count, skip: small, waitMs: small, maxBytes: small }) }), { maxLength: 3 })
   }),
-  pollWaits: fc.record({ set: text, atLeader: fc.boolean(), sequence: count, waitMs: small }),
+  pollWaits: fc.record({ set: text, atLeader: fc.boolean(), sequence: count, updates: count, waitMs: small }),
   waitForItems: fc.record({ queue: text, limit: small, after: count, waitMs: small }),
   barrier: none,
   members: none,

@@ -46,6 +46,7 @@ class OpenSet {
   /** Oldest first. An older mark stays only while it covers more waits than the newer ones. */
   marks: QuietMark[] = []
   lastId = 0
+  /** Number of updates that were answered. */
   updates = 0
   isUpdating = false
 
@@ -128,9 +129,10 @@ export class SharedWaits {
     for (;;) {
       await nextTurn(clock)
       if (set !== this.#set || this.#unsent.size + set.cancelled.length === 0) break
-      const [add, cancel, sequence] = [this.#nextWaits(set), set.cancelled.splice(0, MAX_WAITS), set.updates++]
+      const [add, cancel, sequence] = [this.#nextWaits(set), set.cancelled.splice(0, MAX_WAITS), set.updates]
       const found = await send({ type: 'updateWaits', set: set.name, atLeader, sequence, add, cancel }, { signal: set.closing.signal })
       if (!this.#take(set, found)) break
+      set.updates++
       for (const { id } of add) {
         const wait = set.sent.get(id)
         if (wait !== undefined) wait.isHeld = true
@@ -157,7 +159,8 @@ export class SharedWaits {
     const { init: { clock, pollMs, send }, atLeader } = this
     for (let sequence = 0; set === this.#set; sequence++) {
       const waitMs = this.#isEmpty ? Math.min(pollMs, EMPTY_MS) : pollMs
-      const found = await send({ type: 'pollWaits', set: set.name, atLeader, sequence, waitMs }, { signal: set.closing.signal })
+      const { name, updates, closing: { signal } } = set
+      const found = await send({ type: 'pollWaits', set: name, atLeader, sequence, updates, waitMs }, { signal })
       if (!this.#take(set, found)) return
       this.#backoff.reset()
       if (found.answers.length === 0 && this.#isEmpty) this.#close()

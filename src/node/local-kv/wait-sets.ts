@@ -86,7 +86,7 @@ export class WaitSets {
   }
 
   async poll (query: Query<'pollWaits'>, caller: WaitCaller, options: PollOptions): Promise<Answer<'pollWaits'>> {
-    return await this.#sets.get(nameOf(query, caller))?.poll(query.sequence, caller, options) ?? LOST
+    return await this.#sets.get(nameOf(query, caller))?.poll(query, caller, options) ?? LOST
   }
 }
 
@@ -140,8 +140,9 @@ class WaitSet {
     return { answers, isLost: false }
   }
 
-  async poll (sequence: number, caller: WaitCaller, options: PollOptions): Promise<Answer<'pollWaits'>> {
-    if (sequence !== this.#polls++ || this.#expiry === undefined) return this.#close()
+  async poll ({ sequence, updates }: Query<'pollWaits'>, caller: WaitCaller, options: PollOptions): Promise<Answer<'pollWaits'>> {
+    // A first update that was repeated can open the set at two members, of which only one gets the next update.
+    if (sequence !== this.#polls++ || updates > this.#updates || this.#expiry === undefined) return this.#close()
     this.#expiry.cancel()
     this.#expiry = undefined
     try {

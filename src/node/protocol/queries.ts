@@ -110,8 +110,8 @@ export interface Queries {
   items: { asks: ItemsWanted & { readonly waitMs: number }, answer: ItemsOutcome }
   /** Changes a set of waits, which the first request opens. The answers are the refusals of single waits. */
   updateWaits: { asks: SetRequest & { readonly add: readonly NumberedWait[], readonly cancel: readonly number[] }, answer: SetAnswers }
-  /** Waits up to `waitMs` for answers. A wait leaves its set with its answer. */
-  pollWaits: { asks: SetRequest & { readonly waitMs: number }, answer: SetAnswers }
+  /** Waits up to `waitMs` for answers. A wait leaves its set with its answer. `updates`: the number of those that were answered. */
+  pollWaits: { asks: SetRequest & { readonly updates: number, readonly waitMs: number }, answer: SetAnswers }
 }
 
 export type QueryType = keyof Queries

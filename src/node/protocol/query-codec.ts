@@ -207,7 +207,9 @@ const updateWaits: QueryCodec<'updateWaits'> = {
 }
 
 const pollWaits: QueryCodec<'pollWaits'> = {
-  encodeRequest: ({ set, atLeader, sequence, waitMs }) => ({ pollWaits: { set, atLeader, sequence, waitMs: Math.ceil(waitMs) } }),
+  encodeRequest: ({ set, atLeader, sequence, updates, waitMs }) => ({
+    pollWaits: { set, atLeader, sequence, updates, waitMs: Math.ceil(waitMs) }
+  }),
   decodeRequest: ({ pollWaits }) => pollWaits === undefined ? undefined : { type: 'pollWaits', ...pollWaits },
   ...setAnswers
 }

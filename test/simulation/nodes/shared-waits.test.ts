@@ -144,6 +144,16 @@ describe('many watches of one handle', () => {
     expect(count).toBeGreaterThan(17)
   }))
 
+  it('notice that another member has taken an update of their set', inGroup(group => {
+    const first = group.follow(10)
+    const { intercept } = group
+    group.intercept = async (body, send) => body.updateWaits === undefined ? await send() : { id: 1, waitAnswers: { answers: [], isLost: false } }
+    const later = group.follow(1)
+    group.intercept = intercept
+    group.write(1, 'a')
+    group.expectSeen([first[0], ...later], ['a'])
+  }))
+
   it('follow a member that is cut off to the leader and back', inGroup(group => {
     const followers = group.follow(COUNT, group.cluster)
     group.cut(group.leader, group.cutOff, true)

@@ -4453,6 +4453,7 @@ export interface PollWaits {
   atLeader: boolean
   sequence: number
   waitMs: number
+  updates: number
 }
 
 export namespace PollWaits {
@@ -4485,6 +4486,11 @@ export namespace PollWaits {
           w.uint32(obj.waitMs)
         }
 
+        if ((obj.updates != null && obj.updates !== 0)) {
+          w.uint32(40)
+          w.uint64Number(obj.updates)
+        }
+
         if (opts.lengthDelimited !== false) {
           w.ldelim()
         }
@@ -4493,7 +4499,8 @@ export namespace PollWaits {
           set: '',
           atLeader: false,
           sequence: 0,
-          waitMs: 0
+          waitMs: 0,
+          updates: 0
         }
 
         const end = length == null ? reader.len : reader.pos + length
@@ -4516,6 +4523,10 @@ export namespace PollWaits {
             }
             case 4: {
               obj.waitMs = reader.uint32()
+              break
+            }
+            case 5: {
+              obj.updates = reader.uint64Number()
               break
             }
             default: {
