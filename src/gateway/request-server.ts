@@ -41,27 +41,35 @@ interface Running {
 /** A caller whose token other nodes of a pool have accepted. */
 interface Accepted { readonly caller: Caller, readonly access: NamespaceAccess, readonly release: () => void }
 
+/** The limits for one kind of requests. */
+interface Lane { readonly running: SharedLimit, readonly rates: NamespaceRates | undefined, readonly starts: FairStarts }
+
 /**
  * Carries out requests: finds out who the caller is, checks the parameters, and only then reads the body. So nobody without credentials can
  * make the gateway read or parse anything large.
  */
 export class RequestServer {
-  readonly #running: SharedLimit
+  readonly #requests: Lane
+  readonly #renewals: Lane
   readonly #bodyBytes: SharedLimit
-  readonly #rates: NamespaceRates | undefined
-  readonly #starts = new FairStarts()
 
   constructor (private readonly context: GatewayContext) {
     const { requests, body, namespaceRequests, namespaceBytes, namespaceRate } = context.options.limits
-    this.#running = new SharedLimit(requests, 'requests at the same time', namespaceRequests)
+    const laneOf = (what: string): Lane => ({
+      running: new SharedLimit(requests, `${what} at the same time`, namespaceRequests),
+      rates: namespaceRate === undefined ? undefined : new NamespaceRates(context.clock, namespaceRate),
+      starts: new FairStarts()
+    })
+    this.#requests = laneOf('requests')
+    this.#renewals = laneOf('renewals')
     this.#bodyBytes = new SharedLimit(MAX_LARGE_BODIES * body, 'bytes in the bodies of requests', namespaceBytes)
-    this.#rates = namespaceRate === undefined ? undefined : new NamespaceRates(context.clock, namespaceRate)
   }
 
   /** Returns the function that serves one path of an endpoint. */
   responderOf (endpoint: Endpoint, path: string): Responder {
     const contents = [endpoint.answers[200]?.body].flat()
     const urls = new UrlParser(endpoint, path)
+    const lane = endpoint.isRenewal === true ? this.#renewals : this.#requests
     return async exchange => {
       const { request, connection } = exchange
       let running: Running | undefined
@@ -71,10 +79,10 @@ export class RequestServer {
         if (accepting !== undefined) accepted = await accepting
         const caller = this.#withTenant(accepted?.caller ?? this.context.callers.identify(request, connection), request, accepted?.access)
         // Before the limits, so that a flood that repeats its refused requests at once has to wait as well.
-        const turn = this.#turnOf(caller, endpoint, request)
+        const turn = this.#turnOf(lane, caller, endpoint, request)
         if (turn !== undefined) await turn
-        if (caller.tenant !== undefined) this.#rates?.take(caller.tenant.namespace)
-        this.#running.take(caller)
+        if (caller.tenant !== undefined) lane.rates?.take(caller.tenant.namespace)
+        lane.running.take(caller)
         running = { exchange, caller, access: accepted?.access, bodyBytes: 0 }
         const result = await this.#carryOut(endpoint, urls, running)
         const reply = result instanceof Reply ? result : json(result)
@@ -87,7 +95,7 @@ export class RequestServer {
       } finally {
         accepted?.release()
         if (running !== undefined) {
-          this.#running.release(running.caller)
+          lane.running.release(running.caller)
           this.#bodyBytes.release(running.caller, running.bodyBytes)
         }
       }
@@ -109,11 +117,11 @@ export class RequestServer {
   }
 
   /** Returns undefined if a request may start now, and otherwise a promise of its turn. */
-  #turnOf ({ tenant }: Caller, { scope, admin }: Endpoint, request: RequestHead): Promise<void> | undefined {
+  #turnOf ({ starts }: Lane, { tenant }: Caller, { scope, admin }: Endpoint, request: RequestHead): Promise<void> | undefined {
     if (!this.context.served.hasSeveral) return undefined
-    if (tenant !== undefined) return this.#starts.enter(tenant.namespace)
+    if (tenant !== undefined) return starts.enter(tenant.namespace)
     // The operator must not wait behind a flood that it wants to end.
-    return scope === 'node' || admin === true ? undefined : this.#starts.enter(namespaceIn(request))
+    return scope === 'node' || admin === true ? undefined : starts.enter(namespaceIn(request))
   }
 
   /** Lets the members check an access token for a namespace of a pool, unless this node can serve it. Undefined if there is no need. */

@@ -123,6 +123,7 @@ export const lockEndpoints: readonly Endpoint[] = [
     path: '/v1/leases/{lease}',
     tag,
     summary: 'Renew a lease, and the lock or the queue items that it holds',
+    isRenewal: true,
     answers: { 200: { description: 'The lease begins anew', body: lease }, 404: { description: 'The lease has ended' } },
     handle: async ({ client, params, signal }) => {
       const id = params.number('lease')
