@@ -163,6 +163,8 @@ export interface KvState {
   leaseOwner: (lease: number) => string | undefined
   /** Returns the peer id that the holder of a ticket's lease has named. Undefined for other leases. */
   leasePeer: (lease: number) => string | undefined
+  /** Returns the number of keys that are attached to a lease. */
+  leaseKeyCount: (lease: number) => number
   /** Returns the claim of the ticket or the take that a lease was granted for, in hex. */
   leaseClaim: (lease: number) => string | undefined
   /** Returns the number of leases that count for a client. */

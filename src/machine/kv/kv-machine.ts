@@ -23,7 +23,7 @@ import { NameIndex } from './rows/name-index.js'
 import { RowCache } from './rows/row-cache.js'
 import { decodeMeta } from './rows/kv-rows.js'
 import { LeaseTable } from './rules/lease-table.js'
-import { decodeLease, leaseIdOf } from './rules/leases.js'
+import { decodeLease, keyCountOf, leaseIdOf } from './rules/leases.js'
 import { quotaBudget } from './quota-budget.js'
 import { decodeQuota, QUOTA_KEY } from './rules/quota-record.js'
 import { restoreInto } from './store/kv-restore.js'
@@ -408,7 +408,10 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       return
     }
     // Only the number of its keys can have changed.
-    if (this.#leases.has(id)) return
+    if (this.#leases.has(id)) {
+      this.#leases.setKeyCount(id, keyCountOf(record))
+      return
+    }
     const lease = decodeLease(record)
     this.#granted.push({ id, ttl: lease.ttl })
     this.#leases.add(id, lease)
@@ -578,6 +581,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   leaseOwner (lease: number): string | undefined { return this.#leases.ownerOf(lease) }
 
   leasePeer (lease: number): string | undefined { return this.#leases.peerOf(lease) }
+
+  leaseKeyCount (lease: number): number { return this.#leases.keyCountOf(lease) }
 
   leaseClaim (lease: number): string | undefined { return this.#leases.claimOf(lease) }
 

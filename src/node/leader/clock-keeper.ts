@@ -1,3 +1,4 @@
+import { bulkPauseMs } from '../../base/load/bulk-pause.js'
 import { equalBytes } from '../../base/bytes.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { messageOf, NotLeaderError } from '../../errors.js'
@@ -186,7 +187,7 @@ export class ClockKeeper {
     if (at > now) return at - now
     leading.tickedAt = now
     await group.propose([this.stamp(PendingWrite.of(TICK))])
-    return 0
+    return bulkPauseMs(group.lastApplyLagMs)
   }
 }
 

@@ -1,3 +1,4 @@
+import { bulkPauseMs } from '../../base/load/bulk-pause.js'
 import { defer } from '../../base/async/deferred.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { encodeKvCommand, MAX_TIME } from '../../machine/index.js'
@@ -89,7 +90,7 @@ export class DateKeeper {
     if (gap > 0 && first > this.#ticked.date && this.#check === undefined) return gap
     this.#ticked = { date, at: clock.now() }
     await group.propose([encodeKvCommand({ type: 'date-tick', date })])
-    return 0
+    return bulkPauseMs(group.lastApplyLagMs)
   }
 
   /** Returns the latest time of day that a majority of the voters has reached. `assume` returns the time of a voter that is not known. */

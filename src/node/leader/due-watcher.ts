@@ -21,6 +21,8 @@ export interface TimedGroup {
   readonly namespace: string
   readonly self: MemberId
   readonly status: () => { role: string, term: number, leader?: MemberId | undefined, configuration: Configuration }
+  /** Time from the commit of the last applied entry until it was applied, in ms. */
+  readonly lastApplyLagMs: number
   /** Resolves once the commands are applied here. */
   readonly propose: (commands: readonly Uint8Array[]) => Promise<unknown>
 }

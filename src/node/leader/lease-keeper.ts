@@ -1,16 +1,19 @@
 import { NotLeaderError, RaftMeshError } from '../../errors.js'
 import { decodeKvResult, encodeKvCommand } from '../../machine/index.js'
 import { pause } from '../../base/async/signals.js'
+import { bulkPauseMs } from '../../base/load/bulk-pause.js'
 import { PendingEnds } from './pending-ends.js'
 import type { UnappliedLog } from '../../raft/types.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { KvState } from '../../machine/types.js'
 import type { Log } from '../../base/log.js'
 
-/** Maximum number of leases that one command ends. */
-const BATCH = 100
-/** Maximum number of such commands under way. 100,000 leases that expire together must not fill the leader's queue. */
-const BATCHES = 4
+/** Limits of one command that ends leases. The members do nothing else meanwhile. A lease with more work has a command of its own. */
+const BATCH = { leases: 100, work: 250 }
+/** No further command is proposed while this much work is under way, because all other writes wait for it. */
+const MAX_WORK = 400
+/** The end of a lease is one unit of work, and so is each of its keys. The search for these keys adds this much. */
+const SEARCH_WORK = 4
 const LOOK_AGAIN_MS = 50
 const TRY_AGAIN_MS = 250
 
@@ -24,13 +27,15 @@ export interface LeasingGroup {
   confirmLeader: () => Promise<void>
   /** Returns the unapplied entries after the index `after`, committed or not. */
   unapplied: (after: number) => UnappliedLog
+  /** Returns the time from the commit of the last applied entry until it was applied, in ms. */
+  lastApplyLagMs: () => number
   /** Rejects with outcome `unknown` only when this member stops leading. */
   propose: (command: Uint8Array) => Promise<{ readonly result: Uint8Array }>
 }
 
 export interface LeaseKeeperInit {
   readonly namespace: string
-  readonly state: Pick<KvState, 'leaseClaim' | 'leases' | 'observe'>
+  readonly state: Pick<KvState, 'leaseClaim' | 'leaseKeyCount' | 'leases' | 'observe'>
   readonly group: LeasingGroup
   readonly clock: Clock
   readonly heartbeatMs: number
@@ -62,8 +67,10 @@ interface Leadership {
   readonly leases: Map<number, Kept>
   readonly pendingEnds: PendingEnds
   over: boolean
-  /** Number of commands under way. */
-  batches: number
+  /** Work of the commands under way. */
+  work: number
+  /** No command is proposed before this time (monotonic, ms). */
+  pausedUntil: number
 }
 
 /**
@@ -192,7 +199,7 @@ export class LeaseKeeper {
   #begin (term: number): void {
     this.#end()
     const pendingEnds = new PendingEnds(this.init.group.unapplied)
-    const leadership: Leadership = { term, leases: new Map(), pendingEnds, over: false, batches: 0 }
+    const leadership: Leadership = { term, leases: new Map(), pendingEnds, over: false, work: 0, pausedUntil: -Infinity }
     this.#leadership = leadership
     for (const [id, ttl] of this.init.state.leases()) this.#keep(leadership, id, ttl)
   }
@@ -248,16 +255,37 @@ export class LeaseKeeper {
 
   /** Proposes the end of leases. Those that do not fit into the commands under way are found again by the next check. */
   #expire (leadership: Leadership, due: readonly Kept[]): void {
-    const batches = Array.from({ length: Math.ceil(due.length / BATCH) }, (_, i) => due.slice(i * BATCH, (i + 1) * BATCH))
-    for (const batch of batches.slice(0, BATCHES - leadership.batches)) {
-      leadership.batches++
+    const { clock, group } = this.init
+    if (clock.now() < leadership.pausedUntil) {
+      this.#lookBy(leadership, leadership.pausedUntil)
+      return
+    }
+    for (let from = 0; from < due.length && leadership.work < MAX_WORK;) {
+      const { batch, work } = this.#batchOf(due.slice(from, from + BATCH.leases))
+      from += batch.length
+      leadership.work += work
       const ending = this.#revoke(leadership, batch).then(nextTry => {
-        leadership.batches--
+        leadership.work -= work
+        leadership.pausedUntil = clock.now() + bulkPauseMs(group.lastApplyLagMs())
         for (const lease of batch) lease.ending = undefined
-        this.#lookBy(leadership, this.init.clock.now() + nextTry)
+        this.#lookBy(leadership, clock.now() + nextTry)
       })
       for (const lease of batch) lease.ending = ending
     }
+  }
+
+  /** Returns the first leases whose work fits into a command, but at least one. */
+  #batchOf (leases: readonly Kept[]): { batch: Kept[], work: number } {
+    const batch: Kept[] = []
+    let work = 0
+    for (const lease of leases) {
+      const keys = this.init.state.leaseKeyCount(lease.id)
+      const own = keys === 0 ? 1 : 1 + SEARCH_WORK + keys
+      if (batch.length > 0 && work + own > BATCH.work) break
+      batch.push(lease)
+      work += own
+    }
+    return { batch, work }
   }
 
   /** Revokes leases. Resolves with the time in ms until the next check. */

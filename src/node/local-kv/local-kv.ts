@@ -257,6 +257,7 @@ function makeLeaderServices ({ group, state, feed, time }: OpenKv, init: LocalKv
       notesExpiry: () => commandSetOf(group.status().configuration) >= NEEDED_SETS.kvCommands,
       group: {
         leads, propose,
+        lastApplyLagMs: () => group.lastApplyLagMs,
         readIndex: async () => await group.readIndex(),
         confirmLeader: async () => { await group.confirmLeader() },
         unapplied: after => group.unapplied(after)

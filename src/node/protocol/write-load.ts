@@ -1,5 +1,5 @@
 import { hasPrefix } from '../../base/bytes.js'
-import { decodeKvCommand, isPlainWrite } from '../../machine/index.js'
+import { decodeKvCommand, isPlainWrite, MAX_RANGE_DELETE } from '../../machine/index.js'
 import { KvCommandError } from '../../machine/kv/definitions/kv-command.js'
 import { ROOT } from '../../recipes/cron/rows.js'
 import type { KvCommand, TxnCommand, TxnOp } from '../../machine/kv/commands/kv-types.js'
@@ -22,6 +22,8 @@ const BYTES_PER_UNIT = 2_048
 const ITEM_WORK = 4
 /** Work of an operation on a range of unknown size. */
 const RANGE_WORK = 64
+/** The same for a deletion without a limit. A few of these can take a second, so many must not share a log entry. */
+const DELETION_WORK = 1_024
 /** Work of a request or a log entry, whatever is in it. */
 export const ROUND_WORK = 8
 /** A transaction with more work is plain, whatever it holds. */
@@ -62,6 +64,12 @@ export function totalLoad<T> (items: readonly T[], loadOf: (item: T) => Load): L
   return { work, priority: priority ?? 'plain' }
 }
 
+/** Returns whether a command deletes a range. Such a command takes long to apply, and its caller needs no time to make the next one. */
+export function deletesRange (command: KvCommand): boolean {
+  if (command.type === 'session') return deletesRange(decodeKvCommand(command.command))
+  return command.type === 'txn' && [...command.then, ...command.else].some(({ type }) => type === 'delete-range')
+}
+
 function loadOfDecoded (command: KvCommand, byteWork: number): Load {
   const ending = (items: number): Load => ({ work: ITEM_WORK * Math.max(1, items), priority: 'ending' })
   switch (command.type) {
@@ -89,7 +97,8 @@ const isOfCron = (op: TxnOp): boolean => (op.type === 'put' || op.type === 'dele
 function workOfOps (ops: readonly TxnOp[]): number {
   let work = 0
   for (const op of ops) {
-    if (op.type === 'delete-range' || op.type === 'scan' || op.type === 'count') work += RANGE_WORK
+    if (op.type === 'delete-range') work += Math.min(Math.max(op.limit ?? DELETION_WORK, RANGE_WORK), MAX_RANGE_DELETE)
+    else if (op.type === 'scan' || op.type === 'count') work += RANGE_WORK
     else work += op.type === 'push' || op.type === 'ack' || (op.type === 'put' && op.ttl !== undefined) ? ITEM_WORK : 1
   }
   return work

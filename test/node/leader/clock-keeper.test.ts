@@ -35,8 +35,11 @@ class Group {
   #term = 0
   #leader: Peer | undefined
 
-  static async open (): Promise<Group> {
-    const group = new Group()
+  /** `applyMs`: the time that each command is reported to take. */
+  constructor (readonly applyMs: number) {}
+
+  static async open (applyMs = 0): Promise<Group> {
+    const group = new Group(applyMs)
     await group.state.open()
     for (const peer of PEERS) group.start(peer)
     await group.elect('a')
@@ -59,6 +62,7 @@ class Group {
       group: {
         namespace: '/raft/t',
         self: idOf(peer),
+        lastApplyLagMs: this.applyMs,
         status: () => ({
           role: this.#leader === peer ? 'leader' : 'follower', term: this.#term, leader: this.#leader && idOf(this.#leader), configuration
         }),
@@ -120,6 +124,14 @@ class Group {
 }
 
 describe('the keeper of the replicated clock', () => {
+  it('pauses after a tick that took long to apply', async () => {
+    const group = await Group.open(400)
+    const ops = Array.from({ length: 1_001 }, (_, i) => ({ type: 'put' as const, key: bytes(`k${1_000 + i}`), value: bytes('v'), ttl: 10_000 }))
+    await group.write({ type: 'batch', ops })
+    await group.expectLifetime('k1000', 10_000)
+    await group.expectLifetime('k2000', 150, 100)
+  })
+
   it('ticks when a key is due, and has no timer and writes nothing while nothing waits', async () => {
     const group = await Group.open()
     await group.clock.advance(HOUR)

@@ -88,6 +88,30 @@ describe('a lease on the leader', () => {
     expect(new Set(group.revoked.flat()).size).toBe(1_000)
   })
 
+  it.each([[100, [2, 2]], [10_000, [1]]])('with %d keys shares its command with fewer others', async (keys, sizes) => {
+    const group = leading()
+    group.keysPerLease = keys
+    for (let i = 0; i < 20; i++) group.grant(500)
+    const held = gate()
+    group.beforePropose = held.wait
+    await group.clock.advance(500 + SLACK)
+    expect(group.revoked.map(ids => ids.length)).toEqual(sizes)
+    held.open()
+    await group.clock.advance(500)
+    expect(group.leases.size).toBe(0)
+  })
+
+  it('is revoked after a pause if the last command took long to apply', async () => {
+    const group = leading()
+    group.keysPerLease = 10_000
+    group.applyMs = 400
+    const times: number[] = []
+    group.beforePropose = async () => { times.push(group.clock.now()) }
+    for (let i = 0; i < 3; i++) group.grant(500)
+    await group.clock.advance(2_000)
+    expect(times.map(time => time - times[0])).toEqual([0, 200, 400])
+  })
+
   it('is revoked by another command if the first one revoked only some', async () => {
     const group = leading()
     group.perRevoke = 2

@@ -28,6 +28,8 @@ export class Leasing {
   /** Maximum number of leases that one revocation ends. */
   perRevoke = Infinity
   confirm: () => Promise<void> = async () => {}
+  keysPerLease = 0
+  applyMs = 0
   readonly claims = new Map<number, string>()
   readonly #log: Entry[] = []
   #applied = 0
@@ -42,11 +44,13 @@ export class Leasing {
       log: silentLog,
       state: {
         leases: () => this.leases,
+        leaseKeyCount: () => this.keysPerLease,
         leaseClaim: id => this.claims.get(id),
         observe: observer => { this.observers.add(observer); return () => { this.observers.delete(observer) } }
       },
       group: {
         leads: () => this.term,
+        lastApplyLagMs: () => this.applyMs,
         confirmLeader: async () => { await this.confirm() },
         readIndex: async () => {
           await this.confirm()

@@ -5,9 +5,10 @@ interface Owner { readonly name: string, leases: number }
 
 const NONE: ReadonlyMap<number, number> = new Map()
 
-/** Keeps the ttl, the owner and the claim of all leases in memory. It is built from their records, so every member counts the same. */
+/** Keeps all leases in memory, without their keys. It is built from their records, so every member counts the same. */
 export class LeaseTable {
   #ttls: Map<number, number> | undefined
+  readonly #keyCounts = new LazyMap<number, number>()
   readonly #owners = new LazyMap<string, Owner>()
   readonly #ownerOf = new LazyMap<number, Owner>()
   readonly #byClaim = new LazyMap<string, number>()
@@ -19,9 +20,10 @@ export class LeaseTable {
   has (id: number): boolean { return this.ttls.has(id) }
 
   /** Adds a lease that is not in the table yet. */
-  add (id: number, { ttl, owner: name, claim, peer }: LeaseRecord): void {
+  add (id: number, { ttl, keys, owner: name, claim, peer }: LeaseRecord): void {
     this.#ttls ??= new Map()
     this.#ttls.set(id, ttl)
+    this.setKeyCount(id, keys)
     if (claim !== undefined) {
       this.#byClaim.set(claim, id)
       this.#claimOf.set(id, { claim, peer })
@@ -46,8 +48,13 @@ export class LeaseTable {
       this.#ownerOf.delete(id)
       if (--owner.leases === 0) this.#owners.delete(owner.name)
     }
+    this.#keyCounts.delete(id)
     return this.#ttls?.delete(id) ?? false
   }
+
+  setKeyCount (id: number, keys: number): void { this.#keyCounts.set(id, keys) }
+
+  keyCountOf (id: number): number { return this.#keyCounts.get(id) ?? 0 }
 
   withClaim (claim: string): number | undefined { return this.#byClaim.get(claim) }
 

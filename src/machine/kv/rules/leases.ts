@@ -63,6 +63,9 @@ export function decodeLease (value: Uint8Array): LeaseRecord {
   return { ttl, keys, owner: owner === '' ? undefined : owner, claim, peer: peer === '' ? undefined : peer }
 }
 
+/** Returns the number of keys of an encoded lease. */
+export const keyCountOf = (record: Uint8Array): number => readU32(record, KEYS_OFFSET)
+
 /** Returns the lease with this id, or undefined if there is none. */
 export function leaseAt (view: View, id: number): LeaseRecord | undefined {
   const value = view.record('lease', leaseKey(id))
@@ -94,7 +97,7 @@ export function grant (
 export function attach (view: View, id: number, key: Uint8Array): RefusalReason | undefined {
   const record = view.record('lease', leaseKey(id))
   if (record === undefined) return 'no-such-lease'
-  if (readU32(record, KEYS_OFFSET) >= MAX_LEASE_KEYS) return 'lease-full'
+  if (keyCountOf(record) >= MAX_LEASE_KEYS) return 'lease-full'
   countKeys(view, id, record, 1)
   view.putRecord('attached', attachedKey(id, key), NOTHING)
   return undefined
@@ -118,6 +121,6 @@ export function deleteLease (view: View, id: number): void {
 function countKeys (view: View, id: number, record: Uint8Array, change: number): void {
   const changed = allocateShared(record.length)
   changed.set(record)
-  writeU32(changed, KEYS_OFFSET, readU32(record, KEYS_OFFSET) + change)
+  writeU32(changed, KEYS_OFFSET, keyCountOf(record) + change)
   view.putRecord('lease', leaseKey(id), changed)
 }

@@ -1,6 +1,8 @@
+import { bulkPauseMs } from '../../../base/load/bulk-pause.js'
 import { WorkQueue } from '../../../base/load/work-queue.js'
 import { BusyError } from '../../../errors.js'
-import { loadOfCommand, loadOfMachineCommand, totalLoad } from '../../protocol/write-load.js'
+import { isPlainWrite } from '../../../machine/index.js'
+import { deletesRange, loadOfCommand, loadOfMachineCommand, totalLoad } from '../../protocol/write-load.js'
 import type { Clock } from '../../../base/async/clock.js'
 import type { LoadCounters } from '../../../base/load/work-queue.js'
 import type { WindowLimits } from '../../../base/load/work-window.js'
@@ -59,11 +61,22 @@ export class Admission {
         bytes: write.bytes.byteLength,
         isUrgent: priority !== 'plain',
         start: end => {
-          append(appendBy - clock.now()).then(done => { resolve(done); end(true) }, (error: Error) => { reject(error); end(false) })
+          append(appendBy - clock.now()).then(done => {
+            const finish = (): void => { resolve(done); end(true) }
+            const pauseMs = kv ? this.#pauseAfter(write) : 0
+            if (pauseMs === 0) finish()
+            else clock.setTimer(pauseMs, finish)
+          }).catch((error: Error) => { reject(error); end(false) })
         },
         onOverdue: () => { reject(this.#refuse(calls)) }
       })
     })
+  }
+
+  /** Returns how long an applied write keeps its place and its caller waiting, in ms. Urgent and quiet writes go on meanwhile. */
+  #pauseAfter ({ commands }: PendingWrite): number {
+    const ms = bulkPauseMs(this.group.lastApplyLagMs)
+    return ms > 0 && commands.some(one => !isPlainWrite(one.bytes) && deletesRange(one.decoded)) ? ms : 0
   }
 
   #refuse (calls: number): BusyError {

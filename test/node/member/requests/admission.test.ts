@@ -68,6 +68,15 @@ describe('the admission of a leader', () => {
     expect(state.log.slice(4)).toEqual(['a', 'a', 'own release'])
   })
 
+  it.each([10_000, undefined])('lets deletions with the limit %s in one by one, with a pause for quiet callers', async limit => {
+    const { clock, state, write } = leader()
+    for (let i = 0; i < 2; i++) void write('deletion', txn([{ type: 'delete-range', from: Buffer.from('k'), limit }]))
+    await clock.advance(200)
+    void write('quiet', puts(1))
+    await clock.advance(1_000)
+    expect(state.log).toEqual(['deletion', 'quiet', 'deletion'])
+  })
+
   it('bounds the lane, and keeps a large transaction with an acknowledgement out of it', () => {
     const { state, flood, write } = leader()
     void flood('a', 2)
