@@ -13,6 +13,9 @@ export const BASELINE = '078fb78'
 /** The release with format 6 and command set 5. All later versions support it too. */
 export const SET_5_RELEASE = '13e678f'
 
+/** The release with format 6 and command set 7. All later versions support it too. */
+export const SET_7_RELEASE = '264c26f'
+
 const run = promisify(execFile)
 
 /** Root of the repository, also for the compiled copy of this file. */
@@ -39,7 +42,7 @@ export async function buildCommit (commit: string, checkout: string): Promise<st
   console.warn(`Building ${commit} in ${checkout}`)
   await run('git', ['clone', '--no-checkout', root, checkout])
   await run('git', ['checkout', commit], { cwd: checkout })
-  await run('npm', ['ci', '--include=dev'], { cwd: checkout })
+  await run('npm', ['ci', '--include=dev', '--prefer-offline', '--no-audit'], { cwd: checkout })
   await run('npm', ['run', 'build'], { cwd: checkout })
   return checkout
 }
