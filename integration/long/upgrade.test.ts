@@ -2,76 +2,25 @@ import { existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { multiaddr } from '@multiformats/multiaddr'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Child } from '../../test/support/child.js'
 import { Mesh } from '../../test/support/mesh.js'
 import { NodeProcess } from '../../test/support/node.js'
 import { programPath } from '../../test/support/program.js'
 import { COMMAND_SET } from '../../src/base/command-set.js'
-import { createNode } from '../../src/index.js'
 import { BASELINE, buildCommit, hasCommit, importBuilt, SET_5_RELEASE } from '../../test/compatibility/old-version.js'
 import { LocalNodes } from '../support/local-nodes.js'
 import { KV, LEDGER } from './ledger-member.js'
-import { TimedWork } from './timed-work.js'
+import {
+  asNew, expectEqualRows, makeLeader, NAMES, NEW_MEMBER, options, POLL, returnBySnapshot, startAgain, upgradeUnderWork, WAIT_MS
+} from './rolling-upgrade.js'
 import { Writer } from './writer.js'
-import type { LedgerMethods, NewMemberMethods, OldMemberMethods } from './ledger-member.js'
+import type { LedgerMethods, OldMemberMethods } from './ledger-member.js'
 import type { Observations, OldClientMethods } from './old-client-process.js'
-import type { RemoteJoinOptions } from '../../test/support/node-api.js'
 import type { Raftmesh } from '../../test/compatibility/old-version.js'
 import type { Verification } from '../../src/index.js'
 
-const NAMES = ['a', 'b', 'c']
 const OLD_MEMBER = 'integration/long/old-member-process.js'
-const NEW_MEMBER = 'integration/long/new-member-process.js'
-const WAIT_MS = 60_000
-const POLL = { timeout: WAIT_MS, interval: 100 }
-/** Snapshots are frequent, so that a member which was away needs one from the other version. */
-const options: RemoteJoinOptions = { bootstrap: { mode: 'expect', expect: 3 }, snapshots: { interval: 1_000, threshold: 6, trailing: 2 } }
-
-const asNew = (node: NodeProcess): Child<NewMemberMethods> => node as unknown as Child<NewMemberMethods>
-
-/** Starts a member on its old data, and waits until it has caught up. */
-async function startAgain (mesh: Mesh, name: string, namespaces: readonly string[], program?: string): Promise<NodeProcess> {
-  const node = await mesh.start(name, { program })
-  for (const namespace of namespaces) await node.call('join', { namespace, options })
-  for (const namespace of namespaces) await node.call('ready', { namespace, timeoutMs: WAIT_MS })
-  return node
-}
-
-async function makeLeader (mesh: Mesh, node: NodeProcess, namespaces: readonly string[]): Promise<void> {
-  for (const namespace of namespaces) {
-    const leader = await mesh.leader(namespace)
-    if (leader !== node) await leader.call('transferLeadership', { namespace, to: node.peer })
-  }
-}
-
-/** Starts a stopped member again when the others have compacted their logs, and checks that it installs their snapshots. */
-async function returnBySnapshot (
-  mesh: Mesh, namespaces: readonly string[], progress: () => Promise<void>, name: string, program?: string
-): Promise<void> {
-  const taken = async (): Promise<number[]> => await Promise.all(mesh.nodes.flatMap(node => {
-    return namespaces.map(async namespace => (await node.call('stats', { namespace })).snapshotsTaken)
-  }))
-  const before = await taken()
-  // The first may have been under way already, and a few entries before a snapshot stay in the log.
-  while ((await taken()).some((count, i) => count < (before[i] ?? 0) + 3)) await progress()
-  console.warn(`The others have new snapshots: starting ${name}`)
-  const node = await startAgain(mesh, name, namespaces, program)
-  for (const namespace of namespaces) expect((await node.call('stats', { namespace })).snapshotsInstalled).toBeGreaterThan(0)
-}
-
-/** Checks that all members have the same rows, and every acknowledged write. */
-async function expectEqualRows (mesh: Mesh, acknowledged: readonly string[]): Promise<void> {
-  const dumps = await Promise.all(mesh.nodes.map(async node => {
-    await node.call('barrier', { namespace: KV })
-    return new Map(await node.call('dump', { namespace: KV, prefix: '' }))
-  }))
-  for (const rows of dumps) {
-    expect(acknowledged.filter(key => rows.get(key) !== key)).toEqual([])
-    expect(rows).toEqual(dumps[0])
-  }
-}
 
 // Without git, or in a shallow clone, there is nothing to upgrade from.
 describe.runIf(process.env.BASELINE_CHECKOUT !== undefined || await hasCommit(BASELINE))(`a group with members of ${BASELINE}`, () => {
@@ -301,64 +250,7 @@ describe.runIf(process.env.BASELINE_CHECKOUT !== undefined || await hasCommit(BA
 
 it(`a rolling upgrade from ${SET_5_RELEASE} loses no item, and ends no delay or ttl early, whichever version leads`, async ({ skip }) => {
   if (process.env.SET_5_CHECKOUT === undefined && !await hasCommit(SET_5_RELEASE)) skip(`This test needs git, and a clone that has ${SET_5_RELEASE}`)
-  await using mesh = await Mesh.create({ prefix: 'raftmesh-upgrade-' })
-  const checkout = resolve(process.env.SET_5_CHECKOUT ?? await buildCommit(SET_5_RELEASE, join(mesh.directory, 'previous')))
-  const program = join(checkout, 'dist/test/support/node-process.js')
-  for (const name of NAMES) await mesh.start(name, { program })
-  await mesh.joinAll(KV, options)
-  await mesh.leader(KV)
-
-  const bootstrap = mesh.nodes.map(({ address }) => address)
-  // Handlers fail and members stop on purpose. The log would report each of them.
-  const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
-  await using oldNode = await (await importBuilt<Raftmesh>(checkout, 'index.js')).createNode({ bootstrap, logger })
-  await using newNode = await createNode({ bootstrap, logger })
-  const clients = { old: oldNode.client(KV), new: newNode.client(KV) }
-  for (const [version, client] of Object.entries(clients)) {
-    await client.set(`lasting/${version}`, version, { ttl: '1d' })
-    await client.queue('lasting').pushMany([{ value: version, delay: '1d' }, { value: version, at: new Date(Date.now() + 24 * 60 * 60_000) }])
-  }
-  await using writer = new Writer(mesh, KV)
-  await using work = new TimedWork()
-  for (const [version, client] of Object.entries(clients)) await work.add(version, client)
-  const progress = async (): Promise<void> => {
-    // Members return on new ports, and a client of 13e678f learns those only by chance.
-    for (const { address } of mesh.nodes) await oldNode.libp2p.dial(multiaddr(address))
-    await work.progress()
-  }
-
-  /** Lets each member lead, and checks that all have the same state and this command set. */
-  async function expectEachLeads (commandSet: number): Promise<void> {
-    for (const node of mesh.nodes) {
-      await makeLeader(mesh, node, [KV])
-      await expect.poll(async () => (await node.call('stats', { namespace: KV })).commandSet, POLL).toBe(commandSet)
-      await Promise.all([writer.written(10), progress()])
-    }
-    expect(await asNew(mesh.node('a')).call('verify', KV)).toMatchObject({ ok: true, members: NAMES.map(() => ({ result: 'equal' })) })
-  }
-
-  await progress()
-  for (const name of NAMES) {
-    console.warn(`Upgrading ${name}`)
-    // `b` stops cleanly. The others are killed, so that the new version has to replay the old one's log.
-    if (name === 'b') await mesh.node(name).call('close', null)
-    await mesh.node(name).kill()
-    await returnBySnapshot(mesh, [KV], progress, name, NEW_MEMBER)
-    if (name === 'b') {
-      console.warn('Restarting c with the old version, among new members only')
-      await mesh.node('c').kill()
-      await returnBySnapshot(mesh, [KV], progress, 'c', program)
-    }
-    await expectEachLeads(name === 'c' ? COMMAND_SET : 5)
-  }
-
-  await Promise.all([writer.stop(), work.finish()])
-  await expectEqualRows(mesh, writer.acknowledged)
-  for (const client of Object.values(clients)) {
-    expect(await client.keys({ prefix: 'lasting/' })).toEqual(['lasting/new', 'lasting/old'])
-    expect(await client.queue('lasting').counts()).toMatchObject({ ready: 0, delayed: 4 })
-    expect(await client.queue('lasting').list('delayed')).toHaveLength(4)
-  }
+  await upgradeUnderWork({ commit: SET_5_RELEASE, commandSet: 5, checkout: process.env.SET_5_CHECKOUT, tracksMembers: false })
 })
 
 /** The commit or tag of the last test. The default is the last one with format 2 of the data directory. */

@@ -1,0 +1,95 @@
+import { expect } from 'vitest'
+import { defer } from '../../src/base/async/deferred.js'
+import { EXPECTED_ERRORS } from './ledger-member.js'
+import type { Client } from '../../src/index.js'
+import type { Work } from './rolling-upgrade.js'
+
+const ITEMS_PER_ROUND = 4
+
+const queueOf = (client: Client, consumer: string) => client.json<number>().queue<string>(`followed-by-${consumer}`)
+
+/**
+ * Clients of several versions that push items with a key to each other's consumers, and wait for the results. Each also holds a lock and
+ * a job, and waits for that job's result, from the start to the end.
+ */
+export class FollowedWork implements Work {
+  private readonly clients = new Map<string, Client>()
+  private readonly faults: unknown[] = []
+  private readonly stop = new AbortController()
+  private readonly running: Array<Promise<unknown>> = []
+  private readonly finalChecks: Array<() => Promise<void>> = []
+  private pushed = 0
+
+  async add (version: string, client: Client): Promise<void> {
+    const queue = queueOf(client, version)
+    await queue.configure({ keep: { count: 1_000 } })
+    const newest = new Map<string | undefined, number>()
+    this.track(queue.consume(({ key, value }) => {
+      if (value < (newest.get(key) ?? 0)) this.faults.push(`Item ${value} of the key ${key} ran after item ${newest.get(key)}`)
+      newest.set(key, value)
+      return `${version} ${value}`
+    }, { concurrency: 4, signal: this.stop.signal }))
+    await this.hold(version, client)
+    this.clients.set(version, client)
+  }
+
+  /** Resolves when each version has got results from the consumer of each version. */
+  async progress (): Promise<void> {
+    await Promise.all([...this.clients].flatMap(([key, client]) => [...this.clients.keys()].map(async consumer => {
+      const queue = queueOf(client, consumer)
+      const items = Array.from({ length: ITEMS_PER_ROUND }, () => ++this.pushed).map(value => ({ value, key, id: String(value) }))
+      await untilKnown(async () => await queue.pushMany(items))
+      const results = await Promise.all(items.map(async ({ id }) => await queue.result(id, { signal: AbortSignal.timeout(90_000) })))
+      expect(results).toEqual(items.map(({ value }) => `${consumer} ${value}`))
+    })))
+    expect(this.faults).toEqual([])
+  }
+
+  async finish (): Promise<void> {
+    for (const check of this.finalChecks) await check()
+    expect(this.faults).toEqual([])
+  }
+
+  async [Symbol.asyncDispose] (): Promise<void> {
+    this.stop.abort()
+    await Promise.all(this.running)
+  }
+
+  private async hold (version: string, client: Client): Promise<void> {
+    const { signal } = this.stop
+    const lock = await client.lock(`held-by-${version}`, { ttl: '30s' })
+    const queue = client.json<string>().queue<number>(`held-by-${version}`)
+    await queue.configure({ keep: { count: 1 } })
+    const { sequence } = await queue.push('outlasts the upgrade')
+    const end = defer()
+    signal.addEventListener('abort', () => { end.resolve() })
+    this.track(queue.consume(async ({ attempts }) => {
+      await end.promise
+      return attempts
+    }, { signal }))
+    const attempts = queue.result(sequence, { signal })
+    this.track(attempts)
+    this.finalChecks.push(async () => {
+      end.resolve()
+      expect(await attempts, `attempts of the job of the ${version} client`).toBe(1)
+      lock.signal.throwIfAborted()
+      await lock.release()
+    })
+  }
+
+  private track (task: Promise<unknown>): void {
+    this.running.push(task.catch((error: unknown) => { if (!this.stop.signal.aborted) this.faults.push(error) }))
+  }
+}
+
+/** Repeats a push that the death of a member has interrupted. The ids of its items make that safe. */
+async function untilKnown (push: () => Promise<unknown>): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      await push()
+      return
+    } catch (error) {
+      if (attempt === 5 || !EXPECTED_ERRORS.has((error as Error).name)) throw error
+    }
+  }
+}
