@@ -1,28 +1,30 @@
-/** Runs the tests of an earlier release against today's build. `-t gateway.test.ts` selects one of its files. */
+/** Runs the tests of earlier releases against today's build. `-t 264c26f` selects a release, and `-t '264c26f.*gateway.test.ts'` a file. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, readFile, realpath, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { EXCLUDED } from '../../test/compatibility/old-programs/differences.js'
 import { listOldTests, makeProject } from '../../test/compatibility/old-programs/project.js'
-import { BASELINE, hasCommit, root } from '../../test/compatibility/old-version.js'
+import { RELEASES } from '../../test/compatibility/old-programs/releases.js'
+import { hasCommit, root } from '../../test/compatibility/old-version.js'
 import { DeadPorts } from '../support/dead-ports.js'
 
 interface Report { numPassedTests: number, numTotalTests: number }
 
-// Without git, or in a shallow clone, there is nothing to run.
-const isThere = await hasCommit(BASELINE)
-const all = isThere ? await listOldTests() : []
-const files = all.filter(file => !Object.keys(EXCLUDED).some(start => file.startsWith(start)))
-
-describe.runIf(isThere)(`the programs of ${BASELINE}`, () => {
+describe.for(RELEASES.map(release => [release.commit, release] as const))('the programs of %s', async ([commit, release]) => {
+  if (!await hasCommit(commit)) {
+    it.skip('need git, and a clone that has this commit')
+    return
+  }
+  const all = await listOldTests(release)
+  const excluded = Object.keys(release.excluded)
+  const files = all.filter(file => !excluded.some(start => file.startsWith(start)))
   let directory: string
 
   beforeAll(async () => {
     directory = await realpath(await mkdtemp(join(tmpdir(), 'raftmesh-old-programs-')))
-    await makeProject(directory)
+    await makeProject(release, directory)
   })
   afterAll(async () => { await rm(directory, { recursive: true }) })
 
@@ -38,7 +40,7 @@ describe.runIf(isThere)(`the programs of ${BASELINE}`, () => {
   }
 
   it('have a file for each exclusion', () => {
-    expect(Object.keys(EXCLUDED).filter(start => !all.some(file => file.startsWith(start)))).toEqual([])
+    expect(excluded.filter(start => !all.some(file => file.startsWith(start)))).toEqual([])
   })
 
   for (const file of files) {

@@ -1,37 +1,40 @@
-/** Makes a project with the tests and examples of {@link BASELINE}, in which today's build replaces that release's sources. */
-import { mkdir, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
+/** Makes a project with the tests and examples of a release, in which today's build replaces that release's sources. */
+import { existsSync } from 'node:fs'
+import { chmod, mkdir, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { BASELINE, extractCommit, listFiles, root } from '../old-version.js'
-import { EDITS } from './differences.js'
+import { extractCommit, listFiles, root } from '../old-version.js'
+
+export interface Release {
+  readonly commit: string
+  /** The files and folders that the project takes from the release. They never include its sources, so none of those can run. */
+  readonly taken: readonly string[]
+  /** Folders whose programs the release bundles, but which need its internals. */
+  readonly emptied?: readonly string[]
+  /** The module that bundles the programs which the tests start. */
+  readonly bundler: string
+  /** The content of modules that today's build has in another place. Every other source stands for today's module with its path. */
+  readonly modules: Readonly<Record<string, string>>
+  /** The reasons why files do not run, by the start of their path. */
+  readonly excluded: Readonly<Record<string, string>>
+  /** Changes of single expectations, so that the rest of their tests still runs. */
+  readonly edits: ReadonlyArray<{ readonly file: string, readonly from: string, readonly to: string, readonly reason: string }>
+}
 
 /** Returns a module that exports all or some names of a module of today's build. */
-const reexport = (module: string, names = '*'): string => `export ${names} from ${JSON.stringify(join(root, 'dist', module))}\n`
+export const reexport = (module: string, names = '*'): string => `export ${names} from ${JSON.stringify(join(root, 'dist', module))}\n`
 
-/** Modules of the release that its tests import, with their new content. All its other sources are missing, so none of them can run. */
-const REPLACEMENTS: Readonly<Record<string, string>> = {
-  'src/index.ts': reexport('src/index.js'),
-  'src/keys/index.ts': reexport('src/index.js'),
-  'src/gateway/index.ts': reexport('src/gateway/index.js'),
-  // The bundler does not follow this import, so the tests run the file that the package ships.
-  'src/cli/main.ts': `const program = ${JSON.stringify(join(root, 'dist/src/cli/main.js'))}\nawait import(/* @vite-ignore */ program)\n`,
-  // Some tests run the command line in their own process.
-  'src/cli/args.ts': reexport('src/cli/args.js'),
-  'src/cli/client-commands.ts': reexport('src/cli/args.js', '{ execute as runClientCommand }'),
-  'src/cli/start.ts': reexport('src/cli/commands/start.js'),
-  // Tests of the public API prepare or examine their data with these internals.
-  'src/async/clock.ts': reexport('src/base/async/clock.js'),
-  'src/machine/kv-command.ts': reexport('src/machine/kv/definitions/kv-command.js'),
-  'src/machine/kv-result.ts': reexport('src/machine/kv/definitions/kv-result.js'),
-  'src/service/protocol/kv-results.ts': reexport('src/node/protocol/kv-results.js'),
-  ...Object.fromEntries([
-    'src/errors', 'src/offline/inspect', 'src/offline/node-identity', 'src/offline/recover', 'src/offline/restore',
-    'src/recipes/cron/cron', 'src/storage/index', 'test/storage/support'
-  ].map(module => [`${module}.ts`, reexport(`${module}.js`)]))
-}
+// The bundler does not follow this import, so the tests run the file that the package ships.
+const CLI = `const program = ${JSON.stringify(join(root, 'dist/src/cli/main.js'))}\nawait import(/* @vite-ignore */ program)\n`
+
+/** Each test file has a run of its own, and only the first one bundles. */
+const setupWith = (bundler: string): string => `import { existsSync } from 'node:fs'
+import { setup as bundle } from './${bundler}'
+export async function setup () { if (!existsSync('dist/bundled')) await bundle() }
+`
 
 const CONFIG = `export default {
   test: {
-    globalSetup: 'integration/bundle.ts',
+    globalSetup: 'setup.js',
     // Node loads the build as it is.
     server: { deps: { external: [/\\/dist\\/(src|test)\\//] } },
     // The release gives its long tests this much time.
@@ -41,32 +44,39 @@ const CONFIG = `export default {
 }
 `
 
-const TAKEN = ['integration', 'examples', 'docs', 'test/recipes/support', 'README.md', 'tsconfig.json']
-
 /** Returns the paths of the release's integration tests, with those of its examples. */
-export async function listOldTests (): Promise<string[]> {
-  return (await listFiles(BASELINE, ['integration', 'examples'])).filter(file => file.endsWith('.test.ts'))
+export async function listOldTests ({ commit }: Release): Promise<string[]> {
+  return (await listFiles(commit, ['integration', 'examples'])).filter(file => file.endsWith('.test.ts'))
 }
 
 /** Fills an empty directory. */
-export async function makeProject (directory: string): Promise<void> {
-  await extractCommit(BASELINE, TAKEN, directory)
-  // The release bundles every program in these folders, but these programs need its internals.
-  await rm(join(directory, 'integration/faults'), { recursive: true })
-  for (const folder of ['integration/faults', 'bench', 'dist']) await mkdir(join(directory, folder))
-
-  for (const [file, text] of Object.entries({ ...REPLACEMENTS, 'vitest.config.js': CONFIG })) {
+export async function makeProject ({ commit, taken, emptied = [], bundler, modules, edits }: Release, directory: string): Promise<void> {
+  // A test runs the command line as another user.
+  await chmod(directory, 0o755)
+  await extractCommit(commit, taken, directory)
+  for (const folder of [...emptied, 'dist']) {
+    await rm(join(directory, folder), { recursive: true, force: true })
+    await mkdir(join(directory, folder))
+  }
+  const files = { ...await unmovedModules(commit), ...modules, 'src/cli/main.ts': CLI, 'vitest.config.js': CONFIG, 'setup.js': setupWith(bundler) }
+  for (const [file, text] of Object.entries(files)) {
     await mkdir(dirname(join(directory, file)), { recursive: true })
     await writeFile(join(directory, file), text)
   }
-  for (const { file, from, to } of EDITS) {
+  for (const { file, from, to } of edits) {
     const text = await readFile(join(directory, file), 'utf8')
-    if (!text.includes(from)) throw new Error(`Cannot edit ${file} of ${BASELINE}: it does not contain ${from}`)
+    if (!text.includes(from)) throw new Error(`Cannot edit ${file} of ${commit}: it does not contain ${from}`)
     await writeFile(join(directory, file), text.replaceAll(from, () => to))
   }
-  // Some tests install the project as the package `raftmesh`.
-  for (const path of ['package.json', 'dist/src']) await symlink(join(root, path), join(directory, path))
+  // Some tests install the project as the package `raftmesh`, and compare the page that it serves with its source.
+  for (const path of ['package.json', 'dist/src', 'src/gateway/dashboard']) await symlink(join(root, path), join(directory, path))
   await linkDependencies(directory)
+}
+
+/** Returns a replacement for each source of the release that today's build has in the same place. */
+async function unmovedModules (commit: string): Promise<Record<string, string>> {
+  const modules = (await listFiles(commit, ['src'])).filter(file => file.endsWith('.ts') && existsSync(join(root, file)))
+  return Object.fromEntries(modules.map(file => [file, reexport(file.replace(/ts$/, 'js'))]))
 }
 
 /** Links each package, because vitest writes its cache into `node_modules`. */

@@ -1,7 +1,9 @@
 /** Lists where the tests of 078fb78 do not run as they were written, and why. */
+import { BASELINE } from '../old-version.js'
+import { reexport } from './project.js'
+import type { Release } from './project.js'
 
-/** Files that do not run, by the start of their path. */
-export const EXCLUDED: Readonly<Record<string, string>> = {
+const excluded: Release['excluded'] = {
   'integration/wire-': 'tests internal classes of the transport',
   'integration/faults/': 'tests the tools that inject faults, which are no part of the package',
   'integration/harness.test.ts': 'tests the helpers of the tests and the benchmark',
@@ -17,10 +19,7 @@ export const EXCLUDED: Readonly<Record<string, string>> = {
   'integration/long/upgrade.test.ts': 'builds another commit. integration/long/upgrade.test.ts of today does that'
 }
 
-export interface Edit { readonly file: string, readonly from: string, readonly to: string, readonly reason: string }
-
-/** Changes of single expectations, so that the rest of their tests still runs. */
-export const EDITS: readonly Edit[] = [
+const edits: Release['edits'] = [
   ...['integration/service-cli.test.ts', 'integration/start-order.test.ts'].map(file => ({
     file,
     from: "'/ip4/127.0.0.1/tcp/1",
@@ -64,3 +63,26 @@ export const EDITS: readonly Edit[] = [
     reason: 'the data directory has a newer format'
   }
 ]
+
+const modules: Release['modules'] = {
+  'src/keys/index.ts': reexport('src/index.js'),
+  // Some tests run the command line in their own process.
+  'src/cli/client-commands.ts': reexport('src/cli/args.js', '{ execute as runClientCommand }'),
+  'src/cli/start.ts': reexport('src/cli/commands/start.js'),
+  // Tests of the public API prepare or examine their data with these internals.
+  'src/async/clock.ts': reexport('src/base/async/clock.js'),
+  'src/machine/kv-command.ts': reexport('src/machine/kv/definitions/kv-command.js'),
+  'src/machine/kv-result.ts': reexport('src/machine/kv/definitions/kv-result.js'),
+  'src/service/protocol/kv-results.ts': reexport('src/node/protocol/kv-results.js'),
+  'test/storage/support.ts': reexport('test/storage/support.js')
+}
+
+export const baseline: Release = {
+  commit: BASELINE,
+  taken: ['integration', 'examples', 'docs', 'test/recipes/support', 'README.md', 'tsconfig.json'],
+  emptied: ['integration/faults', 'bench'],
+  bundler: 'integration/bundle.ts',
+  modules,
+  excluded,
+  edits
+}

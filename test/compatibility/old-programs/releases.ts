@@ -1,0 +1,109 @@
+/** Lists the releases whose tests run against today's build, and where those tests do not run as they were written. */
+import { SET_5_RELEASE, SET_7_RELEASE } from '../old-version.js'
+import { baseline } from './baseline.js'
+import { reexport } from './project.js'
+import type { Release } from './project.js'
+
+const FRAMES = 'builds or reads frames with internal encoders'
+const TRANSPORT = 'builds a peer from internal classes of the transport'
+const FAULT_TOOLS = 'tests the tools that inject faults, which are no part of the package'
+const OTHER_COMMIT = 'needs another commit from git. The test of today does the same'
+
+/** Returns an edit that leaves out the test whose title begins like this. */
+const skip = (file: string, title: string, reason: string): Release['edits'][number] => ({ file, from: `it('${title}`, to: `it.skip('${title}`, reason })
+
+const layout = {
+  taken: ['integration', 'examples', 'demo', 'bench', 'docs', 'test', 'api', 'README.md', 'tsconfig.json'],
+  bundler: 'integration/support/bundle.ts'
+}
+
+const excludedInBoth: Release['excluded'] = {
+  'integration/wire/wire-': TRANSPORT,
+  'integration/long/membership/false-': TRANSPORT,
+  'integration/security/admission.test.ts': FRAMES,
+  'integration/security/flood.test.ts': FRAMES,
+  'integration/security/impostors.test.ts': FRAMES,
+  'integration/long/security/input-limits.test.ts': 'calls internal decoders',
+  'integration/faults/judge.test.ts': FAULT_TOOLS,
+  'integration/faults/proxy-network.test.ts': FAULT_TOOLS,
+  'integration/faults/shaping.test.ts': FAULT_TOOLS,
+  'integration/long/faults/namespace-network.test.ts': FAULT_TOOLS,
+  'integration/support/harness.test.ts': 'tests the helpers of the tests and the benchmark',
+  'integration/long/bench/': 'tests the benchmark',
+  'integration/long/simulation/': 'assembles nodes from internal classes',
+  'integration/cli/cli-child.test.ts': 'tests an internal function of the command line',
+  'integration/long/pool/planner-size.test.ts': 'tests the internal planner',
+  'integration/long/storage/expiring-keys.test.ts': 'drives the internal state machine',
+  'integration/api/public-api.test.ts': 'needs the build of its own tools. released-api.test.ts of today makes the comparison',
+  'integration/long/docs/install.test.ts': 'packs the sources of its own repository',
+  'integration/long/upgrade.test.ts': OTHER_COMMIT
+}
+
+const set5: Release = {
+  ...layout,
+  commit: SET_5_RELEASE,
+  modules: {
+    'src/machine/kv/commands/kv-command.ts': reexport('src/machine/kv/definitions/kv-command.js'),
+    'src/machine/kv/commands/kv-result.ts': reexport('src/machine/kv/definitions/kv-result.js'),
+    'src/storage/index.ts': reexport('src/storage/index.js') + reexport('src/base/bytes.js', '{ prefixRange }'),
+    'src/offline/stored-group.ts': reexport('src/node/successor/stored-group.js')
+  },
+  excluded: {
+    ...excludedInBoth,
+    'integration/membership/false-removal.test.ts': TRANSPORT,
+    'integration/api/bad-input.test.ts': FRAMES,
+    'integration/security/sealed.test.ts': FRAMES,
+    'integration/wire/protocols.test.ts': FRAMES
+  },
+  edits: [
+    ...baseline.edits.filter(({ file }) => file === 'integration/gateway-security.test.ts')
+      .map(edit => ({ ...edit, file: 'integration/gateway/gateway-security.test.ts' })),
+    { file: 'integration/api/import-export.test.ts', from: '"ttl"', to: '"owner"', reason: 'an import accepts "ttl" now, so the test needs another unknown field' },
+    {
+      file: 'integration/api/sessions.test.ts',
+      from: "back.call('barrier'",
+      to: "back.call('ready'",
+      reason: 'the test must wait until the restarted member is back in its group'
+    },
+    {
+      file: 'integration/gateway/gateway-dashboard.test.ts',
+      from: 'await queue.counts(), wait).toEqual(',
+      to: 'await queue.counts(), wait).toMatchObject(',
+      reason: 'the counts have new fields'
+    },
+    {
+      file: 'integration/long/cli/pool.test.ts',
+      from: String.raw`'a is empty, and may be stopped\n'`,
+      to: 'expect.stringMatching(/^a is empty/)',
+      reason: 'the message warns that the directory still needs this node'
+    },
+    skip('integration/api/values.test.ts', 'refuses options for a recipe', 'they only cause a warning, because 078fb78 accepted them'),
+    skip('integration/long/membership/ill-node.test.ts', 'an embedded node emits', 'a node outlives its deleted directory, so that a backup can be taken'),
+    skip('integration/gateway/gateway-roles.test.ts', 'are tested for every endpoint', 'there are new endpoints'),
+    skip('integration/long/gateway/gateway-pool.test.ts', 'is sent to the hosts for a change', 'a node without a copy now makes the change')
+  ]
+}
+
+const set7: Release = {
+  ...layout,
+  commit: SET_7_RELEASE,
+  modules: {},
+  excluded: {
+    ...excludedInBoth,
+    'integration/long/wire/wire-': TRANSPORT,
+    'integration/long/api/bad-input.test.ts': FRAMES,
+    'integration/long/security/sealed.test.ts': FRAMES,
+    'integration/long/wire/protocols.test.ts': FRAMES,
+    'integration/long/backups/s3-': 'tests the internal client for S3',
+    'integration/long/cli/long-timeouts.test.ts': 'replaces an internal module with a mock',
+    'integration/long/networks/routed-network.test.ts': FAULT_TOOLS,
+    'integration/long/api/helia.test.ts': 'packs the sources of its own repository',
+    'integration/long/generated-code.test.ts': 'checks the sources of its own repository',
+    'integration/long/api/released-api.test.ts': OTHER_COMMIT,
+    'integration/long/pool/upgrade.test.ts': OTHER_COMMIT,
+    'integration/long/old-programs.test.ts': OTHER_COMMIT
+  },
+  edits: [skip('integration/long/api/durations.test.ts', 'and this test has all of them', 'it searches the sources of its own repository')]
+}
+
+export const RELEASES: readonly Release[] = [baseline, set5, set7]
