@@ -89,7 +89,10 @@ export function useDamagedGroup (): void {
   beforeEach(async () => {
     directory = await mkdtemp(join(tmpdir(), 'raftmesh-damage-'))
     warnings = []
-    vi.spyOn(process, 'emitWarning').mockImplementation(warning => { warnings.push(String(warning)) })
+    vi.spyOn(process, 'emitWarning').mockImplementation((warning, options) => {
+      // A group that takes more than two seconds to form says so, which depends on the machine.
+      if (options?.code !== 'RAFTMESH_WAITING') warnings.push(String(warning))
+    })
   })
 
   afterEach(async () => {
