@@ -1,5 +1,20 @@
+import { existsSync } from 'node:fs'
 import { defineConfig } from 'vitest/config'
 import { packageAlias as alias } from './integration/support/package-alias.js'
+
+/** The slow tests in integration/long/ that guard the greatest risks. `npm run test:risks` runs them before every change lands. */
+const RISKS = [
+  'api/released-api.test.ts',
+  'api/sessions.test.ts',
+  'gateway/gateway-roles.test.ts',
+  'storage/damage-repair.test.ts',
+  'upgrade-set-7.test.ts'
+].map(file => `integration/long/${file}`)
+
+const missing = RISKS.find(file => !existsSync(new URL(file, import.meta.url)))
+if (missing !== undefined) throw new Error(`${missing} does not exist: correct RISKS in vitest.config.ts`)
+
+const slow = { alias, globalSetup: 'integration/support/bundle.ts', maxWorkers: 1, testTimeout: 30 * 60_000, hookTimeout: 120_000 }
 
 export default defineConfig({
   test: {
@@ -30,7 +45,10 @@ export default defineConfig({
       },
       {
         // Proofs that take minutes each. `npm run test:long` runs them, `npm test` does not.
-        test: { name: 'long', alias, include: ['integration/long/**/*.test.ts'], globalSetup: 'integration/support/bundle.ts', maxWorkers: 1, testTimeout: 30 * 60_000, hookTimeout: 120_000 }
+        test: { ...slow, name: 'long', include: ['integration/long/**/*.test.ts'] }
+      },
+      {
+        test: { ...slow, name: 'risks', include: RISKS }
       }
     ]
   }

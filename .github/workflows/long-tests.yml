@@ -10,8 +10,18 @@ permissions:
 
 jobs:
   long:
+    name: ${{ matrix.script }}
     runs-on: ubuntu-latest
-    timeout-minutes: 240
+    timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        script:
+          - test:long
+          - test:mutants
+          - test:old-programs -- -t 078fb78
+          - test:old-programs -- -t 13e678f
+          - test:old-programs -- -t 264c26f
     steps:
       - uses: actions/checkout@v5
         with:
@@ -22,5 +32,16 @@ jobs:
         with:
           node-version: '20.20'
           cache: npm
+      - name: Install SeaweedFS, Redis and Bun
+        run: |
+          "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/servers" --override-channels --channel conda-forge seaweedfs=4.18 redis-server
+          echo "$RUNNER_TEMP/servers/bin" >> "$GITHUB_PATH"
+          npm install --global bun@1.5
+      # The tests make the same calls, and skip themselves if one fails.
+      - name: Fail if one of them is missing
+        run: |
+          weed version
+          redis-server --version
+          bun --version
       - run: npm ci
-      - run: npm run test:long
+      - run: npm run ${{ matrix.script }}

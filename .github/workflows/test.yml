@@ -16,7 +16,7 @@ jobs:
   test:
     name: Node ${{ matrix.node }}
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    timeout-minutes: 45
     strategy:
       fail-fast: false
       matrix:
@@ -25,6 +25,8 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
+          # The upgrade test builds the last release.
+          fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:

@@ -1,39 +1,18 @@
 import { Injectable, Logger, Scope } from '@nestjs/common'
-import { NestFactory } from '@nestjs/core'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
 import { SPACE_OVERRIDES } from '../../../src/api/options.js'
 import { createNode } from '../../../src/index.js'
-import { CronHandler, QueueHandler, RAFTMESH_HANDLE, RAFTMESH_NODE, RaftmeshHealthIndicator, RaftmeshModule } from '../../../src/nestjs/index.js'
+import { CronHandler, QueueHandler, RAFTMESH_NODE, RaftmeshModule } from '../../../src/nestjs/index.js'
 import { temporaryDirectory } from '../../../test/storage/support.js'
+import { handleOf, healthOf, member, provider, start } from '../../adapters/nestjs-app.js'
 import { LocalNodes } from '../../support/local-nodes.js'
-import type { DynamicModule, INestApplicationContext, Provider, Type } from '@nestjs/common'
-import type { Cluster, RaftNode } from '../../../src/index.js'
-import type { RaftmeshModuleOptions } from '../../../src/nestjs/index.js'
+import type { Provider } from '@nestjs/common'
+import type { RaftNode } from '../../../src/index.js'
 
 const PATIENT = { timeout: 60_000 }
 const daily = { schedule: '@daily', delivery: 'at-most-once' } as const
 const NEVER_FORMS = { bootstrap: { mode: 'expect', expect: 3 } } as const
-
-const member = async (): Promise<RaftmeshModuleOptions> => ({ namespace: '/raft/shop', node: { dataDir: await temporaryDirectory() } })
-
-/** Returns a class with one decorated method. */
-function provider (decorator: MethodDecorator, handler: (argument: never) => unknown = () => {}): Type {
-  class Jobs { handle (argument: never): unknown { return handler(argument) } }
-  decorator(Jobs.prototype, 'handle', { value: Jobs.prototype.handle })
-  return Jobs
-}
-
-async function start (options: RaftmeshModuleOptions, providers: Provider[] = [], more: DynamicModule[] = []): Promise<INestApplicationContext> {
-  const module = { module: class AppModule {}, imports: [RaftmeshModule.forRoot(options), ...more], providers }
-  const app = await NestFactory.createApplicationContext(module, { logger: false, abortOnError: false })
-  onTestFinished(async () => { await app.close() })
-  return app
-}
-
-const handleOf = (app: INestApplicationContext): Cluster => app.get(RAFTMESH_HANDLE)
-const healthOf = async (app: INestApplicationContext): Promise<object> =>
-  (await app.get(RaftmeshHealthIndicator).isHealthy('raft', { timeout: '10s' })).raft
 
 describe('a start that fails', () => {
   const scoped = provider(QueueHandler('mail'))
@@ -116,14 +95,6 @@ it('is up on a member whose disk is full, and the leader indeed serves it', asyn
 it('is down after a worker has ended with an error', async () => {
   const app = await start(await member(), [provider(CronHandler('report', { ...daily, ttl: -1 }))])
   await expect.poll(async () => await healthOf(app), PATIENT).toEqual({ status: 'down', message: expect.stringContaining('Jobs.handle') as string })
-})
-
-it('stores what a method returns as the result of its item', async () => {
-  const double = provider(QueueHandler('numbers'), async ({ value }: { value: number }) => ({ doubled: 2 * value }))
-  const numbers = handleOf(await start(await member(), [double])).json<number>().queue('numbers')
-  await numbers.configure({ keep: { count: 10 } })
-  const { sequence } = await numbers.push(21)
-  expect(await numbers.result(sequence)).toEqual({ doubled: 42 })
 })
 
 it('ends a wait for a result that holds up its shutdown', async () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { judged, LIMIT_MS } from '../../faults/judged-run.js'
+import { judged, LIMIT_MS } from './judged-run.js'
 
 describe('a short run of `npm run test:faults`', () => {
   it('finds no violation on three nodes that are killed, paused and disconnected', async () => {
