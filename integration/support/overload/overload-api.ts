@@ -46,6 +46,8 @@ export interface OverloadMethods {
   endWaits: (options: { count: number }) => Promise<number>
   /** Returns the CPU time of the process, and the number of waits that its member has refused. */
   waitCosts: (args: null) => Promise<{ cpuMs: number, refused: number }>
+  /** Returns the most CPU time in ms, of all threads, that one turn of the event loop has taken since the first call. */
+  longestTurn: (args: null) => Promise<number>
   /** Starts the gateway of a member, and returns its URL. */
   serveHttp: (args: null) => Promise<string>
 }

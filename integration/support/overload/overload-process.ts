@@ -18,6 +18,7 @@ let client: Client | undefined
 let floods = new AbortController()
 let endBystander: (() => Promise<BystanderReport>) | undefined
 let endWaits: ((count: number) => Promise<void>) | undefined
+let turns: { longestMs: number } | undefined
 const agent = new Agent({ keepAlive: true, maxFreeSockets: Infinity })
 
 const handleOf = (namespace: string): Client | Cluster => client ?? cluster(namespace)
@@ -41,6 +42,18 @@ async function send (method: string, url: string, body: Uint8Array): Promise<voi
   const response = await new Promise<IncomingMessage>((resolve, reject) => { request(url, { method, agent }, resolve).on('error', reject).end(body) })
   const answer = await text(response)
   if (Number(response.statusCode) >= 300) throw Object.assign(new Error(), (JSON.parse(answer) as { error: object }).error)
+}
+
+/** Counts CPU time, because other processes would add to the wall time. */
+function watchTurns (): { longestMs: number } {
+  const seen = { longestMs: 0 }
+  let before = process.cpuUsage()
+  setInterval(() => {
+    const { user, system } = process.cpuUsage(before)
+    before = process.cpuUsage()
+    seen.longestMs = Math.max(seen.longestMs, (user + system) / 1_000)
+  }, 10).unref()
+  return seen
 }
 
 const methods: OverloadMethods = {
@@ -75,6 +88,7 @@ const methods: OverloadMethods = {
     const { user, system } = process.cpuUsage()
     return { cpuMs: (user + system) / 1_000, refused: client === undefined ? node().raft.stats().used.watchesRefused : 0 }
   },
+  longestTurn: async () => (turns ??= watchTurns()).longestMs,
   serveHttp: async () => (await (await import('../../../src/gateway/index.js')).serveHttp(node())).url
 }
 
