@@ -13,7 +13,7 @@ const BATCH = { leases: 100, work: 250 }
 /** No further command is proposed while this much work is under way, because all other writes wait for it. */
 const MAX_WORK = 400
 /** The end of a lease is one unit of work, and so is each of its keys. The search for these keys adds this much. */
-const SEARCH_WORK = 4
+const SEARCH_WORK = 10
 const LOOK_AGAIN_MS = 50
 const TRY_AGAIN_MS = 250
 
