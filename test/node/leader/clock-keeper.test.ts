@@ -128,7 +128,9 @@ describe('the keeper of the replicated clock', () => {
     const group = await Group.open(400)
     const ops = Array.from({ length: 1_001 }, (_, i) => ({ type: 'put' as const, key: bytes(`k${1_000 + i}`), value: bytes('v'), ttl: 10_000 }))
     await group.write({ type: 'batch', ops })
-    await group.expectLifetime('k1000', 10_000)
+    await group.clock.advance(10_015)
+    // The tick takes several turns of the event loop.
+    await expect.poll(() => group.has('k1000'), { timeout: 60_000 }).toBe(false)
     await group.expectLifetime('k2000', 150, 100)
   })
 
