@@ -1,5 +1,4 @@
 import { InvalidArgumentError, LeaseNotFoundError, ProtocolVersionError, UnavailableError } from '../../errors.js'
-import { Gatherer } from '../../base/async/gatherer.js'
 import { copyOf } from '../../base/bytes.js'
 import { singleUse } from '../../wire/index.js'
 import { checkNumber, checkOptions, checkSignal, toBytes, warnOfMisplaced, withOwnBytes } from '../../base/arguments.js'
@@ -29,6 +28,7 @@ import { EventLog } from '../../recipes/event-log/event-log.js'
 import { Queue } from '../../recipes/queue/queue.js'
 import { noteAcknowledgements } from '../../recipes/queue/queue-transaction.js'
 import { showKey } from '../../api/validate.js'
+import { WatchStarts } from './watch-starts.js'
 import { KvWatch } from './watch.js'
 import type {
   BatchOperation, Deleted, DeleteOptions, DeleteRangeOptions, Key, KeysOptions, KeyValue, Lease, LeaseOptions, LiveSubscription, Page,
@@ -130,7 +130,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   protected abstract readonly pollMs: number
   #madeLeases: KeptLeases | undefined
   #madeLeaseContext: LeaseContext | undefined
-  #revisions: Gatherer<undefined, undefined, number> | undefined
+  #watchStarts: WatchStarts | undefined
   #recipes: RecipeContext | undefined
 
   async set (key: Key, value: Value, options?: SetOptions): Promise<Written> {
@@ -256,9 +256,10 @@ export abstract class KvHandle implements KeyValue, Recipes {
     const { clock, random, log, signal } = this.context
     const limits = { min: 1, max: Number.MAX_SAFE_INTEGER, integer: true }
     const first = options.revision === undefined ? undefined : checkNumber(options.revision, 1, 'revision', limits)
+    const starts = this.#watchStarts ??= new WatchStarts(clock, async signal => await this.latestRevision({ signal }))
     return new KvWatch({
       namespace: this.namespace,
-      revision: first ?? await this.#sharedRevision(options.signal) + 1,
+      revision: await starts.begin(first, options.signal),
       poll: async (position, signal, progress) => {
         return await this.ask({ type: 'changes', span, position, waitMs: this.pollMs, maxBytes: WATCH_BYTES }, { signal, progress })
       },
@@ -267,18 +268,6 @@ export abstract class KvHandle implements KeyValue, Recipes {
       log,
       signals: [options.signal, signal]
     })
-  }
-
-  /** Like {@link latestRevision}, with one request for all watches that begin together. */
-  #sharedRevision (signal: AbortSignal | undefined): Promise<number> {
-    this.#revisions ??= new Gatherer({
-      clock: { setImmediate: fire => Promise.resolve().then(fire) },
-      maxCalls: Infinity,
-      maxBytes: Infinity,
-      send: async ({ length }, _options, signal) => new Array<number>(length).fill(await this.latestRevision({ signal })),
-      givenUp: (_input, reason) => reason
-    })
-    return this.#revisions.call(undefined, { kind: 'revision', options: undefined, size: 0, signal })
   }
 
   get leases (): KeptLeases { return this.#madeLeases ??= leaseCalls(this) }

@@ -333,26 +333,26 @@ export class MemberQueries {
   async #updateWaits (
     query: Query<'updateWaits'>, options: RequestOptions, sender: QuerySender | undefined
   ): Promise<Answer<'updateWaits'>> {
-    const { access, checkRoute, kv, node: { readSlice } } = this.init
+    const { checkRoute, kv, node: { readSlice } } = this.init
     checkRoute()
     const { kv: state, feed } = await kv.readable(STALE, options)
     while (readSlice.isOver) await readSlice.next()
     if (kv.state !== state) return { answers: [], isLost: true }
     this.#checkNotTakenOver()
-    const owner = sender === undefined ? undefined : access.ownerFor(sender.by)
     return this.#sets.update(query, this.#callerOf(sender), events => query.atLeader
-      ? new LeaderWaits(feed, async (wait, signal) => await this.#waitInSet(wait, signal, owner), events)
+      ? new LeaderWaits(feed, async (wait, signal) => await this.#waitInSet(wait, signal, sender), events)
       : new ChangeWaits(feed, events))
   }
 
-  async #waitInSet (query: Query<WaitType>, signal: AbortSignal, owner: string | undefined): Promise<Answer<'listen' | 'items'>> {
+  async #waitInSet (query: Query<WaitType>, signal: AbortSignal, sender: QuerySender | undefined): Promise<Answer<'listen' | 'items'>> {
     if (query.type === 'changes') throw new InvalidArgumentError('This set of waits takes no watches: send them in a set of their own')
     const { consumers, live } = this.init.kv.atLeader
     if (query.type === 'items') {
       this.#checkItems(query)
-      return await consumers.wait({ ...query, waitMs: WAIT_IN_SET_MS }, signal)
+      return await this.#asIdleConsumer(sender, async () => await consumers.wait({ ...query, waitMs: WAIT_IN_SET_MS }, signal))
     }
     checkAnyTopic(query.topic)
+    const owner = sender === undefined ? undefined : this.init.access.ownerFor(sender.by)
     return await live.listen(query.topic, { from: query.position, waitMs: WAIT_IN_SET_MS, signal, owner })
   }
 
@@ -382,16 +382,20 @@ export class MemberQueries {
     checkInteger(limit, 1, MAX_QUEUE_ITEMS, 'limit')
   }
 
-  /** These waits have a limit of their own, because each consumer may also watch its queue. */
   async #items (query: Query<'items'>, options: RequestOptions, sender: QuerySender | undefined): Promise<Answer<'items'>> {
-    const { kv, node: { idleConsumers } } = this.init
+    const { kv } = this.init
     this.#checkItems(query)
     const signal = options.signal ?? sender?.signal
     const waitMs = Math.min(query.waitMs, options.timeoutMs * WAITING_PART, MAX_WAIT_ELSEWHERE_MS)
     const wait = async (): Promise<Answer<'items'>> => await this.#atLeader({ ...query, waitMs }, queryNames.items, { ...options, signal },
       async (_group, ms) => await kv.atLeader.consumers.wait({ ...query, waitMs: Math.min(waitMs, ms * WAITING_PART) }, signal))
+    return await this.#asIdleConsumer(sender, wait)
+  }
+
+  /** These waits have a limit of their own, because each consumer may also watch its queue. */
+  async #asIdleConsumer (sender: QuerySender | undefined, wait: () => Promise<Answer<'items'>>): Promise<Answer<'items'>> {
     try {
-      const outcome = await (sender === undefined ? wait() : within(idleConsumers, sender, wait))
+      const outcome = await (sender === undefined ? wait() : within(this.init.node.idleConsumers, sender, wait))
       sender?.check()
       return outcome
     } catch (error) {

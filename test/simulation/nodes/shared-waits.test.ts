@@ -102,6 +102,16 @@ describe('many watches of one handle', () => {
     expect([group.requests, group.sentWaits, reads.mock.calls.length]).toEqual([2, 1, 2])
   }))
 
+  it('begin in several turns, so that a leader goes on with its heartbeats', inGroup(group => {
+    const { cluster, node: { clock } } = hostOf(group.leader)
+    let [begun, inFirstTurn] = [0, COUNT]
+    group.await('they begin', async () => {
+      clock.setImmediate(() => { inFirstTurn = begun })
+      await Promise.all(range(COUNT).map(n => cluster.watch({ key: String(n), revision: 1 }).then(() => begun++)))
+    })
+    expect([inFirstTurn, begun]).toEqual([128, COUNT])
+  }))
+
   it('cost a member nothing while they are its own and idle', inGroup(group => {
     group.follow(COUNT, group.cluster)
     const reads = vi.spyOn(KvMachine.prototype, 'changes')
