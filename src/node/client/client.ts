@@ -135,7 +135,7 @@ export class Client extends KvHandle implements ClientApi {
 
   async ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
     this.context.signal.throwIfAborted()
-    return await ('waitMs' in query ? this.#polls : this.#reads).ask(query, options)
+    return await ('waitMs' in query && query.waitMs > 0 ? this.#polls : this.#reads).ask(query, options)
   }
 
   get #polls (): LongPolls {

@@ -40,7 +40,7 @@ export class GatheredReads {
   ask<K extends QueryType> (query: Query<K>, options: AskOptions = {}): Promise<Answer<K>> {
     this.context.engine?.noteCall()
     if (query.type === 'row') return this.#askRow(query as Query<'row'>, options) as Promise<Answer<K>>
-    if (query.type === 'keepAlive' || 'waitMs' in query) return this.send(query, options)
+    if (query.type === 'keepAlive' || ('waitMs' in query && query.waitMs > 0)) return this.send(query, options)
     const kind = 'consistency' in query ? `${query.type} ${query.consistency}` : query.type
     return (this.#queries[kind] ??= new SingleRequests(this.context, QUERIES_WINDOW)).run(limits => this.send(query, limits), options)
   }

@@ -149,7 +149,7 @@ export class Cluster extends KvHandle implements ClusterApi {
     // A member serves these from its own disk, without a leader.
     const isLocal = query.type === 'changes' || ('consistency' in query && query.consistency === 'stale')
     if (isLocal ? this.#member.isForming : this.#isStarting) await this.#whenStarted(options)
-    return await ('waitMs' in query ? this.#polls : this.#reads).ask(query, options)
+    return await ('waitMs' in query && query.waitMs > 0 ? this.#polls : this.#reads).ask(query, options)
   }
 
   get #polls (): LongPolls {
