@@ -39,7 +39,7 @@ async function isEmptyBefore (client: Client, n: number): Promise<boolean> {
   return (await client.keys({ prefix: 'k/', limit: 1 })).every(key => Buffer.from(key).toString() >= keyOf(n))
 }
 
-const WORK: Record<string, (client: Client) => Promise<void>> = {
+const WORK: Record<string, (client: Client, member: OverloadProcess) => Promise<void>> = {
   '100,000 ttls that fall due together': async client => {
     await dueTogether(100_000, async (numbers, ttl) => await client.batch(numbers.map(n => ({ type: 'set', key: keyOf(n), value: VALUE, ttl }))))
     await until(async () => await isEmptyBefore(client, 100_000))
@@ -60,11 +60,11 @@ const WORK: Record<string, (client: Client) => Promise<void>> = {
     const leases = await Promise.all(range(0, 10).map(async () => await client.lease()))
     await inPages(100_000, async numbers => await attach(client, numbers, n => leases[n % leases.length].id))
   },
-  'the deletion of 300,000 keys, and the compaction of their history': async client => {
+  'the deletion of 300,000 keys, and the compaction of their history': async (client, member) => {
     await inPages(300_000, async numbers => await client.batch(numbers.map(n => ({ type: 'set', key: keyOf(n), value: VALUE }))))
     const deletions = await Promise.all(range(0, 30).map(async () => await client.deleteRange({ prefix: 'k/', limit: 10_000 })))
     expect(deletions.map(({ deleted }) => deleted)).toEqual(range(0, 30).map(() => 10_000))
-    await client.compact(Math.max(...deletions.map(({ revision }) => revision)))
+    await member.call('compactHistory', { namespace: client.namespace, revision: Math.max(...deletions.map(({ revision }) => revision)) })
   },
   'the redrive of 30,000 dead letters': async client => {
     const queue = client.queue('q')
@@ -91,7 +91,7 @@ describe('a bystander keeps its lock, job and cron ticks, and the leader its ter
     const endObservation = await group.observe()
     await longestTurn()
     const [worker, onlooker] = [connect(), connect()]
-    await WORK[name](worker)
+    await WORK[name](worker, members[0])
     // Its leases expire from here on.
     await worker.close()
     await until(async () => await isEmptyBefore(onlooker, 100_000))

@@ -48,6 +48,7 @@ export interface OverloadMethods {
   waitCosts: (args: null) => Promise<{ cpuMs: number, refused: number }>
   /** Returns the most CPU time in ms, of all threads, that one turn of the event loop has taken since the first call. */
   longestTurn: (args: null) => Promise<number>
+  compactHistory: (options: { namespace: string, revision: number }) => Promise<void>
   /** Starts the gateway of a member, and returns its URL. */
   serveHttp: (args: null) => Promise<string>
 }

@@ -89,6 +89,7 @@ const methods: OverloadMethods = {
     return { cpuMs: (user + system) / 1_000, refused: client === undefined ? node().raft.stats().used.watchesRefused : 0 }
   },
   longestTurn: async () => (turns ??= watchTurns()).longestMs,
+  compactHistory: async ({ namespace, revision }) => { await handleOf(namespace).compact(revision) },
   serveHttp: async () => (await (await import('../../../src/gateway/index.js')).serveHttp(node())).url
 }
 
