@@ -82,6 +82,6 @@ async function unmovedModules (commit: string): Promise<Record<string, string>> 
 /** Links each package, because vitest writes its cache into `node_modules`. */
 async function linkDependencies (directory: string): Promise<void> {
   await mkdir(join(directory, 'node_modules'))
-  const packages = (await readdir(join(root, 'node_modules'))).filter(name => !name.startsWith('.'))
+  const packages = (await readdir(join(root, 'node_modules'))).filter(name => name === '.bin' || !name.startsWith('.'))
   for (const name of packages) await symlink(join(root, 'node_modules', name), join(directory, 'node_modules', name))
 }
