@@ -7,6 +7,8 @@ const WAIT_MS = 1_500
 /** Times are cut to whole ms in several places. */
 const ROUNDING_MS = 5
 const POLL = { timeout: 90_000, interval: 50 }
+/** Writers pause at this number of unfinished items and keys. `progress` waits behind all of them, so a slow machine needs the bound. */
+const MAX_BACKLOG = 60
 const KINDS = ['plain', 'retry', 'delay', 'at', 'ttl'] as const
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
@@ -88,7 +90,8 @@ export class TimedWork implements AsyncDisposable {
           if (!EXPECTED_ERRORS.has((error as Error).name)) throw error
         }
       }))
-      await pause(200)
+      do await pause(200)
+      while (!this.isFinishing && this.acknowledged.length - this.done.size > MAX_BACKLOG)
     }
   }
 }
