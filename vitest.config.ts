@@ -7,6 +7,7 @@ const RISKS = [
   'api/released-api.test.ts',
   'api/sessions.test.ts',
   'gateway/gateway-roles.test.ts',
+  'overload/open-loop.test.ts',
   'storage/damage-repair.test.ts',
   'upgrade-set-7.test.ts'
 ].map(file => `integration/long/${file}`)

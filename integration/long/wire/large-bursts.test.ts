@@ -8,10 +8,11 @@ import type { Client, RaftMeshError, RaftNode } from '../../../src/index.js'
 const namespace = '/raft/bursts'
 const WRITES = 100
 const value = new Uint8Array(randomBytes(1 << 20))
-/** A busy machine needs more than the default timeout for a burst. */
-const timeouts = { request: 120_000 }
 
-describe('a burst of 100 writes of 1 MiB is written or refused, and the leader stays', () => {
+describe.each([
+  ['the default timeouts', undefined],
+  ['a long timeout', { request: 120_000 }]
+])('with %s, a burst of 100 writes of 1 MiB is written or refused, and the leader stays', (_, timeouts) => {
   let mesh: Mesh
   const nodes: RaftNode[] = []
   const clients: Client[] = []

@@ -9,6 +9,8 @@ export interface BystanderOptions {
   readonly ttl?: number
   /** For the job, in ms. Default: that of the library. */
   readonly visibility?: number
+  /** Interval of the cron job. It must divide 60. Default: 1. */
+  readonly tickSeconds?: number
 }
 
 export interface QuietWrite {
@@ -24,6 +26,8 @@ export interface BystanderReport {
   /** Number of cron ticks that ran. */
   readonly ticks: number
   readonly missedTicks: number
+  /** The reasons that the cron job gives for its latest skipped ticks. */
+  readonly skipReasons: readonly string[]
   readonly writes: readonly QuietWrite[]
 }
 
@@ -52,11 +56,11 @@ export async function startBystander (handle: Handle, clock: Clock, options: Bys
 }
 
 /** Returns a sentence for each thing that the bystander has lost. */
-export function harmTo ({ losses, ticks, missedTicks, writes }: BystanderReport): string[] {
+export function harmTo ({ losses, ticks, missedTicks, skipReasons, writes }: BystanderReport): string[] {
   const failed = writes.filter(({ error }) => error !== undefined)
   return [
     ...Object.entries(losses).map(([what, why]) => `the ${what} was lost: ${why}`),
-    ...missedTicks > 0 ? [`${missedTicks} of ${ticks + missedTicks} cron ticks did not run`] : [],
+    ...missedTicks > 0 ? [`${missedTicks} of ${ticks + missedTicks} cron ticks did not run: ${skipReasons.join(', ')}`] : [],
     ...failed.length > 0 ? [`${failed.length} of ${writes.length} quiet writes failed: ${failed[0].error}`] : []
   ]
 }
@@ -102,34 +106,36 @@ async function holdJob (handle: Handle, { name, visibility }: BystanderOptions):
 }
 
 async function countTicks (
-  handle: Handle, clock: Clock, { name }: BystanderOptions
-): Promise<() => Promise<Pick<BystanderReport, 'ticks' | 'missedTicks'>>> {
-  const seconds: number[] = []
+  handle: Handle, clock: Clock, { name, tickSeconds = 1 }: BystanderOptions
+): Promise<() => Promise<Pick<BystanderReport, 'ticks' | 'missedTicks' | 'skipReasons'>>> {
+  const slotOf = (time: number): number => Math.floor(time / 1_000 / tickSeconds)
+  const slots: number[] = []
   let onTick = (): void => {}
-  const untilTick = async (second: number): Promise<void> => {
+  const untilTick = async (slot: number): Promise<void> => {
     await new Promise<void>(resolve => {
       const limit = clock.setTimer(TICK_LIMIT_MS, resolve)
       onTick = () => {
-        if (seconds[seconds.length - 1] < second) return
+        if (slots[slots.length - 1] < slot) return
         limit.cancel()
         resolve()
       }
     })
   }
   const subscription = await handle.cron.run(name, ({ tick }) => {
-    seconds.push(tick.getTime() / 1_000)
+    slots.push(slotOf(tick.getTime()))
     onTick()
   })
-  await Promise.all([untilTick(0), handle.cron.add({ name, schedule: '* * * * * *', delivery: 'at-most-once' })])
-  if (seconds.length === 0) throw new Error(`The cron job ${name} did not run within ${TICK_LIMIT_MS} ms`)
+  await Promise.all([untilTick(0), handle.cron.add({ name, schedule: `*/${tickSeconds} * * * * *`, delivery: 'at-most-once' })])
+  if (slots.length === 0) throw new Error(`The cron job ${name} did not run within ${TICK_LIMIT_MS} ms`)
   return async () => {
     // Ticks come in order, so a later one shows that those in between are missed and not only late.
-    const next = Math.floor(clock.wall() / 1_000) + 1
+    const next = slotOf(clock.wall()) + 1
     await untilTick(next)
+    const skipReasons = [...new Set((await handle.cron.get(name))?.skips.map(({ reason }) => reason))]
     await subscription.close()
     await handle.cron.remove(name)
-    const ticks = seconds.filter(second => second <= next).length
-    return { ticks, missedTicks: next - seconds[0] + 1 - ticks }
+    const ticks = slots.filter(slot => slot <= next).length
+    return { ticks, missedTicks: next - slots[0] + 1 - ticks, skipReasons }
   }
 }
 

@@ -20,6 +20,8 @@ export interface FloodReport {
   usefulRate: number
   /** Acknowledgements in each second since the start. */
   readonly bySecond: number[]
+  /** Time for which a burst kept the event loop while it made its calls. */
+  blockedMs: number
   /** Time until the last call ended. */
   elapsedMs: number
   /** The first message of each kind of error. */
@@ -32,7 +34,9 @@ const CATCH_UP_MS = 100
 
 /** Makes calls and counts their outcomes. Resolves when all have ended. `signal` ends a loop early. */
 export async function flood (clock: Clock, shape: FloodShape, call: (n: number) => Promise<unknown>, signal?: AbortSignal): Promise<FloodReport> {
-  const report: FloodReport = { offered: 0, acknowledged: 0, refused: 0, overloaded: 0, unknown: 0, usefulRate: 0, bySecond: [], elapsedMs: 0, errors: {} }
+  const report: FloodReport = {
+    offered: 0, acknowledged: 0, refused: 0, overloaded: 0, unknown: 0, usefulRate: 0, bySecond: [], blockedMs: 0, elapsedMs: 0, errors: {}
+  }
   const began = clock.now()
   const elapsed = (): number => clock.now() - began
   const ms = 'ms' in shape ? shape.ms : Infinity
@@ -62,6 +66,7 @@ export async function flood (clock: Clock, shape: FloodShape, call: (n: number) 
 
   if ('count' in shape) {
     while (report.offered < shape.count) void begin()
+    report.blockedMs = elapsed()
   } else if ('concurrency' in shape) {
     await Promise.all(Array.from({ length: shape.concurrency }, async () => { while (goesOn()) await begin() }))
   } else {

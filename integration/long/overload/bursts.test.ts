@@ -1,0 +1,38 @@
+import { describe, expect, it } from 'vitest'
+import { presets } from '../../../src/index.js'
+import { OverloadGroup } from '../../support/overload/overload-group.js'
+import { BYSTANDER, expectTrueOutcomes, expectUnharmed } from './expectations.js'
+import type { FloodReport } from '../../support/overload/flood.js'
+
+const CALLS = 200_000
+/** A leader whose own program blocks it for this long hands over, because it serves nobody. */
+const HAND_OVER_MS = 2 * presets.regional.election
+
+describe.each([
+  { place: 'client', hurried: 'push', patient: 'set' },
+  { place: 'leader', hurried: 'set', patient: 'push' }
+] as const)('200,000 calls at once on the $place', ({ place, hurried, patient }) => {
+  async function burst (operation: 'set' | 'push', requestMs?: number): Promise<FloodReport> {
+    await using group = await OverloadGroup.start(place === 'leader' && requestMs !== undefined ? { timeouts: { request: requestMs } } : {})
+    const sender = place === 'leader' ? await group.member('leader') : await group.client({ requestMs })
+    const options = { namespace: group.namespace, operation, name: 'burst', shape: { count: CALLS } }
+    const endObservation = await group.observe(BYSTANDER)
+    const report = await sender.call('flood', options)
+    const observation = await endObservation()
+    if (place === 'leader' && report.blockedMs >= HAND_OVER_MS) {
+      expect.soft(observation.losses).toEqual({})
+      expect.soft(observation.elections, 'elections').toBeLessThanOrEqual(1)
+    } else {
+      expectUnharmed(observation)
+    }
+    await expectTrueOutcomes(group, options, report)
+    return report
+  }
+
+  it('are done or refused within the default timeout', async () => { await burst(hurried) })
+
+  it('are all done with a long timeout', async () => {
+    const { acknowledged, errors } = await burst(patient, 600_000)
+    expect({ acknowledged, errors }).toEqual({ acknowledged: CALLS, errors: {} })
+  })
+})
