@@ -14,6 +14,9 @@ import type { Proposed } from '../../protocol/proposed.js'
 const WINDOW: WindowLimits = { least: 64, first: 1_024, most: 65_536, delayMs: 50 }
 /** While so many commands wait, a caller that has one of them gets no more in. */
 export const MAX_ADMISSION_CALLS = 250_000
+/** A write with more work than senders put into a bundle is followed by a pause, if cron has written recently. */
+const BULK_WORK = 5_000
+const RECENT_CRON_MS = 3_000
 
 export interface AdmissionInit {
   readonly clock: Clock
@@ -38,6 +41,7 @@ export interface AdmissionRequest {
  */
 export class Admission {
   readonly #queue: WorkQueue
+  #cronAt = -Infinity
 
   constructor (readonly group: GroupHandle, private readonly init: AdmissionInit) {
     const { clock, counters, isLeading } = init
@@ -49,6 +53,7 @@ export class Admission {
     const { clock, maxBytes } = this.init
     const { work, priority } = kv ? totalLoad(write.commands, loadOfCommand) : loadOfMachineCommand(write.bytes)
     const caller = priority === 'cron' ? `${origin} cron` : origin
+    if (priority === 'cron') this.#cronAt = clock.now()
     const calls = kv ? write.commands.length : 1
     const { waiting } = this.#queue
     if ((waiting.calls >= MAX_ADMISSION_CALLS || waiting.bytes >= maxBytes) && this.#queue.waitingOf(caller).calls > 0) {
@@ -63,7 +68,7 @@ export class Admission {
         start: end => {
           append(appendBy - clock.now()).then(done => {
             const finish = (): void => { resolve(done); end(true) }
-            const pauseMs = kv ? this.#pauseAfter(write) : 0
+            const pauseMs = kv ? this.#pauseAfter(write, work) : 0
             if (pauseMs === 0) finish()
             else clock.setTimer(pauseMs, finish)
           }).catch((error: Error) => { reject(error); end(false) })
@@ -74,8 +79,9 @@ export class Admission {
   }
 
   /** Returns how long an applied write keeps its place and its caller waiting, in ms. Urgent and quiet writes go on meanwhile. */
-  #pauseAfter ({ commands }: PendingWrite): number {
+  #pauseAfter ({ commands }: PendingWrite, work: number): number {
     const ms = bulkPauseMs(this.group.lastApplyLagMs)
+    if (ms > 0 && work >= BULK_WORK && this.init.clock.now() - this.#cronAt < RECENT_CRON_MS) return ms
     return ms > 0 && commands.some(one => !isPlainWrite(one.bytes) && deletesRange(one.decoded)) ? ms : 0
   }
 
