@@ -65,7 +65,8 @@ export async function serveHttp (
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject)
       // Workers of Node's cluster module must not share the port, because health checks and metrics are about one node.
-      server.listen({ port, host, exclusive: true }, resolve)
+      // With Node's backlog of 511, a burst of connections is reset, and the outcomes of their writes are unknown.
+      server.listen({ port, host, exclusive: true, backlog: MAX_CONNECTIONS }, resolve)
     })
   } catch (cause) {
     web.close()

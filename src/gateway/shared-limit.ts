@@ -18,7 +18,9 @@ export class SharedLimit {
 
   /** Counts `amount` for a caller. Throws HttpError if the limit does not allow it. */
   take ({ principal, isOperator, tenant }: Caller, amount = 1): void {
-    if (this.#used + amount > this.most) throw busy(`This node has no room for more ${this.what} (${this.most}): use another node`)
+    if (this.#used + amount > this.most) {
+      throw busy(`This node has no room for more ${this.what} (${this.most}), and is overloaded: use another node`)
+    }
     if (!isOperator && this.#usedOf(principal) + amount > Math.ceil(this.most / 2)) {
       throw busy(`This access token has too many ${this.what} (${this.most / 2})`)
     }

@@ -100,7 +100,7 @@ export class WorkQueue {
     const flight = this.window.enter(task.work, this.#movedAt = clock.now())
     task.start(isServed => {
       this.window.leave(flight)
-      if (isServed) this.window.adapt(flight, this.#movedAt = clock.now(), lagMs?.() ?? 0)
+      if (isServed) this.window.adapt(flight, this.#movedAt = clock.now(), lagMs?.() ?? 0, this.#waiting.calls > 0)
       if (this.window.isEmpty) this.#isDraining = false
       this.#fillWindow()
     })

@@ -5,6 +5,8 @@ export interface WindowLimits {
   readonly most: number
   /** How long work may wait for earlier work once it is in flight, in ms. */
   readonly delayMs: number
+  /** How much longer than usual the path may take without counting as a queue, in ms. Default 0. */
+  readonly jitterMs?: number
 }
 
 /** Work that has started and not ended. */
@@ -21,7 +23,10 @@ export interface Flight {
 const MAX_PATH_MS = 1_500
 /** Work may have to wait for one round that is under way, such as a sync, before its own begins. */
 const PATH_ROUNDS = 2
-const MAX_GROWTH = 4
+/** A flight adds at most this multiple of its own work, because the work ahead of it may have been nearly done. */
+const MAX_GROWTH = 3
+/** A window that was not needed for this long returns to its first size, because the next commands may cost more. */
+const UNUSED_MS = 3_000
 /** If the path takes more than this part of a flight's time, the next flight must travel while the one before it is worked on. */
 const OVERLAP_PART = 1 / 10
 
@@ -37,6 +42,8 @@ export class WorkWindow {
   #overlaps = false
   #shortestMs = Infinity
   #latencyMs = 0
+  /** Latest time at which more work than the first size was in flight. */
+  #neededAt = 0
 
   constructor (private readonly limits: WindowLimits) { this.#size = limits.first }
 
@@ -48,9 +55,11 @@ export class WorkWindow {
   get latencyMs (): number { return this.#latencyMs }
 
   enter (work: number, now: number): Flight {
+    if (this.#used < this.limits.first && now - this.#neededAt > UNUSED_MS) this.#size = Math.min(this.#size, this.limits.first)
     const flight = { work, ahead: this.#used, startedAt: now, measuresPath: this.#size === this.limits.least && this.#used < this.#size }
     this.#flights++
     this.#used += work
+    if (this.#used >= this.limits.first) this.#neededAt = now
     return flight
   }
 
@@ -59,17 +68,20 @@ export class WorkWindow {
     this.#used -= work
   }
 
-  /** Learns from a flight that was served. `lagMs`: a part of its latency that is known to come from load. */
-  adapt ({ work, ahead, startedAt, measuresPath }: Flight, now: number, lagMs: number): void {
-    const { least, most, delayMs } = this.limits
+  /** Learns from a flight that was served. `lagMs`: a part of its latency that is known to come from load. `mayGrow`: work waits. */
+  adapt ({ work, ahead, startedAt, measuresPath }: Flight, now: number, lagMs: number, mayGrow: boolean): void {
+    const { least, most, delayMs, jitterMs = 0 } = this.limits
     const latencyMs = this.#latencyMs = now - startedAt
     const restMs = Math.max(0, latencyMs - lagMs)
     if (measuresPath || restMs < this.#shortestMs) this.#shortestMs = restMs
     this.#overlaps = restMs > OVERLAP_PART * latencyMs * work / (ahead + work)
-    const wantedMs = Math.min(PATH_ROUNDS * this.#shortestMs, restMs, MAX_PATH_MS) + delayMs
-    const fitting = (ahead + work) * Math.min(wantedMs / latencyMs, MAX_GROWTH)
+    const wantedMs = Math.min(PATH_ROUNDS * this.#shortestMs + jitterMs, restMs, MAX_PATH_MS) + delayMs
+    const fitting = (ahead + work) * Math.min(wantedMs / latencyMs, 1 + MAX_GROWTH)
+    if (latencyMs <= wantedMs && !mayGrow) return
     // A fast flight says nothing against a larger window, and one slow flight may have met a pause.
-    const size = latencyMs <= wantedMs ? Math.max(this.#size, fitting) : Math.min(this.#size, Math.max(fitting, this.#size / 2))
+    const size = latencyMs <= wantedMs
+      ? Math.max(this.#size, Math.min(fitting, Math.max(this.#size, ahead) + MAX_GROWTH * work))
+      : Math.min(this.#size, Math.max(fitting, this.#size / 2))
     this.#size = Math.min(Math.max(size, least), most)
   }
 }

@@ -20,7 +20,7 @@ const RESERVE = { ms: 3_000, latencies: 4 }
 const URGENT_PART = 9 / 10
 /** The calls of a turn with more work are sent in parts, because nothing else is applied during a bundle. */
 const WHOLE_TURN_WORK = 4_096
-const PART_WORK = 256
+const PART = { work: 128, calls: 64 }
 /** Rejecting a whole burst in one turn would block the process, which may be the leader's. */
 const REFUSALS_PER_TURN = 2_048
 
@@ -77,7 +77,8 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
   dispatch (groups: ReadonlyArray<Group<I, K>>, send: SendGroup<I, K>): void {
     const madeAt = this.context.clock.now()
     const expectedMs = this.#expectedWaitMs(madeAt)
-    const isWhole = this.#queue.isFree && groups.reduce((sum, { calls }) => sum + this.#loadOf(calls).work, 0) <= WHOLE_TURN_WORK
+    const wholeWork = Math.min(WHOLE_TURN_WORK, this.#queue.window.size)
+    const isWhole = this.#queue.isFree && groups.reduce((sum, { calls }) => sum + this.#loadOf(calls).work, 0) <= wholeWork
     let refusal: Error | undefined
     for (const { options, calls: all } of groups) {
       const isHopeless = expectedMs > this.#timeoutOf(options) * QUEUED_PART
@@ -101,7 +102,8 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
 
   * #partsOf (calls: ReadonlyArray<GatheredCall<I>>): Generator<ReadonlyArray<GatheredCall<I>>> {
     for (let from = 0, to = 0; from < calls.length; from = to) {
-      for (let work = 0; work < PART_WORK && to < calls.length; to++) work += this.init.loadOf(calls[to].input).work
+      const end = Math.min(from + PART.calls, calls.length)
+      for (let work = 0; work < PART.work && to < end; to++) work += this.init.loadOf(calls[to].input).work
       yield calls.slice(from, to)
     }
   }
@@ -167,10 +169,10 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
     for (const { reject } of calls) reject(error)
   }
 
-  /** Does not blame the load alone if the group has served nothing after `since`. */
+  /** Does not blame the load alone if the group has served nothing for seconds after `since`. */
   #overloaded (since: number): BusyError {
-    const { namespace, whyUnserved } = this.context
-    if (this.#servedAt >= since) {
+    const { namespace, clock, whyUnserved } = this.context
+    if (this.#servedAt >= since || clock.now() - since < RESERVE.ms) {
       return new BusyError(`${namespace} is overloaded: this process makes more calls than the group can serve within their timeout. ` +
         'This call was not sent. Make fewer calls at a time, try again after a pause, or raise timeouts.request')
     }

@@ -17,7 +17,7 @@ function server (): (phase: { unitMs: number, pathMs: number }) => { share: numb
       const [{ flight, endsAt }] = flights.splice(0, 1)
       now = endsAt
       window.leave(flight)
-      window.adapt(flight, now, 0)
+      window.adapt(flight, now, 0, true)
       if (now < end - 10_000) continue
       done += flight.work
       latencyMs = Math.max(latencyMs, window.latencyMs)
@@ -34,5 +34,16 @@ describe('a window of work', () => {
       expect(share, `${unitMs} ${pathMs}`).toBeGreaterThan(0.95)
       expect(latencyMs, `${unitMs} ${pathMs}`).toBeLessThan(2 * pathMs + 120)
     }
+  })
+
+  it('grows only while work waits, and forgets a size that it no longer needs', () => {
+    const window = new WorkWindow({ least: 64, first: 512, most: 65_536, delayMs: 50 })
+    const sizeAfter = (work: number, now: number, mayGrow: boolean): number => {
+      const flight = window.enter(work, now)
+      window.leave(flight)
+      window.adapt(flight, now + 1, 0, mayGrow)
+      return window.size
+    }
+    expect([sizeAfter(1_024, 0, false), sizeAfter(512, 10, true), sizeAfter(1, 1_000, false), sizeAfter(1, 5_000, false)]).toEqual([512, 2_048, 2_048, 512])
   })
 })

@@ -11,7 +11,7 @@ import type { PendingWrite } from '../../protocol/pending-write.js'
 import type { Proposed } from '../../protocol/proposed.js'
 
 /** Work in the log that is not applied yet. Every other write and every linearizable read waits for it. */
-const WINDOW: WindowLimits = { least: 64, first: 1_024, most: 65_536, delayMs: 50 }
+const WINDOW: WindowLimits = { least: 64, first: 512, most: 65_536, delayMs: 80, jitterMs: 75 }
 /** While so many commands wait, a caller that has one of them gets no more in. */
 export const MAX_ADMISSION_CALLS = 250_000
 /** A write with more work than senders put into a bundle is followed by a pause, if cron has written recently. */

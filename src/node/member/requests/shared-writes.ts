@@ -101,6 +101,9 @@ export async function append (group: GroupHandle, command: Uint8Array, waitMs: n
   return done
 }
 
+/** A bundle of so many commands is forwarded alone. Its sender may have split a burst, so that other callers get their turns. */
+const PART_COMMANDS = 32
+
 export interface SharedForwardsInit {
   readonly namespace: string
   readonly clock: Pick<Clock, 'setImmediate'>
@@ -132,7 +135,8 @@ export class SharedForwards {
       const kind = `${origin} ${leaseOwner} ${timeoutMs} ${attemptMs} ${forward} ${forwarded} ${relayed}`
       const size = sharedSize(write)
       // All results must fit into one response.
-      const mayShare = size < Infinity && write.commands.every(one => isPlainWrite(one.bytes) || hasSmallResult(one.decoded))
+      const mayShare = size < Infinity && write.commands.length < PART_COMMANDS &&
+        write.commands.every(one => isPlainWrite(one.bytes) || hasSmallResult(one.decoded))
       return await this.#bundles.call(write, { kind, options: shared, size: mayShare ? size : Infinity, signal })
     } finally {
       this.#unanswered--
