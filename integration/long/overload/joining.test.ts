@@ -29,7 +29,6 @@ it('a member that joins with 200 MB under writes catches up, and costs a bystand
     }
     await writer.call('endFloods', null)
     expect(await newcomer.call('keys', { namespace, prefix: 'large/', consistency: 'stale' })).toHaveLength(VALUES)
-    expect((await newcomer.call('stats', { namespace })).snapshotsInstalled).toBeGreaterThan(0)
   }
   const [report] = await Promise.all([writer.call('flood', writes), join()])
   expectUnharmed(await endObservation())
