@@ -16,7 +16,7 @@ import {
 import { goOn, restingMember } from './rest.js'
 import { becomeFollower, setLeader, startHint } from './roles.js'
 import { RaftState } from './state.js'
-import { continueTransfer, loseTarget, onTimeoutNow, startTransfer, tickTransfer } from './transfer.js'
+import { continueTransfer, loseTarget, onTimeoutNow, sendTimeoutNow, startTransfer, tickTransfer } from './transfer.js'
 import { dataBytes } from './window.js'
 import type {
   Core, Entry, EntryKind, HardState, InitialState, LinkCheck, MemberChange, MemberId, Message, Proposed, RaftOptions, RaftStatus, Ready,
@@ -449,6 +449,11 @@ export class Raft implements Core {
   rest (): RestingMember | undefined { return this.hasReady() ? undefined : restingMember(this.#s, this.#savedCommit) }
 
   heartbeat (): void { if (this.#s.isLeader && !this.#s.quiesced) sendHeartbeats(this.#s) }
+
+  abdicate (): void {
+    const s = this.#s
+    if (this.transfer(undefined).ok && s.transfer !== undefined) sendTimeoutNow(s, s.transfer.target)
+  }
 
   wake (): void { wake(this.#s) }
 

@@ -359,6 +359,8 @@ export interface Core {
   widenReadRound: () => void
   /** Sends heartbeats without a tick, if this member leads a group that is not quiet. */
   heartbeat: () => void
+  /** Like a transfer without a target, for a leader that cannot read replies. The target campaigns even if it may lack entries. */
+  abdicate: () => void
   /** Asks the voters, or the members `among`, for the leader. Call it when this member has started. */
   callLeader: (among?: readonly MemberId[]) => void
   /**

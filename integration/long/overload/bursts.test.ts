@@ -1,12 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { presets } from '../../../src/index.js'
 import { OverloadGroup } from '../../support/overload/overload-group.js'
 import { BYSTANDER, expectTrueOutcomes, expectUnharmed } from './expectations.js'
 import type { FloodReport } from '../../support/overload/flood.js'
 
 const CALLS = 200_000
 /** A leader whose own program blocks it for this long hands over, because it serves nobody. */
-const HAND_OVER_MS = 2 * presets.regional.election
+const HAND_OVER_MS = 2_500
 
 describe.each([
   { place: 'client', hurried: 'push', patient: 'set' },

@@ -79,10 +79,12 @@ export class WorkQueue {
   /** Whether the next task starts at once, whatever it is. */
   get isFree (): boolean { return this.#lines.size === 0 && this.#hasRoom }
 
-  add (task: Task): void {
+  /** If the task must wait, returns a function that withdraws it, or the task that has taken its place. */
+  add (task: Task): (() => void) | undefined {
     if (this.isFree) this.#startInWindow(task)
     else if (this.waitingOf(task.caller).calls === 0 && this.#fitsLane(task)) this.#startInLane(task)
-    else this.#enqueue(task)
+    else return this.#enqueue(task)
+    return undefined
   }
 
   /** Starts nothing until the work in flight has ended or stalls. Call it when later tasks will take a shorter path than earlier ones. */
@@ -112,7 +114,7 @@ export class WorkQueue {
     task.start(() => { this.#laneWork -= work })
   }
 
-  #enqueue (task: Task): void {
+  #enqueue (task: Task): () => void {
     let line = this.#lines.get(task.caller)
     if (line === undefined) {
       line = { ...NOTHING, caller: task.caller, places: new Fifo(), credit: QUANTUM }
@@ -126,6 +128,7 @@ export class WorkQueue {
     const place: Place = { task: undefined, startBy: 0 }
     line.places.push(place)
     this.#occupy(line, place, task)
+    return () => { if (place.task !== undefined) this.#vacate(line, place) }
   }
 
   #occupy (line: Line, place: Place, task: Task): void {

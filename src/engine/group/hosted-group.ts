@@ -20,8 +20,8 @@ import type { Trimmable } from './group-snapshots.js'
 import type { ProposalResult } from './proposals.js'
 import type { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
 
-/** Election timeouts for which a leader keeps its place during a burst. An election could stop the group for just as long. */
-const BLOCKED_TIMEOUTS = 2
+/** How long a leader keeps its place during a burst. The others would need as long to replace it, by their timers or its silent links. */
+const BLOCKED = { timeouts: 2, ms: 2_500 }
 
 /**
  * One group on this node, from its opening to its end. The layers above the engine know it as a {@link GroupHandle}.
@@ -129,9 +129,9 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
   /** See `Engine.noteCall`. Returns false if this member leads, and should no longer. */
   leadWhileBlocked (blockedMs: number): boolean {
     if (!this.isLeading || this.ended) return true
-    const keepsLead = blockedMs < BLOCKED_TIMEOUTS * this.#init.timings.electionMs
+    const keepsLead = blockedMs < Math.min(BLOCKED.timeouts * this.#init.timings.electionMs, BLOCKED.ms)
     if (keepsLead) this.#active?.runWhileBlocked(core => { core.heartbeat() })
-    else this.wake().runWhileBlocked(core => { core.transfer(undefined) })
+    else this.wake().runWhileBlocked(core => { core.abdicate() })
     return keepsLead
   }
 

@@ -1,9 +1,9 @@
 import { Fifo } from '../../base/async/fifo.js'
-import { whenAborted } from '../../base/async/signals.js'
 import { WorkQueue } from '../../base/load/work-queue.js'
 import { BusyError } from '../../errors.js'
 import { QUEUED_PART } from '../protocol/requests.js'
 import { ROUND_WORK, totalLoad } from '../protocol/write-load.js'
+import { WaitingAborts } from './waiting-aborts.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Dispatcher, GatheredCall, Group, SendGroup } from '../../base/async/gatherer.js'
 import type { LoadCounters, Task } from '../../base/load/work-queue.js'
@@ -56,8 +56,7 @@ interface Request<I, K> extends Group<I, K> { readonly madeAt: number, readonly 
  */
 export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
   readonly #queue: WorkQueue
-  /** The waiting calls by their signals. Thousands may share one, and each further listener of a signal takes longer to add. */
-  readonly #bySignal = new Map<AbortSignal, { readonly calls: Set<GatheredCall<I>>, readonly stop: () => void }>()
+  #aborts: WaitingAborts | undefined
   readonly #refusals = new Fifo<{ readonly calls: ReadonlyArray<GatheredCall<I>>, readonly error: Error }>()
   /** Time since which calls have been waiting, and the work that was sent since then. */
   #backlogSince = 0
@@ -109,9 +108,8 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
   }
 
   #add (request: Request<I, K>): void {
-    const mayWait = !this.#queue.isFree
-    if (mayWait) this.#listen(request.calls)
-    this.#queue.add(this.#taskOf(request, mayWait))
+    const withdraw = this.#queue.add(this.#taskOf(request, !this.#queue.isFree))
+    if (withdraw !== undefined) (this.#aborts ??= new WaitingAborts()).watch(request.calls, withdraw)
   }
 
   #taskOf (request: Request<I, K>, mayWait: boolean): Task {
@@ -130,7 +128,7 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
       bytes: mayWait ? calls.reduce((sum, { size }) => sum + size, 0) : 0,
       waitMs: mayWait ? this.#leftOf(request) - reserveMs : 0,
       start: end => {
-        if (mayWait) this.#stopListening(calls)
+        if (mayWait) this.#aborts?.forget(calls)
         this.#sentWork += work + ROUND_WORK
         const isLate = mayWait && !this.#noteForming()
         void send(isLate ? { calls, options: { ...options, timeoutMs: this.#leftOf(request) } } : request).then(isServed => {
@@ -146,7 +144,7 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
   #shed (request: Request<I, K>, isLastChance: boolean): Task | undefined {
     const kept = isLastChance ? [] : request.calls.filter(call => !this.#isPlain(call))
     const calls = kept.length === 0 ? request.calls : request.calls.filter(this.#isPlain)
-    this.#stopListening(calls)
+    this.#aborts?.forget(calls)
     this.#refusals.push({ calls, error: this.#refusals.last?.error ?? this.#overloaded(request.madeAt) })
     if (this.#refusals.length === 1) this.#refuseSoon()
     return kept.length === 0 ? undefined : this.#taskOf({ ...request, calls: kept }, true)
@@ -165,8 +163,10 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
   }
 
   #reject (calls: ReadonlyArray<GatheredCall<I>>, error: Error): void {
-    this.context.counters.refusedCalls += calls.length
-    for (const { reject } of calls) reject(error)
+    for (const { reject, signal } of calls) {
+      if (signal?.aborted !== true) this.context.counters.refusedCalls++
+      reject(signal?.aborted === true ? signal.reason : error)
+    }
   }
 
   /** Does not blame the load alone if the group has served nothing for seconds after `since`. */
@@ -179,29 +179,6 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
     const why = whyUnserved()
     return new BusyError(`${namespace} is overloaded or out of reach: it has not answered the earlier calls of this process` +
       `${why === '' ? '' : ` (${why})`}. This call was not sent. Try again after a pause`)
-  }
-
-  #listen (calls: ReadonlyArray<GatheredCall<I>>): void {
-    for (const call of calls) {
-      const { signal } = call
-      if (signal === undefined) continue
-      if (signal.aborted) call.reject(signal.reason)
-      else if (this.#bySignal.get(signal)?.calls.add(call) === undefined) {
-        const sharing = new Set([call])
-        const stop = whenAborted(signal, () => { for (const { reject } of sharing) reject(signal.reason) })
-        this.#bySignal.set(signal, { calls: sharing, stop })
-      }
-    }
-  }
-
-  #stopListening (calls: ReadonlyArray<GatheredCall<I>>): void {
-    for (const call of calls) {
-      if (call.signal === undefined) continue
-      const sharing = this.#bySignal.get(call.signal)
-      if (sharing?.calls.delete(call) !== true || sharing.calls.size > 0) continue
-      sharing.stop()
-      this.#bySignal.delete(call.signal)
-    }
   }
 
   #noteForming (): boolean {

@@ -7,6 +7,9 @@ describe('a leader whose program makes a long burst of calls', () => {
     const world = await World.group(['a', 'b', 'c'], { leaseReads: true })
     const peer = peerOf((await world.leader()).handle.self)
     await world.propose('before')
+    // The leader does not learn that the others have its last entry.
+    world.wire.loses = ({ to }) => peerOf(to) === peer
+    void world.node(peer).member().handle.propose([Uint8Array.of(1)])
     await world.pass(10)
     const burst = (ms: number): string[] => {
       const since = world.wire.frames.length

@@ -83,7 +83,7 @@ describe('the backlog of a handle', () => {
   })
 
   it('ends a waiting call as soon as it is aborted, and does not send it', async () => {
-    const { clock, state, burst } = handle()
+    const { clock, state, counters, burst } = handle()
     const stop = new AbortController()
     void burst(2_048)
     const ends = burst(2_000, { signal: stop.signal })
@@ -91,6 +91,7 @@ describe('the backlog of a handle', () => {
     expect(getEventListeners(stop.signal, 'abort')).toHaveLength(1)
     stop.abort(new Error('enough'))
     expect(count(await ends, 'enough')).toBe(2_000)
+    expect(counters).toEqual({ waitingCalls: 2_048 - state.sent.length, refusedCalls: 0 })
     await clock.advance(10_000)
     expect(state.sent).toHaveLength(2_048)
   })

@@ -12,6 +12,8 @@ import type { Proposed } from '../../protocol/proposed.js'
 
 /** Work in the log that is not applied yet. Every other write and every linearizable read waits for it. */
 const WINDOW: WindowLimits = { least: 64, first: 512, most: 65_536, delayMs: 80, jitterMs: 75 }
+/** A program's own machine has no leases to protect. Its lag may be a fixed cost of each call, which a smaller window would not lower. */
+const MACHINE_WINDOW: WindowLimits = { least: 256, first: 1_024, most: 65_536, delayMs: 500 }
 /** While so many commands wait, a caller that has one of them gets no more in. */
 export const MAX_ADMISSION_CALLS = 250_000
 /** A write with more work than senders put into a bundle is followed by a pause, if cron has written recently. */
@@ -23,12 +25,12 @@ export interface AdmissionInit {
   readonly counters: LoadCounters
   /** Like {@link MAX_ADMISSION_CALLS}, in bytes. */
   readonly maxBytes: number
+  /** Whether the namespace has the built-in KV. */
+  readonly kv: boolean
   readonly isLeading: () => boolean
 }
 
 export interface AdmissionRequest {
-  /** Whether the write is one for the KV. */
-  readonly kv: boolean
   /** Peer id or token of the caller. Default: the program of this node. */
   readonly origin?: string | undefined
   /** Longest wait for a place in the log, in ms. */
@@ -44,13 +46,14 @@ export class Admission {
   #cronAt = -Infinity
 
   constructor (readonly group: GroupHandle, private readonly init: AdmissionInit) {
-    const { clock, counters, isLeading } = init
-    this.#queue = new WorkQueue({ clock, counters, window: WINDOW, isClosed: () => !isLeading(), lagMs: () => group.lastApplyLagMs })
+    const { clock, counters, kv, isLeading } = init
+    const limits = kv ? { window: WINDOW, lagMs: () => group.lastApplyLagMs } : { window: MACHINE_WINDOW }
+    this.#queue = new WorkQueue({ clock, counters, isClosed: () => !isLeading(), ...limits })
   }
 
   /** Calls `append` when it is the write's turn, with the rest of `waitMs`. If there is room, that is before this returns. */
-  run (write: PendingWrite, { kv, origin = '', waitMs }: AdmissionRequest, append: (ms: number) => Promise<Proposed>): Promise<Proposed> {
-    const { clock, maxBytes } = this.init
+  run (write: PendingWrite, { origin = '', waitMs }: AdmissionRequest, append: (ms: number) => Promise<Proposed>): Promise<Proposed> {
+    const { clock, kv, maxBytes } = this.init
     const { work, priority } = kv ? totalLoad(write.commands, loadOfCommand) : loadOfMachineCommand(write.bytes)
     const caller = priority === 'cron' ? `${origin} cron` : origin
     if (priority === 'cron') this.#cronAt = clock.now()

@@ -184,8 +184,8 @@ export class MemberOperations {
     const { member, membership: { commandSets }, node } = this.init
     const noSpace = node.space?.reports.refusal(group)
     if (!kv && noSpace !== undefined) throw noSpace
-    const admission = this.#admissionOf(group)
-    const request = { kv, origin, waitMs }
+    const admission = this.#admissionOf(group, kv)
+    const request = { origin, waitMs }
     if (!kv) return await admission.run(write, request, ms => append(group, write.bytes, ms))
 
     const entries = this.#entriesOf(group)
@@ -212,11 +212,11 @@ export class MemberOperations {
       .check(({ decoded }) => takesSpace(decoded) && this.#allowance?.admits(decoded) !== true ? noSpace : undefined)
   }
 
-  #admissionOf (group: GroupHandle): Admission {
+  #admissionOf (group: GroupHandle, kv: boolean): Admission {
     if (this.#admission?.group === group) return this.#admission
     const { member, node: { clock }, options: { limits } } = this.init
     const isLeading = (): boolean => member.leading && member.group === group
-    return this.#admission = new Admission(group, { clock, isLeading, counters: this.counters, maxBytes: limits.uncommitted })
+    return this.#admission = new Admission(group, { clock, kv, isLeading, counters: this.counters, maxBytes: limits.uncommitted })
   }
 
   #entriesOf (group: GroupHandle): SharedEntries {

@@ -20,8 +20,8 @@ function leader (maxBytes = Infinity) {
   const clock = new ManualClock()
   const state = { isLeading: true, freeAt: 0, log: [] as string[], counters: { waitingCalls: 0, refusedCalls: 0 } }
   const group = { namespace: '/raft/t', lastApplyLagMs: Infinity } as GroupHandle
-  const admission = new Admission(group, { clock, maxBytes, counters: state.counters, isLeading: () => state.isLeading })
-  const write = async (origin: string, bytes: Uint8Array, name = origin) => await admission.run(PendingWrite.of(bytes), { kv: true, origin, waitMs: 5_000 }, async () => {
+  const admission = new Admission(group, { clock, kv: true, maxBytes, counters: state.counters, isLeading: () => state.isLeading })
+  const write = async (origin: string, bytes: Uint8Array, name = origin) => await admission.run(PendingWrite.of(bytes), { origin, waitMs: 5_000 }, async () => {
     if (!state.isLeading) throw new NotLeaderError('no')
     state.log.push(name)
     state.freeAt = Math.max(state.freeAt, clock.now()) + 100
@@ -92,6 +92,18 @@ describe('the admission of a leader', () => {
     const other = flood('b', 1)
     await clock.advance(500)
     expect(await other).toEqual(['done'])
+  })
+
+  it('keeps the batches of a machine large whose calls have a fixed cost', async () => {
+    const clock = new ManualClock()
+    const group = { lastApplyLagMs: 200 } as GroupHandle
+    const admission = new Admission(group, { clock, kv: false, maxBytes: Infinity, counters: { waitingCalls: 0, refusedCalls: 0 }, isLeading: () => true })
+    const ends = Promise.all(Array.from({ length: 1_000 }, async () => await admission.run(PendingWrite.of(release), { waitMs: 5_000 }, async () => {
+      await new Promise<void>(resolve => clock.setTimer(200, resolve))
+      return { index: 1, result: release }
+    })))
+    await clock.advance(6_000)
+    expect(await ends).toHaveLength(1_000)
   })
 
   it('gives its writes back when it stops leading', async () => {
