@@ -59,7 +59,9 @@ export function describeTemporary (error: unknown): { name: string, message: str
 
 /** Returns the response for an error. `report` gets errors that nobody expected; clients do not see their messages. */
 export function errorResponse (error: unknown, report: (error: unknown) => void): Reply {
-  if (error instanceof HttpError) return respond(error.status, error.name, error.message, undefined, error.headers)
+  if (error instanceof HttpError) {
+    return respond(error.status, error.name, error.message, error.name === BusyError.name ? 'refused' : undefined, error.headers)
+  }
   if (error instanceof ZodError) return respond(400, InvalidArgumentError.name, describeIssues(error))
   const status = statusOf(error)
   if (status === undefined && !(error instanceof RaftMeshError)) {

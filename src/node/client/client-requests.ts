@@ -285,9 +285,9 @@ export class ClientRequests {
       if (at !== undefined && error instanceof RequestLostError) this.#finder.search(at)
       if (anyone === 'same' && signal?.aborted !== true) this.routing.pickAnother()
       if (error instanceof BusyError && waitMs > 0) await this.#backOff(peer, remainingMs, signal)
-      // A write that may have been done before the deletion keeps its outcome.
+      // A write that may have been done before the deletion or the close keeps its outcome.
       const mayBeDone = error instanceof RequestLostError || (error instanceof RaftMeshError && error.outcome === 'unknown')
-      if (!mayBeDone || this.#closing.signal.aborted) this.#checkOpen()
+      if (!mayBeDone || (!write && this.#closing.signal.aborted)) this.#checkOpen()
       throw options.explain?.(error, peer) ?? error
     }
   }

@@ -25,11 +25,13 @@ const KEYS_WINDOW: WindowLimits = { least: 256, first: 2_048, most: 16_384, dela
 /** Unanswered queries of one other type. The first window has as many as a member reads pages for one peer at a time. */
 const QUERIES_WINDOW: WindowLimits = { least: 36, first: 144, most: 4_608, delayMs: 100 }
 
+const atPeer = (kind: string, peer: AskOptions['peer']): string => peer === undefined ? kind : `${kind} ${String(peer)}`
+
 /**
  * Sends the reads of single keys of a turn together, which needs one read index. Reads with different options do not share a request.
  *
- * Queries wait in one backlog for each type and consistency, so that a stale read does not wait for one that needs a leader. Renewals and
- * long polls never wait.
+ * Queries wait in one backlog for each type, consistency and chosen peer, so that none waits for a leader or a peer that it does not
+ * need. Renewals and long polls never wait.
  */
 export class GatheredReads {
   readonly #keys: Partial<Record<string, Gatherer<Uint8Array, Shared, Answer<'row'>>>> = {}
@@ -41,12 +43,12 @@ export class GatheredReads {
     this.context.engine?.noteCall()
     if (query.type === 'row') return this.#askRow(query as Query<'row'>, options) as Promise<Answer<K>>
     if (query.type === 'keepAlive' || ('waitMs' in query && query.waitMs > 0)) return this.send(query, options)
-    const kind = 'consistency' in query ? `${query.type} ${query.consistency}` : query.type
+    const kind = atPeer('consistency' in query ? `${query.type} ${query.consistency}` : query.type, options.peer)
     return (this.#queries[kind] ??= new SingleRequests(this.context, QUERIES_WINDOW)).run(limits => this.send(query, limits), options)
   }
 
   #askRow ({ key, consistency, maxAge }: Query<'row'>, { signal, timeoutMs, peer }: AskOptions): Promise<Answer<'row'>> {
-    const gatherer = this.#keys[consistency] ??= new Gatherer({
+    const gatherer = this.#keys[atPeer(consistency, peer)] ??= new Gatherer({
       dispatcher: new Backlog<Uint8Array, Shared>(this.context, { window: KEYS_WINDOW, loadOf: () => ONE_UNIT }),
       clock: this.context.clock,
       maxCalls: MAX_KEYS,

@@ -369,6 +369,14 @@ describe('Client', () => {
     expect(asked.map(({ timeoutMs, body }) => [timeoutMs, body.changes?.waitMs])).toEqual([[70_000, 10_000], [70_000, 10_000]])
   })
 
+  it('does not call a write refused that was sent before close()', async () => {
+    const { clock, client } = setup(new Map([[a, ['silence']]]))
+    const ended = client.set('k', 'v').catch((error: unknown) => error)
+    await clock.advance(10)
+    await client.close()
+    expect(await run(clock, ended)).toMatchObject({ outcome: 'unknown' })
+  })
+
   it('refuses requests after close(), and ends waiting ones', async () => {
     const { clock, client } = setup(new Map())
     const waiting = client.get('k')

@@ -148,7 +148,7 @@ describe('the backlog of a handle', () => {
     expect(state.sent).toHaveLength(101)
   })
 
-  it('holds back reads too, but no renewal and no stale read behind them', async () => {
+  it('holds back reads too, but no renewal, stale read or read at another peer behind them', async () => {
     const clock = new ManualClock()
     const sent: string[] = []
     const reads = new GatheredReads(backlogContext(clock), async ({ type }) => await new Promise<never>(() => { sent.push(type) }))
@@ -158,8 +158,9 @@ describe('the backlog of a handle', () => {
     await clock.advance(0)
     expect(sent.splice(0).length).toBeLessThan(60)
     void reads.ask({ type: 'keepAlive', leases: [1] })
+    void reads.ask({ type: 'leaseStatus', lease: 1 }, { peer: 'other' })
     void reads.ask({ type: 'row', key, consistency: 'stale', maxAge: 0 })
     await clock.advance(0)
-    expect(sent).toEqual(['keepAlive', 'row'])
+    expect(sent).toEqual(['keepAlive', 'leaseStatus', 'row'])
   })
 })
