@@ -17,7 +17,7 @@ export type Priority = 'plain' | 'ending' | 'cron'
 /** `work` is a rough estimate, in units of a small `set`. The windows measure how long a unit takes. */
 export interface Load { readonly work: number, readonly priority: Priority }
 
-const BYTES_PER_UNIT = 2_048
+const BYTES_PER_UNIT = 4_096
 /** Work of a command that changes several rows, such as a push. */
 const ITEM_WORK = 4
 /** Work of an operation on a range of unknown size. */
