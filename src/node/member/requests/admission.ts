@@ -16,8 +16,8 @@ const WINDOW: WindowLimits = { least: 64, first: 512, most: 65_536, delayMs: 80,
 const MACHINE_WINDOW: WindowLimits = { least: 256, first: 1_024, most: 65_536, delayMs: 500 }
 /** While so many commands wait, a caller that has one of them gets no more in. */
 export const MAX_ADMISSION_CALLS = 250_000
-/** A write with more work than senders put into a bundle is followed by a pause, if cron has written recently. */
-const BULK_WORK = 5_000
+/** A slow write with this much work, such as 500 pushes, is followed by a pause, if cron has written recently. */
+const BULK_WORK = 2_000
 const RECENT_CRON_MS = 3_000
 
 export interface AdmissionInit {
