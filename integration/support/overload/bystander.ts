@@ -3,11 +3,11 @@ import type { Clock } from '../../../src/base/async/clock.js'
 import type { Client } from '../../../src/index.js'
 
 export interface BystanderOptions {
-  /** Of its lock, queue, cron job and key. */
+  /** Name of its lock, queue, cron job and key. */
   readonly name: string
-  /** For the lock, in ms. Default: that of the library. */
+  /** Time to live of the lock, in ms. Default: that of the library. */
   readonly ttl?: number
-  /** For the job, in ms. Default: that of the library. */
+  /** Visibility timeout of the job, in ms. Default: that of the library. */
   readonly visibility?: number
   /** Interval of the cron job. It must divide 60. Default: 1. */
   readonly tickSeconds?: number
