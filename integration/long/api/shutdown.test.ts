@@ -83,6 +83,27 @@ describe.each(['member', 'client'])('the shutdown of a %s', kind => {
     expect(await other.cron.history('job')).toMatchObject([{ error: expect.stringContaining('shuts down') as string }])
   }, 60_000)
 
+  it('acknowledges a job and frees a lock behind a burst that does not fit into the grace time', async () => {
+    await using nodes = await LocalNodes.start([])
+    const { node, own, other } = await begin(nodes)
+    const made = defer<Promise<Array<PromiseSettledResult<unknown>>>>()
+    await other.queue('q').push('job')
+    await own.election('boss').campaign('me', { ttl: '5m' })
+    let ending: Promise<unknown> | undefined
+    const queue = own.queue('burst')
+    const consuming = own.queue('q').consume(() => {
+      made.resolve(Promise.allSettled(Array.from({ length: 150_000 }, () => queue.push('item'))))
+      ending = node.shutdown({ grace: 0 })
+    }, { visibility: '5m' })
+    const refusals = (await made.promise).filter(end => end.status === 'rejected').map(({ reason }) => reason as Error)
+    await Promise.all([ending, consuming])
+
+    expect(await other.queue('q').length()).toEqual({ ready: 0, taken: 0, dead: 0 })
+    await other.election('boss').campaign('next', { wait: 0 })
+    expect([...new Set(refusals)]).toContainEqual(expect.objectContaining({ name: 'ClosedError', message: expect.stringContaining('grace') as string }))
+    expect((await other.queue('burst').length()).ready).toBe(150_000 - refusals.length)
+  }, 60_000)
+
   it('keeps the item and the lock of a handler that ignores its signal', async () => {
     await using nodes = await LocalNodes.start([])
     const { node, own, other } = await begin(nodes)

@@ -24,6 +24,8 @@ export class Fifo<T> {
     return item
   }
 
+  * [Symbol.iterator] (): Iterator<T> { for (let i = this.#head; i < this.#items.length; i++) yield this.#items[i] as T }
+
   /** Removes and returns all items, in order. */
   drain (): T[] {
     const items = this.#head === 0 ? this.#items : this.#items.slice(this.#head)

@@ -32,6 +32,8 @@ export interface WorkQueueInit {
   readonly isClosed: () => boolean
   /** True: the work in flight may be stuck on a path that later work would not take. So one task starts after each stall. */
   readonly probes?: () => boolean
+  /** True: the waiting tasks that are not urgent count as overdue. It is asked ten times a second. */
+  readonly hurries?: () => boolean
   /** Returns the part of the latest latency that is known to come from load, in ms. */
   readonly lagMs?: () => number
 }
@@ -88,7 +90,9 @@ export class WorkQueue {
   }
 
   /** Starts nothing until the work in flight has ended or stalls. Call it when later tasks will take a shorter path than earlier ones. */
-  drain (): void { this.#isDraining = !this.window.isEmpty }
+  drain (): void { this.#isDraining = !this.#isIdle }
+
+  get #isIdle (): boolean { return this.window.isEmpty && this.#laneWork === 0 }
 
   get #hasRoom (): boolean { return this.window.hasRoom && !this.#isDraining }
 
@@ -103,15 +107,22 @@ export class WorkQueue {
     task.start(isServed => {
       this.window.leave(flight)
       if (isServed) this.window.adapt(flight, this.#movedAt = clock.now(), lagMs?.() ?? 0, this.#waiting.calls > 0)
-      if (this.window.isEmpty) this.#isDraining = false
-      this.#fillWindow()
+      this.#afterEnd()
     })
   }
 
   #startInLane (task: Task): void {
     const { work } = task
     this.#laneWork += work
-    task.start(() => { this.#laneWork -= work })
+    task.start(() => {
+      this.#laneWork -= work
+      if (this.#isDraining) this.#afterEnd()
+    })
+  }
+
+  #afterEnd (): void {
+    if (this.#isIdle) this.#isDraining = false
+    this.#fillWindow()
   }
 
   #enqueue (task: Task): () => void {
@@ -180,6 +191,11 @@ export class WorkQueue {
     }
   }
 
+  #hurry (line: Line): void {
+    for (const place of line.places) if (place.task?.isUrgent === false) this.#expire(line, place)
+    this.#startUrgent(line)
+  }
+
   #fillWindow (): void { while (this.#lines.size > 0 && (this.init.isClosed() || (this.#hasRoom && this.#keepsPace()))) this.#startNext() }
 
   /**
@@ -223,6 +239,7 @@ export class WorkQueue {
   #checkLater (): void {
     this.#deadlines?.add(CHECK_MS, () => {
       this.#checkLater()
+      if (this.init.hurries?.() === true) for (const line of this.#lines.values()) this.#hurry(line)
       const isStalled = this.init.clock.now() - this.#movedAt >= STALL_MS && this.init.probes?.() === true
       if (isStalled) this.#isDraining = false
       if (isStalled || this.#waiting.calls === 0) this.#startNext()

@@ -104,6 +104,8 @@ export interface ClientRequestOptions extends AbortOptions {
   readonly attemptMs?: number
   /** For a renewal: the client avoids a member that has not responded after this many ms, but accepts its response until the timeout. */
   readonly overdueMs?: number
+  /** See `RetryOptions.failsIfBusy`. */
+  readonly failsIfBusy?: boolean
   /** Sends the request only to this peer. */
   readonly at?: PeerId | Multiaddr
   /** Called with the error of each attempt that fails. */
@@ -200,11 +202,12 @@ export class ClientRequests {
     this.#mustCheckMembers = false
   }
 
-  #retry<T> (what: string, attempt: Attempt<T>, timeoutMs: number, { signal, write = false, at }: ClientRequestOptions): Promise<T> {
+  #retry<T> (what: string, attempt: Attempt<T>, timeoutMs: number, options: ClientRequestOptions): Promise<T> {
+    const { signal, write = false, at, failsIfBusy } = options
     const { clock, random, namespace } = this.init
     const report = (): string => this.routing.report()
     const where = at === undefined ? namespace : `${namespace} at peer ${peerOfAddress(at).toString()}`
-    return retryRequest(attempt, { clock, random, signal, timeoutMs, what: `${what} in ${where}`, write, report })
+    return retryRequest(attempt, { clock, random, signal, timeoutMs, what: `${what} in ${where}`, write, report, failsIfBusy })
   }
 
   /**

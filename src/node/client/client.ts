@@ -85,6 +85,7 @@ export class Client extends KvHandle implements ClientApi {
     }
     const backlog: BacklogContext = {
       clock,
+      work,
       namespace: this.namespace,
       requestMs: init.options.requestMs,
       counters: init.counters ?? { waitingCalls: 0, refusedCalls: 0 },
@@ -164,6 +165,7 @@ export class Client extends KvHandle implements ClientApi {
         signal: options?.signal,
         timeoutMs: options?.timeoutMs,
         overdueMs: options?.overdueMs,
+        failsIfBusy: options?.failsIfBusy,
         at: this.#chosen(options?.peer),
         // Messages carry no id, so a retry could deliver this one twice.
         write: query.type === 'publish',

@@ -1,6 +1,6 @@
 import { Fifo } from '../../base/async/fifo.js'
 import { WorkQueue } from '../../base/load/work-queue.js'
-import { BusyError } from '../../errors.js'
+import { BusyError, ClosedError } from '../../errors.js'
 import { QUEUED_PART } from '../protocol/requests.js'
 import { ROUND_WORK, totalLoad } from '../protocol/write-load.js'
 import { WaitingAborts } from './waiting-aborts.js'
@@ -12,6 +12,8 @@ import type { Load } from '../protocol/write-load.js'
 
 /** While so many calls or bytes of earlier turns wait, new calls are refused. */
 export const MAX_WAITING = { calls: 500_000, bytes: 512 << 20 }
+/** The same for calls with a priority, as a multiple. */
+const URGENT_WAITING = 2
 /** From this backlog on, a new call is refused at once if the measured rate gives it no chance. That keeps a flood out of memory. */
 const FORECAST = { work: 32_768, afterMs: 1_000 }
 /** Time that a call must have left when it is sent, unless that is more than half of its timeout: ms, and multiples of the latency. */
@@ -33,6 +35,8 @@ export interface BacklogContext {
   readonly counters: LoadCounters
   /** See `Engine.noteCall`. */
   readonly engine?: { noteCall: () => void } | undefined
+  /** `isClosed`: the node shuts down, and its grace time is over. */
+  readonly work?: { readonly isClosed: boolean } | undefined
   readonly isClosed: () => boolean
   /** True while calls wait for a group that is forming. That time does not count towards their timeout. */
   readonly isForming?: () => boolean
@@ -64,10 +68,14 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
   #servedAt = -Infinity
   /** Latest time at which the group was seen to be forming. */
   #formingAt = -Infinity
+  /** The newest call that ends a job or a lease, while it waits. */
+  #lastEnding: GatheredCall<I> | undefined
 
   constructor (private readonly context: BacklogContext, private readonly init: BacklogInit<I>) {
     const { clock, counters, isClosed } = context
-    this.#queue = new WorkQueue({ clock, counters, isClosed, window: init.window, probes: () => !this.#noteForming() })
+    this.#queue = new WorkQueue({
+      clock, counters, isClosed, window: init.window, probes: () => !this.#noteForming(), hurries: () => this.#hurries
+    })
   }
 
   /** See {@link WorkQueue.drain}. */
@@ -81,16 +89,17 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
     let refusal: Error | undefined
     for (const { options, calls: all } of groups) {
       const isHopeless = expectedMs > this.#timeoutOf(options) * QUEUED_PART
-      if (isHopeless) this.#reject(all.filter(this.#isPlain), refusal ??= this.#overloaded(this.#backlogSince))
-      const wanted = isHopeless ? all.filter(call => !this.#isPlain(call)) : all
+      const isRefused = this.#isFull(URGENT_WAITING) ? () => true : this.#isPlain
+      if (isHopeless) this.#reject(all.filter(isRefused), refusal ??= this.#overloaded(this.#backlogSince))
+      const wanted = isHopeless ? all.filter(call => !isRefused(call)) : all
       for (const calls of isWhole ? [wanted] : this.#partsOf(wanted)) this.#add({ options, calls, madeAt, send })
     }
   }
 
   /** Returns how long a new call would wait, if the backlog is large enough to tell. Infinity: there is no room. */
   #expectedWaitMs (now: number): number {
-    const { work, calls, bytes } = this.#queue.waiting
-    if (calls >= MAX_WAITING.calls || bytes >= MAX_WAITING.bytes) return Infinity
+    const { work, calls } = this.#queue.waiting
+    if (this.#isFull(1)) return Infinity
     if (calls === 0) {
       this.#backlogSince = now
       this.#sentWork = 0
@@ -98,6 +107,14 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
     const ms = now - Math.max(this.#backlogSince, this.#formingAt)
     return work < FORECAST.work || ms < FORECAST.afterMs ? 0 : ms * work / Math.max(this.#sentWork, this.#queue.window.size)
   }
+
+  #isFull (factor: number): boolean {
+    const { calls, bytes } = this.#queue.waiting
+    return calls >= factor * MAX_WAITING.calls || bytes >= factor * MAX_WAITING.bytes
+  }
+
+  /** An acknowledgement or release may not overtake earlier calls. So those are refused when a shutdown has no more time for them. */
+  get #hurries (): boolean { return this.context.work?.isClosed === true && this.#lastEnding !== undefined }
 
   * #partsOf (calls: ReadonlyArray<GatheredCall<I>>): Generator<ReadonlyArray<GatheredCall<I>>> {
     for (let from = 0, to = 0; from < calls.length; from = to) {
@@ -109,7 +126,18 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
 
   #add (request: Request<I, K>): void {
     const withdraw = this.#queue.add(this.#taskOf(request, !this.#queue.isFree))
-    if (withdraw !== undefined) (this.#aborts ??= new WaitingAborts()).watch(request.calls, withdraw)
+    if (withdraw === undefined) return
+    this.#lastEnding = request.calls.findLast(({ input }) => this.init.loadOf(input).priority === 'ending') ?? this.#lastEnding
+    this.#aborts ??= new WaitingAborts()
+    this.#aborts.watch(request.calls, () => {
+      this.#endWait(request.calls)
+      withdraw()
+    })
+  }
+
+  #endWait (calls: ReadonlyArray<GatheredCall<I>>): void {
+    this.#aborts?.forget(calls)
+    if (this.#lastEnding !== undefined && calls.includes(this.#lastEnding)) this.#lastEnding = undefined
   }
 
   #taskOf (request: Request<I, K>, mayWait: boolean): Task {
@@ -128,7 +156,7 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
       bytes: mayWait ? calls.reduce((sum, { size }) => sum + size, 0) : 0,
       waitMs: mayWait ? this.#leftOf(request) - reserveMs : 0,
       start: end => {
-        if (mayWait) this.#aborts?.forget(calls)
+        if (mayWait) this.#endWait(calls)
         this.#sentWork += work + ROUND_WORK
         const isLate = mayWait && !this.#noteForming()
         void send(isLate ? { calls, options: { ...options, timeoutMs: this.#leftOf(request) } } : request).then(isServed => {
@@ -136,7 +164,10 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
           end(isServed)
         })
       },
-      onOverdue: () => this.#leftOf(request) > reserveMs + 1 ? this.#taskOf(request, true) : this.#shed(request, isUrgent)
+      onOverdue: () => {
+        const hasTime = this.#leftOf(request) > reserveMs + 1 && (isUrgent || !this.#hurries)
+        return hasTime ? this.#taskOf(request, true) : this.#shed(request, isUrgent)
+      }
     }
   }
 
@@ -144,8 +175,9 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
   #shed (request: Request<I, K>, isLastChance: boolean): Task | undefined {
     const kept = isLastChance ? [] : request.calls.filter(call => !this.#isPlain(call))
     const calls = kept.length === 0 ? request.calls : request.calls.filter(this.#isPlain)
-    this.#aborts?.forget(calls)
-    this.#refusals.push({ calls, error: this.#refusals.last?.error ?? this.#overloaded(request.madeAt) })
+    const error = this.#refusals.last?.error ?? (this.#hurries ? this.#outOfGrace() : this.#overloaded(request.madeAt))
+    this.#endWait(calls)
+    this.#refusals.push({ calls, error })
     if (this.#refusals.length === 1) this.#refuseSoon()
     return kept.length === 0 ? undefined : this.#taskOf({ ...request, calls: kept }, true)
   }
@@ -179,6 +211,11 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
     const why = whyUnserved()
     return new BusyError(`${namespace} is overloaded or out of reach: it has not answered the earlier calls of this process` +
       `${why === '' ? '' : ` (${why})`}. This call was not sent. Try again after a pause`)
+  }
+
+  #outOfGrace (): ClosedError {
+    return new ClosedError(`The node shuts down, and its grace time was too short for the waiting calls to ${this.context.namespace}. ` +
+      'This call was not sent. Await such calls before the shutdown, or raise grace')
   }
 
   #noteForming (): boolean {

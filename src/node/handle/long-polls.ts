@@ -1,5 +1,5 @@
 import { TaskLimit } from '../../base/async/task-limit.js'
-import { InvalidArgumentError } from '../../errors.js'
+import { BusyError, InvalidArgumentError } from '../../errors.js'
 import { OLD_WAY_MS } from '../../recipes/shared/newer-command.js'
 import { bytesOfWait, isWait, laterPosition } from '../protocol/queries.js'
 import { SharedWaits } from './shared-waits.js'
@@ -37,7 +37,10 @@ export class LongPolls {
     if (this.#own < OWN_POLLS) {
       this.#own++
       try {
-        return await send(query, options)
+        return await send(query, { ...options, failsIfBusy: true })
+      } catch (error) {
+        // The polls that fill the member's limit come back at once whenever they end, so this one might never get a turn.
+        if (!(error instanceof BusyError)) throw error
       } finally {
         this.#own--
       }

@@ -5,6 +5,7 @@ import { MAX_PAGE, PAGE } from '../handle/kv-operations.js'
 import { LeaseRights } from '../access/lease-rights.js'
 import { checkAnyTopic, checkKey, checkValue } from '../../api/kv-limits.js'
 import { LOST_WORKER_TOPIC } from '../leader/cron-worker-presence.js'
+import { SET_POLL_FACTOR } from '../peers/poll-limit.js'
 import { mayRelay } from '../protocol/leader-call.js'
 import { isWait, queryNames, withoutStaleness } from '../protocol/queries.js'
 import { queryCodecs } from '../protocol/query-codec.js'
@@ -104,7 +105,7 @@ export class MemberQueries {
         return { ...page, rows, ttls: true, index, age: age() }
       })
     },
-    changes: async (query, options, sender) => await this.#polled(sender, async () => await this.#changes(query, options, sender)),
+    changes: async (query, options, sender) => await this.#polled(query, sender, async () => await this.#changes(query, options, sender)),
     keepAlive: async (query, options, sender) => {
       const arrivedAt = this.init.node.clock.now()
       if (sender !== undefined) this.init.workers.serves(sender.by)
@@ -141,7 +142,7 @@ export class MemberQueries {
         return this.init.kv.atLeader.live.publish(query.topic, saying)
       }, true)
     },
-    listen: async (query, options, sender) => await this.#polled(isWait(query) ? sender : undefined, async () => {
+    listen: async (query, options, sender) => await this.#polled(query, isWait(query) ? sender : undefined, async () => {
       checkAnyTopic(query.topic)
       const waitMs = Math.min(query.waitMs, options.timeoutMs * WAITING_PART)
       const signal = options.signal ?? sender?.signal
@@ -156,7 +157,7 @@ export class MemberQueries {
       const here = async (): Promise<Answer<'updateWaits'>> => await this.#updateWaits(query, options, sender)
       return await (query.atLeader ? this.#atLeader(query, queryNames.updateWaits, options, here) : here())
     },
-    pollWaits: async (query, options, sender) => await this.#polled(sender, async () => {
+    pollWaits: async (query, options, sender) => await this.#polled(query, sender, async () => {
       const limits = { ...options, signal: options.signal ?? sender?.signal }
       if (!query.atLeader) return await this.#pollWaits(query, limits, sender)
       const brief = { ...query, waitMs: Math.min(query.waitMs, MAX_WAIT_ELSEWHERE_MS) }
@@ -195,7 +196,7 @@ export class MemberQueries {
     const go = async (): Promise<Answer<K>> => await this.#atLeader(brief, queryNames[query.type], { ...options, timeoutMs },
       async () => await this.#serving[query.type as K](brief, options, sender))
     try {
-      const answer = 'waitMs' in query ? await this.#polled(sender, go) : await go()
+      const answer = 'waitMs' in query ? await this.#polled(query, sender, go) : await go()
       sender?.check()
       return answer
     } catch (error) {
@@ -274,8 +275,8 @@ export class MemberQueries {
    * Limits the queries of each peer that wait here. A forwarded query counts for its caller and not for the member that forwarded it, or
    * one caller could take all places of that member. This node's own program has no limit.
    */
-  async #polled<T> (sender: QuerySender | undefined, run: () => Promise<T>): Promise<T> {
-    return sender === undefined ? await run() : await within(this.init.node.polls, sender, run)
+  async #polled<T> ({ type }: { readonly type: QueryType }, sender: QuerySender | undefined, run: () => Promise<T>): Promise<T> {
+    return sender === undefined ? await run() : await within(this.init.node.polls, sender, run, type === 'pollWaits' ? SET_POLL_FACTOR : 1)
   }
 
   /**
@@ -422,8 +423,8 @@ export class MemberQueries {
   }
 }
 
-async function within<T> (limit: PollLimit, { by }: QuerySender, run: () => Promise<T>): Promise<T> {
-  const leave = limit.enter(by)
+async function within<T> (limit: PollLimit, { by }: QuerySender, run: () => Promise<T>, factor = 1): Promise<T> {
+  const leave = limit.enter(by, 1, factor)
   try {
     return await run()
   } finally {

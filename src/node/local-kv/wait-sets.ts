@@ -2,6 +2,7 @@ import { resolvesWithin } from '../../base/async/deadlines.js'
 import { defer } from '../../base/async/deferred.js'
 import { BusyError, InvalidArgumentError, NotAuthorizedError } from '../../errors.js'
 import { failureOf, responseBytes } from '../../wire/index.js'
+import { SET_WEIGHT } from '../peers/poll-limit.js'
 import { bytesOfWait } from '../protocol/queries.js'
 import { encodeResponse } from '../protocol/query-codec.js'
 import type { Deadline } from '../../base/async/deadlines.js'
@@ -16,8 +17,6 @@ const MAX_ANSWERS = 256
 const MAX_BYTES = 1 << 20
 /** A wait counts once more towards the limit for each so many bytes of its keys. */
 const WAIT_BYTES = 256
-/** A set counts as so many waits. */
-const SET_WEIGHT = 8
 
 const LOST = { answers: [], isLost: true } as const
 

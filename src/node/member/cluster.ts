@@ -163,7 +163,8 @@ export class Cluster extends KvHandle implements ClusterApi {
     const limits = this.#requestOptions(options)
     const timeoutMs = limits.timeoutMs + ('waitMs' in query ? query.waitMs : 0)
     try {
-      return ownAnswer(query.type, await this.host.queries.ask(query, { ...limits, timeoutMs, elsewhere: true }))
+      const answer = await this.host.queries.ask(query, { ...limits, timeoutMs, elsewhere: true, failsIfBusy: options?.failsIfBusy })
+      return ownAnswer(query.type, answer)
     } catch (error) {
       // This node was removed while the query waited, or the query has found damage.
       const isOut = error instanceof NotMemberError || (this.#member.isGuest && damageIn(error) !== undefined)
@@ -403,8 +404,9 @@ export class Cluster extends KvHandle implements ClusterApi {
   }
 
   get #backlogContext (): BacklogContext {
-    const { namespace, host: { member, node: { clock, engine }, operations: { counters }, options: { requestMs } } } = this
-    return { namespace, clock, engine, requestMs, counters, isClosed: () => member.isStopping, whyUnserved: () => this.#whyLeaderless() }
+    const { namespace, host: { member, node: { clock, engine, work }, operations: { counters }, options: { requestMs } } } = this
+    const whyUnserved = (): string => this.#whyLeaderless()
+    return { namespace, clock, engine, work, requestMs, counters, whyUnserved, isClosed: () => member.isStopping }
   }
 
   #whyLeaderless (): string { return this.#member.leader === undefined ? this.#member.leaderless().message : '' }

@@ -5,6 +5,10 @@ const ALL = 8
 
 /** A peer may have this many times as many shared waits as long polls. */
 export const WAITS_PER_POLL = 64
+/** A set of waits counts as so many waits. */
+export const SET_WEIGHT = 8
+/** The polls of sets may exceed the limit of long polls by this factor, which leaves room for one poll of each set. */
+export const SET_POLL_FACTOR = 1 + WAITS_PER_POLL / SET_WEIGHT
 
 /** Descriptions of the limited requests, for error messages. */
 const POLLS = 'wait on this node for a change or a message'
@@ -26,13 +30,13 @@ export class PollLimit {
   get refused (): number { return this.#refused }
 
   /**
-   * Counts a request of a peer, `weight` times. Returns a function to call when the request has ended.
+   * Counts a request of a peer, `weight` times. `factor` multiplies the limits for it. Returns a function to call when it has ended.
    *
    * @throws BusyError if there are too many
    */
-  enter (peer: string, weight = 1): () => void {
+  enter (peer: string, weight = 1, factor = 1): () => void {
     const waiting = this.#peers.get(peer) ?? 0
-    if (waiting + weight > this.perPeer || this.#waiting + weight > ALL * this.perPeer) {
+    if (waiting + weight > factor * this.perPeer || this.#waiting + weight > factor * ALL * this.perPeer) {
       this.#refused++
       throw new BusyError(`${this.#waiting} requests ${this.what}, and ${waiting} of them are yours: ` +
         'use another node, or send fewer at a time')

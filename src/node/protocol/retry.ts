@@ -34,6 +34,8 @@ export interface RetryOptions {
   readonly signal?: AbortSignal
   /** Names the peers that failed and their errors, for the error after the timeout. */
   readonly report?: () => string
+  /** True: a BusyError is thrown at once, because the caller has another way. */
+  readonly failsIfBusy?: boolean
 }
 
 /** Makes one attempt. It gets the time that is left, in ms. It rejects if it fails, and never throws. */
@@ -66,6 +68,7 @@ function retryAfter<T> (firstFailure: unknown, attempt: Attempt<T>, endsAt: numb
       const error = checkAgain(failure, options)
       // A single peer may have the wrong key. If several refuse this node's key, it is wrong here, and waiting does not help.
       if (error instanceof EncryptionKeyError && ++keyless === KEY_TRIES) throw error
+      if (options.failsIfBusy === true && error instanceof BusyError) throw error
       if (options.write && error instanceof BusyError && clock.now() - attemptAt >= timeoutMs * HELD_PART) throw error
       last = error
       const rank = rankOf(error, clock.now() >= endsAt)

@@ -17,7 +17,8 @@ const count = (ends: string[], end: string) => ends.filter(one => one.includes(e
 function handle (requestMs = 10_000) {
   const clock = new ManualClock()
   const state = { freeAt: 0, isClosed: false, isForming: false, sent: [] as string[] }
-  const context = { ...backlogContext(clock), requestMs, isClosed: () => state.isClosed, isForming: () => state.isForming }
+  const work = { isClosed: false }
+  const context = { ...backlogContext(clock), requestMs, work, isClosed: () => state.isClosed, isForming: () => state.isForming }
   const writes = new GatheredWrites({
     ...context,
     send: async (_what, bytes, _kv, { timeoutMs = state.isForming ? Infinity : requestMs }) => {
@@ -33,7 +34,7 @@ function handle (requestMs = 10_000) {
   })
   const call = (command: Uint8Array, options?: ProposeOptions) => writes.propose('a write', command, options).then(() => 'done', (error: Error) => error.message)
   const burst = (length: number, options?: ProposeOptions) => Promise.all(Array.from({ length }, (_, i) => call(push(i), options)))
-  return { clock, state, counters: context.counters, writes, call, burst }
+  return { clock, state, work, counters: context.counters, writes, call, burst }
 }
 
 describe('the backlog of a handle', () => {
@@ -80,6 +81,21 @@ describe('the backlog of a handle', () => {
     await clock.advance(10_000)
     expect(await ends).toEqual(['done', 'done'])
     expect(state.sent.at(-1)).toBe(String(release))
+  })
+
+  it('refuses the writes before a release when the grace time of a shutdown is over, and no others', async () => {
+    const { clock, state, work, burst, call } = handle(600_000)
+    const ends = burst(10_001)
+    const released = call(release)
+    await clock.advance(1_000)
+    work.isClosed = true
+    await clock.advance(2_000)
+    expect(state.sent.at(-1)).toBe(String(release))
+    expect(await released).toBe('done')
+    expect([count(await ends, 'done'), count(await ends, 'grace time')]).toEqual([state.sent.length - 1, 10_002 - state.sent.length])
+    const later = burst(3_000)
+    await clock.advance(4_000)
+    expect(count(await later, 'done')).toBe(3_000)
   })
 
   it('ends a waiting call as soon as it is aborted, and does not send it', async () => {
@@ -146,6 +162,21 @@ describe('the backlog of a handle', () => {
     expect(state.sent).toHaveLength(100)
     await clock.advance(1)
     expect(state.sent).toHaveLength(101)
+  })
+
+  it('lets no write overtake one that has passed the full window', async () => {
+    const { clock, state, writes, burst, call } = handle()
+    void burst(1_024)
+    await clock.advance(0)
+    state.freeAt += 200
+    void call(push(0))
+    await clock.advance(1_030)
+    writes.drain()
+    void call(release)
+    await clock.advance(50)
+    expect(state.sent).toHaveLength(1_025)
+    await clock.advance(200)
+    expect(state.sent).toHaveLength(1_026)
   })
 
   it('holds back reads too, but no renewal, stale read or read at another peer behind them', async () => {

@@ -227,6 +227,16 @@ describe('many watches of one handle', () => {
     group.expectSeen(followers, ['a'])
   }))
 
+  it('all get a turn at members that accept one poll of a peer', inGroup(group => {
+    for (const node of group.members) Object.assign(hostOf(node).node, { polls: new PollLimit(1) })
+    const followers = group.follow(12)
+    for (const n of range(12).reverse()) {
+      group.await('it writes', async () => await group.handle.set(`${n}/key`, 'a'))
+      group.idle(200)
+      expect(followers[n].seen).toEqual(['a'])
+    }
+  }))
+
   it('poll one by one at older members, and back off when those refuse', inGroup(group => {
     for (const node of group.members) Object.assign(hostOf(node).node, { polls: new PollLimit(20) })
     group.intercept = async (body, send) => isForSet(body) ? await Promise.reject(new InvalidArgumentError('unknown request')) : await send()

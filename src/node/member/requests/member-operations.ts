@@ -132,7 +132,7 @@ export class MemberOperations {
     // Only the first member that gets a request repeats it. All others make one attempt, and report its outcome.
     if (forwarded || !forward) return attempt(timeoutMs)
     if (relayed) return attempt(timeoutMs).catch((error: unknown) => { throw refusalOf(error, { what, write, signal }) })
-    return retryRequest(attempt, { clock, random, signal, timeoutMs, what, write })
+    return retryRequest(attempt, { clock, random, signal, timeoutMs, what, write, failsIfBusy: options.failsIfBusy })
   }
 
   /** Writes of the KV that arrive together share a request to the leader, and a log entry. Other commands see the index of their entry. */
