@@ -1,6 +1,7 @@
 import { hasPrefix } from '../../base/bytes.js'
 import { decodeKvCommand, isPlainWrite, MAX_RANGE_DELETE } from '../../machine/index.js'
 import { KvCommandError } from '../../machine/kv/definitions/kv-command.js'
+import { isPush } from '../../machine/kv/definitions/queue-commands.js'
 import { ROOT } from '../../recipes/cron/rows.js'
 import type { KvCommand, TxnCommand, TxnOp } from '../../machine/kv/commands/kv-types.js'
 import type { PendingCommand } from './pending-write.js'
@@ -43,7 +44,7 @@ export const loadOfMachineCommand = (command: Uint8Array): Load => ({ work: ROUN
 export function loadOfCommand (command: PendingCommand): Load {
   const byteWork = workOfBytes(command.bytes)
   try {
-    const load = isPlainWrite(command.bytes) ? ONE_UNIT : loadOfDecoded(command.decoded, byteWork)
+    const load = isPlainWrite(command.bytes) ? ONE_UNIT : isPush(command.bytes) ? ONE_ITEM : loadOfDecoded(command.decoded, byteWork)
     return byteWork === 0 ? load : { work: load.work + byteWork, priority: load.priority }
   } catch (error) {
     // The checks of the member refuse it, with a better message.

@@ -187,9 +187,15 @@ export class Queue {
   }
 
   /** Adds an item to the end of the queue, or of the items with its priority. Throws BusyError if the queue is full. */
-  async push (value: Value, options: PushOptions = {}): Promise<Pushed> { return await this.#push(value, options) }
+  push (value: Value, options: PushOptions = {}): Promise<Pushed> {
+    try {
+      return this.#push(value, options)
+    } catch (error) {
+      return Promise.reject(error)
+    }
+  }
 
-  /** Not `async`, so that a waiting push keeps only its encoded command in memory. */
+  /** Not `async`, so that a waiting push keeps only its encoded command in memory, and a refusal throws nothing. */
   #push (value: Value, options: PushOptions): Promise<Pushed> {
     checkOptions(options, [...ITEM_OPTIONS, ...WRITE], 'the options of push')
     const write = { signal: options.signal, forward: options.forward }
@@ -426,8 +432,11 @@ export class Queue {
   }
 
   /** Rethrows the error of a push. Finished items can fill a quota while the queue looks empty, so the error then names them. */
-  async #explainRefusal (error: unknown, signal: AbortSignal | undefined): Promise<never> {
-    if (!(error instanceof QuotaExceededError)) throw error
+  #explainRefusal (error: unknown, signal: AbortSignal | undefined): Promise<never> {
+    return error instanceof QuotaExceededError ? this.#explainQuota(error, signal) : Promise.reject(error)
+  }
+
+  async #explainQuota (error: QuotaExceededError, signal: AbortSignal | undefined): Promise<never> {
     const { done = 0 } = await this.counts({ signal }).catch(() => { throw error })
     if (done === 0) throw error
     throw new QuotaExceededError(`${error.message}. Queue ${this.name} keeps ${done} finished item${done === 1 ? '' : 's'}: ` +

@@ -38,6 +38,12 @@ function ofQueue<C extends QueueCommand> ({ uses: usesMore, isValid, run, ...fac
 /** The facts of a command that only moves or deletes what a queue has. */
 const TIDIES = { needsTime: false, takesSpace: false, obeysQuota: false, grantsLease: false } as const
 
+const PUSH = 16
+const PUSH_ID = 17
+
+/** Returns whether an encoded command is a single push. */
+export const isPush = (bytes: Uint8Array): boolean => bytes[0] === PUSH || bytes[0] === PUSH_ID
+
 const isNewQueue = ({ queue }: QueueCommand, view: View): boolean => view.rowMetadata(queueKeys(queue).counters) === undefined
 const isCount = (count: number): boolean => count >= 1 && count <= MAX_QUEUE_ITEMS
 
@@ -53,10 +59,11 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
       if (id !== undefined) uses.itemId(id)
       uses.value(value)
     },
-    write: (out, { queue, id, value }) => (id === undefined ? out.byte(16).text(queue) : out.byte(17).text(queue).bytes(id)).raw(value),
+    write: (out, { queue, id, value }) =>
+      (id === undefined ? out.byte(PUSH).text(queue) : out.byte(PUSH_ID).text(queue).bytes(id)).raw(value),
     read: {
-      16: input => ({ type: 'queue-push', queue: readName(input), value: input.rest() }),
-      17: input => ({ type: 'queue-push', queue: readName(input), id: input.bytes(), value: input.rest() })
+      [PUSH]: input => ({ type: 'queue-push', queue: readName(input), value: input.rest() }),
+      [PUSH_ID]: input => ({ type: 'queue-push', queue: readName(input), id: input.bytes(), value: input.rest() })
     },
     isValid: ({ id }) => id === undefined || isItemId(id),
     run: (queue, command) => queue.push(command)
