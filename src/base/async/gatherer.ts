@@ -4,8 +4,13 @@ export interface GathererInit<I, K, O> {
   /** Limits of one group. A single larger call is sent alone. */
   readonly maxCalls: number
   readonly maxBytes: number
-  /** Sends a group of calls. Resolves with a result or an error for each, in order. If it rejects, all of them fail with its error. */
-  readonly send: (inputs: readonly I[], options: K, signal: AbortSignal | undefined) => Promise<ReadonlyArray<O | Error>>
+  /**
+   * Sends a group of calls. Resolves with a result or an error for each, in order. If it rejects, all of them fail with its error. It may
+   * pass the first results to `settle`, and then deals only with the other calls.
+   */
+  readonly send: (
+    inputs: readonly I[], options: K, signal: AbortSignal | undefined, settle: (outputs: ReadonlyArray<O | Error>) => void
+  ) => Promise<ReadonlyArray<O | Error>>
   /** Returns the error for a caller that has given up a call that was sent. */
   readonly givenUp: (input: I, reason: unknown) => unknown
   /** Default: the groups of a turn are sent at once. */
@@ -37,12 +42,21 @@ export interface CallOptions<K> {
   readonly signal?: AbortSignal | undefined
 }
 
+const ignore = (): void => {}
+
 /** A call of one caller. It is itself the listener of its abort signal, so that a call costs no closure. */
 class Call<I, K, O> implements GatheredCall<I> {
   constructor (
-    readonly input: I, readonly size: number, readonly signal: AbortSignal | undefined, readonly resolve: (output: O) => void,
-    readonly reject: (reason: unknown) => void, private readonly givenUp: GathererInit<I, K, O>['givenUp']
+    readonly input: I, readonly size: number, readonly signal: AbortSignal | undefined, private resolve: (output: O) => void,
+    public reject: (reason: unknown) => void, private readonly givenUp: GathererInit<I, K, O>['givenUp']
   ) {}
+
+  settle (output: O | Error): void {
+    if (output instanceof Error) this.reject(output)
+    else this.resolve(output)
+    // Both functions keep the result in memory, and the other calls of the group may take long.
+    this.resolve = this.reject = ignore
+  }
 
   handleEvent (): void { this.reject(this.givenUp(this.input, this.signal?.reason)) }
 }
@@ -96,14 +110,13 @@ export class Gatherer<I, K, O> {
     if (calls.length === 0) return false
     const shared = calls.every(({ signal }) => signal === calls[0].signal)
     if (!shared) for (const call of calls) call.signal?.addEventListener('abort', call)
+    let settled = 0
+    const settle = (outputs: ReadonlyArray<O | Error>): void => { for (const output of outputs) calls[settled++].settle(output) }
     try {
-      const outputs = await this.init.send(calls.map(({ input }) => input), options, shared ? calls[0].signal : undefined)
-      if (outputs.length !== calls.length) throw new Error(`${calls.length} calls were sent together, and ${outputs.length} have a result`)
-      for (let i = 0; i < calls.length; i++) {
-        const output = outputs[i]
-        if (output instanceof Error) calls[i].reject(output)
-        else calls[i].resolve(output)
-      }
+      const outputs = await this.init.send(calls.map(({ input }) => input), options, shared ? calls[0].signal : undefined, settle)
+      const count = settled + outputs.length
+      if (count !== calls.length) throw new Error(`${calls.length} calls were sent together, and ${count} have a result`)
+      settle(outputs)
       return true
     } catch (error) {
       for (const { reject } of calls) reject(error)

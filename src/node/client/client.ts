@@ -95,7 +95,7 @@ export class Client extends KvHandle implements ClientApi {
       whyUnserved: () => routing.report()
     }
     this.#writes = new GatheredWrites({ ...backlog, send: (...write) => this.send(...write), onBundle: freeWhenWritten })
-    this.#reads = new GatheredReads(backlog, (query, options) => this.#ask(query, options))
+    this.#reads = new GatheredReads(backlog, (query, options) => this.#ask(query, options), options => this.#barrier(options))
   }
 
   get clusterId (): string | undefined {
@@ -195,6 +195,11 @@ export class Client extends KvHandle implements ClientApi {
 
   async barrier (options?: CallOptions): Promise<number> {
     warnOfIgnored(options, 'barrier', CALL_OPTIONS)
+    this.context.signal.throwIfAborted()
+    return await this.#reads.barrier(options ?? undefined)
+  }
+
+  async #barrier (options: AskOptions): Promise<number> {
     const { index, revision = 0 } = await this.#requests.request('barrier', { barrier: {} },
       (response, peer) => requireField(response.index, 'an index', peer), this.#route(options))
     this.#barrierRevision = Math.max(this.#barrierRevision, revision)

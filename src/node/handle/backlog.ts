@@ -81,6 +81,9 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
   /** See {@link WorkQueue.drain}. */
   drain (): void { this.#queue.drain() }
 
+  /** Call it when a part of a request is answered. */
+  noteServed (): void { this.#servedAt = this.context.clock.now() }
+
   dispatch (groups: ReadonlyArray<Group<I, K>>, send: SendGroup<I, K>): void {
     const madeAt = this.context.clock.now()
     const expectedMs = this.#expectedWaitMs(madeAt)
@@ -160,7 +163,7 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
         this.#sentWork += work + ROUND_WORK
         const isLate = mayWait && !this.#noteForming()
         void send(isLate ? { calls, options: { ...options, timeoutMs: this.#leftOf(request) } } : request).then(isServed => {
-          if (isServed) this.#servedAt = this.context.clock.now()
+          if (isServed) this.noteServed()
           end(isServed)
         })
       },

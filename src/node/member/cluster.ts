@@ -202,7 +202,7 @@ export class Cluster extends KvHandle implements ClusterApi {
   async barrier (options?: AbortOptions): Promise<number> {
     warnOfIgnored(options, 'barrier')
     if (this.#isStarting) await this.#whenStarted(options)
-    const index = await this.host.operations.barrier(this.#requestOptions(options))
+    const index = await this.#reads.barrier(options ?? undefined)
     // The program reads its own state machine next, and that is about to be closed and reset.
     if (this.#member.group === undefined) {
       throw new UnavailableError(`The membership of this node in ${this.namespace} ended during a barrier: try again`)
@@ -400,7 +400,8 @@ export class Cluster extends KvHandle implements ClusterApi {
   }
 
   get #reads (): GatheredReads {
-    return this.#madeReads ??= new GatheredReads(this.#backlogContext, async (query, options) => await this.#ask(query, options))
+    return this.#madeReads ??= new GatheredReads(this.#backlogContext, async (query, options) => await this.#ask(query, options),
+      async options => await this.host.operations.barrier(this.#requestOptions(options)))
   }
 
   get #backlogContext (): BacklogContext {

@@ -182,7 +182,7 @@ describe('the backlog of a handle', () => {
   it('holds back reads too, but no renewal, stale read or read at another peer behind them', async () => {
     const clock = new ManualClock()
     const sent: string[] = []
-    const reads = new GatheredReads(backlogContext(clock), async ({ type }) => await new Promise<never>(() => { sent.push(type) }))
+    const reads = new GatheredReads(backlogContext(clock), async ({ type }) => await new Promise<never>(() => { sent.push(type) }), async () => 0)
     const key = Uint8Array.of(1)
     for (let i = 0; i < 10_000; i++) void reads.ask({ type: 'row', key, consistency: 'linearizable', maxAge: 0 })
     for (let i = 0; i < 1_000; i++) void reads.ask({ type: 'leaseStatus', lease: 1 })
@@ -193,5 +193,40 @@ describe('the backlog of a handle', () => {
     void reads.ask({ type: 'row', key, consistency: 'stale', maxAge: 0 })
     await clock.advance(0)
     expect(sent).toEqual(['keepAlive', 'leaseStatus', 'row'])
+  })
+
+  it('sends a burst of barriers in few requests, and none that was sent before the call', async () => {
+    const clock = new ManualClock()
+    let requests = 0
+    const reads = new GatheredReads(backlogContext(clock), async () => await Promise.reject(new Error('no query')), async () => {
+      const index = ++requests
+      await new Promise<void>(resolve => { clock.setTimer(10, resolve) })
+      return index
+    })
+    const first = Promise.all(Array.from({ length: 20_000 }, async () => await reads.barrier()))
+    await clock.advance(5)
+    const sentBefore = requests
+    const later = reads.barrier()
+    await clock.advance(1_000)
+    expect(sentBefore).toBeLessThan(60)
+    expect(new Set(await first).size).toBeLessThan(400)
+    expect(await later).toBeGreaterThan(sentBefore)
+  })
+
+  it('passes each response with large values on before it asks for the rest', async () => {
+    const clock = new ManualClock()
+    const page = { rows: [undefined], refused: [], revision: 1, age: 0 }
+    const reads = new GatheredReads(backlogContext(clock), async () => await new Promise<never>(resolve => {
+      clock.setTimer(1_000, () => { resolve(page as never) })
+    }), async () => 0)
+    let done = 0
+    const ends = Promise.all(Array.from({ length: 5_000 }, async () => {
+      return await reads.ask({ type: 'row', key: Uint8Array.of(1), consistency: 'linearizable', maxAge: 0 }).then(() => `done ${++done}`, String)
+    }))
+    await clock.advance(1_500)
+    expect(done).toBeGreaterThan(0)
+    await clock.advance(70_000)
+    expect(count(await ends, 'out of reach')).toBe(0)
+    expect(count(await ends, 'overloaded')).toBe(5_000 - done)
   })
 })

@@ -121,7 +121,7 @@ describe('the reads of a turn', () => {
       const at = query.keys.slice(0, 3).findIndex(key => text(key) === 'x')
       return { rows: found.map(row), revision: 3, age: 0, refused: at < 0 ? [] : [{ position: at, failure: { name: 'NotAuthorizedError', message: 'no' } }] }
     }
-    const reads = new GatheredReads(backlogContext(clock), send as SendRead)
+    const reads = new GatheredReads(backlogContext(clock), send as SendRead, async () => 0)
     const get = async (key: string, consistency: 'linearizable' | 'stale' = 'linearizable'): Promise<string> => text((await reads.ask({ type: 'row', key: bytes(key), consistency, maxAge: 0 })).row?.value ?? bytes('none'))
     const calls = outcomes(['a', 'b', 'x', 'c', 'd'].map(async key => await get(key)))
     const stale = get('e', 'stale')
@@ -137,7 +137,7 @@ describe('the reads of a turn', () => {
     const reads = new GatheredReads(backlogContext(clock), (async (query: Query<'rowsOf'>) => {
       sent.push(query.keys.length)
       return { rows: query.keys.map(() => undefined), revision: sent.length, age: 0, refused: [] }
-    }) as unknown as SendRead)
+    }) as unknown as SendRead, async () => 0)
     const calls = Array.from({ length: 150 }, async (_, i) => (await reads.ask({ type: 'row', key: bytes(`${i}`), consistency: 'linearizable', maxAge: 0 })).revision)
     await clock.advance(0)
     expect(await Promise.all(calls)).toEqual([...Array(64).fill(1), ...Array(64).fill(2), ...Array(22).fill(3)])
@@ -150,7 +150,7 @@ describe('the reads of a turn', () => {
     const reads = new GatheredReads(backlogContext(clock), (async () => {
       if (++responses > 1) throw new BusyError('later')
       return { rows: [undefined], revision: 3, age: 0, refused: [] }
-    }) as unknown as SendRead)
+    }) as unknown as SendRead, async () => 0)
     const calls = outcomes(['a', 'b', 'c'].map(async key => (await reads.ask({ type: 'row', key: bytes(key), consistency: 'stale', maxAge: 0 })).revision))
     await clock.advance(0)
     expect(await calls).toEqual([3, 'BusyError', 'BusyError'])
