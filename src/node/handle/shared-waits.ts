@@ -106,9 +106,13 @@ export class SharedWaits {
     this.#refused.delete(wait)
   }
 
-  #cancel (wait: Wait, reason: unknown): void {
+  #withdraw (wait: Wait): void {
     if (wait.id !== undefined) this.#set?.cancelled.push(wait.id)
     this.#takeOut(wait)
+  }
+
+  #cancel (wait: Wait, reason: unknown): void {
+    this.#withdraw(wait)
     wait.reject(reason)
     if (this.#isEmpty) this.#close()
     else this.#flush()
@@ -196,11 +200,12 @@ export class SharedWaits {
   #resendLater (): void {
     this.#resending ??= this.init.clock.setTimer(REFUSED.pauseMs, () => {
       this.#resending = undefined
-      let left = REFUSED.count
-      for (const wait of this.#refused) {
-        this.#refused.delete(wait)
+      const resent = firstOf(this.#refused, REFUSED.count)
+      // A quiet wait never ends, so the oldest ones give up their places. They get them back if there is room for both.
+      const yielding = firstOf(this.#set?.sent.values() ?? [], resent.length)
+      for (const wait of [...resent, ...yielding]) {
+        this.#withdraw(wait)
         this.#unsent.add(wait)
-        if (--left === 0) break
       }
       if (this.#refused.size > 0) this.#resendLater()
       this.#flush()
@@ -240,4 +245,13 @@ export class SharedWaits {
     this.#set = undefined
     set?.closing.abort(CLOSED)
   }
+}
+
+function firstOf (waits: Iterable<Wait>, count: number): Wait[] {
+  const first: Wait[] = []
+  for (const wait of waits) {
+    if (first.length === count) break
+    first.push(wait)
+  }
+  return first
 }

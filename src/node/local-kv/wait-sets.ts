@@ -2,7 +2,7 @@ import { resolvesWithin } from '../../base/async/deadlines.js'
 import { defer } from '../../base/async/deferred.js'
 import { BusyError, InvalidArgumentError, NotAuthorizedError } from '../../errors.js'
 import { failureOf, responseBytes } from '../../wire/index.js'
-import { SET_WEIGHT } from '../peers/poll-limit.js'
+import { SET_WEIGHT, SMALL_SET_FACTOR } from '../peers/poll-limit.js'
 import { bytesOfWait } from '../protocol/queries.js'
 import { encodeResponse } from '../protocol/query-codec.js'
 import type { Deadline } from '../../base/async/deadlines.js'
@@ -17,6 +17,8 @@ const MAX_ANSWERS = 256
 const MAX_BYTES = 1 << 20
 /** A wait counts once more towards the limit for each so many bytes of its keys. */
 const WAIT_BYTES = 256
+/** A set is small below so many waits, and below this part of its peer's limit. */
+const SMALL_SET = { waits: 256, part: 1 / 8 }
 
 const LOST = { answers: [], isLost: true } as const
 
@@ -213,7 +215,9 @@ class WaitSet {
   }
 
   #enter (weight: number): (() => void) | undefined {
-    return this.by === undefined ? undefined : this.node.sharedWaits.enter(this.by, weight)
+    const { sharedWaits } = this.node
+    const isSmall = this.#waits.size < Math.min(SMALL_SET.waits, sharedWaits.perPeer * SMALL_SET.part)
+    return this.by === undefined ? undefined : sharedWaits.enter(this.by, weight, isSmall ? SMALL_SET_FACTOR : 1)
   }
 
   #remove (id: number): void {

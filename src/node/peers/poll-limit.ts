@@ -7,8 +7,10 @@ const ALL = 8
 export const WAITS_PER_POLL = 64
 /** A set of waits counts as so many waits. */
 export const SET_WEIGHT = 8
+/** The first waits of a set may exceed their limit by this factor, so that one large set does not keep the others out. */
+export const SMALL_SET_FACTOR = 2
 /** The polls of sets may exceed the limit of long polls by this factor, which leaves room for one poll of each set. */
-export const SET_POLL_FACTOR = 1 + WAITS_PER_POLL / SET_WEIGHT
+export const SET_POLL_FACTOR = 1 + SMALL_SET_FACTOR * WAITS_PER_POLL / SET_WEIGHT
 
 /** Descriptions of the limited requests, for error messages. */
 const POLLS = 'wait on this node for a change or a message'
@@ -24,7 +26,7 @@ export class PollLimit {
   #waiting = 0
   #refused = 0
 
-  constructor (private readonly perPeer: number, private readonly what = POLLS) {}
+  constructor (readonly perPeer: number, private readonly what = POLLS) {}
 
   get waiting (): number { return this.#waiting }
   get refused (): number { return this.#refused }

@@ -227,6 +227,13 @@ describe('many watches of one handle', () => {
     group.expectSeen(followers, ['a'])
   }))
 
+  it('take turns beyond that limit, also with those of another handle', inGroup(group => {
+    for (const node of group.members) Object.assign(hostOf(node).node, { sharedWaits: new PollLimit(100) })
+    const all = [group.follow(150), group.follow(12, group.client(group.keeper))]
+    group.write(150, 'a')
+    for (const followers of all) group.expectSeen(followers, ['a'])
+  }))
+
   it('all get a turn at members that accept one poll of a peer', inGroup(group => {
     for (const node of group.members) Object.assign(hostOf(node).node, { polls: new PollLimit(1) })
     const followers = group.follow(12)
