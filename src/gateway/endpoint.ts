@@ -78,8 +78,8 @@ interface Description<Q extends z.ZodType, B extends z.ZodType | 'bytes' | undef
    * own, which is closed after the response.
    */
   readonly ownClient?: boolean | undefined
-  /** Its requests are counted apart from all others, so that a flood costs nobody a lease. */
-  readonly isRenewal?: boolean | undefined
+  /** Its requests are counted apart from all others, so that a flood costs nobody a lock or a job, and can be seen. */
+  readonly lane?: 'renewals' | 'endings' | 'metrics' | undefined
 }
 
 type BodyOf<B> = B extends z.ZodType ? z.output<B> : B extends 'bytes' ? Uint8Array : undefined

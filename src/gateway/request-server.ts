@@ -49,8 +49,7 @@ interface Lane { readonly running: SharedLimit, readonly rates: NamespaceRates |
  * make the gateway read or parse anything large.
  */
 export class RequestServer {
-  readonly #requests: Lane
-  readonly #renewals: Lane
+  readonly #lanes: Record<NonNullable<Endpoint['lane']> | 'requests', Lane>
   readonly #bodyBytes: SharedLimit
 
   constructor (private readonly context: GatewayContext) {
@@ -60,8 +59,13 @@ export class RequestServer {
       rates: namespaceRate === undefined ? undefined : new NamespaceRates(context.clock, namespaceRate),
       starts: new FairStarts()
     })
-    this.#requests = laneOf('requests')
-    this.#renewals = laneOf('renewals')
+    const plain = laneOf('requests')
+    this.#lanes = {
+      requests: plain,
+      renewals: laneOf('renewals'),
+      endings: { ...laneOf('acknowledgements and releases'), rates: plain.rates },
+      metrics: { ...laneOf('requests for metrics'), rates: plain.rates }
+    }
     this.#bodyBytes = new SharedLimit(MAX_LARGE_BODIES * body, 'bytes in the bodies of requests', namespaceBytes)
   }
 
@@ -69,7 +73,7 @@ export class RequestServer {
   responderOf (endpoint: Endpoint, path: string): Responder {
     const contents = [endpoint.answers[200]?.body].flat()
     const urls = new UrlParser(endpoint, path)
-    const lane = endpoint.isRenewal === true ? this.#renewals : this.#requests
+    const lane = this.#lanes[endpoint.lane ?? 'requests']
     return async exchange => {
       const { request, connection } = exchange
       let running: Running | undefined

@@ -123,7 +123,7 @@ export const lockEndpoints: readonly Endpoint[] = [
     path: '/v1/leases/{lease}',
     tag,
     summary: 'Renew a lease, and the lock or the queue items that it holds',
-    isRenewal: true,
+    lane: 'renewals',
     answers: { 200: { description: 'The lease begins anew', body: lease }, 404: { description: 'The lease has ended' } },
     handle: async ({ client, params, signal }) => {
       const id = params.number('lease')
@@ -135,6 +135,7 @@ export const lockEndpoints: readonly Endpoint[] = [
     path: '/v1/leases/{lease}',
     tag,
     summary: 'End a lease: delete its keys, release its lock, return its queue items',
+    lane: 'endings',
     answers: { 204: { description: 'The lease has ended' }, 404: { description: 'It had ended already' } },
     handle: async ({ client, params, signal }) => {
       await client.leases.revoke(params.number('lease'), { signal })

@@ -223,6 +223,7 @@ export const queueEndpoints: readonly Endpoint[] = [
   namespaceEndpoint({
     method: 'POST',
     path: '/v1/queues/{name}/ack',
+    lane: 'endings',
     tag,
     summary: 'Acknowledge items, which deletes them unless the queue keeps finished items',
     body: held.extend(bytesSchema('result', 'The result of a single item')),
@@ -277,6 +278,7 @@ export const queueEndpoints: readonly Endpoint[] = [
   namespaceEndpoint({
     method: 'POST',
     path: '/v1/queues/{name}/release',
+    lane: 'endings',
     tag,
     summary: 'Return items to their places in the queue',
     body: held.extend({ untried: z.boolean().default(false).describe('This attempt does not count') }),
@@ -288,6 +290,7 @@ export const queueEndpoints: readonly Endpoint[] = [
   namespaceEndpoint({
     method: 'POST',
     path: '/v1/queues/{name}/fail',
+    lane: 'endings',
     tag,
     summary: 'Return an item to the queue, and keep the error of this attempt',
     body: z.strictObject({

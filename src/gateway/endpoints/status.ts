@@ -110,6 +110,7 @@ export const statusEndpoints: readonly Endpoint[] = [
   nodeEndpoint({
     method: 'GET',
     path: '/metrics',
+    lane: 'metrics',
     tag,
     summary: 'Metrics in the text format of Prometheus',
     answers: { 200: { description: 'The metrics', body: 'text' } },
