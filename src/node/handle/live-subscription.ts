@@ -1,6 +1,7 @@
 import { retry } from '../../base/async/backoff.js'
 import {
-  ClosedError, EncryptionKeyError, GroupFailedError, InvalidArgumentError, NotAuthorizedError, RaftMeshError, StorePoisonedError
+  ClosedError, EncryptionKeyError, ForeignClusterError, GroupFailedError, InvalidArgumentError, NotAuthorizedError, RaftMeshError,
+  StorePoisonedError
 } from '../../errors.js'
 import { PolledEvents } from './polled-events.js'
 import type { Answer, TopicPosition } from '../protocol/queries.js'
@@ -10,7 +11,9 @@ import type { LiveEvent, LiveSubscription } from '../../recipes/key-value.js'
 type ListenAnswer = Answer<'listen'>
 
 const RETRY = { minMs: 20, maxMs: 1_000 }
-const LASTING = [InvalidArgumentError, NotAuthorizedError, ClosedError, EncryptionKeyError, GroupFailedError, StorePoisonedError]
+const LASTING = [
+  InvalidArgumentError, NotAuthorizedError, ClosedError, EncryptionKeyError, ForeignClusterError, GroupFailedError, StorePoisonedError
+]
 /** Starts a subscription with the next message. */
 const FROM_NOW_ON: TopicPosition = { epoch: 0, position: 0 }
 

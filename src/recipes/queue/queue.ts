@@ -21,6 +21,8 @@ import { runExpecting } from './queue-requests.js'
 import { keepChanges, runAck, toProgress, toResult, warnIfSeconds } from './queue-results.js'
 import { Taker } from './queue-taker.js'
 import { LinkedSignal } from '../../base/async/signals.js'
+import { inSteps } from '../shared/steps.js'
+import type { Tally } from '../shared/steps.js'
 import type { KvAnswer, QueueCommand } from '../../machine/kv/commands/kv-types.js'
 import type { OptionTable } from '../../machine/kv/commands/queue-options.js'
 import type { KeepSetting, QueueKeys, QueueSettings } from '../../machine/kv/rules/queue-rows.js'
@@ -382,7 +384,7 @@ export class Queue {
     checkOptions(options, ['states', ...WRITE], 'the options of purge')
     const { states = ['ready', 'delayed'], ...write } = options
     if (!Array.isArray(states as unknown)) throw new InvalidArgumentError(`states must be an array, got ${describe(states)}`)
-    return (await this.#purge(states.map(checkState), write)).count
+    return await inSteps(`The purge of queue ${this.name}`, async tally => await this.#purge(tally, states.map(checkState), write))
   }
 
   /**
@@ -391,38 +393,41 @@ export class Queue {
    */
   async delete (options: WriteOptions = {}): Promise<number> {
     checkOptions(options, WRITE, 'the options of delete')
-    const first = await this.#purge(ITEM_TABLES, options)
-    let { count } = first
-    // Consumers move items from one state to another, so a pass can miss some.
-    for (let found = count; found > 0; count += found) found = (await this.#purge(ITEM_TABLES, options, first.to)).count
-    while ((await this.#run('counted', { type: 'queue-delete', queue: this.name, to: first.to }, options)).count > 0);
-    return count
+    return await inSteps(`The deletion of queue ${this.name}`, async tally => {
+      const to = await this.#purge(tally, ITEM_TABLES, options)
+      // Consumers move items from one state to another, so a pass can miss some.
+      for (let before = 0; tally.count > before;) {
+        before = tally.count
+        await this.#purge(tally, ITEM_TABLES, options, to)
+      }
+      while ((await this.#run('counted', { type: 'queue-delete', queue: this.name, to }, options)).count > 0);
+    })
   }
 
-  async #purge (states: readonly QueueState[], options: WriteOptions, before?: number): Promise<{ count: number, to: number }> {
+  /** Resolves with the first sequence that it has spared. */
+  async #purge (tally: Tally, states: readonly QueueState[], options: WriteOptions, before?: number): Promise<number> {
     const to = before ?? decodeCounters(await this.#context.kv.get(this.#keys.counters, { signal: options.signal })).next
-    let count = 0
     // In the order in which items move without a take.
     for (const table of (['taken', 'delayed', 'ready', 'dead'] as const).filter(table => states.includes(table))) {
       for (let from = 0; from < to;) {
         const purged = await this.#run('purged', { type: 'queue-purge', queue: this.name, table, from, to }, options)
-        count += purged.count
+        tally.count += purged.count
         from = purged.next
       }
     }
-    return { count, to }
+    return to
   }
 
   async #purgeFinished (options: WriteOptions = {}): Promise<number> {
     checkOptions(options, WRITE, 'the options of purge')
     const { first, next } = decodeFinishedCounters(await this.#context.kv.get(this.#keys.finishedCounters, { signal: options.signal }))
-    let done = 0
-    for (let from = first; from < next;) {
-      const purged = await this.#run('purged', { type: 'queue-prune', queue: this.name, to: next }, options)
-      done += purged.count
-      from = purged.next
-    }
-    return done
+    return await inSteps(`The purge of queue ${this.name}`, async tally => {
+      for (let from = first; from < next;) {
+        const purged = await this.#run('purged', { type: 'queue-prune', queue: this.name, to: next }, options)
+        tally.count += purged.count
+        from = purged.next
+      }
+    })
   }
 
   async #erase (item: ItemName, options: WriteOptions = {}): Promise<boolean> {
@@ -454,37 +459,37 @@ export class Queue {
     if (limit !== Infinity) checkInteger(limit, 1, Number.MAX_SAFE_INTEGER, 'limit')
     // Only the current ones. If handlers keep failing, new dead letters would keep this loop running forever.
     const wanted = Math.min(limit, (await this.length({ signal: options.signal })).dead)
-    let done = 0
-    while (done < wanted) {
-      const batch = Math.min(MAX_QUEUE_ITEMS, wanted - done)
-      const { count } = await this.#run('counted', { type: 'queue-redrive', queue: this.name, limit: batch }, options)
-      // A smaller count is not the end: a command redrives at most 1 MiB.
-      if (count === 0) break
-      done += count
-    }
-    return done
+    return await inSteps(`The redrive of queue ${this.name}`, async tally => {
+      while (tally.count < wanted) {
+        const batch = Math.min(MAX_QUEUE_ITEMS, wanted - tally.count)
+        const { count } = await this.#run('counted', { type: 'queue-redrive', queue: this.name, limit: batch }, options)
+        // A smaller count is not the end: a command redrives at most 1 MiB.
+        if (count === 0) break
+        tally.count += count
+      }
+    })
   }
 
   async #discard (given: readonly number[], options: WriteOptions = {}): Promise<number> {
     checkOptions(options, WRITE, 'the options of remove')
     const sequences = toSequences(given)
-    let done = 0
-    for (let i = 0; i < sequences.length; i += MAX_QUEUE_ITEMS) {
-      const items = sequences.slice(i, i + MAX_QUEUE_ITEMS).map(checkSequence)
-      done += (await this.#run('counted', { type: 'queue-discard', queue: this.name, items }, options)).count
-    }
-    return done
+    return await inSteps(`The removal of dead letters from queue ${this.name}`, async tally => {
+      for (let i = 0; i < sequences.length; i += MAX_QUEUE_ITEMS) {
+        const items = sequences.slice(i, i + MAX_QUEUE_ITEMS).map(checkSequence)
+        tally.count += (await this.#run('counted', { type: 'queue-discard', queue: this.name, items }, options)).count
+      }
+    })
   }
 
   async #retry (sequences: readonly number[], options: WriteOptions = {}): Promise<number> {
     checkOptions(options, WRITE, 'the options of retry')
     if (!Array.isArray(sequences as unknown)) throw new InvalidArgumentError(`The sequences must be an array, got ${describe(sequences)}`)
-    let done = 0
-    // One at a time. A command ends at 1 MiB, and repeating it could retry an item twice that has failed again meanwhile.
-    for (const sequence of new Set(sequences.map(checkSequence))) {
-      done += (await this.#run('counted', { type: 'queue-retry', queue: this.name, items: [sequence] }, options)).count
-    }
-    return done
+    return await inSteps(`The retry of dead letters of queue ${this.name}`, async tally => {
+      // One at a time. A command ends at 1 MiB, and repeating it could retry an item twice that has failed again meanwhile.
+      for (const sequence of new Set(sequences.map(checkSequence))) {
+        tally.count += (await this.#run('counted', { type: 'queue-retry', queue: this.name, items: [sequence] }, options)).count
+      }
+    })
   }
 
   #run<T extends KvAnswer['type']> (

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { BusyError, ClosedError, EncryptionKeyError, GroupFailedError, NotAuthorizedError, NotLeaderError, StorePoisonedError, UnavailableError } from '../../../src/errors.js'
+import { BusyError, ClosedError, EncryptionKeyError, ForeignClusterError, GroupFailedError, NotAuthorizedError, NotLeaderError, StorePoisonedError, UnavailableError } from '../../../src/errors.js'
 import { LiveTopics } from '../../../src/node/leader/live.js'
 import { subscribe } from '../../../src/node/handle/live-subscription.js'
 import { ManualClock, settle } from '../support/manual-clock.js'
@@ -225,7 +225,7 @@ describe('a subscription', () => {
     const failing = other.next()
     stop.abort(new ClosedError('the handle is closed'))
     await expect(failing).rejects.toThrow('the handle is closed')
-    for (const lasting of [new NotAuthorizedError('no'), new EncryptionKeyError('another key'), new GroupFailedError('stopped'), new StorePoisonedError('the disk is full')]) {
+    for (const lasting of [new NotAuthorizedError('no'), new ForeignClusterError('restored'), new EncryptionKeyError('another key'), new GroupFailedError('stopped'), new StorePoisonedError('the disk is full')]) {
       const { subscription, fail, clock } = await listening()
       fail(lasting)
       const ended = expect(subscription.next()).rejects.toBe(lasting)

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { BusyError, InvalidArgumentError, LockLostError, MembershipError } from '../../../src/errors.js'
+import { BusyError, InvalidArgumentError, LockLostError, MembershipError, NoLeaderError } from '../../../src/errors.js'
 import { FinalError } from '../../../src/recipes/queue/queue.js'
 import { World } from '../support/world.js'
 import type { ConsumeOptions, Queue, QueueItem } from '../../../src/recipes/queue/queue.js'
@@ -155,6 +155,16 @@ describe('control of a queue', () => {
     await world.run(q.pop())
     expect(await world.run(Promise.all(['taken', 'ready', 'later', 'unknown'].map(async id => await q.remove(id))))).toEqual([false, true, true, false])
     expect(await world.run(q.push('d', { id: 'later' }))).toEqual({ sequence: 4, fresh: true })
+  })
+
+  it.each([0, 1])('is refused only if it has changed nothing, here after %d steps', async steps => {
+    await pushAll(...Array.from({ length: 1_500 }, String))
+    const client = world.client()
+    let sent = 0
+    client.fate = () => sent++ < 2 * steps ? 'done' : 'refused'
+    const error = await world.run(client.queue('q').purge()).catch((error: unknown) => error)
+    expect(error).toBeInstanceOf(NoLeaderError)
+    expect(error).toMatchObject(steps === 0 ? { outcome: 'refused' } : { outcome: 'unknown', message: expect.stringContaining('after 1000 items') as string })
   })
 
   it('purges what waits, and deletes everything', async () => {
