@@ -85,7 +85,10 @@ export async function pause (clock: Clock, ms: number, signal?: AbortSignal): Pr
 }
 
 /** The listeners of each signal that {@link whenAborted} has added. */
-const listenersOf = new WeakMap<AbortSignal, { readonly all: Set<() => void>, readonly callAll: () => void }>()
+const listenersOf = new WeakMap<AbortSignal, Listeners>()
+
+/** Not a closure of {@link whenAborted}, which would keep its first listener in memory for as long as the signal. */
+class Listeners extends Set<() => void> { handleEvent (): void { for (const listener of this) listener() } }
 
 /**
  * Calls `listener` when the signal aborts, or at once if it has. Returns a function that removes the listener. Use it for a signal that
@@ -96,11 +99,11 @@ export function whenAborted (signal: AbortSignal, listener: () => void): () => v
     listener()
     return () => {}
   }
-  const { all, callAll } = listenersOf.get(signal) ?? { all: new Set<() => void>(), callAll: () => { for (const one of all) one() } }
+  const all = listenersOf.get(signal) ?? new Listeners()
   if (all.size === 0) {
-    listenersOf.set(signal, { all, callAll })
-    signal.addEventListener('abort', callAll, { once: true })
+    listenersOf.set(signal, all)
+    signal.addEventListener('abort', all, { once: true })
   }
   all.add(listener)
-  return () => { if (all.delete(listener) && all.size === 0) signal.removeEventListener('abort', callAll) }
+  return () => { if (all.delete(listener) && all.size === 0) signal.removeEventListener('abort', all) }
 }

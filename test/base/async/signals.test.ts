@@ -1,7 +1,9 @@
 import { getEventListeners } from 'node:events'
+import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
-import { LinkedSignal, limited } from '../../../src/base/async/signals.js'
+import { LinkedSignal, limited, whenAborted } from '../../../src/base/async/signals.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
+import { collectGarbage } from '../../support/collect-garbage.js'
 
 describe('LinkedSignal', () => {
   it('aborts with the reason of the first signal that aborts', () => {
@@ -48,4 +50,16 @@ describe('limited', () => {
     caller.abort(new Error('enough'))
     await given
   })
+})
+
+it('whenAborted keeps no listener in memory that was removed', async () => {
+  const { signal } = new AbortController()
+  const removed = (() => {
+    const listener = (): void => {}
+    whenAborted(signal, listener)()
+    return new WeakRef(listener)
+  })()
+  await setImmediate()
+  collectGarbage()
+  expect([removed.deref(), signal.aborted]).toEqual([undefined, false])
 })
