@@ -11,6 +11,8 @@ import {
   createNode, ClosedError, InvalidArgumentError, InvalidNamespaceError, MembershipError, NotAuthorizedError, openNodeStore, NotLeaderError, raft, StoreIdentityError, StoreInUseError, TooLargeError, UnavailableError
 } from '../../../src/index.js'
 import { openGroupStorage } from '../../../src/storage/index.js'
+import { COMMAND_PROTOCOL, TRANSPORT_PROTOCOL } from '../../../src/wire/index.js'
+import type { Startable } from '@libp2p/interface'
 import type { Cluster, Command, JoinOptions, Member, RaftNode, StateMachine } from '../../../src/index.js'
 
 const listen = ['/ip4/127.0.0.1/tcp/0']
@@ -266,6 +268,19 @@ describe('one node', () => {
     // It can be opened again, because the refused node released it.
     await using node = await startNode('mine')
     expect(node.peerId).toBeDefined()
+  })
+
+  it('stops the parts that have started when a later one fails to', async () => {
+    const dataDir = join(directory, 'failed-start')
+    const node = await createLibp2p({
+      start: false, transports: [tcp()], connectionEncrypters: [noise()], streamMuxers: [yamux()],
+      services: { identify: identify(), raft: raft({ dataDir }) }
+    })
+    const service = node.services.raft as unknown as Startable
+    await node.handle(COMMAND_PROTOCOL, () => {})
+    await expect(service.start()).rejects.toThrow(/already registered/)
+    expect(node.getProtocols()).not.toContain(TRANSPORT_PROTOCOL)
+    await (await openNodeStore(dataDir)).close()
   })
 
   it('reports a bootstrap address that it cannot reach, and continues', async () => {

@@ -2,7 +2,7 @@ import { describe, expect, it, vi } from 'vitest'
 // This import comes before all sources, because it replaces zlib.
 import { inMacrotask } from '../../../test/simulation/nodes/drain.js'
 import { DiskWorld } from '../../../test/simulation/nodes/pool/disk-world.js'
-import { FREE } from '../../../test/simulation/nodes/sim-space.js'
+import { FREE } from '../../../test/simulation/nodes/sim-storage.js'
 import { DiskFullError } from '../../../src/errors.js'
 import { PRESENCE } from '../../../src/pool/directory.js'
 import { RequestLostError } from '../../../src/wire/index.js'

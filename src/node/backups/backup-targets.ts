@@ -1,4 +1,3 @@
-import { openBackupStore } from '../../backup/store/index.js'
 import { Backoff } from '../../base/async/backoff.js'
 import { Repeater } from '../../base/async/repeater.js'
 import { untilSettled } from '../../base/async/signals.js'
@@ -27,6 +26,8 @@ export interface BackupTargetsInit {
   readonly random: () => number
   readonly log: Log
   readonly warn: (message: string) => void
+  /** Opens the place that the option `backups.to` names. */
+  readonly openPlace: (to: string) => BackupStore
 }
 
 export interface BackupTarget { readonly store: BackupStore, readonly queue: TargetQueue }
@@ -70,7 +71,7 @@ export class BackupTargets {
   get (to: string): BackupTarget {
     const known = this.#targets.get(to)
     if (known !== undefined) return known
-    const store = openBackupStore(to)
+    const store = this.init.openPlace(to)
     const target = { store, queue: new TargetQueue(this.init.clock, store.location) }
     this.#targets.set(to, target)
     return target

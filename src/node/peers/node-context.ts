@@ -71,7 +71,7 @@ export interface NodeContext {
   readonly components: RaftComponents
   readonly logger: ComponentLogger
   /** The work that a shutdown of the node ends. */
-  readonly work?: RunningWork | undefined
+  readonly work: RunningWork
   readonly clock: Clock
   readonly random: () => number
   readonly deadlines: Deadlines
@@ -81,20 +81,20 @@ export interface NodeContext {
   readonly store: OrderedStore | undefined
   readonly deletions: Deletions | undefined
   /**
-   * Encryption keys of the groups for Raft messages. A group must be added before it is opened. Absent in simulations, which do not
+   * Encryption keys of the groups for Raft messages. A group must be added before it is opened. Undefined in simulations, which do not
    * encrypt.
    */
-  readonly keyRings?: GroupKeyRings
+  readonly keyRings: GroupKeyRings | undefined
   /** Returns 16 random hex digits, which nobody can guess. Used for incarnations, snapshots and the secrets of sessions. */
   readonly newId: () => string
-  /** The command set that this node says it knows. Default: the newest. Simulations lower it, to have members of older versions. */
-  readonly commandSet?: number
-  /** Returns the addresses by which this node enters the mesh. Absent if it has none. */
-  readonly entryPoints?: () => readonly EntryPoint[]
-  /** Returns whether no other node can know this one. Absent if the node's options allow that already. */
-  readonly isUnknown?: (() => Promise<boolean>) | undefined
-  /** Reports a long wait for a group. Absent in simulations. */
-  readonly formingNotice?: FormingNotice
+  /** The command set that this node says it knows. Simulations lower it, to have members of older versions. */
+  readonly commandSet: number
+  /** Returns the addresses by which this node enters the mesh. Undefined if it has none. */
+  readonly entryPoints: (() => readonly EntryPoint[]) | undefined
+  /** Returns whether no other node can know this one. Undefined if the node's options allow that already. */
+  readonly isUnknown: (() => Promise<boolean>) | undefined
+  /** Reports a long wait for a group. */
+  readonly formingNotice: FormingNotice
   /** Limits the memory of the key-value machines of all namespaces together. */
   readonly kvBudgets: KvBudgets
   /** Lets this node load a few namespaces at a time. The first ones then work while the others are still loading. */
@@ -110,38 +110,38 @@ export interface NodeContext {
   readonly memberChecks: PeriodicSweep<Visited>
   /** Decides when and how fast the namespaces look for damage. */
   readonly scrubs: Scrubs
-  /** The disk space of this node, and of those that are short of it. Absent without a data directory, and in simulations. */
-  readonly space?: NodeSpace | undefined
-  /** The targets of scheduled backups. Absent without a data directory, and in simulations. */
-  readonly backups?: BackupTargets | undefined
-  /** Which disks are stalled, and which nodes do not reach each other. Absent without a data directory. */
-  readonly health?: NodeHealth | undefined
+  /** The disk space of this node, and of those that are short of it. Undefined without a data directory. */
+  readonly space: NodeSpace | undefined
+  /** The targets of scheduled backups. Undefined without a data directory. */
+  readonly backups: BackupTargets | undefined
+  /** Which disks are stalled, and which nodes do not reach each other. Undefined without a data directory. */
+  readonly health: NodeHealth | undefined
   /** Reports trouble that an operator must know of, also if no logging is turned on. */
-  readonly warn?: (message: string, kind?: 'damage' | 'repair' | 'waiting') => void
-  /** The names of this node and of the other members. Absent in simulations. */
-  readonly names?: NodeNames
+  readonly warn: (message: string, kind?: 'damage' | 'repair' | 'waiting') => void
+  /** The names of this node and of the other members. */
+  readonly names: NodeNames
   /** Announces the namespaces of this node in the DHT, and finds others there. */
   readonly rendezvous: Pick<Rendezvous, 'enter'>
   /** Adds addresses of peers to the peer store. */
   readonly addresses: AddressNotes
   /** Keeps the addresses of members on disk. Undefined without a data directory. */
   readonly addressBook: AddressBook | undefined
-  /** Connects to peers. Absent in simulations. */
-  readonly dialer?: PeerDialer
+  /** Connects to peers. Undefined in simulations. */
+  readonly dialer: PeerDialer | undefined
   /** Returns why the last dial of a peer failed. Undefined if none has failed since the peer was last connected. */
-  readonly lastDialFailure?: (peer: string) => DialFailure | undefined
-  /** Connects peers that cannot dial each other at their signed addresses. Absent in simulations. */
-  readonly introductions?: Introductions
+  readonly lastDialFailure: (peer: string) => DialFailure | undefined
+  /** Connects peers that cannot dial each other at their signed addresses. Undefined in simulations. */
+  readonly introductions: Introductions | undefined
   /** Exchanges with other nodes who hosts which namespace. */
   readonly exchange: PeerExchange
   readonly joins: JoinLimit
-  /** Absent if this node hosts no groups, or if the program has turned it off. */
-  readonly balancer?: LeaderBalancing | undefined
+  /** Undefined if this node hosts no groups, or if the program has turned it off. */
+  readonly balancer: LeaderBalancing | undefined
   /** Returns whether this is the node's operator token, which gives a client the node's own rights. */
-  readonly isOperator?: (token: string) => boolean
-  readonly pools?: NodePools | undefined
+  readonly isOperator: (token: string) => boolean
+  readonly pools: NodePools
   /** Returns the reasons why this node should not stop now. */
-  readonly objectionsToStop?: () => Promise<ReadonlyArray<{ readonly namespace?: string, readonly why: string }>>
+  readonly objectionsToStop: () => Promise<ReadonlyArray<{ readonly namespace?: string, readonly why: string }>>
   /** Limits the polls of peers that wait on this node. */
   readonly polls: PollLimit
   /** Limits the waits that peers keep in sets on this node. */

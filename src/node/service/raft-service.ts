@@ -3,22 +3,19 @@ import { serviceCapabilities, serviceDependencies } from '@libp2p/interface'
 import { systemClock } from '../../base/async/clock.js'
 import { checkOptions } from '../../base/arguments.js'
 import { InvalidArgumentError, MembershipError, NamespaceDeletedError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
-import { Engine } from '../../engine/index.js'
-import { KvBudgets } from '../../machine/index.js'
-import { Deletions, DirectoryLostError, openNodeStore } from '../../storage/index.js'
-import { AdvertisedNamespaces, CommandConnections, CommandServer, LinkManager, PartialFrames, peerIdOf } from '../../wire/index.js'
-import { FormingSlots, Rendezvous } from '../../formation/index.js'
-import { AddressBook } from '../peers/address-book.js'
-import { AddressNotes } from '../peers/address-notes.js'
-import { BackupTargets } from '../backups/backup-targets.js'
+import { openBackupStore } from '../../backup/store/index.js'
+import { COMMAND_SET } from '../../base/command-set.js'
+import { DirectoryLostError, openNodeStore } from '../../storage/index.js'
 import { Client } from '../client/client.js'
 import { WeakMembers } from '../../base/memory/weak-members.js'
 import { RestingFinder } from '../client/resting-finder.js'
 import { ClientFinder } from '../client/client-finder.js'
 import { serve } from '../member/requests/command-handlers.js'
 import { passingPool, PoolPassage } from './pool-passage.js'
-import { closeNamespaces } from './close-namespaces.js'
-import { CommandStreams } from './command-port.js'
+import { AssembledNode } from './assemble-node.js'
+import { Libp2pNetwork } from './libp2p-network.js'
+import { Stops } from './stops.js'
+import { dataDisk } from '../space/node-space.js'
 import { ControlSocket } from './control-socket.js'
 import { watchDirectory } from './directory-watch.js'
 import { checkGrace, drain } from './drain.js'
@@ -27,35 +24,16 @@ import { openRescueSocket } from './rescue-socket.js'
 import { limitConnections } from './connection-limit.js'
 import { libp2pPatches } from '../../libp2p/patches.js'
 import { Deadlines } from '../../base/async/deadlines.js'
-import { PeriodicSweep } from '../../base/async/periodic-sweep.js'
-import { Staggerer } from '../../base/async/staggerer.js'
-import { TaskLimit } from '../../base/async/task-limit.js'
-import { TimeSlice } from '../../base/async/time-slice.js'
-import { Turns } from '../../base/async/turns.js'
-import { LeaderBalancer } from '../leader/leader-balancer.js'
-import { FormingNotice } from '../peers/forming-notice.js'
-import { JoinLimit } from '../peers/join-limit.js'
-import { PeerExchange } from '../peers/peer-exchange.js'
 import { checkLeave } from '../member/membership/member-changes.js'
 import { makeLocalClient } from './local-client.js'
 import { NodeLogger, withLogger } from './node-logger.js'
-import { NodeNames } from '../peers/node-names.js'
 import { GuardedEmitter } from '../protocol/guarded-emitter.js'
 import { registerMetrics } from './metrics.js'
-import { DirectPaths } from '../peers/direct-paths.js'
-import { Introductions } from '../peers/introductions.js'
-import { PeerDialer } from '../peers/peer-dialer.js'
 import { NodePools } from '../peers/node-pools.js'
 import { objectionsToStop } from './safe-to-stop.js'
 import { OpenWarning } from './open-warning.js'
 import { NamespaceHost } from '../member/namespace-host.js'
 import { signOwnJoin } from '../peers/own-join.js'
-import { PollLimit, SCANS, SHARED_WAITS, WAITS_PER_POLL } from '../peers/poll-limit.js'
-import { Scrubs } from '../peers/scrubs.js'
-import { StopWindow } from '../peers/stop-window.js'
-import { NodeHealth } from '../health/node-health.js'
-import { carryingRelay, relaysOf } from '../health/relays.js'
-import { NodeSpace } from '../space/node-space.js'
 import { hasMetPeers } from '../peers/unknown-node.js'
 import { checkBackupPlace } from '../../api/backup-options.js'
 import { checkPeer, resolveClientOptions, resolveInit, resolveJoinOptions, SPACE_OVERRIDES } from '../../api/options.js'
@@ -69,7 +47,9 @@ import type {
 import type { Compacted, CompactOptions } from '../../api/disk.js'
 import type { Drained, DrainOptions } from '../../api/node.js'
 import type { GuestPeers, NodeContext } from '../peers/node-context.js'
-import type { DialComponents } from '../peers/peer-dialer.js'
+import type { BackupTargets } from '../backups/backup-targets.js'
+import type { NodeSpace } from '../space/node-space.js'
+import type { PeerDialer } from '../peers/peer-dialer.js'
 import type { RaftComponents } from '../peers/raft-components.js'
 import type { ControlSocketInit } from './control-socket.js'
 import type { NodeKeys } from '../relay/relay-context.js'
@@ -77,29 +57,12 @@ import type { RelayService } from '../relay/relay-service.js'
 import type { Objection } from './safe-to-stop.js'
 import type { RescueSocket } from './rescue-socket.js'
 import type { ClientInit } from '../client/client-requests.js'
-import type { RequestSender } from '../member/requests/command-handlers.js'
-import type { Repeater } from '../../base/async/repeater.js'
+import type { Libp2pNetworkInit } from './libp2p-network.js'
 import type { KeyRing } from '../../crypto/index.js'
-import type { NodeStore } from '../../storage/index.js'
-import type { NamespaceKeys, Request } from '../../wire/index.js'
+import type { Deletions, NodeStore } from '../../storage/index.js'
+import type { NamespaceKeys } from '../../wire/index.js'
 import type { ComponentLogger, Logger, PeerId, Startable } from '@libp2p/interface'
 
-/** Time between two changes of policy that the groups of a node make by themselves, in ms. Each costs all members some CPU time. */
-const POLICY_SPACING_MS = 1_000
-/** How long requests with many commands or keys are checked in one turn of the event loop, in ms. */
-const CHECKS_MS = 5
-/** How long many keys are read in one turn, in ms. The first responses leave then, and their callers work while this node goes on. */
-const READS_MS = 1
-/** Maximum number of namespaces that are loaded at the same time. */
-const OPENINGS = 32
-/** Maximum number of groups that ask at the same time whether this node was removed. */
-const INQUIRIES = 16
-/** Maximum number of groups that this node joins at the same time. */
-const JOININGS = 8
-/** Time after which a group that does not admit this node no longer holds up the next one, in ms. */
-const JOINING_MS = 3_000
-/** Time in which each group checks once whether this node was removed from it. Rare, because a node may have thousands of quiet groups. */
-const MEMBER_CHECK_MS = 9 * 60 * 60_000
 /** Events after which a link may have another path, or this node other relays. */
 const CONNECTION_EVENTS = ['connection:open', 'connection:close', 'self:peer:update'] as const
 
@@ -110,19 +73,12 @@ export interface ServiceParts { readonly node: NodeContext, readonly hosts: Read
 
 /** Everything that runs while the service is started. */
 interface Running {
+  readonly assembled: AssembledNode
   readonly node: NodeContext
-  readonly balancer: LeaderBalancer | undefined
+  readonly network: Libp2pNetwork
   readonly store: NodeStore | undefined
-  readonly ownStore: boolean
-  readonly links: LinkManager
-  readonly server: CommandServer
-  readonly advertised: AdvertisedNamespaces
-  readonly connections: CommandConnections
-  readonly directPaths: DirectPaths
-  readonly partial: PartialFrames
-  readonly rendezvous: Rendezvous
-  /** Carries out a request with the rights of its sender. */
-  readonly serve: (request: Omit<Request, 'id'>, sender: RequestSender) => ReturnType<typeof serve>
+  readonly keys: NamespaceKeys
+  readonly serve: Libp2pNetworkInit['serve']
 }
 
 /** The raft service of a node: the namespaces that it hosts, and its clients. */
@@ -141,10 +97,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   readonly #clientKeys = new WeakMap<Client, KeyRing | undefined>()
   /** Not `#running`: tests use its command port to send requests that no client sends. */
   running: Running | undefined
-  /** Absent on a node without a data directory, and if the socket could not be opened. */
-  #control: ControlSocket | undefined
+  readonly #stops = new Stops()
   #rescue: Promise<RescueSocket | undefined> | undefined
-  #directoryWatch: Repeater | undefined
   #work = new RunningWork()
   #drained: Promise<Drained> | undefined
   readonly #openWarning = new OpenWarning()
@@ -166,13 +120,14 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     this.#log = components.logger.forComponent('raft')
     if (relays !== undefined) {
       relays.onPlaces = this.#onConnection
-      relays.onSilent = relay => { this.running?.directPaths.bypass(relay) }
+      relays.onSilent = relay => { this.running?.network.directPaths.bypass(relay) }
     }
     const patches = libp2pPatches(this.#init.patchLibp2p)
     // Before there are any connections, because the guard changes only new muxers.
     patches.guardMuxers(components.upgrader.getStreamMuxers().values())
     if (init.limits?.connections !== undefined) {
-      limitConnections(components, this.#init.limits.connections, peer => this.running?.links.isMember(peer) === true, patches)
+      const isMember = (peer: string): boolean => this.running?.network.links.isMember(peer) === true
+      limitConnections(components, this.#init.limits.connections, isMember, patches)
     }
   }
 
@@ -187,196 +142,88 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     if (this.running !== undefined) return
     this.#work = new RunningWork()
     this.#drained = undefined
-    const { components } = this
-    const clock = systemClock
-    const random = Math.random
-    const peerId = components.peerId.toString()
-    const store = this.#init.store ?? (this.#init.dataDir === undefined ? undefined : await openNodeStore(this.#init.dataDir))
-    // Every libp2p node has these components. The public type leaves them out, because programs may implement it.
-    const dialer = new PeerDialer(components as typeof components & DialComponents, clock)
     try {
-      await store?.bindPeerId(peerId)
-      const { limits } = this.#init
-      const partial = new PartialFrames(limits.partialBytes)
-      const { events, logger, peerStore, registrar } = components
-      const dialling = { events, logger, peerStore, registrar, peerId: components.peerId, connectionManager: dialer }
-      const dialTimeoutMs = dialer.settings.dialMs
-      const links = new LinkManager(dialling, {
-        clock, random, partial, dialTimeoutMs,
-        maxFrameBytes: limits.frameBytes,
-        maxControlQueueBytes: limits.controlQueueBytes,
-        maxLogQueueBytes: limits.logQueueBytes,
-        maxSnapshotStreams: limits.snapshots
-      })
-      const requests = { clock, maxFrameBytes: limits.frameBytes, maxInflight: limits.requests, maxInflightBytes: limits.requestBytes }
-      const connections = new CommandConnections(dialling, { ...requests, dialTimeoutMs })
-      const poolOf = (name: string): ReturnType<typeof passingPool> => passingPool(this.pools.byName.get(name))
-      const hostedKeys = (namespace: string): KeyRing | undefined => this.#hosts.get(namespace)?.options.keys
-      const keys: NamespaceKeys = {
-        // Requests that this node passes on are sealed with the key of their pool.
-        ringOf: namespace => hostedKeys(namespace) ?? poolOf(namespace)?.keys,
-        hosts: namespace => this.#hosts.has(namespace)
-      }
-      const isOperator = (token: string): boolean => isSecret(token, this.#init.operatorToken)
-      const passage = new PoolPassage({ self: peerId, isOperator, poolOf })
-      const handle = (request: Omit<Request, 'id'>, sender: RequestSender): ReturnType<typeof serve> => {
-        return request.passTo === undefined ? serve(this.#hosts, node, request, sender) : passage.pass(request, sender)
-      }
-      const serveSelf = async (body: Omit<Request, 'id'>): ReturnType<typeof serve> => await handle(body, { peer: peerId })
-      const deadlines = new Deadlines(clock)
-      const port = new CommandStreams(connections, deadlines, components.peerId, serveSelf, hostedKeys)
-      const addresses = new AddressNotes(components, clock)
-      const log = this.#log
-      const introductions = dialer.introducer = new Introductions({
-        components, addresses, dialer, port, clock, random, log,
-        bootstrapPeers: () => this.#init.entryPoints?.().flatMap(({ peer }) => peer ?? []) ?? [],
-        isMember: peer => links.isMember(peer)
-      })
-      const directPaths = new DirectPaths({ components, dialer, clock, random, log, leave: relayed => { connections.leave(relayed) } })
-      const exchange = new PeerExchange({ components, addresses, port, clock, store: store?.store, log })
-      const deletions = store === undefined ? undefined : new Deletions(store.store, log)
-      const rendezvous = new Rendezvous({ routing: components.contentRouting, events, clock, deadlines, random, log })
-      const addressBook = store === undefined
-        ? undefined
-        : new AddressBook({ store: store.store, peerStore, notes: addresses, events, clock, self: components.peerId, log })
-      const engine: Engine | undefined = store === undefined
-        ? undefined
-        : new Engine({
-          store: store.store, network: links, clock, random, logger: components.logger.forComponent('raft:engine'),
-          hasRoom: bytes => space?.gauge.hasRoom(bytes) !== false,
-          onFailure: failure => {
-            // Idle groups send nothing that could be missed. Only the end of its links tells the others that this node has stopped.
-            links.close().catch((error: Error) => { this.#log.error('could not close the links of the failed node: %e', error) })
-            if (failure instanceof DirectoryLostError) this.#rescue = this.#offerRescue(failure, keys, handle)
-            this.safeDispatchEvent('failed', { detail: failure })
-          }
-        })
-      const names = new NodeNames({
-        name: logger.name, components, addressBook, clock, log,
-        onName: detail => {
-          addressBook?.setName(detail.peer.toString(), detail.name)
-          this.safeDispatchEvent('name', { detail })
-        }
-      })
-      logger.describePeer = names.describe
-      const space: NodeSpace | undefined = store === undefined || engine === undefined
-        ? undefined
-        : new NodeSpace({
-          self: peerId, clock, random, port, store, engine, log: components.logger.forComponent('raft:space'),
-          reserveBytes: this.#init.diskReserve,
-          isLinked: peer => links.isUp(peer),
-          isStalled: peer => health?.facts.stalled.has(peer) === true,
-          describe: names.describe,
-          warn: message => { logger.warn(message, 'space') },
-          onChange: () => { health?.onSpace() },
-          ...this.#init[SPACE_OVERRIDES]
-        })
-      const health: NodeHealth | undefined = engine === undefined
-        ? undefined
-        : engine.observer = new NodeHealth({
-          self: peerId, clock, port, engine, log: components.logger.forComponent('raft:health'),
-          relayTo: peer => carryingRelay(components.connectionManager.getConnections(peerIdOf(peer))),
-          ownRelays: () => this.relays?.places ?? relaysOf(components.addressManager.getAddresses()),
-          describe: names.describe,
-          shortages: () => space?.reports.shortages,
-          warn: message => { logger.warn(message, 'stall') }
-        })
-      const openings = new TaskLimit(OPENINGS)
-      const balancer = engine === undefined || !this.#init.balanceLeaders
-        ? undefined
-        : new LeaderBalancer({
-          clock, random, engine, port, openings, log: components.logger.forComponent('raft:leaders'),
-          isShortOfSpace: () => space?.gauge.state !== 'ok',
-          isDiskStalled: () => health?.isStalled === true
-        })
-      const node: NodeContext = {
-        self: components.peerId,
-        components,
-        logger: components.logger,
-        clock,
-        random,
-        deadlines,
-        port,
-        engine,
-        balancer,
-        store: store?.store,
-        deletions,
-        keyRings: links.keyRings,
-        newId: () => randomBytes(8).toString('hex'),
-        entryPoints: this.#init.entryPoints,
-        isUnknown: this.isUnlisted ? async () => !await hasMetPeers(components) : undefined,
-        formingNotice: new FormingNotice(deadlines, message => { node.warn?.(message, 'waiting') }),
-        work: this.#work,
-        kvBudgets: new KvBudgets(),
-        backupReceivers: new Map(),
-        openings,
-        forming: new FormingSlots(clock),
-        inquiries: new TaskLimit(INQUIRIES),
-        joinings: new Turns(clock, JOININGS, JOINING_MS),
-        stopWindow: new StopWindow(clock),
-        memberChecks: new PeriodicSweep(clock, MEMBER_CHECK_MS),
-        scrubs: new Scrubs(clock),
-        space,
-        health,
-        backups: store === undefined
-          ? undefined
-          : new BackupTargets({ store: store.store, clock, random, log, warn: message => { logger.warn(message, 'backup') } }),
-        warn: logger.warn,
-        names,
-        rendezvous,
-        addresses,
-        addressBook,
-        dialer,
-        introductions,
-        lastDialFailure: peer => dialer.lastFailure(peer),
-        exchange,
-        joins: new JoinLimit(clock, limits.joins),
-        pools: this.pools,
-        objectionsToStop: async () => await this.objectionsToStop(),
-        isOperator,
-        polls: new PollLimit(limits.watches),
-        sharedWaits: new PollLimit(WAITS_PER_POLL * limits.watches, SHARED_WAITS),
-        idleConsumers: new PollLimit(limits.watches),
-        scans: new PollLimit(limits.scans, SCANS),
-        checkSlice: new TimeSlice(clock, CHECKS_MS),
-        readSlice: new TimeSlice(clock, READS_MS),
-        policyStaggerer: new Staggerer(clock, POLICY_SPACING_MS),
-        makeGuest: (namespace, clusterId, options, peers) => this.#makeClient(namespace, options, { clusterId, ...peers })
-      }
-      const server = new CommandServer(components, handle, { ...requests, partial, keys, maxStreams: limits.streams })
-      const advertised = new AdvertisedNamespaces(this.#init.advertise, [server, links])
-      const ownStore = this.#init.store === undefined
-      this.running = {
-        node, balancer, store, ownStore, links, connections, server, advertised, partial, rendezvous, directPaths, serve: handle
-      }
-      // The protocols are registered here, so that identify includes them from the beginning. Streams are opened only after the start,
-      // because the other services are starting now, too.
-      if (store !== undefined) {
-        await deletions?.start()
-        await node.backups?.start()
-        await exchange.known.load()
-        node.engine?.start()
-        await links.start()
-        await server.start()
-        await addressBook?.start()
-        await exchange.start()
-        this.#control = await this.#openControl(store.dataDir, keys, handle)
-        space?.start()
-        this.#directoryWatch = watchDirectory(store, clock, log, message => { logger.warn(message, 'directory') })
-      }
+      const store = await this.#openStore()
+      const { assembled, network } = this.running = this.#assemble(store)
+      // The protocols are registered here, so that identify includes them from the beginning.
+      await assembled.start()
+      if (store !== undefined) await this.#serveDirectory(store)
+      for (const part of [network.directPaths, network.introductions]) this.#stops.of(part).start()
     } catch (error) {
-      this.running = undefined
-      dialer.stop()
-      if (this.#init.store === undefined) await store?.close()
+      await this.stop().catch((failure: Error) => { this.#log.error('the node did not stop cleanly after its failed start: %e', failure) })
       throw error
     }
-    this.running.node.introductions?.start()
-    this.running.directPaths.start()
-    components.events.addEventListener('peer:disconnect', this.#onDisconnect)
-    for (const event of CONNECTION_EVENTS) components.events.addEventListener(event, this.#onConnection)
-    if (components.metrics === undefined || this.#hasMetrics) return
+    this.#observeLibp2p()
+  }
+
+  async #openStore (): Promise<NodeStore | undefined> {
+    const { store: given, dataDir } = this.#init
+    const store = given ?? (dataDir === undefined ? undefined : await openNodeStore(dataDir))
+    if (store !== given) this.#stops.add(async () => await store?.close())
+    await store?.bindPeerId(this.components.peerId.toString())
+    return store
+  }
+
+  #assemble (store: NodeStore | undefined): Running {
+    const { components, pools } = this
+    const { logger } = components
+    const init = this.#init
+    const poolOf = (name: string): ReturnType<typeof passingPool> => passingPool(pools.byName.get(name))
+    const hostedKeys = (namespace: string): KeyRing | undefined => this.#hosts.get(namespace)?.options.keys
+    const keys: NamespaceKeys = {
+      // Requests that this node passes on are sealed with the key of their pool.
+      ringOf: namespace => hostedKeys(namespace) ?? poolOf(namespace)?.keys,
+      hosts: namespace => this.#hosts.has(namespace)
+    }
+    const isOperator = (token: string): boolean => isSecret(token, init.operatorToken)
+    const passage = new PoolPassage({ self: components.peerId.toString(), isOperator, poolOf })
+    const handle: Running['serve'] = (request, sender) => {
+      return request.passTo === undefined ? serve(this.#hosts, node, request, sender) : passage.pass(request, sender)
+    }
+    const { limits, advertise, entryPoints, balanceLeaders } = init
+    const shared = { components, limits, entryPoints, clock: systemClock, random: Math.random, deadlines: new Deadlines(systemClock) }
+    const network = new Libp2pNetwork({ ...shared, advertise, keys, hostedKeys, serve: handle, relayPlaces: () => this.relays?.places })
+    const assembled = new AssembledNode({
+      ...shared, network, logger, pools, isOperator, balanceLeaders,
+      storage: store && { store: store.store, disk: dataDisk(store, init.diskReserve, init[SPACE_OVERRIDES]), openPlace: openBackupStore },
+      name: logger.name,
+      warn: logger.warn,
+      work: this.#work,
+      commandSet: COMMAND_SET,
+      newId: () => randomBytes(8).toString('hex'),
+      isUnknown: this.isUnlisted ? async () => !await hasMetPeers(components) : undefined,
+      objectionsToStop: async () => await this.objectionsToStop(),
+      makeGuest: (namespace, clusterId, options, peers) => this.#makeClient(namespace, options, { clusterId, ...peers }),
+      onName: detail => { this.safeDispatchEvent('name', { detail }) },
+      onFailure: failure => {
+        if (failure instanceof DirectoryLostError) this.#rescue = this.#offerRescue(failure)
+        this.safeDispatchEvent('failed', { detail: failure })
+      }
+    }, this.#stops)
+    const node = assembled.context
+    logger.describePeer = node.names.describe
+    return { assembled, node, network, store, keys, serve: handle }
+  }
+
+  /** Lets the command line reach this node by its data directory, and watches that directory. */
+  async #serveDirectory (store: NodeStore): Promise<void> {
+    const control = await this.#openControl(store.dataDir, requireRunning(this.running))
+    this.#stops.add(async () => await control?.close())
+    this.#stops.add(async () => await (await this.#rescue)?.close())
+    this.#stops.of(watchDirectory(store, systemClock, this.#log, message => { this.components.logger.warn(message, 'directory') }))
+  }
+
+  #observeLibp2p (): void {
+    const { events, metrics } = this.components
+    events.addEventListener('peer:disconnect', this.#onDisconnect)
+    for (const event of CONNECTION_EVENTS) events.addEventListener(event, this.#onConnection)
+    this.#stops.add(() => {
+      events.removeEventListener('peer:disconnect', this.#onDisconnect)
+      for (const event of CONNECTION_EVENTS) events.removeEventListener(event, this.#onConnection)
+    })
+    if (metrics === undefined || this.#hasMetrics) return
     this.#hasMetrics = true
-    registerMetrics(components.metrics, {
+    registerMetrics(metrics, {
       node: () => this.running === undefined ? undefined : this.stats(),
       namespaces: () => [...this.#hosts.values()].map(host => host.cluster.stats())
     })
@@ -384,57 +231,22 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
 
   afterStart (): void {
     this.#started = true
-    this.running?.rendezvous.start()
+    this.running?.assembled.afterStart()
   }
 
-  /** Closes the namespaces while there are still connections, so that they can hand over their leadership. */
   async beforeStop (): Promise<void> {
     this.#started = false
-    // First, or other nodes would hand leadership over to this one while it stops.
-    this.running?.balancer?.stop()
-    await Promise.all([...this.#clients, ...this.#restingClients.values()].map(async client => { await client.close() }))
-    if (this.running === undefined) return
-    const { space, deadlines, dialer } = this.running.node
-    // The hand-over of leadership does not wait for a compaction.
-    const spaceStopped = space?.stop()
-    await closeNamespaces([...this.#hosts.values()], deadlines, error => {
-      this.#log.error('a namespace did not close cleanly: %e', error)
-    })
-    await spaceStopped
-    dialer?.stop()
+    await this.running?.assembled.beforeStop([...this.#clients, ...this.#restingClients.values()], this.#hosts)
   }
 
   async stop (): Promise<void> {
-    const { running } = this
-    if (running === undefined) return
     await this.beforeStop()
-    this.components.events.removeEventListener('peer:disconnect', this.#onDisconnect)
-    for (const event of CONNECTION_EVENTS) this.components.events.removeEventListener(event, this.#onConnection)
     this.running = undefined
-    const { node, server, connections, links, store, ownStore, rendezvous } = running
-    await this.#directoryWatch?.stop()
-    await (await this.#rescue)?.close()
-    await this.#control?.close()
-    this.#control = undefined
-    rendezvous.stop()
-    node.exchange.stop()
-    node.introductions?.stop()
-    running.directPaths.stop()
-    node.names?.stop()
-    node.health?.stop()
-    await node.addressBook?.stop()
-    await node.backups?.stop()
-    await node.deletions?.stop()
-    node.deadlines.close()
-    await server.close()
-    await connections.close()
-    await node.engine?.stop()
-    await links.close()
-    if (ownStore) await store?.close()
+    await this.#stops.run()
   }
 
   /** Opens the socket for the command line. The node also works without it, for example on a file system that has no sockets. */
-  async #openControl (dataDir: string, keys: NamespaceKeys, handle: ControlSocketInit['handle']): Promise<ControlSocket | undefined> {
+  async #openControl (dataDir: string, { keys, serve: handle }: Running): Promise<ControlSocket | undefined> {
     const { peerId, addressManager } = this.components
     const self = peerId.toString()
     const greeting = (): ReturnType<ControlSocketInit['greeting']> => {
@@ -451,11 +263,10 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   }
 
   /** Warns of the loss of the data directory, and says how the command line still reaches this node. */
-  async #offerRescue (loss: Error, keys: NamespaceKeys, handle: ControlSocketInit['handle']): Promise<RescueSocket | undefined> {
-    const open = async (directory: string): Promise<ControlSocket | undefined> => await this.#openControl(directory, keys, handle)
-    const rescue = this.running === undefined
-      ? undefined
-      : await openRescueSocket(open).catch((error: Error) => void this.#log.error('no other control socket was opened: %s', error.message))
+  async #offerRescue (loss: Error): Promise<RescueSocket | undefined> {
+    const { running } = this
+    const rescue = running && await openRescueSocket(async directory => await this.#openControl(directory, running))
+      .catch((error: Error) => void this.#log.error('no other control socket was opened: %s', error.message))
     const way = rescue === undefined ? '--peer and --token-file' : `--data ${rescue.directory}`
     this.components.logger.warn(`${loss.message}. Commands reach this node with ${way}`, 'directory')
     return rescue
@@ -465,7 +276,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     checkNamespace(namespace)
     const resolved = resolveJoinOptions(options)
     options?.signal?.throwIfAborted()
-    const { node, advertised, store } = this.#open()
+    const { node, network: { advertised }, store } = this.#open()
     if (store === undefined) {
       throw new InvalidArgumentError('This node has no dataDir, so it can host no namespace: ' +
         `give raft() or createNode() one, or use client('${namespace}')`)
@@ -622,7 +433,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   }
 
   stats (): NodeStats {
-    const { node, server, links, partial } = requireRunning(this.running)
+    const { node, network: { server, links, partial } } = requireRunning(this.running)
     const [commands, linked] = [server.stats(), links.stats()]
     const relay = this.relays?.stats()
     return {
@@ -745,7 +556,7 @@ export const isDiskStalled = (raft: Raft): boolean => nodeOf(raft)?.health?.isSt
 export const spaceOf = (raft: Raft): NodeSpace | undefined => nodeOf(raft)?.space
 
 /** Returns a signal that aborts when a `drain` has given the node's consumers and cron workers their time. */
-export const shutdownSignal = (raft: Raft): AbortSignal | undefined => nodeOf(raft)?.work?.overdue
+export const shutdownSignal = (raft: Raft): AbortSignal | undefined => nodeOf(raft)?.work.overdue
 
 /** @throws UnavailableError if the node does not run */
 export function partsOf (raft: Raft): ServiceParts {

@@ -9,14 +9,30 @@ import type { SpaceOverrides } from '../../api/options.js'
 import type { Engine } from '../../engine/index.js'
 import type { NodeStore } from '../../storage/index.js'
 import type { CompactionState } from '../../wire/index.js'
+import type { DiskGaugeInit } from './disk-gauge.js'
+import type { ReclaimerInit } from './reclaimer.js'
 import type { SpaceReportsInit } from './space-reports.js'
 
-export interface NodeSpaceInit extends Omit<SpaceReportsInit, 'engine' | 'gauge'>, SpaceOverrides {
+/** The disk of a data directory: how it is measured, and how its store frees space. */
+export interface DataDisk extends
+  Pick<DiskGaugeInit, 'measure' | 'reserveBytes'>, Pick<ReclaimerInit, 'store' | 'directoryBytes' | 'roundMs'> {
+  readonly dataDir: string
+}
+
+export interface NodeSpaceInit extends Omit<SpaceReportsInit, 'engine' | 'gauge'> {
   readonly random: () => number
-  readonly store: NodeStore
+  readonly disk: DataDisk
   readonly engine: Engine
-  readonly reserveBytes: number | undefined
   readonly warn: (message: string) => void
+}
+
+export function dataDisk ({ dataDir, store }: NodeStore, reserveBytes: number | undefined, overrides: SpaceOverrides = {}): DataDisk {
+  const { diskSize: sizeOf = diskSize, roundMs } = overrides
+  return {
+    dataDir, store, reserveBytes, roundMs,
+    measure: async () => await sizeOf(dataDir),
+    directoryBytes: async () => await directoryBytes(dataDir)
+  }
 }
 
 /** Shortest time between two warnings, because the free space may cross the reserve again and again. */
@@ -33,16 +49,10 @@ export class NodeSpace {
   #warnedAt = -Infinity
 
   constructor (private readonly init: NodeSpaceInit) {
-    const { clock, random, log, engine, reserveBytes, roundMs, store: { dataDir, store } } = init
-    const measure = async (): ReturnType<typeof diskSize> => await (init.diskSize ?? diskSize)(dataDir)
-    const gauge = this.gauge = new DiskGauge({ clock, log, reserveBytes, measure, onChange: () => { this.#changed() } })
+    const { clock, random, log, engine, disk } = init
+    const gauge = this.gauge = new DiskGauge({ ...disk, clock, log, onChange: () => { this.#changed() } })
     this.reports = new SpaceReports({ ...init, gauge })
-    this.#reclaimer = new Reclaimer({
-      clock, random, log, store, roundMs,
-      groups: () => engine.groups(),
-      directoryBytes: async () => await directoryBytes(dataDir),
-      isShort: () => gauge.state !== 'ok'
-    })
+    this.#reclaimer = new Reclaimer({ ...disk, clock, random, log, groups: () => engine.groups(), isShort: () => gauge.state !== 'ok' })
   }
 
   start (): void {
@@ -74,14 +84,14 @@ export class NodeSpace {
   }
 
   #changed (): void {
-    const { clock, log, store, warn } = this.init
+    const { clock, log, disk, warn } = this.init
     const { state, size, reserveBytes } = this.gauge
     this.reports.changed()
     if (state === 'ok' || size === undefined) return log('the disk has room again')
     this.#reclaimer.kick()
     if (clock.now() - this.#warnedAt < WARNING_MS) return
     this.#warnedAt = clock.now()
-    warn(`The disk of ${store.dataDir} has ${describeShortage({ freeBytes: size.freeBytes, reserveBytes })}. ` +
+    warn(`The disk of ${disk.dataDir} has ${describeShortage({ freeBytes: size.freeBytes, reserveBytes })}. ` +
       'Groups that need this node refuse writes that take more space. Delete data, or enlarge the disk')
   }
 }

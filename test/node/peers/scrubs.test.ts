@@ -69,7 +69,7 @@ describe('a member', () => {
       storage: { snapshots: () => [] } as never,
       peers: {} as never,
       member: { leading },
-      node: { clock, scrubs },
+      node: { clock, scrubs, warn: () => {} },
       log: Object.assign(() => {}, { error: (_format: string, why: unknown) => { events.push(String(why)) } })
     })
     return { clock, events, loseRow, scrubber }

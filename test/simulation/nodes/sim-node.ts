@@ -1,36 +1,26 @@
 import { createHash } from 'node:crypto'
-import { AddressBook } from '../../../src/node/peers/address-book.js'
-import { AddressNotes } from '../../../src/node/peers/address-notes.js'
 import { Client } from '../../../src/node/client/client.js'
 import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { Deadlines } from '../../../src/base/async/deadlines.js'
-import { PeriodicSweep } from '../../../src/base/async/periodic-sweep.js'
-import { Staggerer } from '../../../src/base/async/staggerer.js'
-import { TaskLimit } from '../../../src/base/async/task-limit.js'
-import { TimeSlice } from '../../../src/base/async/time-slice.js'
-import { JoinLimit } from '../../../src/node/peers/join-limit.js'
-import { PeerExchange } from '../../../src/node/peers/peer-exchange.js'
-import { PollLimit } from '../../../src/node/peers/poll-limit.js'
-import { Scrubs } from '../../../src/node/peers/scrubs.js'
-import { Turns } from '../../../src/base/async/turns.js'
-import { StopWindow } from '../../../src/node/peers/stop-window.js'
-import { NodeHealth } from '../../../src/node/health/node-health.js'
 import { NamespaceHost } from '../../../src/node/member/namespace-host.js'
 import { encodePolicy, provisionalPolicy } from '../../../src/node/access/policy.js'
 import { resolveClientOptions, resolveJoinOptions } from '../../../src/api/options.js'
 import { signOwnJoin } from '../../../src/node/peers/own-join.js'
-import { Engine } from '../../../src/engine/index.js'
 import { genesisEntry } from '../../../src/formation/genesis.js'
-import { FormingSlots, Rendezvous } from '../../../src/formation/index.js'
-import { KvBudgets } from '../../../src/machine/index.js'
-import { Deletions, openGroupStorage } from '../../../src/storage/index.js'
+import { resolveNodeLimits } from '../../../src/api/node-limits.js'
+import { NodePools } from '../../../src/node/peers/node-pools.js'
+import { AssembledNode } from '../../../src/node/service/assemble-node.js'
+import { objectionsToStop } from '../../../src/node/service/safe-to-stop.js'
+import { Stops } from '../../../src/node/service/stops.js'
+import { RunningWork } from '../../../src/recipes/shared/running-work.js'
+import { openGroupStorage } from '../../../src/storage/index.js'
 import { memberId } from '../../../src/wire/index.js'
 import { Life } from './life.js'
 import { identities, protocolsOf, SimComponents } from './sim-components.js'
 import { SimDisk } from './sim-disk.js'
 import { SimNetwork } from './sim-network.js'
-import { simulatedPort } from './sim-port.js'
-import { simulatedSpace } from './sim-space.js'
+import { simulatedNetwork } from './sim-port.js'
+import { simulatedStorage } from './sim-storage.js'
 import { silentLog } from '../../../src/base/log.js'
 import type { Identity } from './sim-components.js'
 import type { EntryPoint } from '../../../src/formation/index.js'
@@ -39,6 +29,10 @@ import type { World } from './world.js'
 import type { ClientOptions, JoinOptions } from '../../../src/api/api.js'
 import type { ScrubLimits } from '../../../src/node/peers/scrubs.js'
 import type { NodeContext } from '../../../src/node/peers/node-context.js'
+import type { NodeInit } from '../../../src/node/service/assemble-node.js'
+
+/** Versions with an older command set send no reports on their health. */
+const HEALTH_REPORTS_SET = 7
 
 /** A computer with a disk and changing processes. Without namespaces, it is the computer of a client. */
 export class SimNode {
@@ -68,10 +62,13 @@ export class SimNode {
   damaged = false
   /** The incarnations whose log or vote was lost in a way that the node can detect, by namespace. */
   forgets: ReadonlyMap<string, string | undefined> = new Map()
-  /** The free space on its disk. Undefined: its processes do not measure it. */
+  /** The free space on its disk. Undefined: it cannot be measured. */
   freeBytes: number | undefined
   private context: NodeContext | undefined
-  private engine: Engine | undefined
+  /** Resolves when the current process has loaded what it stores about itself. */
+  started = Promise.resolve()
+  private assembled: AssembledNode | undefined
+  private stops = new Stops()
   private clients = new Set<Client>()
 
   constructor (private readonly world: World, readonly index: number, private readonly rate: number, readonly isClient: boolean) {
@@ -87,9 +84,6 @@ export class SimNode {
 
   get up (): boolean { return this.life !== undefined }
   get isStopping (): boolean { return this.up && this.life === this.stoppedLife }
-
-  /** The services for requests without a namespace. */
-  get services (): Pick<NodeContext, 'exchange' | 'balancer' | 'deletions' | 'health' | 'space'> { return this.context as NodeContext }
 
   /** The parts of the current process that all namespaces share. */
   get shared (): NodeContext { return this.context as NodeContext }
@@ -118,82 +112,57 @@ export class SimNode {
     this.commandSet = this.installedSet
     this.network = new SimNetwork(world, this)
     this.components = new SimComponents(world, this, this.identity)
+    this.stops = new Stops()
+    const assembled = this.assembled = new AssembledNode(this.surroundings(life), this.stops)
+    this.context = assembled.context
+    if (this.commandSet < HEALTH_REPORTS_SET) {
+      this.context.health?.stop()
+      this.context = { ...this.context, health: undefined }
+    }
+    this.started = assembled.start().catch((error: Error) => { if (this.life === life) world.failed(this, error) })
+    assembled.afterStart()
+    for (const plan of this.wanted.values()) this.join(plan)
+    world.mesh.routers.started(this)
+    world.mesh.refreshAll()
+  }
+
+  /** Returns the simulated clock, disk and network of a process, and what the raft service gives a real node. */
+  private surroundings (life: Life): NodeInit {
+    const { world, hosts } = this
     const { clock } = life
     const random = world.random.fork().next
-    const store = this.isClient ? undefined : this.disk.open(life)
     const components = this.components.forService
+    const deadlines = new Deadlines(clock)
+    const pools = new NodePools()
     // Every other node has budgets so small that a short run exceeds them.
     const isTight = this.index % 2 === 1 && world.plan.tight !== false
-    const options = isTight ? { spareEntries: 16 } : {}
-    const hasRoom = (bytes: number): boolean => space?.gauge.hasRoom(bytes) !== false
-    const onFailure = (): void => { if (this.life === life && this.freeBytes !== undefined) this.network.close() }
-    const engine: Engine | undefined = store === undefined ? undefined : new Engine({ store, network: this.network, clock, random, options, hasRoom, onFailure, logger: this.components.logger.forComponent('engine') })
-    this.engine = engine
-    const deadlines = new Deadlines(clock)
-    const port = simulatedPort(world, this, deadlines)
-    const addresses = new AddressNotes(components, clock)
-    const { events, peerStore, contentRouting: routing } = components
-    const log = this.components.logger.forComponent('node')
-    const rendezvous = new Rendezvous({ routing, events, clock, deadlines, random, log })
-    const addressBook = store === undefined ? undefined : new AddressBook({ store, peerStore, notes: addresses, events, clock, self: this.identity.peerId, log })
-    const exchange = new PeerExchange({ components, addresses, port, clock, store, log })
-    const deletions = store === undefined ? undefined : new Deletions(store, log)
-    const { routers } = world.mesh
-    const relayTo = (peer: string): string | undefined => routers.relayOf(this, world.nodeOf(peer) ?? this)?.peer
-    const ownRelays = (): string[] => routers.placesOf(this).map(({ peer }) => peer)
-    const space: NodeContext['space'] = engine === undefined || this.freeBytes === undefined
-      ? undefined
-      : simulatedSpace(this, { clock, log, port, engine, describe: peer => world.nodeOf(peer)?.name ?? peer, isStalled: peer => health?.facts.stalled.has(peer) === true, onChange: () => { health?.onSpace() } })
-    // Older versions report nothing.
-    const health: NodeHealth | undefined = engine === undefined || this.commandSet < COMMAND_SET
-      ? undefined
-      : engine.observer = new NodeHealth({ self: this.peer, clock, port, engine, log, relayTo, ownRelays, shortages: () => space?.reports.shortages, describe: peer => world.nodeOf(peer)?.name ?? peer, warn: message => { world.trace(`${this.name} warns: ${message}`) } })
-    this.context = {
-      backupReceivers: new Map(),
-      health,
-      space,
-      self: this.identity.peerId,
-      components,
+    const tight = isTight ? { engine: { spareEntries: 16 }, kv: { pendingBytes: 2_048, cachedBytes: 4_096, historyBatchBytes: 256 } } : {}
+    return {
+      components, clock, random, deadlines, pools,
+      network: simulatedNetwork(world, this, components, deadlines),
+      storage: this.isClient ? undefined : simulatedStorage(world, this),
       logger: this.components.logger,
-      clock,
-      random,
-      deadlines,
-      port,
-      engine,
-      store,
-      deletions,
-      newId: () => Array.from({ length: 16 }, () => Math.floor(random() * 16).toString(16)).join(''),
+      name: this.name,
+      limits: resolveNodeLimits(undefined),
+      innerLimits: { openings: 2, inquiries: 2, policySpacingMs: 250, scrubs: scrubLimits(world.plan, isTight), ...tight },
+      balanceLeaders: true,
       commandSet: this.commandSet,
+      work: new RunningWork(),
+      newId: () => Array.from({ length: 16 }, () => Math.floor(random() * 16).toString(16)).join(''),
       entryPoints: () => this.entryPoints(),
-      forming: new FormingSlots(clock),
-      rendezvous,
-      addresses,
-      addressBook,
-      exchange,
-      joins: new JoinLimit(clock, 30),
-      polls: new PollLimit(1_024),
-      sharedWaits: new PollLimit(65_536),
-      idleConsumers: new PollLimit(1_024),
-      scans: new PollLimit(16),
-      checkSlice: new TimeSlice(clock, 5),
-      readSlice: new TimeSlice(clock, 1),
-      policyStaggerer: new Staggerer(clock, 250),
-      kvBudgets: new KvBudgets(isTight ? { pendingBytes: 2_048, cachedBytes: 4_096, historyBatchBytes: 256 } : {}),
-      openings: new TaskLimit(2),
-      inquiries: new TaskLimit(2),
-      stopWindow: new StopWindow(clock),
-      joinings: new Turns(clock, 8, 3_000),
-      memberChecks: new PeriodicSweep(clock, 9 * 60 * 60_000),
-      scrubs: new Scrubs(clock, scrubLimits(world.plan, isTight)),
-      makeGuest: (namespace, clusterId, options) => this.client(this.wanted.get(namespace) as NamespacePlan, options, clusterId)
+      isUnknown: undefined,
+      isOperator: () => false,
+      objectionsToStop: async () => await objectionsToStop({
+        pools,
+        clusters: () => [...hosts.values()].map(({ cluster }) => cluster),
+        isStarting: () => hosts.size + pools.byName.size === 0,
+        isLoading: () => false,
+        hasFailed: () => this.context?.engine?.failure !== undefined
+      }),
+      makeGuest: (namespace, clusterId, options) => this.client(this.wanted.get(namespace) as NamespacePlan, options, clusterId),
+      warn: message => { world.trace(`${this.name} warns: ${message}`) },
+      onFailure: () => {}
     }
-    engine?.start()
-    space?.start()
-    rendezvous.start()
-    if (store !== undefined) for (const service of [deletions, addressBook, exchange]) service?.start().catch((error: Error) => { if (this.life === life) world.failed(this, error) })
-    for (const plan of this.wanted.values()) this.join(plan)
-    routers.started(this)
-    world.mesh.refreshAll()
   }
 
   /** Writes the data of a group to the disk, as if these nodes had founded it earlier. */
@@ -218,13 +187,12 @@ export class SimNode {
 
   /** Stops the process gracefully, like SIGTERM: it transfers leadership and completes its work. */
   async stop (): Promise<void> {
-    const { life, engine } = this
+    const { life, assembled, stops } = this
     if (life === undefined) return
     this.stoppedLife = life
     this.world.trace(`${this.name} stops`)
-    await Promise.all([...this.hosts.values()].map(async host => { await host.stop() }))
-    for (const client of this.clients) await client.close()
-    await engine?.stop()
+    await assembled?.beforeStop([...this.clients], this.hosts)
+    await stops.run()
     if (this.life !== life) return
     this.world.trace(`${this.name} has stopped`)
     this.life = undefined
@@ -303,7 +271,7 @@ export class SimNode {
     this.hosts.clear()
     this.clients = new Set()
     this.context = undefined
-    this.engine = undefined
+    this.assembled = undefined
   }
 }
 

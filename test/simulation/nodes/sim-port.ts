@@ -1,19 +1,36 @@
 import { errorFromWire } from '../../../src/errors.js'
 import { serve } from '../../../src/node/member/requests/command-handlers.js'
+import { AddressNotes } from '../../../src/node/peers/address-notes.js'
 import { CommandStreams } from '../../../src/node/service/command-port.js'
 import { failureOf } from '../../../src/wire/command/commands.js'
 import { RequestLostError } from '../../../src/wire/index.js'
 import type { SimNode } from './sim-node.js'
 import type { World } from './world.js'
 import type { Deadlines } from '../../../src/base/async/deadlines.js'
-import type { CommandPort } from '../../../src/node/protocol/requests.js'
+import type { RaftComponents } from '../../../src/node/peers/raft-components.js'
+import type { NodeNetwork } from '../../../src/node/service/assemble-node.js'
 import type { RequestLimits } from '../../../src/wire/command/command-connection.js'
 import type { CommandConnection, CommandConnections, RequestBody, Response } from '../../../src/wire/index.js'
 
-/** Returns the port of a real node, with its windows for writes, on simulated connections. These count as always open. */
-export function simulatedPort (world: World, node: SimNode, deadlines: Deadlines): CommandPort {
+/** Returns the network of a process. It has the port of a real node, with its windows for writes. Its connections count as always open. */
+export function simulatedNetwork (world: World, node: SimNode, components: RaftComponents, deadlines: Deadlines): NodeNetwork {
+  const { network: links, alive: life } = node
+  const { routers } = world.mesh
   const connections = { opened: (peer: string) => new SimConnection(world, node, peer) } as unknown as CommandConnections
-  return new CommandStreams(connections, deadlines, node.identity.peerId, async body => await serve(node.hosts, node.services, body, { peer: node.peer }))
+  return {
+    links,
+    port: new CommandStreams(connections, deadlines, node.identity.peerId, async body => await serve(node.hosts, node.shared, body, { peer: node.peer })),
+    addresses: new AddressNotes(components, life.clock),
+    keyRings: undefined,
+    dialer: undefined,
+    introductions: undefined,
+    lastDialFailure: () => undefined,
+    relayTo: peer => routers.relayOf(node, world.nodeOf(peer) ?? node)?.peer,
+    ownRelays: () => routers.placesOf(node).map(({ peer }) => peer),
+    listen: async () => {},
+    closeRequests: async () => {},
+    closeLinks: async () => { if (life.alive) links.close() }
+  }
 }
 
 class SimConnection implements Pick<CommandConnection, 'request' | 'roundTripMs'> {
@@ -70,7 +87,7 @@ class SimConnection implements Pick<CommandConnection, 'request' | 'roundTripMs'
         if (world.mesh.isLoud(node, to)) reset(true)
         return
       }
-      serve(to.hosts, to.services, body, { peer: node.peer }).then(
+      serve(to.hosts, to.shared, body, { peer: node.peer }).then(
         response => { back({ id: 1, ...response }) },
         (error: unknown) => { back({ id: 1, failure: failureOf(error) }) })
     })

@@ -14,6 +14,7 @@ import { Random } from '../random.js'
 import { Scheduler } from '../scheduler.js'
 import type { NodeOracle, OracleWorld } from './oracle.js'
 import type { Handle, Program } from './programs/program.js'
+import type { BackupFiles } from './sim-storage.js'
 import type { NamespacePlan, Plan } from './plan.js'
 import type { RecordedBatch } from '../../../src/storage/index.js'
 
@@ -73,6 +74,7 @@ export class World {
   /** The nodes of members come first, then those of clients. */
   readonly nodes: SimNode[] = []
   readonly watch: Watch
+  readonly backupFiles: BackupFiles = new Map()
   readonly nemesis: Nemesis
   readonly workload: Workload
   readonly programs: readonly Program[]

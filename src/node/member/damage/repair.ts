@@ -77,7 +77,7 @@ export class Repair {
     const { member, node } = this.init
     const stopped = `${this.damage.message}. This member has stopped, and repairs itself once the other voters have a majority without it`
     member.damage = stopped
-    node.warn?.(stopped, 'repair')
+    node.warn(stopped, 'repair')
     this.#report(stopped)
     const rejoin = await this.#whenDispensable(why => {
       const detail = `${stopped} (${why}). Start them, or, if they are lost for good, run "raftmesh recover" on a node that is not damaged`

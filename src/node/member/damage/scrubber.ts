@@ -170,7 +170,7 @@ export class Scrubber implements Visited {
       return await machine.digest() ?? ''
     } catch (error) {
       const { node, group } = this.init
-      node.warn?.(`The state machine of ${group.namespace} is not compared, because digest() threw: ${messageOf(error)}`)
+      node.warn(`The state machine of ${group.namespace} is not compared, because digest() threw: ${messageOf(error)}`)
       return ''
     }
   }

@@ -211,7 +211,7 @@ export class Membership {
     // Only groups with the built-in KV can merge, should another group turn up after all.
     const mayHurry = options.machine === undefined && options.hasBootstrapTimeout !== true && node.isUnknown !== undefined
     const isUnknown = mayHurry && await node.isUnknown()
-    const waiting = node.formingNotice?.begin(() => this.notFormed)
+    const waiting = node.formingNotice.begin(() => this.notFormed)
     const outcome = await this.#started.run({ signal, isUnknown }).finally(() => { waiting?.cancel() })
     if (outcome.kind === 'join') {
       for (const peer of outcome.via) this.peers.candidates.add(peer)
@@ -242,7 +242,7 @@ export class Membership {
       ? undefined
       : new CommandSets({
         group, member, clock, random, log, takeTurn,
-        commandSet: this.init.node.commandSet ?? COMMAND_SET,
+        commandSet: this.init.node.commandSet,
         tell: async (leader, knownCommands) => await this.peers.request(leader, { knownCommands })
       })
     const own: Incarnation = this.#current = {
@@ -450,7 +450,7 @@ export class Membership {
       peers: this.peers,
       onChange: description => {
         this.#report('waiting', description)
-        node.formingNotice?.missingPath(member.isForming ? this.notFormed : `${member.namespace} has no leader here: ${description}`)
+        node.formingNotice.missingPath(member.isForming ? this.notFormed : `${member.namespace} has no leader here: ${description}`)
       }
     })
   }

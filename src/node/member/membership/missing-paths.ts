@@ -120,7 +120,7 @@ export class MissingPaths {
 
   /** A dial that began before any address was known says nothing about the addresses that are known now. */
   #whyDialFailed (peer: string): string | undefined {
-    const failure = this.init.node.lastDialFailure?.(peer)
+    const failure = this.init.node.lastDialFailure(peer)
     return failure !== undefined && failure.addresses.length > 0 ? failure.reason : undefined
   }
 

@@ -70,7 +70,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
     this.#stopWatching?.()
     this.otherGroups.close()
     this.init.node.exchange.leave(this)
-    this.init.node.names?.leave(this)
+    this.init.node.names.leave(this)
     this.#place?.close()
     this.#booked?.leave()
   }
@@ -122,7 +122,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
   /** The group has these members now. Their addresses are kept on disk. */
   setMembers (group: GroupHandle): void {
     this.#booked?.set(memberPeers(group))
-    this.init.node.names?.want(this)
+    this.init.node.names.want(this)
   }
 
   /** See {@link NameSource}. */

@@ -54,9 +54,9 @@ interface Caller { readonly by: string, readonly peer: string, readonly sender: 
 type Handler<T> = (host: RequestHost, body: T, options: RequestOptions, sender: Caller) => Promise<Answer>
 
 /** The parts of this node that serve requests which are for no single namespace. */
-export type ServingNode = Pick<NodeContext, 'exchange' | 'balancer' | 'deletions'> & Partial<Pick<NodeContext,
+export type ServingNode = Pick<NodeContext, 'exchange' | 'balancer' | 'deletions' |
   'backupReceivers' | 'health' | 'introductions' | 'isOperator' | 'objectionsToStop' | 'pools' | 'self' | 'space'
->>
+>
 
 /** Carries out a request of a peer. It may be for any namespace of this node, or for none. */
 export async function serve (
@@ -127,14 +127,14 @@ async function isForDeleted (
 
 /** Checks the rights for a request that concerns all namespaces of the node. A role in one of them is not enough. */
 function checkOperator ({ self, isOperator }: ServingNode, token: string | undefined, from: RequestSender, action: string): void {
-  if (from.peer === self?.toString() || (token !== undefined && isOperator?.(token) === true)) return
+  if (from.peer === self.toString() || (token !== undefined && isOperator(token))) return
   throw new NotAuthorizedError(`Only the operator of a node may ${action}: run the command on its machine with --data DIR, ` +
     'or pass its operator token with --token-file')
 }
 
 async function safeToStop (node: ServingNode, token: string | undefined, from: RequestSender): Promise<Answer> {
   checkOperator(node, token, from, 'ask whether it may stop')
-  const missing = (await node.objectionsToStop?.() ?? []).map(({ namespace = 'node', why }) => `${namespace}: ${why}`)
+  const missing = (await node.objectionsToStop()).map(({ namespace = 'node', why }) => `${namespace}: ${why}`)
   return { outstanding: { missing, copies: 0, alarms: [], isMember: false, isKnown: false } }
 }
 
@@ -230,7 +230,7 @@ function resolveCaller (host: RequestHost, request: Omit<Request, 'id'>, sender:
   const { peer } = sender
   const { access } = host.membership
   if (accessToken !== undefined) return { by: access.checkToken(peer, accessToken), peer, sender }
-  const isOperator = operatorToken !== undefined && host.node.isOperator?.(operatorToken) === true
+  const isOperator = operatorToken !== undefined && host.node.isOperator(operatorToken)
   if (isOperator || (forPool === true && access.mayActForPool(peer))) return { by: host.node.self.toString(), peer, sender }
   const isForOther = forwarded && origin !== undefined && origin !== '' && access.isMember(peer)
   return { by: isForOther ? origin : peer, peer, sender }
@@ -330,7 +330,7 @@ const barrier: Handler<unknown> = async (host, _body, options, { by }) => {
  */
 const members: Handler<NonNullable<Request['members']>> = async ({ member, membership, node }, { name }, options, { by, peer: from }) => {
   const group = member.group ?? await member.whenGroup(options.timeoutMs, options.signal)
-  if (name !== undefined && membership.access.isMember(from)) node.names?.heard(from, name)
+  if (name !== undefined && membership.access.isMember(from)) node.names.heard(from, name)
   if (membership.access.mayRead(by)) return { memberList: memberList(membership, group, node.names) }
   const list = memberList(membership, group)
   return { memberList: { ...list, members: list.members.filter(({ peer }) => peer === by || peer === list.leader) } }

@@ -70,7 +70,7 @@ export function explainVoters (facts: VoterFacts): string {
 export function whyUnserved (parts: MemberParts, origin?: string): string {
   const { member, membership, node, options } = parts
   const describe = (peer: string): string => {
-    const name = node.names?.nameOf(peer) ?? node.addressBook?.nameOf(peer)
+    const name = node.names.nameOf(peer) ?? node.addressBook?.nameOf(peer)
     return describeNode({ peer, name, addresses: membership.addressesOf(peer) })
   }
   const { missingPath, runningPeersApart } = membership

@@ -43,6 +43,8 @@ export interface Deployment {
   readonly thinkMs: number
   /** Mean time between two faults, in ms. Undefined means that there are none. */
   readonly faultMs?: number
+  /** Whether the nodes make scheduled backups. */
+  readonly backups?: boolean
   readonly pace: Pace
   readonly steps: readonly Step[]
 }
@@ -70,7 +72,8 @@ export function drawDeployment (seed: number): Deployment {
       downMs: random.pick([0, 300, 3_000]),
       restMs: random.pick([0, 0, 0, 1_000, 4_000, 12_000])
     },
-    steps: Array.from({ length: random.pick([1, 2, 2, 3]) }, () => drawStep(random, size()))
+    steps: Array.from({ length: random.pick([1, 2, 2, 3]) }, () => drawStep(random, size())),
+    backups: random.chance(0.3)
   }
 }
 

@@ -3,11 +3,14 @@ import { Faults } from './faults.js'
 import { Fleet, statusOf } from './fleet.js'
 import { HealthTrial } from './health-trial.js'
 import { MajorityCheck } from './majority-check.js'
+import { simulatedTarget } from '../sim-storage.js'
+import { BackupStore } from '../../../../src/backup/store/index.js'
 import { UnknownOutcomeError } from '../../../../src/errors.js'
 import type { Deployment, Step } from './deployment.js'
 import type { EverydayWorld } from '../everyday/everyday-world.js'
 import type { Story } from '../everyday/story.js'
 import type { SimNode } from '../sim-node.js'
+import type { RaftStatus } from '../../../../src/raft/types.js'
 
 /** Time limit for an orderly stop without faults. */
 const STOP_MS = 6_000
@@ -17,6 +20,9 @@ const PROBE_MS = 30_000
 const STUCK_MS = 15_000
 /** Time after which no member follows a leader without a majority any more. */
 const STEP_DOWN_MS = 7_000
+const BACKUPS = { to: '/backups', every: 10_000, keep: { count: 2 } }
+/** Time limit until a write is in a backup. */
+const BACKUP_MS = 4 * BACKUPS.every
 
 export function storyOfDeployment (deployment: Deployment): Story {
   const { nodes, thinkMs, faultMs } = deployment
@@ -51,8 +57,8 @@ class Platform {
   }
 
   async run (): Promise<void> {
-    const { world: { people }, deployment: { minVoters, pace, steps }, fleet, faults, majority } = this
-    fleet.join = { minVoters }
+    const { world: { people }, deployment: { minVoters, backups, pace, steps }, fleet, faults, majority } = this
+    fleet.join = { minVoters, backups: backups === true ? BACKUPS : undefined }
     await this.launch(people.all)
     // New nodes that are cut off from all old ones could found a group of their own.
     if (faults !== undefined) fleet.join = { ...fleet.join, bootstrap: { mode: 'join' } }
@@ -67,7 +73,20 @@ class Platform {
     }
     await this.settle()
     await this.health.expectAgreement()
+    if (backups === true) await this.expectBackup()
     majority.isOn = false
+  }
+
+  /** Whichever members have made the backups so far, a write reaches one. */
+  private async expectBackup (): Promise<void> {
+    const { people, backupFiles } = this.world
+    const [node] = this.fleet.nodes
+    await people.writeAtLast(node, PROBE_MS)
+    const { commit } = statusOf(node) as RaftStatus
+    const place = new BackupStore(simulatedTarget(backupFiles, BACKUPS.to))
+    await people.inTime('a write reaches a backup', BACKUP_MS, async () => {
+      while (((await place.newest(people.handle(node).namespace))?.index ?? 0) < commit) await people.sleep(1_000)
+    })
   }
 
   private async take (step: Step): Promise<void> {

@@ -1,6 +1,6 @@
 import { PoolWorld } from './pool-world.js'
 import { Violation } from '../oracle.js'
-import { FREE } from '../sim-space.js'
+import { FREE } from '../sim-storage.js'
 import { StoreCorruptError } from '../../../../src/errors.js'
 import type { PoolSetting } from './pool-world.js'
 import type { SimNode } from '../sim-node.js'

@@ -77,13 +77,18 @@ export class PoolWorld extends World {
     const { zones } = this.setting
     const founders = this.nodes.slice(0, FOUNDERS).map(({ peer }) => peer)
     const ports = simulatedPorts(this, node, POOL, host => { this.follow(node, host) })
-    node.shared.exchange.known.load().then(async () => await createPool(ports, POOL, {
+    const { byName } = node.shared.pools
+    byName.set(POOL, undefined)
+    node.started.then(async () => await createPool(ports, POOL, {
       repairAfter: REPAIR_MS,
       zone: zones === undefined ? undefined : `z${index % zones}`,
       directory: { preset: 'local', bootstrap: index < FOUNDERS ? { mode: 'founders', founders } : { mode: 'join' } },
       namespaces: { preset: 'local', snapshots: { interval: 500, threshold: 8, trailing: 2 } },
       ...this.setting.optionsOf?.(node)
-    })).then(pool => { if (life.alive) this.pools.set(node, pool) }, (error: Error) => { if (life.alive) this.failed(node, error) })
+    })).then(pool => {
+      byName.set(POOL, pool)
+      if (life.alive) this.pools.set(node, pool)
+    }, (error: Error) => { if (life.alive) this.failed(node, error) })
   }
 
   crash (node: SimNode): void {

@@ -73,6 +73,8 @@ export function simulatedPorts (world: World, node: SimNode, pool: string, onHos
     isDiskStalled: () => life.alive && node.shared.health?.isStalled === true,
     disk: () => context.space?.stats(),
     isShortOfSpace: peer => context.space?.reports.isShort(peer) === true,
+    shutdown: context.work.overdue,
+    markDeleted: async (...marker) => await context.backups?.markDeleted(...marker),
     addresses: () => [],
     reach: async peer => {
       await life.sleep(1)

@@ -1,0 +1,230 @@
+import { PeriodicSweep } from '../../base/async/periodic-sweep.js'
+import { Staggerer } from '../../base/async/staggerer.js'
+import { TaskLimit } from '../../base/async/task-limit.js'
+import { TimeSlice } from '../../base/async/time-slice.js'
+import { Turns } from '../../base/async/turns.js'
+import { Engine } from '../../engine/index.js'
+import { FormingSlots, Rendezvous } from '../../formation/index.js'
+import { KvBudgets } from '../../machine/index.js'
+import { Deletions } from '../../storage/index.js'
+import { BackupTargets } from '../backups/backup-targets.js'
+import { NodeHealth } from '../health/node-health.js'
+import { LeaderBalancer } from '../leader/leader-balancer.js'
+import { AddressBook } from '../peers/address-book.js'
+import { FormingNotice } from '../peers/forming-notice.js'
+import { JoinLimit } from '../peers/join-limit.js'
+import { NodeNames } from '../peers/node-names.js'
+import { PeerExchange } from '../peers/peer-exchange.js'
+import { PollLimit, SCANS, SHARED_WAITS, WAITS_PER_POLL } from '../peers/poll-limit.js'
+import { Scrubs } from '../peers/scrubs.js'
+import { StopWindow } from '../peers/stop-window.js'
+import { NodeSpace } from '../space/node-space.js'
+import { closeNamespaces } from './close-namespaces.js'
+import type { Closable } from './close-namespaces.js'
+import type { WarningKind } from './process-warnings.js'
+import type { Stops } from './stops.js'
+import type { NodeLimits } from '../../api/node-limits.js'
+import type { EngineOptions } from '../../engine/index.js'
+import type { OrderedStore } from '../../storage/index.js'
+import type { BackupTargetsInit } from '../backups/backup-targets.js'
+import type { NodeHealthInit } from '../health/node-health.js'
+import type { NodeContext } from '../peers/node-context.js'
+import type { NodeNamesInit } from '../peers/node-names.js'
+import type { ScrubLimits } from '../peers/scrubs.js'
+import type { DataDisk } from '../space/node-space.js'
+
+/** How long requests with many commands or keys are checked in one turn of the event loop, in ms. */
+const CHECKS_MS = 5
+/** How long many keys are read in one turn, in ms. The first responses leave then, and their callers work while this node goes on. */
+const READS_MS = 1
+/** Maximum number of groups that this node joins at the same time. */
+const JOININGS = 8
+/** Time after which a group that does not admit this node no longer holds up the next one, in ms. */
+const JOINING_MS = 3_000
+/** Time in which each group checks once whether this node was removed from it. Rare, because a node may have thousands of quiet groups. */
+const MEMBER_CHECK_MS = 9 * 60 * 60_000
+
+/** The limits that are no options. A simulation lowers them, so that a short run reaches them. */
+export interface InnerLimits {
+  /** Maximum number of namespaces that are loaded at the same time. */
+  readonly openings: number
+  /** Maximum number of groups that ask at the same time whether this node was removed. */
+  readonly inquiries: number
+  /** Time between two changes of policy that the groups of a node make by themselves, in ms. Each costs all members some CPU time. */
+  readonly policySpacingMs: number
+  readonly engine?: Partial<EngineOptions>
+  readonly kv?: ConstructorParameters<typeof KvBudgets>[0]
+  readonly scrubs?: ScrubLimits
+}
+
+const INNER_LIMITS: InnerLimits = { openings: 32, inquiries: 16, policySpacingMs: 1_000 }
+
+/** The ways from a node to its peers: links for the messages of Raft, and a port for requests. */
+export interface NodeNetwork extends Pick<NodeContext, 'port' | 'addresses' | 'keyRings' | 'dialer' | 'introductions' | 'lastDialFailure'>,
+  Required<Pick<NodeHealthInit, 'relayTo' | 'ownRelays'>> {
+  readonly links: Engine['network']
+  /** Accepts links and requests from now on. */
+  listen: () => Promise<void>
+  closeRequests: () => Promise<void>
+  closeLinks: () => Promise<void>
+}
+
+/** Where a node keeps its groups, and their backups. */
+export interface NodeStorage extends Pick<BackupTargetsInit, 'openPlace'> {
+  readonly store: OrderedStore
+  readonly disk: DataDisk
+}
+
+/** The members of the context that the owner of a node provides as they are. */
+type Given = Pick<NodeContext,
+  'components' | 'logger' | 'clock' | 'random' | 'newId' | 'deadlines' | 'commandSet' | 'entryPoints' | 'isUnknown' | 'work' | 'pools' |
+  'isOperator' | 'objectionsToStop' | 'makeGuest'>
+
+export interface NodeInit extends Given, Pick<NodeNamesInit, 'name' | 'onName'> {
+  readonly network: NodeNetwork
+  /** Undefined for a node that hosts no groups. */
+  readonly storage: NodeStorage | undefined
+  readonly limits: NodeLimits
+  readonly innerLimits?: InnerLimits
+  readonly balanceLeaders: boolean
+  readonly warn: (message: string, kind?: WarningKind) => void
+  /** Called once, when a write to the store has failed and every group has stopped. */
+  readonly onFailure: (failure: Error) => void
+}
+
+/** The parts that all namespaces of a node share. The raft service and the simulation both get them from here. */
+export class AssembledNode {
+  readonly context: NodeContext
+  readonly #balancer: LeaderBalancer | undefined
+  readonly #rendezvous: Rendezvous
+
+  /** `stops` gets the stop of each part. */
+  constructor (private readonly init: NodeInit, stops: Stops) {
+    const { network, storage, limits, innerLimits: inner = INNER_LIMITS, name, onName, ...given } = init
+    const { components, logger, clock, random, deadlines, warn } = init
+    const { events, peerStore, peerId: self } = components
+    const { port, addresses, keyRings, dialer, introductions, lastDialFailure } = network
+    const log = logger.forComponent('raft')
+    const store = storage?.store
+    stops.add(async () => { await network.closeLinks() })
+    const engine = stops.of(store && this.#makeEngine(store, inner))
+    stops.add(async () => { await network.closeRequests() })
+    stops.add(() => { deadlines.close() })
+    const deletions = stops.of(store && new Deletions(store, log))
+    const backups = stops.of(storage && new BackupTargets({ ...storage, clock, random, log, warn: text => { warn(text, 'backup') } }))
+    const addressBook = stops.of(store && new AddressBook({ store, peerStore, notes: addresses, events, clock, self, log }))
+    const names = new NodeNames({
+      name, components, addressBook, clock, log,
+      onName: detail => {
+        addressBook?.setName(detail.peer.toString(), detail.name)
+        onName?.(detail)
+      }
+    })
+    const health = stops.of(engine && this.#makeHealth(engine, names))
+    stops.of(names)
+    const exchange = stops.of(new PeerExchange({ components, addresses, port, clock, store, log }))
+    const rendezvous = stops.of(new Rendezvous({ routing: components.contentRouting, events, clock, deadlines, random, log }))
+    const openings = new TaskLimit(inner.openings)
+    this.#rendezvous = rendezvous
+    this.#balancer = engine === undefined || !init.balanceLeaders ? undefined : this.#makeBalancer(engine, openings)
+    this.context = {
+      ...given, self, port, addresses, keyRings, dialer, introductions, lastDialFailure,
+      store, engine, deletions, backups, addressBook, names, health, exchange, rendezvous, openings,
+      space: engine && storage && this.#makeSpace(engine, storage.disk, names),
+      balancer: this.#balancer,
+      formingNotice: new FormingNotice(deadlines, message => { warn(message, 'waiting') }),
+      kvBudgets: new KvBudgets(inner.kv),
+      backupReceivers: new Map(),
+      forming: new FormingSlots(clock),
+      inquiries: new TaskLimit(inner.inquiries),
+      joinings: new Turns(clock, JOININGS, JOINING_MS),
+      stopWindow: new StopWindow(clock),
+      memberChecks: new PeriodicSweep(clock, MEMBER_CHECK_MS),
+      scrubs: new Scrubs(clock, inner.scrubs),
+      joins: new JoinLimit(clock, limits.joins),
+      polls: new PollLimit(limits.watches),
+      sharedWaits: new PollLimit(WAITS_PER_POLL * limits.watches, SHARED_WAITS),
+      idleConsumers: new PollLimit(limits.watches),
+      scans: new PollLimit(limits.scans, SCANS),
+      checkSlice: new TimeSlice(clock, CHECKS_MS),
+      readSlice: new TimeSlice(clock, READS_MS),
+      policyStaggerer: new Staggerer(clock, inner.policySpacingMs)
+    }
+  }
+
+  /** Loads what the node has stored about itself, and accepts peers. It opens no stream, because libp2p may still be starting. */
+  async start (): Promise<void> {
+    const { engine, deletions, backups, exchange, addressBook, space } = this.context
+    if (engine === undefined) return
+    engine.start()
+    await deletions?.start()
+    await backups?.start()
+    await exchange.known.load()
+    await this.init.network.listen()
+    await addressBook?.start()
+    await exchange.start()
+    space?.start()
+  }
+
+  /** Call it once libp2p runs. */
+  afterStart (): void { this.#rendezvous.start() }
+
+  /** Closes clients and namespaces. Call it while there are still connections, so that the namespaces can hand over their leadership. */
+  async beforeStop (clients: ReadonlyArray<{ close: () => Promise<void> }>, hosts: ReadonlyMap<string, Closable>): Promise<void> {
+    const { space, deadlines, dialer, logger } = this.context
+    // First, or other nodes would hand leadership over to this one while it stops.
+    this.#balancer?.stop()
+    await Promise.all(clients.map(async client => { await client.close() }))
+    // The hand-over of leadership does not wait for a compaction.
+    const spaceStopped = space?.stop()
+    await closeNamespaces([...hosts.values()], deadlines, error => {
+      logger.forComponent('raft').error('a namespace did not close cleanly: %e', error)
+    })
+    await spaceStopped
+    dialer?.stop()
+  }
+
+  #makeEngine (store: OrderedStore, { engine: options }: InnerLimits): Engine {
+    const { network, clock, random, logger, onFailure } = this.init
+    return new Engine({
+      store, network: network.links, clock, random, options, logger: logger.forComponent('raft:engine'),
+      hasRoom: bytes => this.context.space?.gauge.hasRoom(bytes) !== false,
+      onFailure: failure => {
+        // Idle groups send nothing that could be missed. Only the end of its links tells the others that this node has stopped.
+        network.closeLinks().catch((error: Error) => {
+          logger.forComponent('raft').error('could not close the links of the failed node: %e', error)
+        })
+        onFailure(failure)
+      }
+    })
+  }
+
+  #makeHealth (engine: Engine, { describe }: NodeNames): NodeHealth {
+    const { components, network: { port, relayTo, ownRelays }, clock, logger, warn } = this.init
+    return engine.observer = new NodeHealth({
+      self: components.peerId.toString(), clock, port, engine, relayTo, ownRelays, describe, log: logger.forComponent('raft:health'),
+      shortages: () => this.context.space?.reports.shortages,
+      warn: message => { warn(message, 'stall') }
+    })
+  }
+
+  #makeSpace (engine: Engine, disk: DataDisk, { describe }: NodeNames): NodeSpace {
+    const { components, network: { port, links }, clock, random, logger, warn } = this.init
+    return new NodeSpace({
+      self: components.peerId.toString(), clock, random, port, disk, engine, describe, log: logger.forComponent('raft:space'),
+      isLinked: peer => links.isUp(peer),
+      isStalled: peer => this.context.health?.facts.stalled.has(peer) === true,
+      warn: message => { warn(message, 'space') },
+      onChange: () => { this.context.health?.onSpace() }
+    })
+  }
+
+  #makeBalancer (engine: Engine, openings: TaskLimit): LeaderBalancer {
+    const { network: { port }, clock, random, logger } = this.init
+    return new LeaderBalancer({
+      clock, random, engine, port, openings, log: logger.forComponent('raft:leaders'),
+      isShortOfSpace: () => this.context.space?.gauge.state !== 'ok',
+      isDiskStalled: () => this.context.health?.isStalled === true
+    })
+  }
+}
