@@ -17,6 +17,7 @@ import { silentLog } from '../base/log.js'
 import type { InitialState } from '../raft/types.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 import type { Log } from '../base/log.js'
+import type { NodeFacts } from '../base/group-safety.js'
 import type { OrderedStore } from '../storage/types.js'
 import type { GroupFrame, Network, NetworkHandler, SnapshotOffer } from '../wire/link/types.js'
 import type { ActiveGroup, GroupHost } from './group/active-group.js'
@@ -40,6 +41,8 @@ export interface EngineStats {
 
 /** Follows the work of an {@link Engine}. */
 export interface EngineObserver {
+  /** The known trouble of this node and its neighbours, which decides who should lead next. */
+  readonly facts: NodeFacts
   /** Called in each turn, which may begin a write or change the neighbours. */
   onTurn: () => void
   /** Called when the link to a peer has gone up or down. */
@@ -199,6 +202,8 @@ export class Engine implements GroupHost {
     this.#groupsWithWork.push(group)
     this.#schedule()
   }
+
+  get facts (): NodeFacts | undefined { return this.observer?.facts }
 
   groupClosed (clusterId: Uint8Array): void { this.#groups.delete(byteString(clusterId)) }
 

@@ -22,6 +22,7 @@ import { Reads } from './reads.js'
 import { refusalError } from './refusals.js'
 import { firstCandidate, successor } from './successor.js'
 import type { Timer } from '../../base/async/clock.js'
+import type { NodeFacts } from '../../base/group-safety.js'
 import type { Log } from '../../base/log.js'
 import type { Core, Entry, LogFetch, MemberId, Message, Proposed, Ready, Refusal, RestingMember, SoftState } from '../../raft/types.js'
 import type { SnapshotStaging } from '../../storage/types.js'
@@ -50,6 +51,7 @@ export interface GroupHost extends SnapshotHost {
   readonly restTimer: RestTimer<Resting>
   readonly peers: Peers<PeerGroup>
   readonly sender: SnapshotSendQueue<GroupSnapshots>
+  readonly facts: NodeFacts | undefined
   /** Gives the group a turn soon, because it has work to do. */
   requestTurn: (group: ActiveGroup) => void
   /** The group was closed. Its cluster id can be opened again. */
@@ -239,9 +241,11 @@ export class ActiveGroup {
 
   async transfer (to: MemberId | undefined, signal?: AbortSignal): Promise<void> {
     signal?.throwIfAborted()
-    this.#runOrThrow(core => core.transfer(to))
+    this.#runOrThrow(core => core.transfer(to ?? this.#successor))
     await raceSignal(this.#transfers.wait(this.#host.clock.now() + this.#leaderWaitMs), signal)
   }
+
+  get #successor (): MemberId | undefined { return successor(this.#clusterId, this.#core.status(), this.#host.facts) }
 
   async liveMembers (signal?: AbortSignal, skips?: (member: MemberId) => boolean): Promise<ReadonlySet<MemberId>> {
     const check = this.run(core => {
@@ -741,7 +745,7 @@ export class ActiveGroup {
   /** See `GroupHandle.close`. */
   async close (handOver: boolean, signal?: AbortSignal): Promise<void> {
     const { namespace, machine } = this.#init
-    const to = handOver && !this.#ended && this.isLeading ? successor(this.#clusterId, this.#core.status()) : undefined
+    const to = handOver && !this.#ended && this.isLeading ? this.#successor : undefined
     if (to !== undefined) {
       try {
         await this.transfer(to, signal)

@@ -1,6 +1,7 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import { Backoff } from '../../base/async/backoff.js'
 import { pause } from '../../base/async/signals.js'
+import { successors } from '../../engine/index.js'
 import { BusyError, ClosedError, NotAuthorizedError } from '../../errors.js'
 import { peerOf } from '../../wire/index.js'
 import { hex } from '../../base/bytes.js'
@@ -33,13 +34,11 @@ const FAILED_MS = 60_000
 /** Pauses between attempts while groups cannot move that should, and the number of attempts. Together they last longer than `CHOSEN_MS`. */
 const RETRY = { minMs: 10_000, maxMs: 5 * 60_000 }
 const MAX_RETRIES = 8
-/** Maximum number of log entries that the next leader may lack. The group accepts no writes until it has them. */
-const MAX_LAG = 256
 
 export interface LeaderBalancerInit {
   readonly clock: Clock
   readonly random: () => number
-  readonly engine: Pick<Engine, 'groupOf' | 'ledGroups' | 'neighbours'>
+  readonly engine: Pick<Engine, 'facts' | 'groupOf' | 'ledGroups' | 'neighbours'>
   readonly port: CommandPort
   /** Loads the namespaces of this node. */
   readonly openings: Pick<TaskLimit, 'hasBacklog'>
@@ -163,7 +162,8 @@ export class LeaderBalancer implements LeaderBalancing {
     // Nobody notices a change of leader in an idle group.
     groups.sort((a, b) => Number(b.status.quiesced) - Number(a.status.quiesced))
     const free = groups.filter(({ group }) => (this.#resting.get(group) ?? 0) <= clock.now())
-    const moves = planMoves(groups.length, free.map(({ group }) => ({ group, heirs: heirsOf(group).map(peerOf) })), loads)
+    const movable = free.map(({ group }) => ({ group, heirs: this.#fitSuccessors(group).map(peerOf) }))
+    const moves = planMoves(groups.length, movable, loads)
     if (moves.length > 0) log('hands over %d of the %d groups that it leads', moves.length, groups.length)
     return moves.length > 0 && await this.#carryOut(moves)
   }
@@ -201,7 +201,7 @@ export class LeaderBalancer implements LeaderBalancing {
     const response = await this.#request(to, { leads: engine.ledGroups().length, groups: offered, chosen: [] })
     const accepted = new Set(response.groups.map(hex))
     const moved = await Promise.all(groups.filter(({ clusterId }) => accepted.has(hex(clusterId))).map(async group => {
-      const heir = heirsOf(group).find(member => peerOf(member) === to)
+      const heir = this.#fitSuccessors(group).find(member => peerOf(member) === to)
       if (heir === undefined) return false
       try {
         await group.transfer(heir)
@@ -214,15 +214,14 @@ export class LeaderBalancer implements LeaderBalancing {
     }))
     return moved.filter(Boolean).length
   }
-}
 
-/** Returns the voters that could lead the group from now on. None while its members change. */
-function heirsOf (group: GroupHandle): MemberId[] {
-  const { id, termCommitted, configuration, configurationPending, transferTarget, lastIndex, progress, quiesced } = group.status()
-  if (!termCommitted || configurationPending || configuration.outgoing.length > 0 || transferTarget !== undefined) return []
-  return progress.filter(({ member, learner, state, match, recentlyActive }) => {
-    return member !== id && !learner && state === 'replicate' && lastIndex - match <= MAX_LAG && (quiesced || recentlyActive)
-  }).map(({ member }) => member)
+  /** Returns the voters that could lead the group from now on. None while its members change. */
+  #fitSuccessors (group: GroupHandle): MemberId[] {
+    const status = group.status()
+    const { termCommitted, configuration, configurationPending, transferTarget } = status
+    if (!termCommitted || configurationPending || configuration.outgoing.length > 0 || transferTarget !== undefined) return []
+    return successors(group.clusterId, status, this.init.engine.facts).filter(({ isFit }) => isFit).map(({ member }) => member)
+  }
 }
 
 /** Whether this node follows the peer `leader` in the group, and may lead it. */

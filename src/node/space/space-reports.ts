@@ -1,6 +1,7 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import { mebibytes } from '../../base/values.js'
 import { Repeater } from '../../base/async/repeater.js'
+import { successors } from '../../engine/index.js'
 import { DiskFullError, messageOf, NotAuthorizedError, SHORT_OF_SPACE } from '../../errors.js'
 import { peerOf } from '../../wire/index.js'
 import { LAST_PART } from './disk-gauge.js'
@@ -19,7 +20,7 @@ export interface SpaceReportsInit {
   readonly clock: Clock
   readonly log: Log
   readonly port: CommandPort
-  readonly engine: Pick<Engine, 'ledGroups' | 'neighbours'>
+  readonly engine: Pick<Engine, 'facts' | 'ledGroups' | 'neighbours'>
   readonly gauge: Pick<DiskGauge, 'reserveBytes' | 'size' | 'state'>
   readonly isLinked: (peer: string) => boolean
   /** Returns whether a peer has reported that its disk does not finish its writes. */
@@ -37,8 +38,6 @@ const VALID_MS = 10_000
 const REQUEST_MS = 2_000
 /** Number of groups that are handed over at a time. */
 const HAND_OVERS = 16
-/** Maximum number of log entries that the next leader may lack. The group accepts no writes until it has them. */
-const MAX_LAG = 256
 
 /**
  * Tells the nodes that share a group with this one that it is short of space, and knows which of them are. A node that has reported nothing
@@ -153,8 +152,8 @@ export class SpaceReports {
     for (let i = 0; i < groups.length && gauge.state !== 'ok' && !signal.aborted; i += HAND_OVERS) {
       await Promise.all(groups.slice(i, i + HAND_OVERS).map(async group => {
         try {
-          const heir = this.#heirOf(group)
-          if (heir !== undefined) await group.transfer(heir, { signal })
+          const successor = this.#successorOf(group)
+          if (successor !== undefined) await group.transfer(successor, { signal })
         } catch (error) {
           log('%s: could not hand leadership to a node with more disk space: %s', group.namespace, messageOf(error))
         }
@@ -163,14 +162,12 @@ export class SpaceReports {
     this.#isHandingOver = false
   }
 
-  #heirOf (group: GroupHandle): MemberId | undefined {
-    const { progress, lastIndex } = group.status()
+  #successorOf (group: GroupHandle): MemberId | undefined {
     // Without a majority that has room, no other leader could do better.
     if (this.refusal(group) !== undefined && this.init.gauge.state !== 'full') return undefined
-    // The longest log first: a stalled disk shows there before it is reported. Each attempt with such an heir would hold up all writes.
-    return progress.toSorted((a, b) => b.match - a.match).find(({ member, learner, state, match }) => {
-      return !learner && state === 'replicate' && lastIndex - match <= MAX_LAG && this.#helps(peerOf(member))
-    })?.member
+    // The facts of the engine follow a report only after a moment.
+    const ranked = successors(group.clusterId, group.status(), this.init.engine.facts)
+    return ranked.find(({ member, isFit }) => isFit && this.#helps(peerOf(member)))?.member
   }
 }
 

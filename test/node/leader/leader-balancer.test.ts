@@ -39,6 +39,7 @@ class Mesh {
       random: () => this.peers.indexOf(self) / 3,
       log: Object.assign(() => {}, { error: () => {} }) as never,
       engine: {
+        facts: undefined,
         ledGroups: () => this.groups.filter(({ leader }) => leader === self).map(group => handleOf(group)!),
         groupOf: id => handleOf(this.groups.find(group => Buffer.compare(group.id, id) === 0)),
         neighbours: new Set(this.peers.filter(peer => peer !== self))

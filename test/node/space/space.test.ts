@@ -48,7 +48,7 @@ describe('a leader', async () => {
       clock: { ...systemClock, now: () => now },
       log: silentLog,
       port: { request: async () => ({ id: 0 }) },
-      engine: { ledGroups: () => led, neighbours: new Set([b, c]) },
+      engine: { facts: undefined, ledGroups: () => led, neighbours: new Set([b, c]) },
       gauge: await gaugeOf({ freeBytes: freeMib * MIB, totalBytes: 1e12 }, 100 * MIB),
       isLinked: peer => !down.includes(peer),
       isStalled: peer => stalled.includes(peer),

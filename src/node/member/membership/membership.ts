@@ -377,10 +377,10 @@ export class Membership {
   isStopping (member: MemberId): boolean { return this.#current?.steward?.isStopping(member) === true }
 
   /** Returns the voter that should lead after this member, unless all others stop too. This member must lead. */
-  heir (): MemberId | undefined {
+  successor (): MemberId | undefined {
     const { status, health } = this.#steward(this.#open).view()
     const progress = status.progress.filter(({ member }) => health.isActive(member) && !health.isSilent(member))
-    return successor(this.#open.group.clusterId, { ...status, progress })
+    return successor(this.#open.group.clusterId, { ...status, progress }, this.init.node.health?.facts)
   }
 
   /** Returns how safe the group is. This member must lead. */

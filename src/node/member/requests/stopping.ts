@@ -60,14 +60,14 @@ async function tellLeader (parts: Parts, group: GroupHandle, timeoutMs: number):
   const signal = timeLimit(clock, timeoutMs)
   await membership.takeStopNotice(group.self, timeoutMs)
   if (!member.leading || group.status().term !== term) return false
-  const heir = membership.heir()
-  if (heir === undefined) return true
-  await handOver(parts, group, heir, signal)
+  const successor = membership.successor()
+  if (successor === undefined) return true
+  await handOver(parts, group, successor, signal)
   return false
 }
 
-/** Ends as soon as too few voters are left to elect the heir, as when all nodes stop. */
-async function handOver ({ node }: Parts, group: GroupHandle, heir: MemberId, signal: AbortSignal): Promise<void> {
+/** Ends as soon as too few voters are left to elect the successor, as when all nodes stop. */
+async function handOver ({ node }: Parts, group: GroupHandle, successor: MemberId, signal: AbortSignal): Promise<void> {
   const hopeless = new AbortController()
   const look = (): void => {
     if (reachesMajority(node, group)) timer = node.clock.setTimer(RETRY_MS, look)
@@ -76,7 +76,7 @@ async function handOver ({ node }: Parts, group: GroupHandle, heir: MemberId, si
   let timer = node.clock.setTimer(RETRY_MS, look)
   using either = new LinkedSignal([signal, hopeless.signal])
   try {
-    await group.transfer(heir, { signal: either.signal })
+    await group.transfer(successor, { signal: either.signal })
   } finally {
     timer.cancel()
   }

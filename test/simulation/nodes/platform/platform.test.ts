@@ -3,6 +3,7 @@ import { Cluster } from '../../../../src/node/member/cluster.js'
 import { whyNotServing } from '../../../../src/node/service/node-readiness.js'
 import { inMacrotask } from '../drain.js'
 import { runStory } from '../everyday/run.js'
+import { FREE } from '../sim-storage.js'
 import { IDLE_MS } from './deployment.js'
 import { storyOfDeployment } from './platform.js'
 import type { Deployment, Step } from './deployment.js'
@@ -66,6 +67,23 @@ describe('an orderly stop', () => {
       await people.start([stopping, crashing])
     }, 1, 1)
     expect(voters).toBe(3)
+  })
+
+  it.each([1, 2, 3, 4])('of a leader passes over the voters whose disks are short or full (seed %i)', async seed => {
+    const leaders: Array<string | undefined> = []
+    let roomy: string[] = []
+    await stop(5, async (people, leader, others) => {
+      const [full, short, ...rest] = people.random.shuffle(others)
+      roomy = rest.map(({ name }) => name)
+      full.freeBytes = FREE.full
+      short.freeBytes = FREE.short
+      await people.sleep(7_000)
+      for (const node of others) people.handle(node).addEventListener('leader', () => { if (people.handle(node).isLeader()) leaders.push(node.name) })
+      await people.stop(leader)
+      full.freeBytes = short.freeBytes = FREE.ok
+      await people.start(leader)
+    }, seed)
+    expect(roomy).toContain(leaders[0])
   })
 
   it('of a leader does not wait for an heir whose voters stop too', async () => {
