@@ -289,8 +289,8 @@ export const clients = [
     {
       name: 'results-of-neighbours',
       bug: 'Calls that were sent together get the results of each other',
-      find: 'const output = outputs[i]',
-      replace: 'const output = outputs[outputs.length - 1 - i]',
+      find: 'for (const output of outputs) calls',
+      replace: 'for (const output of outputs.toReversed()) calls',
       caughtBy: 'nodes',
       seeds: 20
     }

@@ -6,6 +6,7 @@ import { MemberQueries } from '../../src/node/local-kv/member-queries.js'
 import { Cluster } from '../../src/node/member/cluster.js'
 import { CutOffError } from '../../src/node/protocol/retry.js'
 import { Consistency } from '../../src/wire/index.js'
+import { systemClock } from '../../src/base/async/clock.js'
 import { ManualClock } from './support/manual-clock.js'
 import type { GroupHandle } from '../../src/engine/index.js'
 import type { KvState } from '../../src/machine/index.js'
@@ -104,7 +105,7 @@ describe('a membership that ends', () => {
       member.group = undefined
       return 7
     }
-    const cluster = new Cluster({ member, options: resolveJoinOptions(), operations: { barrier } } as unknown as ClusterHost)
+    const cluster = new Cluster({ member, node: { clock: systemClock }, options: resolveJoinOptions(), operations: { barrier } } as unknown as ClusterHost)
     await expect(cluster.barrier()).rejects.toThrow(UnavailableError)
   })
 

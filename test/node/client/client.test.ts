@@ -351,14 +351,17 @@ describe('Client', () => {
   it.each([
     ['a watch', changes, nothing], ['a subscription', listen, silent]
   ])('sends %s to another member if one is busy, and returns to it later', async (_what, query, answer) => {
-    const { clock, client, asked, routing } = setup(new Map([[a, [new BusyError('full'), answer]], [b, [answer]]]))
+    // A refused poll tries a shared set first. These members have none, so it stays a request of its own.
+    const poll = (body: RequestBody): Answer => (body.changes ?? body.listen) === undefined ? new InvalidArgumentError('unknown request') : answer
+    const { clock, client, asked, routing } = setup(new Map([[a, [new BusyError('full'), poll]], [b, [poll]]]))
+    const polled = (): PeerId[] => asked.filter(({ body }) => (body.changes ?? body.listen) !== undefined).map(({ peer }) => peer)
     routing.leads(a)
     await run<unknown>(clock, client.ask(query))
-    expect(asked.map(({ peer }) => peer)).toEqual([a, b])
+    expect(polled()).toEqual([a, b])
     expect(routing.leader).toEqual(a)
     await clock.advance(1_000)
     for (let i = 0; i < 2; i++) await run<unknown>(clock, client.ask(query))
-    expect(asked.slice(2).map(({ peer }) => peer)).toContainEqual(a)
+    expect(polled().slice(2)).toContainEqual(a)
   })
 
   it('uses polls of at most 10 s, even with longer timeouts', async () => {

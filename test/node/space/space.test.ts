@@ -81,9 +81,9 @@ describe('a leader', async () => {
   it.each([
     ['is stalled', [b], 9], ['has a shorter log', [], 8]
   ])('does not hand over to a voter that %s', async (_, stalled, match) => {
-    const progress = [match, 9].map((each, i) => ({ member: configuration.voters[i + 1], learner: false, state: 'replicate', match: each }))
+    const progress = [match, 9].map((each, i) => ({ member: configuration.voters[i + 1], recentlyActive: true, state: 'replicate', match: each }))
     const transfer = vi.fn(async () => {})
-    const reports = await reportsOf(10, [], stalled, [{ ...group, status: () => ({ configuration, progress, lastIndex: 9 }), transfer } as never])
+    const reports = await reportsOf(10, [], stalled, [{ ...group, clusterId: Uint8Array.of(0), status: () => ({ configuration, progress, lastIndex: 9 }), transfer } as never])
     reports.changed()
     await vi.waitFor(() => { expect(transfer).toHaveBeenCalled() })
     await reports.stop()
