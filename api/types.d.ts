@@ -287,6 +287,7 @@ declare module 'raftmesh' {
     readonly pendingMerges?: readonly string[] | undefined;
     readonly faultTolerance?: number | undefined;
     readonly faults?: readonly string[] | undefined;
+    readonly lacksOnlySpace?: boolean | undefined;
     readonly relayed?: readonly RelayedLink[] | undefined;
     readonly diskStalled?: boolean | undefined;
     readonly unreachable?: readonly string[] | undefined;

@@ -21,6 +21,30 @@ export class RaftMeshError extends Error {
   }
 }
 
+/** Words of a message that only a program can follow, and those that replace them on the command line and over HTTP. */
+export interface Advice { readonly program: string, readonly cli: string, readonly http: string }
+
+/** What an error says in a form for code, so that its message can be reworded. Peers send it beside the message. */
+export interface ErrorFacts {
+  /** What a member that is not ready waits for. */
+  readonly missing?: string | undefined
+  readonly advice?: Advice | undefined
+}
+
+const FACTS = new WeakMap<Error, ErrorFacts>()
+
+export function withFacts<E extends Error> (error: E, facts: ErrorFacts): E {
+  FACTS.set(error, facts)
+  return error
+}
+
+export const factsOf = (error: unknown): ErrorFacts => (error instanceof Error ? FACTS.get(error) : undefined) ?? {}
+
+/** Returns an error whose message is `text`, followed by the advice for programs. */
+export function withAdvice<E extends Error> (Kind: new (message: string) => E, text: string, advice: Advice): E {
+  return withFacts(new Kind(text + advice.program), { advice })
+}
+
 /** An option, key, value, namespace or argument is invalid. Nothing was changed. */
 export class InvalidArgumentError extends RaftMeshError { static override readonly name: string = 'InvalidArgumentError' }
 /** A namespace does not have the form `/raft/<segment>[/<segment>…]`, or is longer than 255 bytes. */
@@ -189,7 +213,12 @@ const FATAL: readonly string[] = [StorePoisonedError.name, GroupFailedError.name
  * An unknown name comes from a newer version. It becomes an unknown outcome, because that is safe for writes. So does an error that ends
  * the peer's own service: another peer may still serve the request.
  */
-export function errorFromWire (name: string, message: string, leader?: string): RaftMeshError {
+export function errorFromWire (name: string, message: string, leader?: string, { missing, advice }: ErrorFacts = {}): RaftMeshError {
+  const error = errorNamed(name, message, leader)
+  return missing === undefined && advice === undefined ? error : withFacts(error, { missing, advice })
+}
+
+function errorNamed (name: string, message: string, leader: string | undefined): RaftMeshError {
   if (name === NotLeaderError.name) return new NotLeaderError(message, leader)
   if (name === UnknownNamespaceError.name && message.startsWith(DELETED_PREFIX)) {
     return new NamespaceDeletedError(message.slice(DELETED_PREFIX.length))

@@ -1,3 +1,5 @@
+import { factsOf } from '../errors.js'
+
 /** Where a message is shown to somebody who writes no program. */
 export type Audience = 'cli' | 'http'
 
@@ -7,8 +9,8 @@ type Rewording = readonly [phrase: RegExp, cli: string, http?: string]
 const OPERATOR = 'ask the operator of this node to'
 
 /**
- * Messages are written for programs, and peers of any version send them as text. So keep a row for as long as a supported version sends its
- * phrase. An earlier row comes first.
+ * Phrases of the messages that have no advice of their own: give a new error one, with `withAdvice`. Keep a row for as long as a
+ * supported version sends its phrase. A message may quote the user's text, so a phrase has enough of its sentence. Earlier rows come first.
  */
 export const REWORDINGS: readonly Rewording[] = [
   [/give join\(\) or client\(\) the namespace's encryptionKey/g,
@@ -23,17 +25,19 @@ export const REWORDINGS: readonly Rewording[] = [
   [/admission "key" needs an encryptionKey/g, '--admission key needs --key-file'],
   [/admission "allow-list" needs bootstrap\.mode "founders" or an encryptionKey/g, '--admission allow-list needs --founder or --key-file'],
   [/the same bootstrap\.mode, and the same expect or founders/g, 'the same --bootstrap-mode, and the same --expect or --founder'],
-  [/bootstrap\.mode "(\w+)"/g, '--bootstrap-mode $1'],
+  [/bootstrap\.mode "expect" needs bootstrap\.expect/g, '--bootstrap-mode expect needs --expect'],
+  [/bootstrap\.mode "founders" needs bootstrap\.founders/g, '--bootstrap-mode founders needs --founder'],
+  [/can be false only with bootstrap\.mode "expect"/g, 'can be false only with --bootstrap-mode expect'],
   [/Choose one by its cluster id/g, 'Choose one with --cluster ID', 'Choose one by its cluster id'],
-  [/\bbootstrap\.expect\b/g, '--expect'],
-  [/\bbootstrap\.founders\b/g, '--founder'],
-  [/\bbootstrap\.timeout\b/g, '--bootstrap-timeout'],
+  [/(?<=found each other \()bootstrap\.expect|^bootstrap\.expect(?= must )/g, '--expect'],
+  [/(?<=waits for the founders [^(]*\()bootstrap\.founders|^bootstrap\.founders(?= must | names a peer)/g, '--founder'],
+  [/bootstrap\.timeout(?=\), then founds a group)|^bootstrap\.timeout(?= must )/g, '--bootstrap-timeout'],
   [/Start a node that all can reach with relay: true, or forward a port to each node, or set announce to/g,
     'Start a node that all can reach with --relay, or forward a port to each node, or set --announce to',
     'The operator can start a node that all can reach as a relay, forward a port to each node, or announce'],
   [/give the nodes the option backups/g, 'start the nodes with --backup-to', `${OPERATOR} start the nodes with a target for backups`],
   [/raise limits\.connections/g, 'raise --max-connections'],
-  [/ \(limits\.\w+\)/g, ''],
+  [/(?<=are allowed|accepts more than \w+) \(limits\.\w+\)/g, ''],
   [/A member must call cluster\.authorize\('([^']*)'\)/g, 'An administrator must run "raftmesh authorize NS $1"'],
   [/Call cluster\.authorize\('([^']*)'\) first/g, 'Run "raftmesh authorize NS $1" first'],
   [/call dropData\('([^']*)'\) on each of its nodes and join it again/g, 'run "raftmesh drop-data $1" on each of its nodes and start them'],
@@ -52,7 +56,7 @@ export const REWORDINGS: readonly Rewording[] = [
   [/ or migrationReport\(\)/g, ''],
   [/, or with the option clusterId/g, ''],
   [/ \(option (?:encoding|ignoreFields|format)\)/g, ''],
-  [/\b(leave with|delete it with|or use) force\b/g, '$1 --force', '$1 force=true'],
+  [/(?<=, )(or leave with|(?:or )?delete it with|or use) force\b/g, '$1 --force', '$1 force=true'],
   [/pass ifExists, update it, or remove it first/g, 'change it with "raftmesh cron update", or remove it first', 'change or remove it'],
   [/confirm that with missingStayOff/g, 'confirm that with --missing-stay-off', 'confirm that with "missingStayOff": true'],
   [/restore it with replace/g, 'restore it with --replace'],
@@ -71,7 +75,9 @@ export const REWORDINGS: readonly Rewording[] = [
   [/is closed on this node: join it again/g, 'is closed on this node: try again when it has started, or use another node']
 ]
 
-/** Replaces the options and calls that a message recommends by the flags, commands or routes that its reader has. */
-export function fitAdvice (message: string, audience: Audience): string {
+/** Replaces the options and calls that a message recommends by the flags, commands or routes that its reader has. `of`: its error. */
+export function fitAdvice (message: string, audience: Audience, of?: unknown): string {
+  const { advice } = factsOf(of)
+  if (advice !== undefined) return message.replace(advice.program, () => advice[audience])
   return REWORDINGS.reduce((text, [phrase, cli, http = cli]) => text.replace(phrase, audience === 'cli' ? cli : http), message)
 }

@@ -86,6 +86,8 @@ export interface ClusterStats {
    * Each entry names the nodes. Absent if nothing is known to be wrong.
    */
   readonly faults?: readonly string[] | undefined
+  /** True if all `faults` are voters that are short of disk space. These still answer, and store log entries. */
+  readonly lacksOnlySpace?: boolean | undefined
   /** The links between members that run through a relay. Absent if there are none. */
   readonly relayed?: readonly RelayedLink[] | undefined
   /** True while a write to this node's disk is overdue. The node is not ready then, and does not count as a voter. Otherwise absent. */

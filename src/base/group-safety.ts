@@ -41,6 +41,8 @@ export interface GroupSafety {
   readonly faultTolerance: number
   /** The causes that lower that number, for people: which node, and why. */
   readonly faults: readonly string[]
+  /** True if there are faults, but all voters answer, reach each other and store log entries: some are only short of space. */
+  readonly lacksOnlySpace?: boolean | undefined
 }
 
 const REASONS = {
@@ -67,13 +69,12 @@ export function safetyOf (view: SafetyView): GroupSafety {
   const roomy = safetyWithout(view, ['full', 'short'])
   const faults = [...new Set([...roomy.faults, ...storing.faults])]
   if (storing.faultTolerance < 0) return { ...storing, faults }
-  if (roomy.faultTolerance < 0) return { faultTolerance: 0, faults: [...faults, GROWTH_REFUSED] }
-  return { faultTolerance: Math.min(roomy.faultTolerance, storing.faultTolerance), faults }
+  const isShort = (voter: string): boolean => view.nodes.shortages.get(view.nodeOf(voter)) === 'short'
+  const short = [...new Set([...view.configuration.voters, ...view.configuration.outgoing])].filter(isShort)
+  const kind = storing.faults.length === 0 && short.length > 0 && faults.length === short.length ? { lacksOnlySpace: true } : {}
+  if (roomy.faultTolerance < 0) return { faultTolerance: 0, faults: [...faults, GROWTH_REFUSED], ...kind }
+  return { faultTolerance: Math.min(roomy.faultTolerance, storing.faultTolerance), faults, ...kind }
 }
-
-/** Returns whether all voters answer, reach each other and store log entries, although some may be short of space. */
-export const lacksOnlySpace = (faults: readonly string[]): boolean =>
-  faults.every(fault => fault === GROWTH_REFUSED || fault.endsWith(REASONS.short))
 
 /** Returns how safe a group is, if voters with one of the `excluded` shortages do not count. */
 function safetyWithout (view: SafetyView, excluded: readonly Shortage[]): GroupSafety {

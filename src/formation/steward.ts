@@ -14,7 +14,7 @@ import type { Applicant, Plan, StewardOptions, StewardView } from './pure/stewar
 import type { JoinClaim, StewardGroup } from './types.js'
 import type { LazyAbortController } from '../base/async/lazy-abort-controller.js'
 import type { Clock } from '../base/async/clock.js'
-import type { NodeFacts } from '../base/group-safety.js'
+import type { GroupSafety, NodeFacts } from '../base/group-safety.js'
 import type { Configuration, MemberId, RaftStatus } from '../raft/types.js'
 
 /** Everything that a {@link Steward} needs from outside. */
@@ -33,7 +33,7 @@ export interface StewardPorts {
   /** Returns the known trouble of nodes. Call `changed` when it changes. */
   readonly nodes?: () => NodeFacts | undefined
   /** Called after each check, with the number of voters that may fail, and what lowers it. */
-  readonly onFaultTolerance: (faultTolerance: number, faults: readonly string[]) => void
+  readonly onFaultTolerance: (safety: GroupSafety) => void
   /** Reports changes and failures as text for people. */
   readonly onProgress: (detail: string) => void
 }
@@ -267,8 +267,7 @@ export class Steward implements AsyncDisposable {
     const { status, health } = view
     // The grace for a lost heartbeat is not for a member that this leader has never heard.
     const counts = (member: MemberId): boolean => health.isActive(member) && (health.hasAnswered(member) || !health.isSilent(member))
-    const { faultTolerance, faults } = safetyAtLeader(view, counts, this.ports.nodes?.())
-    this.ports.onFaultTolerance(faultTolerance, faults)
+    this.ports.onFaultTolerance(safetyAtLeader(view, counts, this.ports.nodes?.()))
     for (const member of [...this.#applications.keys()]) if (isCommittedMember(status, member)) this.#settle(member)
     return view
   }

@@ -54,13 +54,14 @@ const statusOf = (error: unknown): number | undefined => {
 /** Returns name and message of an error after which the same request may succeed a moment later. Undefined for other errors. */
 export function describeTemporary (error: unknown): { name: string, message: string } | undefined {
   if (!PASSING.includes(statusOf(error) ?? 0)) return undefined
-  return { name: (error as Error).name, message: fitAdvice(messageOf(error), 'http') }
+  return { name: (error as Error).name, message: fitAdvice(messageOf(error), 'http', error) }
 }
 
 /** Returns the response for an error. `report` gets errors that nobody expected; clients do not see their messages. */
 export function errorResponse (error: unknown, report: (error: unknown) => void): Reply {
   if (error instanceof HttpError) {
-    return respond(error.status, error.name, error.message, error.name === BusyError.name ? 'refused' : undefined, error.headers)
+    const outcome = error.name === BusyError.name ? 'refused' : undefined
+    return respond(error.status, error.name, fitAdvice(error.message, 'http'), outcome, error.headers)
   }
   if (error instanceof ZodError) return respond(400, InvalidArgumentError.name, describeIssues(error))
   const status = statusOf(error)
@@ -70,14 +71,14 @@ export function errorResponse (error: unknown, report: (error: unknown) => void)
   }
   const { name, outcome } = error as RaftMeshError
   const headers: Record<string, string> = PASSING.includes(status ?? 0) ? { 'Retry-After': '1' } : {}
-  return respond(status ?? 500, name, messageOf(error), outcome, headers)
+  return respond(status ?? 500, name, fitAdvice(messageOf(error), 'http', error), outcome, headers)
 }
 
 function respond (
   status: number, name: string, message: string, outcome?: string, headers?: Readonly<Record<string, string>>
 ): Reply {
   const own = Object.fromEntries(Object.entries(headers ?? {}).map(([header, value]) => [header.toLowerCase(), value]))
-  return json({ error: { name, message: fitAdvice(message, 'http'), ...(outcome === undefined ? {} : { outcome }) } }, status, own)
+  return json({ error: { name, message, ...(outcome === undefined ? {} : { outcome }) } }, status, own)
 }
 
 /** Says which fields of a request are wrong. */

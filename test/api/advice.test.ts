@@ -2,9 +2,12 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { fitAdvice, REWORDINGS } from '../../src/api/advice.js'
 import { errorLines } from '../../src/cli/output.js'
-import { EncryptionKeyError, MembershipError } from '../../src/errors.js'
+import { resolveJoinOptions } from '../../src/api/options.js'
+import { EncryptionKeyError, errorFromWire, MembershipError, withAdvice } from '../../src/errors.js'
+import { failureOf } from '../../src/wire/index.js'
 import { HandleClosedError } from '../../src/node/protocol/retry.js'
 import { describeTemporary, errorResponse } from '../../src/gateway/http-errors.js'
+import type { JoinOptions } from '../../src/api/api.js'
 
 const root = new URL('../../', import.meta.url)
 const read = (path: string): string => readFileSync(new URL(path, root), 'utf8')
@@ -34,6 +37,29 @@ describe('advice', () => {
     const { body } = errorResponse(new MembershipError('Peer P is no member of /raft/a: members() lists those that are'), () => {})
     expect(Buffer.from(body as string).toString()).toContain('GET /v1/members lists')
     expect(describeTemporary(new HandleClosedError('/raft/a is closed on this node: join it again'))?.message).toContain('another node')
+  })
+
+  it.each(['kafka.bootstrap.timeout', 'bootstrap.expect', 'x (limits.key)', 'leave with force'])('leaves the name %s of a key alone', name => {
+    const message = `There is no key ${name} in /raft/a`
+    expect([fitAdvice(message, 'cli'), fitAdvice(message, 'http')]).toEqual([message, message])
+  })
+
+  it('names the flag of an option that is out of range', () => {
+    const fitted = [{ timeout: 1 }, { mode: 'expect', expect: 0 }, { mode: 'founders', founders: [] }, { mode: 'expect' }].map(bootstrap => {
+      try {
+        return resolveJoinOptions({ bootstrap } as JoinOptions)
+      } catch (error) {
+        return errorLines(error, false)[0].split(' ', 2)[1]
+      }
+    })
+    expect(fitted).toEqual(['--bootstrap-timeout', '--expect', '--founder', '--bootstrap-mode'])
+  })
+
+  it('takes the advice that a peer has sent with its error', () => {
+    const failure = failureOf(withAdvice(MembershipError, 'No: ', { program: 'call a()', cli: 'run b', http: 'POST /c' }))
+    const error = errorFromWire(failure.name, failure.message, failure.leader, failure)
+    expect([error.message, errorLines(error, false)[0]]).toEqual(['No: call a()', 'raftmesh: No: run b'])
+    expect(Buffer.from(errorResponse(error, () => {}).body as string).toString()).toContain('No: POST /c')
   })
 
   it('has no phrase that the sources lack', () => {

@@ -72,7 +72,8 @@ export function memberList (host: MemberSource, group: GroupHandle, names?: Name
 }
 
 type MemberFacts = Pick<ClusterStats,
-  'state' | 'provisional' | 'otherGroups' | 'refused' | 'faultTolerance' | 'faults' | 'unreachable' | 'needsDecision' | 'connections'>
+  'state' | 'provisional' | 'otherGroups' | 'refused' | 'faultTolerance' | 'faults' | 'unreachable' | 'needsDecision' | 'connections' |
+  'lacksOnlySpace'>
 
 /** Returns the statistics of a member. `facts`: those that the group itself does not know. */
 export function viewStats (group: GroupHandle, facts: MemberFacts): ClusterStats {
@@ -98,6 +99,7 @@ export function viewStats (group: GroupHandle, facts: MemberFacts): ClusterStats
     otherGroups,
     ...(faultTolerance === undefined ? {} : { faultTolerance }),
     ...(faults.length === 0 ? {} : { faults }),
+    ...(facts.lacksOnlySpace === true ? { lacksOnlySpace: true } : {}),
     ...(unreachable === undefined ? {} : { unreachable }),
     ...(needsDecision === undefined ? {} : { needsDecision }),
     commandSet: commandSetOf(status.configuration),

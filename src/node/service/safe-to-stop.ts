@@ -1,4 +1,4 @@
-import { describeShortfall, lacksOnlySpace } from '../../base/group-safety.js'
+import { describeShortfall } from '../../base/group-safety.js'
 import type { Cluster, ClusterStats } from '../../api/api.js'
 import type { NodePools } from '../peers/node-pools.js'
 
@@ -69,8 +69,8 @@ function isUncounted (cluster: Cluster): boolean {
 const storesNothing = ({ diskStalled = false, disk }: ClusterStats): boolean => diskStalled || disk?.state === 'full'
 
 /** Ordinary writes do not depend on a voter that is short of space, and it may need a restart to get a larger disk. */
-function needsLargerDisk ({ faults = [], disk, configuration: { voters, outgoing } }: ClusterStats): boolean {
-  return disk?.state === 'short' && faults.length > 0 && lacksOnlySpace(faults) && voters.length >= 3 && outgoing.length === 0
+function needsLargerDisk ({ lacksOnlySpace = false, disk, configuration: { voters, outgoing } }: ClusterStats): boolean {
+  return disk?.state === 'short' && lacksOnlySpace && voters.length >= 3 && outgoing.length === 0
 }
 
 const selfIn = (cluster: Cluster): string | undefined => cluster.members().find(member => member.self)?.peer.toString()

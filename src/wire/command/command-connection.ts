@@ -210,7 +210,7 @@ export class CommandConnection implements AsyncDisposable {
     // The request was aborted here, and its response was already on its way.
     if (pending === undefined) return
     const { failure } = response
-    if (failure !== undefined) pending.reject(errorFromWire(failure.name, failure.message, failure.leader))
+    if (failure !== undefined) pending.reject(errorFromWire(failure.name, failure.message, failure.leader, failure))
     else pending.resolve(copyResponseBytes(response))
   }
 

@@ -1,5 +1,5 @@
 import {
-  BusyError, deletedOnWire, DiskFullError, MalformedFrameError, NamespaceDeletedError, NotLeaderError, ProtocolVersionError,
+  BusyError, deletedOnWire, DiskFullError, factsOf, MalformedFrameError, NamespaceDeletedError, NotLeaderError, ProtocolVersionError,
   QuotaExceededError, RaftMeshError, SHORT_OF_SPACE, TooLargeError, UnknownOutcomeError
 } from '../../errors.js'
 import { checkedInteger, decoding } from '../stream/checks.js'
@@ -126,7 +126,7 @@ export function failureOf (err: unknown): Failure {
   if (err instanceof NamespaceDeletedError) return deletedOnWire(message)
   if (err instanceof QuotaExceededError) return { name: TooLargeError.name, message }
   if (err instanceof DiskFullError && message.startsWith(SHORT_OF_SPACE)) return { name: BusyError.name, message }
-  if (err instanceof RaftMeshError) return { name: err.name, message }
+  if (err instanceof RaftMeshError) return { name: err.name, message, ...factsOf(err) }
   return { name: UnknownOutcomeError.name, message: `the peer failed: ${message}` }
 }
 
@@ -184,7 +184,7 @@ export function responseBytes (r: Response): number {
   if (r.gotMany !== undefined) {
     return r.gotMany.values.reduce((sum, { value }) => sum + value.byteLength + 2 * ELEMENT_BYTES, size) + refusedBytes(r.gotMany.refused)
   }
-  if (r.failure !== undefined) size += textBytes(r.failure.name, r.failure.message, r.failure.leader ?? '')
+  if (r.failure !== undefined) size += failureBytes(r.failure)
   if (r.compaction !== undefined) size += textBytes(r.compaction.phase, r.compaction.error ?? '')
   if (r.outstanding !== undefined) size += textBytes(...r.outstanding.missing, ...r.outstanding.alarms)
   if (r.stats !== undefined) size += textBytes(r.stats.json)
@@ -222,7 +222,11 @@ function healthBytes ({ groupHealth, healthReport }: Request | Response): number
 }
 
 function refusedBytes (refused: readonly Refused[]): number {
-  return refused.reduce((sum, { failure }) => sum + textBytes(failure?.name ?? '', failure?.message ?? '', failure?.leader ?? ''), 0)
+  return refused.reduce((sum, { failure }) => sum + (failure === undefined ? 0 : failureBytes(failure)), 0)
+}
+
+function failureBytes ({ name, message, leader = '', missing = '', advice }: Failure): number {
+  return textBytes(name, message, leader, missing, ...advice === undefined ? [] : [advice.program, advice.cli, advice.http])
 }
 
 /** Size of the key, the value and the numbers of a row. */

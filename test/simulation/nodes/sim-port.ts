@@ -102,5 +102,5 @@ function asReceived (body: RequestBody): RequestBody {
 function settleWith (answer: Response, resolve: (response: Response) => void, reject: (error: Error) => void): void {
   const { failure } = answer
   if (failure === undefined) resolve(answer)
-  else reject(errorFromWire(failure.name, failure.message, failure.leader))
+  else reject(errorFromWire(failure.name, failure.message, failure.leader, failure))
 }

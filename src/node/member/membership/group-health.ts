@@ -3,6 +3,9 @@ import { Backoff } from '../../../base/async/backoff.js'
 import { LazyMap } from '../../../base/memory/lazy-collections.js'
 import type { Clock, Timer } from '../../../base/async/clock.js'
 import type { GroupSafety } from '../../../base/group-safety.js'
+import type { Request } from '../../../wire/index.js'
+
+type WireSafety = NonNullable<Request['groupHealth']>
 
 export interface GroupHealthPorts {
   readonly clock: Clock
@@ -17,6 +20,19 @@ export interface GroupHealthPorts {
 const ASK_MS = 3_000
 /** Pauses after a failed request. The leader of a quiet group may not measure the number again for a day. */
 const RETRY = { minMs: 3_000, maxMs: 10 * 60_000 }
+
+/** The ends of the faults by which a leader of version 0.1.0 says that voters are only short of space. */
+const ONLY_SHORT = /is short of disk space$|^writes that need more space are refused$/
+
+export function safetyOnWire (safety: GroupSafety | undefined): WireSafety {
+  return safety === undefined ? { faults: [] } : { ...safety, faults: [...safety.faults], lacksOnlySpace: safety.lacksOnlySpace === true }
+}
+
+export function safetyFromWire ({ faultTolerance, faults, lacksOnlySpace }: WireSafety = { faults: [] }): GroupSafety | undefined {
+  if (faultTolerance === undefined) return undefined
+  const isOnlyShort = lacksOnlySpace ?? (faults.length > 0 && faults.every(fault => ONLY_SHORT.test(fault)))
+  return { faultTolerance, faults, ...isOnlyShort ? { lacksOnlySpace: true } : {} }
+}
 
 /**
  * Number of voters that may fail now, with the faults that lower it. Only the leader can see both. It sends them to the other members when

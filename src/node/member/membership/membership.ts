@@ -7,7 +7,7 @@ import { pause } from '../../../base/async/signals.js'
 import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
 import { CommandSets } from './command-sets.js'
 import { Departures } from './departures.js'
-import { GroupHealth } from './group-health.js'
+import { GroupHealth, safetyFromWire, safetyOnWire } from './group-health.js'
 import { MissingPaths } from './missing-paths.js'
 import { memberPeers, NamespacePeers } from './namespace-peers.js'
 import { Access } from '../../access/access.js'
@@ -122,14 +122,8 @@ export class Membership {
     this.health = new GroupHealth({
       clock,
       random,
-      tell: async (peer, { faultTolerance, faults }) => {
-        await this.peers.request(peer, { groupHealth: { faultTolerance, faults: [...faults] } })
-      },
-      ask: async leader => {
-        const { groupHealth } = await this.peers.request(leader, { groupHealth: { faults: [] } })
-        const { faultTolerance, faults = [] } = groupHealth ?? {}
-        return faultTolerance === undefined ? undefined : { faultTolerance, faults }
-      }
+      tell: async (peer, safety) => { await this.peers.request(peer, { groupHealth: safetyOnWire(safety) }) },
+      ask: async leader => safetyFromWire((await this.peers.request(leader, { groupHealth: safetyOnWire(undefined) })).groupHealth)
     })
     node.health?.noteElectionTimeout(options.timings.electionMs)
   }
@@ -544,7 +538,7 @@ export class Membership {
       records: membershipRecords,
       admit: async (claim, { signal }) => { await access.checkJoin(claim, signal) },
       nodes: () => this.init.node.health?.facts,
-      onFaultTolerance: (faultTolerance, faults) => { health.measured({ faultTolerance, faults }, activePeers(group)) },
+      onFaultTolerance: safety => { health.measured(safety, activePeers(group)) },
       onProgress: detail => { this.#report('membership', detail) }
     }, { maxVoters, minVoters, replaceMs, removeMs, ...space })
   }

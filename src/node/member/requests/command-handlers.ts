@@ -7,6 +7,7 @@ import { commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
 import { checkIncarnation, decodeChanges } from '../membership/member-changes.js'
 import { guestError } from '../member-state.js'
 import { answerForPool } from './pool-requests.js'
+import { safetyFromWire, safetyOnWire } from '../membership/group-health.js'
 import { whenReady } from './when-ready.js'
 import { rightsForQuery } from '../../access/kv-rights.js'
 import { checkEdit, policyOf } from '../../access/policy-edits.js'
@@ -364,15 +365,14 @@ const leave: Handler<NonNullable<Request['leave']>> = async (host, { force }, op
 
 /** With `faultTolerance`, the leader reports how many voters may fail. Without it, a member asks for that. */
 function groupHealth ({ member, membership }: RequestHost, body: NonNullable<Request['groupHealth']>, { peer }: Caller): Answer {
-  const { faultTolerance, faults } = body
+  const told = safetyFromWire(body)
   const { access, health } = membership
-  if (faultTolerance !== undefined) {
-    health.heard(peer, { faultTolerance, faults })
+  if (told !== undefined) {
+    health.heard(peer, told)
     return {}
   }
   access.checkAnyRead(peer, 'see how the group stands')
-  const safety = member.leading ? health.safety : undefined
-  return { groupHealth: { faultTolerance: safety?.faultTolerance, faults: [...safety?.faults ?? []] } }
+  return { groupHealth: safetyOnWire(member.leading ? health.safety : undefined) }
 }
 
 const verify: Handler<unknown> = async (host, _body, options, { by }) => {

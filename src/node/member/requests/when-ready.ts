@@ -1,4 +1,6 @@
-import { ClosedError, InvalidArgumentError, NotAuthorizedError, RemovedError, UnavailableError } from '../../../errors.js'
+import {
+  ClosedError, factsOf, InvalidArgumentError, NotAuthorizedError, RemovedError, UnavailableError, withAdvice, withFacts
+} from '../../../errors.js'
 import { describeShortfall } from '../../../base/group-safety.js'
 import { LinkedSignal, pause } from '../../../base/async/signals.js'
 import { availabilityOf } from './availability.js'
@@ -28,8 +30,9 @@ export async function whenReady (parts: Parts, { timeoutMs, signal, onProgress }
     signal?.throwIfAborted()
     member.checkOpen()
     if (member.state === 'removed') {
-      throw new RemovedError(`This node was removed from ${namespace} by an operator: add it again with "raftmesh member add", ` +
-        'or call joinVoter() here')
+      throw withAdvice(RemovedError, `This node was removed from ${namespace} by an operator: add it again with `, {
+        program: '"raftmesh member add", or call joinVoter() here', cli: '"raftmesh member add"', http: 'PUT /v1/members/{peer} on a member'
+      })
     }
     let why: string
     const limitMs = Math.min(requestMs, Math.max(1, endsAt - clock.now()))
@@ -47,7 +50,8 @@ export async function whenReady (parts: Parts, { timeoutMs, signal, onProgress }
       else why = shortfall === undefined ? message : `${shortfall}. ${message}`
     }
     if (clock.now() >= endsAt) {
-      throw new UnavailableError(`${namespace} is not ready on this node after ${Math.round(timeoutMs)} ms: ${why}`)
+      const error = new UnavailableError(`${namespace} is not ready on this node after ${Math.round(timeoutMs)} ms: ${why}`)
+      throw withFacts(error, { missing: why })
     }
     if (why !== reported) onProgress?.(reported = why)
     await pause(clock, Math.min(POLL_MS, endsAt - clock.now()), signal)
@@ -55,7 +59,10 @@ export async function whenReady (parts: Parts, { timeoutMs, signal, onProgress }
 }
 
 /** Returns what is missing, from the error of a member whose {@link whenReady} has timed out. Undefined for any other error. */
-export const missingIn = ({ message }: Error): string | undefined => / is not ready on this node after \d+ ms: (.*)/s.exec(message)?.[1]
+export function missingIn (error: Error): string | undefined {
+  // Version 0.1.0 sends only the message.
+  return factsOf(error).missing ?? /^\S+ is not ready on this node after \d+ ms: (.*)/s.exec(error.message)?.[1]
+}
 
 /** Returns why no voter may fail, as far as this member knows that without a request. */
 function knownShortfall (parts: Parts): string | undefined {

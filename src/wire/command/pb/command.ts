@@ -1759,6 +1759,8 @@ export interface Failure {
   name: string
   message: string
   leader?: string
+  missing?: string
+  advice?: Advice
 }
 
 export namespace Failure {
@@ -1784,6 +1786,16 @@ export namespace Failure {
         if (obj.leader != null) {
           w.uint32(26)
           w.string(obj.leader)
+        }
+
+        if (obj.missing != null) {
+          w.uint32(34)
+          w.string(obj.missing)
+        }
+
+        if (obj.advice != null) {
+          w.uint32(42)
+          Advice.codec().encode(obj.advice, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1813,6 +1825,16 @@ export namespace Failure {
               obj.leader = reader.string()
               break
             }
+            case 4: {
+              obj.missing = reader.string()
+              break
+            }
+            case 5: {
+              obj.advice = Advice.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.advice
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -1833,6 +1855,88 @@ export namespace Failure {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Failure>): Failure {
     return decodeMessage(buf, Failure.codec(), opts)
+  }
+}
+
+export interface Advice {
+  program: string
+  cli: string
+  http: string
+}
+
+export namespace Advice {
+  let _codec: Codec<Advice>
+
+  export const codec = (): Codec<Advice> => {
+    if (_codec == null) {
+      _codec = message<Advice>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.program != null && obj.program !== '')) {
+          w.uint32(10)
+          w.string(obj.program)
+        }
+
+        if ((obj.cli != null && obj.cli !== '')) {
+          w.uint32(18)
+          w.string(obj.cli)
+        }
+
+        if ((obj.http != null && obj.http !== '')) {
+          w.uint32(26)
+          w.string(obj.http)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          program: '',
+          cli: '',
+          http: ''
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.program = reader.string()
+              break
+            }
+            case 2: {
+              obj.cli = reader.string()
+              break
+            }
+            case 3: {
+              obj.http = reader.string()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<Advice>): Uint8Array {
+    return encodeMessage(obj, Advice.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Advice>): Advice {
+    return decodeMessage(buf, Advice.codec(), opts)
   }
 }
 
@@ -7426,6 +7530,7 @@ export namespace Leave {
 export interface GroupHealth {
   faultTolerance?: number
   faults: string[]
+  lacksOnlySpace?: boolean
 }
 
 export namespace GroupHealth {
@@ -7448,6 +7553,11 @@ export namespace GroupHealth {
             w.uint32(602)
             w.string(value)
           }
+        }
+
+        if (obj.lacksOnlySpace != null) {
+          w.uint32(608)
+          w.bool(obj.lacksOnlySpace)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -7474,6 +7584,10 @@ export namespace GroupHealth {
               }
 
               obj.faults.push(reader.string())
+              break
+            }
+            case 76: {
+              obj.lacksOnlySpace = reader.bool()
               break
             }
             default: {
