@@ -1,4 +1,6 @@
 declare module 'raftmesh' {
+  const ANNOUNCE_STOP: any;
+  const ON_SKIPPED: any;
   import type { AddressManager } from '@libp2p/interface-internal';
   import type { ComponentLogger } from '@libp2p/interface';
   import type { ConnectionManager } from '@libp2p/interface-internal';
@@ -590,6 +592,7 @@ declare module 'raftmesh' {
     readonly address: string;
     readonly peer?: string | undefined;
     readonly tried: boolean;
+    readonly isSilent?: boolean | undefined;
   }
   class EventLog {
     readonly name: string;
@@ -613,6 +616,8 @@ declare module 'raftmesh' {
     limit?: number | undefined;
   }
   export class ExactlyOnce implements StateMachine {
+    readonly isExactlyOnce?: boolean | undefined;
+    [ON_SKIPPED]?: (() => void) | undefined;
     readonly reset?: (() => Promise<void>) | undefined;
     readonly digest?: (() => Promise<Uint8Array>) | undefined;
     constructor(machine: StateMachine, { sessions, answers }?: ExactlyOnceOptions);
@@ -1274,6 +1279,7 @@ declare module 'raftmesh' {
     peerId(): Promise<string | undefined>;
     bindPeerId(peerId: string): Promise<void>;
     checkDirectory(): Promise<'whole' | 'moved' | 'lost'>;
+    [ANNOUNCE_STOP](withinMs: number): void;
     close(): Promise<void>;
     [Symbol.asyncDispose](): Promise<void>;
   }
@@ -1969,6 +1975,7 @@ declare module 'raftmesh' {
     };
   }
   export interface StateMachine {
+    readonly isExactlyOnce?: boolean | undefined;
     apply: (commands: readonly Command[]) => Uint8Array[] | Promise<Uint8Array[]>;
     snapshot: () => AsyncIterable<Uint8Array>;
     restore: (source: AsyncIterable<Uint8Array>, meta: SnapshotMeta) => Promise<void>;

@@ -29,6 +29,8 @@ export interface ErrorFacts {
   /** What a member that is not ready waits for. */
   readonly missing?: string | undefined
   readonly advice?: Advice | undefined
+  /** The peer that refuses a key has no group, promise or data of the namespace. */
+  readonly isBlank?: boolean | undefined
 }
 
 const FACTS = new WeakMap<Error, ErrorFacts>()
@@ -54,6 +56,8 @@ export class InvalidNamespaceError extends InvalidArgumentError { static overrid
  * refused the value, `cause` is the list of its issues. `increment` throws it for a value that is no integer, or would become too large.
  */
 export class InvalidValueError extends InvalidArgumentError { static override readonly name: string = 'InvalidValueError' }
+/** The state machine of a member does not fit its group. Programs see an InvalidArgumentError. */
+export class WrongMachineError extends InvalidArgumentError {}
 /** A key or value is larger than its limit. */
 export class TooLargeError extends InvalidArgumentError { static override readonly name: string = 'TooLargeError' }
 /**
@@ -213,9 +217,10 @@ const FATAL: readonly string[] = [StorePoisonedError.name, GroupFailedError.name
  * An unknown name comes from a newer version. It becomes an unknown outcome, because that is safe for writes. So does an error that ends
  * the peer's own service: another peer may still serve the request.
  */
-export function errorFromWire (name: string, message: string, leader?: string, { missing, advice }: ErrorFacts = {}): RaftMeshError {
+export function errorFromWire (name: string, message: string, leader?: string, facts: ErrorFacts = {}): RaftMeshError {
+  const { missing, advice, isBlank } = facts
   const error = errorNamed(name, message, leader)
-  return missing === undefined && advice === undefined ? error : withFacts(error, { missing, advice })
+  return (missing ?? advice ?? isBlank) === undefined ? error : withFacts(error, { missing, advice, isBlank })
 }
 
 function errorNamed (name: string, message: string, leader: string | undefined): RaftMeshError {

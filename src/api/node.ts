@@ -322,7 +322,7 @@ export interface RaftNode extends AsyncDisposable, TypedEventTarget<RaftNodeEven
   shutdown: (options?: ShutdownOptions) => Promise<Drained>
   /**
    * Returns whether the node serves all namespaces that it has joined, as `/ready` of the HTTP API does. It sends no request. It is false
-   * before the first `join` of a node with a `dataDir`, and from the beginning of a shutdown.
+   * before the first `join` of a node with a `dataDir`, until a member has caught up after its start, and from the beginning of a shutdown.
    */
   isReady: () => boolean
 }
@@ -346,7 +346,8 @@ export interface Raft extends TypedEventTarget<RaftEvents> {
   /**
    * Ends the work of this node for good, before a stop. Consumers and cron workers take nothing new, give back what they have not tried,
    * and resolve. Running handlers and holders of locks and permits get `grace` to end. Then their signals abort, and those of leaderships,
-   * and they get two more seconds. At last everything that is held is released, unless a handler still runs.
+   * and they get two more seconds. At last everything that is held is released, unless a handler still runs. While other members
+   * drain too and need this node's vote, it then waits for them, until `grace` is over.
    *
    * Reads and writes go on. Further calls return the result of the first.
    *

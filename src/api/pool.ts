@@ -238,8 +238,8 @@ export interface Pool extends AsyncDisposable, PoolRestoreOperations {
    */
   drain: (node: PeerId | string, options?: PoolDrainOptions) => Promise<void>
   /**
-   * Waits until the drain of a node has ended: other nodes have its copies, and its place in the directory if three others are up. It also
-   * resolves if the pool does not know the node any more.
+   * Waits until the drain of a node has ended: other nodes have its copies, and its place in the directory if enough others are up. In a
+   * smaller pool, ask `safeToStop` on the node. It also resolves if the pool does not know the node any more.
    *
    * @param node - its peer id or its name
    * @throws NotFoundError if the pool has no such node at the call; ConflictError if it is not draining; UnavailableError after the timeout

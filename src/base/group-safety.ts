@@ -16,12 +16,14 @@ export interface NodeFacts {
   /** Nodes whose disk does not finish a write. */
   readonly stalled: ReadonlySet<string>
   readonly shortages: ReadonlyMap<string, Shortage>
+  /** Nodes that have begun to shut down. They still vote, but not for long. */
+  readonly draining: ReadonlySet<string>
   readonly paths: readonly WeakPath[]
   /** Returns the name of a node for people. */
   readonly describe: (peer: string) => string
 }
 
-export const NO_NODE_FACTS: NodeFacts = { stalled: new Set(), shortages: new Map(), paths: [], describe: peer => peer }
+export const NO_NODE_FACTS: NodeFacts = { stalled: new Set(), shortages: new Map(), draining: new Set(), paths: [], describe: peer => peer }
 
 /** Why a voter does not count, as far as its group can see. */
 export type Absence = 'silent' | 'stopping' | 'failed'
@@ -48,6 +50,7 @@ export interface GroupSafety {
 const REASONS = {
   silent: 'does not answer',
   stopping: 'is stopping',
+  draining: 'is shutting down',
   failed: 'has a copy that has failed',
   stalled: 'has a disk that does not finish its writes',
   short: 'is short of disk space',
@@ -85,7 +88,8 @@ function safetyWithout (view: SafetyView, excluded: readonly Shortage[]): GroupS
   for (const voter of new Set(halves.flat())) {
     const absence = absenceOf(voter)
     const shortage = excluded.find(kind => kind === nodes.shortages.get(nodeOf(voter)))
-    const fault = absence !== 'stopping' && nodes.stalled.has(nodeOf(voter)) ? 'stalled' : absence ?? shortage
+    const draining = nodes.draining.has(nodeOf(voter)) ? 'draining' : undefined
+    const fault = absence !== 'stopping' && nodes.stalled.has(nodeOf(voter)) ? 'stalled' : absence ?? draining ?? shortage
     if (fault === undefined) working.push(voter)
     else faults.push(`node ${nodes.describe(nodeOf(voter))} ${REASONS[fault]}`)
   }
@@ -102,9 +106,12 @@ function safetyWithout (view: SafetyView, excluded: readonly Shortage[]): GroupS
   return { faultTolerance: mayFail, faults }
 }
 
+/** Returns whether the faults name a voter that still runs. Only for the choice of words. */
+export const isShuttingDown = (faults: readonly string[]): boolean => faults.some(fault => fault.endsWith(REASONS.draining))
+
 /** Says why no voter may fail, for a group whose fault tolerance is below 1. */
 export function describeShortfall ({ faultTolerance: mayFail, faults }: GroupSafety): string {
-  const state = mayFail < 0 ? 'the majority of the voters is lost' : 'no voter may fail now'
+  const state = mayFail < 0 ? `the majority of the voters is ${isShuttingDown(faults) ? 'being ' : ''}lost` : 'no voter may fail now'
   const remedy = mayFail === 0 && faults.some(fault => fault.includes(ONLY_THROUGH)) ? '. Another relay would help' : ''
   return faults.length === 0 ? state : `${state}: ${faults.join(', and ')}${remedy}`
 }

@@ -10,7 +10,7 @@ class CommandWarnings extends ProcessWarnings {
 }
 
 /** Returns the logger for the node of a command. It leaves out the warnings whose cause the commands print in their own form. */
-export function commandLogger (): ProcessWarnings { return new CommandWarnings(['group', 'handler', 'repair', 'waiting']) }
+export function commandLogger (): ProcessWarnings { return new CommandWarnings(['group', 'handler', 'repair', 'split', 'waiting']) }
 
 /** Returns the log for a client that has no node of its own. It gives the same warnings as {@link commandLogger}. */
 export function commandLog (): Log {

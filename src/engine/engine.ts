@@ -207,15 +207,17 @@ export class Engine implements GroupHost {
 
   groupClosed (clusterId: Uint8Array): void { this.#groups.delete(byteString(clusterId)) }
 
-  async #load (group: HostedGroup, { namespace, storage, machine }: GroupInit): Promise<void> {
+  async #load (group: HostedGroup, { namespace, storage, machine, checkConfiguration }: GroupInit): Promise<void> {
     const newest = storage.snapshots()[0]
     if (machine.isInStore !== true && storage.base?.index !== newest?.meta.index) {
       throw new InvalidArgumentError(`${namespace} has data of the built-in key-value store: join it without the option "machine"`)
     }
+    if (newest !== undefined) checkConfiguration?.(newest.meta.configuration)
     const applied = await machine.open(newest === undefined ? undefined : { meta: newest.meta, source: () => storage.openSnapshot(newest) })
     try {
       const initial = await storage.initial(applied)
       this.#assertRunning(namespace)
+      for (const { configuration } of initial.configurations.slice(-1)) checkConfiguration?.(configuration)
       machine.setCommandSet?.(appliedCommandSet(initial))
       group.start(initial)
     } catch (thrown) {

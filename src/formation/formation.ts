@@ -3,7 +3,8 @@ import { defer } from '../base/async/deferred.js'
 import { LazyAbortController } from '../base/async/lazy-abort-controller.js'
 import { COMMAND_SET } from '../base/command-set.js'
 import {
-  asError, BusyError, ClosedError, EncryptionKeyError, FormationError, InvalidArgumentError, ProtocolVersionError, UnknownNamespaceError
+  asError, BusyError, ClosedError, EncryptionKeyError, factsOf, FormationError, InvalidArgumentError, ProtocolVersionError,
+  UnknownNamespaceError
 } from '../errors.js'
 import { decodeRecord, decodeView, encodeRecord, encodeView } from './codec.js'
 import { genesisEntry } from './genesis.js'
@@ -99,6 +100,9 @@ export class Formation implements AsyncDisposable {
    * was reached refuses this node.
    */
   get greeted (): Promise<void> { return this.#greeting.promise }
+
+  /** Whether this node has loaded its record, and has neither promised to found a group nor learned of one. */
+  get isUncommitted (): boolean { return this.#core?.isUncommitted === true }
 
   /** Describes what formation waits for, for messages. */
   get waitingFor (): string {
@@ -249,6 +253,7 @@ export class Formation implements AsyncDisposable {
       }
       for (const peer of effects.witnesses ?? []) this.#askWitness(peer, core.question)
       if (this.#onOutcome !== undefined) this.ports.onGap(core.gap(this.ports.clock.now()))
+      if (effects.isKeptOut === true) this.ports.onRefusingEntry?.()
       if (core.isGreeted && effects.outcome?.kind !== 'refused') this.#greeting.resolve()
       if (effects.outcome !== undefined) this.#onOutcome?.(effects.outcome)
     }).finally(() => {
@@ -293,7 +298,7 @@ export class Formation implements AsyncDisposable {
       if (isRefusal(error)) this.#noteRefusal(peer, error)
       this.#drive(core => {
         const now = this.ports.clock.now()
-        return isRefusal(error) ? core.refused(now, peer, question) : core.failed(now, peer)
+        return isRefusal(error) ? core.refused(now, peer, question, mayHaveGroup(error) ? error.message : undefined) : core.failed(now, peer)
       })
     }).finally(() => {
       this.#inflight.delete(peer)
@@ -390,6 +395,9 @@ export class Formation implements AsyncDisposable {
 function isRefusal (error: unknown): error is Error {
   return error instanceof FormationError || error instanceof ProtocolVersionError || error instanceof EncryptionKeyError
 }
+
+/** A peer refuses another policy only while it has no group. Any other refusal is a sign of a group, unless it says that there is none. */
+const mayHaveGroup = (refusal: Error): boolean => !(refusal instanceof FormationError) && factsOf(refusal).isBlank !== true
 
 /** Describes what a node waits for in its mode, if nothing else is in the way. */
 function describeGoal ({ mode, timeout, expect, founders = [] }: FormationOptions): string {

@@ -3,6 +3,7 @@ import { asError, BusyError, ClosedError, MembershipError, NotLeaderError, Remov
 import { memberId, peerOf } from '../wire/link/member-id.js'
 import { isRemoved, pruneRecord } from './pure/group-record.js'
 import { MemberHealth } from './pure/member-health.js'
+import { OLD_MS } from './pure/seniority.js'
 import { readinessOf, safetyAtLeader } from './pure/readiness.js'
 import { DEFAULT_REPLACE_MS, formerMembers, hopefulLearners, planStewardship, untilDue } from './pure/steward-plan.js'
 import { unsafeReason, votersAfter } from './pure/voters.js'
@@ -32,6 +33,8 @@ export interface StewardPorts {
   readonly admit: (claim: JoinClaim, options: { signal?: AbortSignal }) => Promise<void>
   /** Returns the known trouble of nodes. Call `changed` when it changes. */
   readonly nodes?: () => NodeFacts | undefined
+  /** See {@link StewardView.newVoters}. */
+  readonly newVoters?: () => ReadonlySet<MemberId> | undefined
   /** Called after each check, with the number of voters that may fail, and what lowers it. */
   readonly onFaultTolerance: (safety: GroupSafety) => void
   /** Reports changes and failures as text for people. */
@@ -64,6 +67,8 @@ interface Term {
   readonly since: number
   /** Pause after the last check, in ms. */
   plannedMs: number
+  /** The members of the time when somebody last asked whether the group is ready. */
+  awaited?: ReadonlySet<MemberId>
 }
 
 interface Waiting { readonly settle: (error?: Error) => void }
@@ -190,7 +195,7 @@ export class Steward implements AsyncDisposable {
 
   /** Returns this leader's current view of the group. Throws NotLeaderError or ClosedError. */
   view (): StewardView {
-    const { health, plannedMs } = this.#checkLeading()
+    const { health, plannedMs, awaited } = this.#checkLeading()
     const { clock, group, records } = this.ports
     const now = clock.now()
     const status = group.status()
@@ -203,7 +208,9 @@ export class Steward implements AsyncDisposable {
       candidates: new Set([...this.#candidates].filter(([, at]) => now - at < CANDIDATE_MS).map(([member]) => member)),
       record: records.read(status.configuration),
       options: this.#options,
-      shortages: this.ports.nodes?.()?.shortages
+      shortages: this.ports.nodes?.()?.shortages,
+      newVoters: this.ports.newVoters?.(),
+      awaited
     }
   }
 
@@ -226,9 +233,14 @@ export class Steward implements AsyncDisposable {
   async readiness (signal?: AbortSignal): Promise<Readiness> {
     this.#checkLeading()
     const liveMembers = await this.ports.group.liveMembers({ signal })
-    const { since } = this.#checkLeading()
-    const nodes = this.ports.nodes?.()
-    return readinessOf({ ...this.view(), liveMembers, nodes, knowsCandidates: this.ports.clock.now() - since >= INTRODUCTION_MS })
+    const term = this.#checkLeading()
+    const [nodes, knowsCandidates] = [this.ports.nodes?.(), this.ports.clock.now() - term.since >= INTRODUCTION_MS]
+    const readiness = readinessOf({ ...this.view(), liveMembers, nodes, knowsCandidates })
+    if (!readiness.ready) {
+      term.awaited = liveMembers
+      term.repeater.kick()
+    }
+    return readiness
   }
 
   async close (): Promise<void> {
@@ -293,7 +305,10 @@ export class Steward implements AsyncDisposable {
     if (hopefulLearners(view).some(member => health.steadyFor(member) < 2 * stableMs)) return CHECK_MS
     const isUnheard = (voter: MemberId): boolean => voter !== status.id && !health.hasAnswered(voter) && !health.isSilent(voter)
     if (!status.quiesced && status.configuration.voters.some(isUnheard)) return CHECK_MS
-    if (status.quiesced) return untilDue(view, this.ports.random())
+    if (status.quiesced) {
+      const untilOld = hopefulLearners(view).map(member => OLD_MS - health.runningFor(member)).filter(ms => ms > 0)
+      return Math.min(untilDue(view, this.ports.random()), ...view.newVoters === undefined ? [] : untilOld)
+    }
     const isDying = ({ member }: { member: MemberId }): boolean => health.silentFor(member) > 0 && health.silentFor(member) < 2 * replaceMs
     return status.progress.some(isDying) ? CHECK_MS : Math.min(IDLE_MS, Math.max(CHECK_MS, replaceMs / 4))
   }

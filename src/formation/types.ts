@@ -64,6 +64,8 @@ export interface FormationPorts {
   readonly discovery: CandidateSource
   /** Called after each step, with the missing path that keeps this node from forming a group. Must not throw. */
   onGap: (gap: Gap | undefined) => void
+  /** Called after each step in which the refusal of an entry peer keeps this node from founding a group with others. Must not throw. */
+  onRefusingEntry?: () => void
   /** Reports progress as text for people. Must not throw. */
   onProgress: (phase: FormationPhase, detail: string) => void
 }

@@ -27,6 +27,8 @@ const FORGOTTEN = 3
 const MALFORMED = 4
 const OPENED = 5
 
+export const ON_SKIPPED = Symbol('on skipped')
+
 /** Length of a session's secret: random bytes that its holder makes. */
 export const SECRET_BYTES = 16
 
@@ -94,6 +96,9 @@ const MAX_ANSWER_BYTES = 1 << 20
  * Memory grows with the number of sessions and unconfirmed results, up to the limits in `options`.
  */
 export class ExactlyOnce implements StateMachine {
+  readonly isExactlyOnce?: boolean | undefined = true;
+  /** Called for each command that has not the form of a session's. */
+  [ON_SKIPPED]?: (() => void) | undefined = undefined
   /** Sessions by id. The one that was silent for longest is first. */
   readonly #sessions = new Map<number, Session>()
   readonly #machine: StateMachine
@@ -134,7 +139,11 @@ export class ExactlyOnce implements StateMachine {
   async apply (commands: readonly Command[]): Promise<Uint8Array[]> {
     const results: Uint8Array[] = []
     // Copies, because sessions keep their results.
-    for (const command of commands) results.push(copyOf(await this.#applyCommand(command)))
+    for (const command of commands) {
+      const result = await this.#applyCommand(command)
+      if (result[0] === MALFORMED) this[ON_SKIPPED]?.()
+      results.push(copyOf(result))
+    }
     return results
   }
 

@@ -23,6 +23,8 @@ export interface Command {
  * make its state differ from the others'.
  */
 export interface StateMachine {
+  /** True on an `ExactlyOnce`. Set it on a machine of your own only if that passes its commands and snapshots to one. */
+  readonly isExactlyOnce?: boolean | undefined
   /** Applies commands. Returns one result for each, in order. A result may be empty. */
   apply: (commands: readonly Command[]) => Uint8Array[] | Promise<Uint8Array[]>
   /**

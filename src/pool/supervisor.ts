@@ -5,7 +5,7 @@ import { endSoon } from '../recipes/lock/ticket.js'
 import { assignmentsOf, deleted, NODES, PLACEMENTS, PLANNED, PLANNER, PRESENCE, SETTINGS, unchanged, without } from './directory.js'
 import { follow } from './follow.js'
 import { loop } from './loop.js'
-import { SEATS } from './options.js'
+import { leastSeats, SEATS } from './options.js'
 import { OverdueWatch } from './overdue.js'
 import { planFor, plannedNodes } from './status.js'
 import type { Directory, NodeRecord, Placement, Presence, Seat, Settings, Versioned } from './directory.js'
@@ -183,13 +183,14 @@ class Supervisor implements Contents {
     const { members, configurationIndex } = await client.members({ signal })
     const votes = new Map(members.map(({ peer, voter }) => [peer.toString(), voter]))
     const nodes = plannedNodes(this)
-    const wanted = chooseSeats(nodes, votes)
+    const wanted = chooseSeats(nodes, votes, this.settings?.replicas)
     const missing = wanted.filter(peer => !votes.has(peer))
     const spare = missing.length > 0 || wanted.length === 0 ? [] : nodes.filter(({ peer }) => votes.has(peer) && !wanted.includes(peer))
     const seat = (peer: string, value: Seat): TxnOperation => ({ type: 'set', key: assignmentsOf(peer), value: JSON.stringify(value) })
-    if (missing.length + spare.length === 0) return
-    // Soon again, for the next step.
-    this.#seatsAt = clock.now() - SEATS_MS + 1_000
+    const isDone = missing.length + spare.length === 0
+    // Soon again, for the next step. And a node that is drained right after its start may still be joining.
+    if (!isDone || nodes.some(({ draining, state }) => draining && state === 'up')) this.#seatsAt = clock.now() - SEATS_MS + 1_000
+    if (isDone) return
     const leaver = spare.find(({ peer }) => votes.get(peer) === false) ?? spare.at(0)
     const seats = [...wanted.map(peer => seat(peer, 'member')), ...leaver === undefined ? [] : [seat(leaver.peer, 'client')]]
     // A node that is up leaves by itself. One that is down and draining would keep all later nodes from leaving.
@@ -210,7 +211,7 @@ class Supervisor implements Contents {
 }
 
 /** Returns the nodes that should be members of the directory. `votes` has its present members, and whether each votes. */
-export function chooseSeats (nodes: readonly PlannedNode[], votes: ReadonlyMap<string, boolean>): string[] {
+export function chooseSeats (nodes: readonly PlannedNode[], votes: ReadonlyMap<string, boolean>, replicas?: number): string[] {
   const fit = nodes.filter(({ peer, state, draining }) => !draining && (state === 'up' || (state === 'down' && votes.has(peer))))
   const chosen: PlannedNode[] = []
   while (chosen.length < SEATS && fit.length > 0) {
@@ -223,7 +224,6 @@ export function chooseSeats (nodes: readonly PlannedNode[], votes: ReadonlyMap<s
     const best = fit.reduce((a, b) => rank(b) < rank(a) ? b : a)
     chosen.push(...fit.splice(fit.indexOf(best), 1))
   }
-  // With fewer than three members, the directory would survive no failure.
   const needed = nodes.filter(({ peer, state, draining }) => draining && state !== 'lost' && votes.has(peer))
-  return [...chosen, ...needed.slice(0, Math.max(0, 3 - chosen.length))].map(({ peer }) => peer)
+  return [...chosen, ...needed.slice(0, Math.max(0, leastSeats(chosen.length, replicas) - chosen.length))].map(({ peer }) => peer)
 }

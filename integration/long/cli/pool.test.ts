@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { expect, it } from 'vitest'
 import { cli, json } from './commands.js'
 import { start, useGatewayProcesses } from '../../gateway/gateway-processes.js'
@@ -30,13 +31,27 @@ it('the commands create, use, drain and delete through any node of a pool', asyn
 
   await startNode('b', ...inPool, '--join', first)
   await expect.poll(async () => (await status()).nodes.length, wait).toBe(2)
-  expect((await cli('pool', 'drain', POOL, 'a', '--peer', first)).stdout).toMatch(/^a is empty, but the directory still needs it/)
+  expect((await cli('pool', 'drain', POOL, 'a', '--peer', first)).stdout).toBe('a is empty, and may be stopped\n')
   expect((await cli('pool', 'status', POOL, '--data', 'b')).stdout).toMatch(/^a +north +up, draining +0 /m)
   expect((await cli('get', `${POOL}/anna`, 'plan', '--data', 'a')).stdout).toBe('pro\n')
 
   expect(await cli('pool', 'rm', POOL, 'anna', '--data', 'b')).toMatchObject({ code: 2, stderr: expect.stringContaining('--yes') as string })
   expect(await json('pool', 'rm', POOL, 'anna', '--yes', '--data', 'b')).toEqual({ deleted: `${POOL}/anna` })
   expect(await json<PoolPlacement[]>('pool', 'ls', POOL, '--data', 'b')).toEqual([])
+})
+
+it('a node that may be stopped after its drain is not missed', async () => {
+  const inPool = ['--pool', POOL, '--replicas', '1', '--json']
+  const old = await start(['start', '--name', 'old', '--data', 'old', ...inPool, '--bootstrap-mode', 'force'], /"addresses":\["([^"]+)"/)
+  await cli('pool', 'create', POOL, 'anna', '--data', 'old')
+  await cli('set', `${POOL}/anna`, 'plan', 'pro', '--data', 'old')
+  await startNode('new', ...inPool, '--join', old.found)
+  await expect.poll(async () => (await json<PoolStatus>('pool', 'status', POOL, '--data', 'old')).nodes.length, wait).toBe(2)
+  expect((await cli('pool', 'drain', POOL, 'old', '--data', 'new')).stdout).toBe('old is empty, and may be stopped\n')
+  old.child.kill('SIGKILL')
+  await once(old.child, 'exit')
+  expect((await cli('get', `${POOL}/anna`, 'plan', '--data', 'new')).stdout).toBe('pro\n')
+  expect((await cli('pool', 'create', POOL, 'bert', '--data', 'new')).stdout).toBe(`${POOL}/bert is ready\n`)
 })
 
 it('start makes backups of a namespace and a pool, and the commands show and force them', async () => {

@@ -2,6 +2,7 @@ import { MAX_MEMBER_WAIT_MS, MAX_VERIFY_MS } from '../../api/presets.js'
 import { systemClock } from '../../base/async/clock.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { printLines, table, toJson } from '../output.js'
+import { WITHOUT_SPLIT } from '../../api/ready-options.js'
 import { READY_MS } from '../reach.js'
 import { reach, rights } from '../shared-options.js'
 import { withClient } from '../with-client.js'
@@ -87,7 +88,8 @@ async function waitUntilReady (client: Client, parsed: Parsed, { signal, output,
     if (missing !== shown) output.err(`raftmesh: waiting for ${client.namespace}: ${missing}`)
     shown = missing
   }
-  await client.ready({ signal, member: node, timeout: Math.max(1, endsAt - systemClock.now()), onProgress: json ? undefined : onProgress })
+  const limits = { signal, timeout: Math.max(1, endsAt - systemClock.now()), [WITHOUT_SPLIT]: true }
+  await client.ready({ ...limits, member: node, onProgress: json ? undefined : onProgress })
   output.out(json ? toJson({ ready: true, node }) : `${client.namespace} is ready on ${node}`)
   return 0
 }

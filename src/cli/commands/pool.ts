@@ -140,7 +140,7 @@ const drainNode: PoolHandler = async (admin, parsed, context) => {
   return 0
 }
 
-/** Prints the progress of a drain until it has ended. Resolves with whether the node is up, and still a member of the directory. */
+/** Prints the progress of a drain until it has ended. Resolves with whether the node runs, and is still a member of the directory. */
 async function untilEmpty (admin: PoolAdmin, given: string, { signal, output, json, node, directory }: PoolContext): Promise<boolean> {
   let last = undefined as DrainProgress | undefined
   const look = async (limit: AbortSignal): Promise<string | undefined> => {
@@ -156,6 +156,8 @@ async function untilEmpty (admin: PoolAdmin, given: string, { signal, output, js
   }
   await waitInCommand(look, { timeoutMs: Infinity, signal, onProgress, failure: `${given} is not empty` })
   if (last?.isMember !== true) return false
+  // A busy node may count as down. A directory of two that responds has its vote all the same.
+  if ((await directory.members({ signal })).members.filter(({ voter }) => voter).length <= 2) return true
   return (await admin.status({ signal })).nodes.some(({ peer, name, state }) => (peer === given || name === given) && state === 'up')
 }
 

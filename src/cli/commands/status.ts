@@ -1,5 +1,6 @@
 import { fitAdvice } from '../../api/advice.js'
 import { NotAuthorizedError } from '../../errors.js'
+import { isShuttingDown } from '../../base/group-safety.js'
 import { splitWarning } from '../../node/member/membership/split-warning.js'
 import { printLines, table, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
@@ -29,9 +30,10 @@ async function listMembers (client: Client, _parsed: Parsed, { signal, output, j
 
 type Availability = Pick<ClusterStats, 'faultTolerance' | 'faults' | 'unreachable' | 'relayed'>
 
-function toleranceText (faultTolerance: number | undefined): string {
+function toleranceText (faultTolerance: number | undefined, faults: readonly string[]): string {
   if (faultTolerance === undefined) return 'not known'
-  return `${faultTolerance} voters${faultTolerance < 0 ? ': the majority is lost, so nothing can be written' : ''}`
+  const loss = isShuttingDown(faults) ? 'the majority is being lost' : 'the majority is lost, so nothing can be written'
+  return `${faultTolerance} voters${faultTolerance < 0 ? `: ${loss}` : ''}`
 }
 
 function relayedText ({ between, relay, spares }: RelayedLink, nameOf = (peer: string): string => peer): string {
@@ -85,7 +87,7 @@ function memberLines (
   ])
   return [
     `${namespace}   cluster ${clusterId.slice(0, 16)}   term ${term}${provisional ? '   provisional' : ''}   ` +
-      `may fail: ${toleranceText(faultTolerance)}`,
+      `may fail: ${toleranceText(faultTolerance, faults)}`,
     ...table([['PEER', 'ROLE', '', 'INCARNATION', 'NAME', 'ADDRESSES'], ...rows]),
     ...relayed.map(link => `relayed: ${relayedText(link, nameOf)}`),
     ...faults.map(fault => `fault: ${fault}`)
@@ -102,7 +104,7 @@ function statusLines (stats: ClusterStats): string[] {
     ['cluster', `${clusterId}${provisional ? ' (provisional)' : ''}`],
     ['state', `${state}, term ${term}`],
     ['leader', leader ?? 'none'],
-    ['may fail', toleranceText(faultTolerance)],
+    ['may fail', toleranceText(faultTolerance, stats.faults ?? [])],
     ...(stats.faults ?? []).map(fault => ['fault', fault]),
     ...(stats.relayed ?? []).map(link => ['relayed', relayedText(link)]),
     ['log', `${firstIndex} to ${lastIndex}, ${logBytes} bytes`],

@@ -1,7 +1,7 @@
 import { raceSignal } from 'race-signal'
 import { checkCommandSet, commandSetOf } from '../../base/command-set.js'
 import {
-  GroupFailedError, ProtocolVersionError, StoreCorruptError, StorePoisonedError, UnknownOutcomeError, asError
+  GroupFailedError, ProtocolVersionError, StoreCorruptError, StorePoisonedError, UnknownOutcomeError, WrongMachineError, asError
 } from '../../errors.js'
 import { LostEntriesError } from '../../raft/assert.js'
 import { isMark } from '../../raft/mark.js'
@@ -24,7 +24,9 @@ import { firstCandidate, successor } from './successor.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { NodeFacts } from '../../base/group-safety.js'
 import type { Log } from '../../base/log.js'
-import type { Core, Entry, LogFetch, MemberId, Message, Proposed, Ready, Refusal, RestingMember, SoftState } from '../../raft/types.js'
+import type {
+  Configuration, Core, Entry, LogFetch, MemberId, Message, Proposed, Ready, Refusal, RestingMember, SoftState
+} from '../../raft/types.js'
 import type { SnapshotStaging } from '../../storage/types.js'
 import type { GroupFrame, Network, SnapshotOffer } from '../../wire/link/types.js'
 import type { ApplyLatency } from '../loop/apply-latency.js'
@@ -357,7 +359,7 @@ export class ActiveGroup {
     // A snapshot of an index that is committed here is not needed. The leader learns that from the response to its next append.
     if (offer.term < this.#core.term || meta.term > offer.term || meta.index <= this.#core.commit) return undefined
     // Before the state machine reads the snapshot, which a newer version may have made in another form.
-    this.run(() => { checkCommandSet(commandSetOf(meta.configuration)) })
+    this.run(() => { this.#checkConfiguration(meta.configuration) })
     if (this.#ended) return undefined
     try {
       // The chunks are stored, and then the state that is restored from them, which compresses about as well.
@@ -507,9 +509,14 @@ export class ActiveGroup {
     this.#uncommittedBytes = this.#core.uncommittedBytes
   }
 
+  #checkConfiguration (configuration: Configuration): void {
+    checkCommandSet(commandSetOf(configuration))
+    this.#init.checkConfiguration?.(configuration)
+  }
+
   #carryOut ({ soft, configuration, messages, write, committed, reads, fetches, snapshots }: Ready): void {
     // First, because a member that is too old must neither store nor acknowledge what follows.
-    if (configuration !== undefined) checkCommandSet(commandSetOf(configuration.configuration))
+    if (configuration !== undefined) this.#checkConfiguration(configuration.configuration)
     if (soft !== undefined) this.#softChanged(soft)
     if (configuration !== undefined) {
       this.#members.update(configuration.configuration, this.#core.possibleMembers())
@@ -860,7 +867,7 @@ function groupFailure (namespace: string, error: Error): GroupFailedError {
     ? corruptError(namespace, 'its log lacks entries that it has acknowledged, as an older copy of the data directory does', error)
     : error
   if (cause instanceof StoreCorruptError) return new GroupFailedError(cause.message, { cause })
-  return new GroupFailedError(cause instanceof ProtocolVersionError
+  return new GroupFailedError(cause instanceof ProtocolVersionError || cause instanceof WrongMachineError
     ? `${namespace} stopped on this node: ${cause.message}`
     : `${namespace} stopped on this node (${cause.message}): restart the process, and report this if it happens again`, { cause })
 }

@@ -42,8 +42,8 @@ export function successor (clusterId: Uint8Array, status: RaftStatus, nodes?: No
   return best === undefined ? undefined : status.transferTarget ?? best.member
 }
 
-/** A node that is short of space hands leadership on. One with a full disk refuses writes, and a stalled one cannot store its vote. */
-function troubleOf (peer: string, { stalled, shortages }: NodeFacts): number {
+/** A node that is short of space or shuts down hands leadership on. A full one refuses writes, and a stalled one cannot vote. */
+function troubleOf (peer: string, { stalled, shortages, draining }: NodeFacts): number {
   if (stalled.has(peer)) return 3
-  return shortages.get(peer) === 'full' ? 2 : Number(shortages.has(peer))
+  return shortages.get(peer) === 'full' ? 2 : Number(shortages.has(peer) || draining.has(peer))
 }

@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/async/clock.js'
 import type { HostedMachine } from '../../machine/types.js'
-import type { RaftOptions } from '../../raft/types.js'
+import type { Configuration, RaftOptions } from '../../raft/types.js'
 import type { GroupStorage, OrderedStore } from '../../storage/types.js'
 import type { Network } from '../../wire/link/types.js'
 import type { GroupTimings, SnapshotPolicy } from './types.js'
@@ -131,6 +131,8 @@ export interface GroupInit {
    * true.
    */
   readonly hasReaders?: (() => boolean) | undefined
+  /** Throws if this member must not follow a configuration. Called before the machine gets anything that comes with it or after it. */
+  readonly checkConfiguration?: ((configuration: Configuration) => void) | undefined
   /** See {@link RaftOptions}. */
   readonly closes?: (policy: string | undefined) => boolean
   /**

@@ -31,7 +31,7 @@ export interface ContactsOptions {
 interface Known {
   readonly knownSince: number
   /** Times of the first and the latest refusal in a row. Undefined if the peer does not refuse this node. */
-  refused?: { readonly since: number, readonly until: number }
+  refused?: { readonly since: number, readonly until: number, readonly signOfGroup: string | undefined }
   contact?: Contact
   /** Time of the last message or response. */
   heardAt: number
@@ -119,12 +119,15 @@ export class Contacts {
     known.nextAt = now + this.#backOff(known.absences)
   }
 
-  /** Records that the peer hosts the namespace but refuses this node, because of another key or contradicting options. */
-  refused (now: number, peer: string, question: number): void {
+  /**
+   * Records that the peer hosts the namespace but refuses this node, because of another key or contradicting options.
+   * `signOfGroup`: the text of the refusal, if the peer may have a group.
+   */
+  refused (now: number, peer: string, question: number, signOfGroup?: string): void {
     const known = this.#signOfLife(now, peer, question)
     if (known === undefined) return
     this.#setContact(known, undefined)
-    known.refused = { since: known.refused?.since ?? now, until: now }
+    known.refused = { since: known.refused?.since ?? now, until: now, signOfGroup }
     known.nextAt = now + this.#interval(known)
   }
 
@@ -211,6 +214,9 @@ export class Contacts {
       .filter(([, { refused }]) => refused !== undefined && refused.until - refused.since >= ms)
       .map(([peer]) => peer).sort()
   }
+
+  /** Returns the text with which a peer that may have a group has refused this node last. */
+  signOfGroupAt (peer: string): string | undefined { return this.#known.get(peer)?.refused?.signOfGroup }
 
   get isRefused (): boolean { return [...this.#known.values()].some(known => known.refused !== undefined) }
 

@@ -63,6 +63,8 @@ export type CoreOutcome =
  * 3. It acts on the outcome.
  */
 export interface Effects {
+  /** An entry peer that may have a group refuses this node, which therefore founds none with the peers that accept it. */
+  readonly isKeptOut?: true
   readonly save: boolean
   readonly send: readonly string[]
   readonly witnesses?: readonly string[]

@@ -32,13 +32,14 @@ export const MAX_CONTACTS = 256
  * Decides how a node forms a group with others, or finds one to join. This class has no clock, randomness or I/O of its own: the caller
  * passes in events and carries out the returned effects.
  *
- * Three rules prevent a second group of the same namespace:
+ * Four rules prevent a second group of the same namespace:
  *
  * 1. **A majority of its founders decides whether a promised set is founded or abandoned.** Their promises and votes are on disk before any
  *    peer learns of them. So at most one of two sets that share a node is founded, even if messages are slow or lost and nodes die.
  * 2. **A node proposes a set only after all peers that it knows have answered once more**, and enough of its entry peers are among them. So
  *    two sets without a common node are possible only if their nodes could not hear of each other for `patience`.
  * 3. **In `auto`, a node does not give up on a silent peer that is connected to one of its entry peers** and wants the namespace.
+ * 4. **A node founds nothing while one of its entry peers refuses it**, unless that peer says that it has no group.
  */
 export class FormationCore {
   readonly #clock: AwakeClock
@@ -62,6 +63,7 @@ export class FormationCore {
   // Collected during the current step.
   #send = new Set<string>()
   #needsWitnesses = false
+  #isKeptOut = false
   #progress: Array<readonly [FormationPhase, string]> = []
 
   constructor (private readonly options: CoreOptions, now: number) {
@@ -69,7 +71,7 @@ export class FormationCore {
     this.#member = memberId(self, record.incarnation)
     this.#clock = new AwakeClock(now, longestPause + interval)
     this.#contacts = new Contacts(self, { ...options, maxBackoff: Math.max(interval, Math.min(5_000, timeout / 4)) })
-    this.#rollCall = new RollCall(this.#contacts, patience)
+    this.#rollCall = new RollCall(this.#contacts, options)
     this.#witnesses = new Witnesses(this.#contacts, {
       entryPeers: () => options.entries().flatMap(({ peer }) => peer === undefined || peer === self ? [] : [peer]),
       repeat: options.repeat,
@@ -84,6 +86,10 @@ export class FormationCore {
   get question (): number { return this.#rollCall.question }
   /** Describes why formation is waiting, for messages. Empty if it only waits for its next step. */
   get waitingFor (): string { return this.#waitingFor }
+
+  get isUncommitted (): boolean {
+    return this.record.promise === undefined && this.#formed === undefined && this.#outcome?.kind !== 'join' && !this.#knowsGroup
+  }
 
   /** Returns the missing path that keeps this node from forming a group, if there is one. */
   gap (now: number): Gap | undefined {
@@ -163,9 +169,9 @@ export class FormationCore {
     return this.#step(now)
   }
 
-  /** Call it when a peer hosts the namespace but refuses this node, because of its key or options. */
-  refused (now: number, peer: string, question: number): Effects {
-    this.#contacts.refused(this.#clock.advance(now), peer, question)
+  /** Call it when a peer hosts the namespace but refuses this node, because of its key or options. See {@link Contacts.refused}. */
+  refused (now: number, peer: string, question: number, signOfGroup?: string): Effects {
+    this.#contacts.refused(this.#clock.advance(now), peer, question, signOfGroup)
     return this.#step(now)
   }
 
@@ -210,7 +216,11 @@ export class FormationCore {
     // These must respond themselves.
     if (this.#isForming) for (const peer of this.#contacts.due(at)) this.#send.add(peer)
     this.#greeted ||= this.#hasContactedPeers(at)
-    const effects: Effects = { save: this.#ballot.takeChange(), send: [...this.#send], outcome: this.#outcome, progress: this.#progress }
+    const effects: Effects = {
+      save: this.#ballot.takeChange(), send: [...this.#send], outcome: this.#outcome, progress: this.#progress,
+      ...this.#isKeptOut ? { isKeptOut: true } : {}
+    }
+    this.#isKeptOut = false
     this.#send = new Set()
     this.#progress = []
     const hasDoubts = this.#isForming && (this.#needsWitnesses || this.#contacts.hasSilent(at, this.options.moment))
@@ -231,6 +241,7 @@ export class FormationCore {
 
   #evaluate (at: number): void {
     for (const { peer } of this.options.entries()) if (peer !== undefined) this.#contacts.mentioned(at, peer)
+    this.#rollCall.noteEntries(at)
     const alive = this.#contacts.alive(at)
     this.#reportContacts(alive)
     if (this.#ballot.promise !== undefined) this.#pursue(at, this.#ballot.promise, alive)
@@ -379,9 +390,12 @@ export class FormationCore {
     if (policy === FORCE) this.#offer(at, [this.#member])
     if (policy === FORCE || policy === JOIN) return
     const quorum = this.#entryQuorum(peer => this.#contacts.isInTouch(peer))
+    const refusal = this.#refusalOfEntry()
     // Restarted whenever contact is lost: an entry peer that comes back must first hear of other nodes.
-    this.#readyAt = quorum.reached && !this.#standsBack(at, alive) ? this.#readyAt ?? at : undefined
-    const obstacle = quorum.reached ? obstacleTo(policy, alive, this.#contacts) : describeMissingNodes(quorum)
+    this.#readyAt = quorum.reached && refusal === undefined && !this.#standsBack(at, alive) ? this.#readyAt ?? at : undefined
+    const obstacle = refusal ?? (quorum.reached ? obstacleTo(policy, alive, this.#contacts) : describeMissingNodes(quorum))
+    // A node that nobody accepts ends with the refusal as its error.
+    this.#isKeptOut = refusal !== undefined && alive.length > 0
     if (obstacle !== undefined) this.#wait(obstacle)
     const set = obstacle === undefined && this.#readyAt !== undefined ? this.#founderSet(at, alive) : undefined
     if (set?.proposer !== this.#member) {
@@ -405,6 +419,15 @@ export class FormationCore {
     this.#needsWitnesses = policy === AUTO && !this.#contacts.allAnswered(this.question)
     if (this.#needsWitnesses && !this.#witnesses.confirmAbsence(this.question)) return
     this.#offer(at, answered.founders)
+  }
+
+  /** Describes an entry peer that refuses this node and may have a group, if there is one. */
+  #refusalOfEntry (): string | undefined {
+    for (const { address, peer = '' } of this.options.entries()) {
+      const why = this.#contacts.signOfGroupAt(peer)
+      if (why !== undefined) return `it founds no group, because the node at the bootstrap address ${address} may have one: ${why}`
+    }
+    return undefined
   }
 
   /**

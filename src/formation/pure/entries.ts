@@ -5,6 +5,8 @@ export interface EntryPoint {
   readonly peer?: string | undefined
   /** At least one dial has ended, successfully or not. */
   readonly tried: boolean
+  /** Something accepts connections at the address, but does not answer: a node whose process is blocked, or a proxy without a node. */
+  readonly isSilent?: boolean | undefined
 }
 
 export interface EntryQuorum {

@@ -21,6 +21,7 @@ export class MemberHealth {
   /** Silence of each member that did not respond at the last observation, in ms. Counted from the first observation that it missed. */
   readonly #silent = new Map<MemberId, number>()
   readonly #steady = new Map<MemberId, number>()
+  readonly #running = new Map<MemberId, number>()
   readonly #heard = new Set<MemberId>()
   /** Members that have announced their stop, with the time at which that notice ends. */
   readonly #stopping = new Map<MemberId, number>()
@@ -39,7 +40,7 @@ export class MemberHealth {
     this.#lookedAt = now
     const isSilent = (member: MemberId): boolean => this.isSilent(member)
     const present = new Set(status.progress.map(({ member }) => member))
-    for (const known of [this.#silent, this.#steady, this.#heard, this.#stopping, this.#missedBy]) {
+    for (const known of [this.#silent, this.#steady, this.#running, this.#heard, this.#stopping, this.#missedBy]) {
       for (const member of [...known.keys()]) if (!present.has(member)) known.delete(member)
     }
     for (const member of present) this.#missedBy.set(member, this.#missedBy.get(member)?.filter(isSilent) ?? [...this.#silent.keys()])
@@ -51,6 +52,8 @@ export class MemberHealth {
       // Silence before the first observation of it doesn't count, because this leader itself may have been suspended.
       else this.#silent.set(member, this.#silent.has(member) ? this.silentFor(member) + passed : 0)
       if (this.isStopping(member)) this.#followStop(member, active, now)
+      if (!this.isActive(member)) this.#running.delete(member)
+      else this.#running.set(member, this.#running.has(member) ? this.runningFor(member) + passed : 0)
       if (active && !this.isStopping(member) && this.#keepsUp(progress, status)) {
         this.#steady.set(member, this.#steady.has(member) ? this.steadyFor(member) + passed : 0)
       } else if (active || !this.isActive(member)) this.#steady.delete(member)
@@ -78,6 +81,9 @@ export class MemberHealth {
   keepsUp (member: MemberId): boolean { return this.#steady.has(member) }
   /** Returns for how long the member has kept up, in ms. 0 if it does not, or is silent. */
   steadyFor (member: MemberId): number { return this.#steady.get(member) ?? 0 }
+
+  /** Returns for how long the member has been active, in ms, whether it has kept up or not. */
+  runningFor (member: MemberId): number { return this.#running.get(member) ?? 0 }
 
   /** Notes that a member stops. The notice ends when the member goes silent, and at the time `until`. */
   announceStop (member: MemberId, until: number): void { this.#stopping.set(member, until) }

@@ -1,16 +1,29 @@
 import type { Contacts } from './contacts.js'
+import type { CoreOptions } from './core-types.js'
 
 interface Call { readonly question: number, readonly since: number, readonly hearsayUntil: number }
 
 /**
  * Asks all known peers once more before a group is founded. Each must respond to a request that was sent after the roll call began. Earlier
- * responses don't count, because the peer may have met others since. A silent peer delays founding by at most `patience`.
+ * responses don't count, because the peer may have met others since. A silent peer delays founding by at most `patience`, and so does a
+ * silent entry address, whose peer may not be known.
  */
 export class RollCall {
   #question = 1
   #call: Call | undefined
+  /** The entry addresses that may still answer, each with the time until which a roll call waits for it. */
+  #pending = new Map<string, { readonly isSilent: boolean, readonly until: number }>()
 
-  constructor (private readonly contacts: Contacts, private readonly patience: number) {}
+  constructor (private readonly contacts: Contacts, private readonly options: Pick<CoreOptions, 'entries' | 'moment' | 'patience'>) {}
+
+  /** Call it at each step. A first dial gets a moment, because a distant node accepts it only after nearer ones have answered. */
+  noteEntries (at: number): void {
+    const { entries, moment, patience } = this.options
+    this.#pending = new Map(entries().filter(({ tried, isSilent = false }) => isSilent || !tried).map(({ address, isSilent = false }) => {
+      const known = this.#pending.get(address)
+      return [address, known?.isSilent === isSilent ? known : { isSilent, until: at + (isSilent ? patience : moment) }]
+    }))
+  }
 
   /** Number of the current question. A response counts for the question that was current when its request was sent. */
   get question (): number { return this.#question }
@@ -22,12 +35,14 @@ export class RollCall {
    * when `peers` is empty.
    */
   awaited (at: number): { readonly peers: readonly string[], readonly ms: number } {
-    this.#call ??= this.#begin(at, at + this.patience)
+    const { patience } = this.options
+    this.#call ??= this.#begin(at, at + patience)
     const { question, since, hearsayUntil } = this.#call
-    const peers = this.contacts.awaited(at, question, hearsayUntil)
+    const addresses = [...this.#pending].flatMap(([address, { until }]) => at < until ? [address] : [])
+    const peers = [...this.contacts.awaited(at, question, hearsayUntil), ...addresses]
     // A silent peer was given up after a long wait, so the other responses may be outdated. Ask once more, without waiting for peers that
     // are only known by hearsay.
-    if (peers.length === 0 && at - since >= this.patience / 2 && hearsayUntil > since) {
+    if (peers.length === 0 && at - since >= patience / 2 && hearsayUntil > since) {
       this.#call = this.#begin(at, at)
       return this.awaited(at)
     }

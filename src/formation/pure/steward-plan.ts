@@ -2,6 +2,7 @@ import { commandSetOf } from '../../base/command-set.js'
 import { faultTolerance } from '../../raft/quorum.js'
 import { peerOf } from '../../wire/link/member-id.js'
 import { isAppointed, recordAbsent, recordReturn } from './group-record.js'
+import { OLD_MS } from './seniority.js'
 import { MAX_VOTERS, voterCount, votersAfter } from './voters.js'
 import type { GroupRecord } from './group-record.js'
 import type { HealthOptions, MemberHealth } from './member-health.js'
@@ -51,6 +52,10 @@ export interface StewardView {
   readonly options: StewardOptions
   /** The nodes that are below their reserve of disk space. */
   readonly shortages?: NodeFacts['shortages'] | undefined
+  /** The voters that have got their votes a short while ago. Undefined: no promotion waits for a member to become old. */
+  readonly newVoters?: ReadonlySet<MemberId> | undefined
+  /** The learners for whose votes somebody waits. They count as old. */
+  readonly awaited?: ReadonlySet<MemberId> | undefined
 }
 
 /** A change of the membership, with the reason for it. */
@@ -257,7 +262,7 @@ function revote (view: StewardView): Plan | undefined {
   const { status, health, options } = view
   const { voters } = status.configuration
   const dead = voters.filter(voter => voter !== status.id && health.silentFor(voter) >= options.replaceMs)
-  const after = chooseVoters(view, voters.filter(voter => !dead.includes(voter)), readyLearners(view))
+  const after = votersThatOldOnesCarry(view, voters.filter(voter => !dead.includes(voter)))
   const changes = changesToVoters(voters, after)
   if (changes.length === 0 || !isHealthy(view, after) || !isBetter(view, after)) return undefined
   const gain = changes.filter(({ op }) => op === 'add-voter').length
@@ -269,6 +274,23 @@ function revote (view: StewardView): Plan | undefined {
   }
   if (gain === 0) return { changes, why: `${voters.length} voters survive no more failures than ${after.length}` }
   return { changes, why: `${gain === 1 ? 'a learner has' : `${gain} learners have`} kept up` }
+}
+
+/**
+ * Chooses the voters with as many ready learners as the group may depend on. The newcomers of a bad deploy crash together, and may lose
+ * their disks. So a group does not grow to where its old voters are no majority, except to three voters: two survive no failure at all.
+ */
+function votersThatOldOnesCarry (view: StewardView, keep: readonly MemberId[]): MemberId[] {
+  const { status: { configuration: { voters } }, health, record, newVoters, awaited } = view
+  const isOld = (member: MemberId): boolean => health.isActive(member) && (health.runningFor(member) >= OLD_MS ||
+    awaited?.has(member) === true || isAppointed(record, member) || (voters.includes(member) && newVoters?.has(member) !== true))
+  const isCarried = (members: readonly MemberId[]): boolean => faultTolerance(members, isOld) >= 0
+  const ready = readyLearners(view).sort((a, b) => Number(isOld(b)) - Number(isOld(a)))
+  for (;; ready.pop()) {
+    const after = chooseVoters(view, keep, ready)
+    const grows = after.length > voters.length && after.length !== 3
+    if (newVoters === undefined || ready.length === 0 || !grows || isCarried(after) || !isCarried(voters)) return after
+  }
 }
 
 /** Gives the vote of a member that is short of disk space to a learner with room. A leader that is short hands over first. */

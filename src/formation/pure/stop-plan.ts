@@ -16,7 +16,7 @@ export interface StopView extends Pick<StewardView, 'status' | 'health' | 'candi
  * Returns the change that lets the group go on without the voters that stop, if it needs one and one can commit.
  *
  * Learners that have caught up take the votes. If the running voters are no majority even then, voters that do not run lose their votes,
- * down to `minVoters`. So a rolling restart changes nothing.
+ * down to `minVoters`. Two or more of them also do if that lets more of the rest fail, down to three. So a rolling restart changes nothing.
  *
  * A learner that is short of disk space gets a vote only if the majority would be lost otherwise, and one whose disk is full gets none.
  */
@@ -46,9 +46,11 @@ function planWithAnyHeir (view: StopView): Plan | undefined {
   const running = [...voters.filter(runs), ...heirs.slice(0, idle.length)]
   const left = idle.slice(heirs.length)
   const keepsMajority = (members: readonly MemberId[]): boolean => faultTolerance(members, runs) >= 0
-  const smaller = [...running, ...left.slice(0, Math.max(0, options.minVoters - running.length))]
-  const shrinks = !keepsMajority([...running, ...left]) && keepsMajority(smaller)
-  const after = shrinks ? smaller : [...running, ...left]
+  const withAtLeast = (count: number): MemberId[] => [...running, ...left.slice(0, Math.max(0, count - running.length))]
+  const all = [...running, ...left]
+  const smaller = withAtLeast(keepsMajority(all) ? Math.max(3, options.minVoters) : options.minVoters)
+  const shrinks = keepsMajority(all) ? left.length >= 2 && faultTolerance(smaller, runs) > faultTolerance(all, runs) : keepsMajority(smaller)
+  const after = shrinks ? smaller : all
   const changes = changesToVoters(voters, after)
   if (changes.length === 0) return undefined
   if (unsafeReason({ before: voters, after, answers, force: true }) !== undefined) return undefined

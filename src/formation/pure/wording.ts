@@ -9,7 +9,7 @@ export function short (peer: string): string { return peer.length > 8 ? `…${pe
 
 /** Returns a list of shortened peer ids. Accepts peer ids and member ids. */
 export function names (list: readonly string[]): string {
-  return list.map(item => short(item.includes('.') ? peerOf(item) : item)).join(', ')
+  return list.map(item => item.startsWith('/') ? item : short(item.includes('.') ? peerOf(item) : item)).join(', ')
 }
 
 export function elapsed (ms: number): string { return `${Math.round(ms)} ms` }

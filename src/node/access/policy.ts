@@ -33,6 +33,8 @@ export interface RoleRule {
   readonly role: Role
 }
 
+export type MachineKind = 'plain' | 'exactly-once'
+
 /**
  * Who may become a member, and what peers outside the group may do. It is part of the configuration, so it is replicated and rolled back
  * with the list of members.
@@ -53,6 +55,8 @@ export interface Policy {
   readonly authorized: readonly string[]
   /** Sorted by peer and prefix. There is at most one rule for each pair. */
   readonly roles: readonly RoleRule[]
+  /** Whether the program's own state machine is wrapped in `ExactlyOnce`. Absent for the built-in one, and before command set 8. */
+  readonly machine?: MachineKind
   /** The group's notes on its members, such as removals. Absent if there are none. */
   readonly record?: GroupRecord
 }
@@ -91,7 +95,7 @@ export function digestOfRules ({ admission, roles }: Policy): string {
 }
 
 /** Encodes a policy. Equal policies result in the same text, so texts can be compared. */
-export function encodePolicy ({ deleted, provisional, merge, admission, authorized, roles, record }: Policy): string {
+export function encodePolicy ({ deleted, provisional, merge, admission, authorized, roles, machine, record }: Policy): string {
   return JSON.stringify({
     ...(deleted === undefined ? {} : { deleted }),
     ...(provisional === undefined ? {} : { provisional }),
@@ -99,12 +103,13 @@ export function encodePolicy ({ deleted, provisional, merge, admission, authoriz
     ...(admission === undefined ? {} : { admission }),
     authorized,
     roles: roles.map(({ peer, prefix, role }) => [peer, prefix, role]),
+    ...(machine === undefined ? {} : { machine }),
     ...encodeRecord(record)
   })
 }
 
-/** Returns the policy without the appointed voters and a deletion. No client needs them, and an old one cannot decode them. */
-export function policyForClients ({ deleted: _deleted, ...policy }: Policy): Policy {
+/** Returns the policy without the facts that no client needs, and that an old one cannot decode. */
+export function policyForClients ({ deleted: _deleted, machine: _machine, ...policy }: Policy): Policy {
   if (policy.record === undefined) return policy
   const { removed, learners, absent } = policy.record
   return { ...policy, record: { removed, learners, absent } }
@@ -121,7 +126,7 @@ export function decodePolicy (text: string): Policy {
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
     throw new InvalidArgumentError('The policy is not a JSON object')
   }
-  const { deleted, provisional, merge, admission, authorized, roles, members, ...rest } = parsed as Record<string, unknown>
+  const { deleted, provisional, merge, admission, authorized, roles, machine, members, ...rest } = parsed as Record<string, unknown>
   const unknown = Object.keys(rest)
   if (unknown.length > 0) {
     const names = unknown.join(', ').slice(0, 100)
@@ -136,6 +141,9 @@ export function decodePolicy (text: string): Policy {
   if (admission !== undefined && admission !== 'allow-list') {
     throw new InvalidArgumentError('The policy has an admission that this version does not know: upgrade this node')
   }
+  if (machine !== undefined && machine !== 'plain' && machine !== 'exactly-once') {
+    throw new InvalidArgumentError('The policy has a kind of state machine that this version does not know: upgrade this node')
+  }
   if (!Array.isArray(authorized) || !Array.isArray(roles)) {
     throw new InvalidArgumentError('The policy must have the lists authorized and roles')
   }
@@ -146,6 +154,7 @@ export function decodePolicy (text: string): Policy {
     ...(admission === undefined ? {} : { admission }),
     authorized: authorized.map(checkedPeer),
     roles: roles.map(readRule),
+    ...(machine === undefined ? {} : { machine }),
     ...decodeRecord(members)
   }
   checkPolicy(policy)

@@ -14,7 +14,7 @@ import { checkLeave, encodeChanges, memberChanges, requestVote } from '../member
 import { checkVerify, verificationOf } from '../protocol/verification.js'
 import { missingIn } from '../member/requests/when-ready.js'
 import { checkPeer, checkPeerOrAddress, GROUP_READINESS } from '../../api/options.js'
-import { checkReady } from '../../api/ready-options.js'
+import { checkReady, WITHOUT_SPLIT } from '../../api/ready-options.js'
 import { printableName } from '../../api/node-name.js'
 import { readRecord } from '../peers/peer-record.js'
 import { decodePolicy } from '../access/policy.js'
@@ -360,7 +360,7 @@ export class Client extends KvHandle implements ClientApi {
       try {
         const read: Read<unknown> = (response, peer) => requireField(response.readiness, 'whether it is ready', peer)
         const limits = { signal, at, timeoutMs: Math.min(left, ms), onFailedAttempt }
-        await this.#requests.request('ready', { ready: { group: false } }, read, limits)
+        await this.#requests.request('ready', { ready: { group: false, withoutSplit: WITHOUT_SPLIT in options || undefined } }, read, limits)
         return
       } catch (error) {
         if (!(error instanceof UnavailableError || error instanceof NoLeaderError)) throw error

@@ -50,6 +50,13 @@ export class HealthReports {
     return [...this.#neighbours].flatMap(([peer, { report }]) => report === undefined ? [] : [[peer, report] as const])
   }
 
+  of (peer: string): HealthReport | undefined { return this.#neighbours.get(peer)?.report }
+
+  /** Whether no exchange is under way or due, apart from the repeats of failed ones. */
+  get isSent (): boolean {
+    return [...this.#neighbours.values()].every(({ isInformed, isExchanging, failures }) => failures > 0 || (isInformed && !isExchanging))
+  }
+
   /** @throws NotAuthorizedError if the peer shares no group with this node */
   answer (peer: string, report: HealthReport): HealthReport {
     const { engine, own, onChange } = this.init

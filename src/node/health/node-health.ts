@@ -36,7 +36,9 @@ const MAX_PATHS = 256
 /** Maximum number of relays in a report. The work to judge a group grows steeply with the number of nodes that may die. */
 const MAX_RELAYS = 4
 
-const summaryOf = ({ stalled, shortages, paths }: NodeFacts): string => JSON.stringify([[...stalled].sort(), [...shortages].sort(), paths])
+const summaryOf = ({ stalled, shortages, draining, paths }: NodeFacts): string => {
+  return JSON.stringify([[...stalled].sort(), [...shortages].sort(), [...draining].sort(), paths])
+}
 
 /**
  * Finds out whether this node's disk finishes its writes, and which neighbours the node reaches. Together with the reports of the
@@ -68,6 +70,22 @@ export class NodeHealth implements EngineObserver {
 
   /** Whether a write to this node's disk is overdue. */
   get isStalled (): boolean { return this.#own.stalled }
+
+  /** Whether each linked neighbour has answered the present report of this node, or has failed to. */
+  get hasToldAll (): boolean { return this.#reports.isSent }
+
+  /** Returns whether a neighbour shuts down, and still has handlers or locks. */
+  isWorking (peer: string): boolean { return this.#reports.of(peer)?.working === true }
+
+  /** Tells the neighbours at once that this node shuts down. `working`: whether its handlers or locks have yet to end. */
+  noteDraining (working: boolean): void {
+    if (this.#isStopped) return
+    this.#own = { ...this.#own, draining: true, working }
+    this.#reports.changed()
+    this.#reports.send(this.init.engine.neighbours)
+    this.#updateFacts()
+    this.#plan()
+  }
 
   /** Call it for each group. The shortest election timeout decides when the disk counts as stalled. */
   noteElectionTimeout (ms: number): void { this.#electionMs = Math.min(this.#electionMs, ms) }
@@ -117,7 +135,7 @@ export class NodeHealth implements EngineObserver {
     const writingMs = writes.stalledFor(clock.now())
     const paths = [...neighbours].flatMap(peer => this.#pathTo(peer)).slice(0, MAX_PATHS)
     const relays = paths.some(({ relay }) => relay !== undefined) ? this.init.ownRelays?.().slice(0, MAX_RELAYS) ?? [] : []
-    const own = { stalled: this.#checkDisk(writingMs), paths, relays }
+    const own = { ...this.#own, stalled: this.#checkDisk(writingMs), paths, relays }
     if (JSON.stringify(own) !== JSON.stringify(this.#own)) {
       this.#own = own
       this.#reports.changed()
@@ -177,7 +195,8 @@ export class NodeHealth implements EngineObserver {
       }
     }
     const paths = [...byPair.keys()].sort().map(pair => byPair.get(pair) as WeakPath)
-    const facts = { stalled: new Set(stalled), shortages: this.init.shortages?.() ?? NO_NODE_FACTS.shortages, paths, describe }
+    const draining = new Set([...reports].flatMap(([peer, report]) => report.draining === true ? [peer] : []))
+    const facts = { stalled: new Set(stalled), shortages: this.init.shortages?.() ?? NO_NODE_FACTS.shortages, draining, paths, describe }
     if (summaryOf(facts) === summaryOf(this.#facts)) return
     this.#facts = facts
     for (const listener of this.#listeners) listener()

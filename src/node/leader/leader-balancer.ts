@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { Backoff } from '../../base/async/backoff.js'
 import { pause } from '../../base/async/signals.js'
@@ -68,7 +69,11 @@ export class LeaderBalancer implements LeaderBalancing {
   #isRunning = false
   #retries = 0
 
-  constructor (private readonly init: LeaderBalancerInit) { this.#backoff = new Backoff(RETRY, init.random) }
+  constructor (private readonly init: LeaderBalancerInit) {
+    this.#backoff = new Backoff(RETRY, init.random)
+    // The request to each neighbour adds a listener.
+    setMaxListeners(0, this.#stopping.signal)
+  }
 
   changed (): void {
     const { clock, random } = this.init

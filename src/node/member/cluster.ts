@@ -10,6 +10,7 @@ import { emptyPolicy } from '../access/policy.js'
 import { authorizeEdit, cancelMergeEdit, deauthorizeEdit, policyOf, roleEdit, viewPolicy } from '../access/policy-edits.js'
 import { checkCommand, checkKey, checkKvCommand } from '../../api/kv-limits.js'
 import { SCHEDULED_BACKUPS } from '../../api/backup-options.js'
+import { CATCHING_UP } from '../../api/ready-options.js'
 import { checkPeer } from '../../api/options.js'
 import { checkExpectedIndex } from '../../api/validate.js'
 import { LongPolls } from '../handle/long-polls.js'
@@ -113,6 +114,7 @@ export class Cluster extends KvHandle implements ClusterApi {
   get isEncrypted (): boolean { return this.host.options.keys !== undefined }
   get limits (): ClusterApi['limits'] { return { ...this.host.options.limits } }
 
+  get [CATCHING_UP] (): string | undefined { return this.host.catchingUp }
   get [SCHEDULED_BACKUPS] (): BackupSchedule | undefined { return this.host.backups }
 
   /** Returns a scheduler for the cron jobs of the namespace. It runs while this member leads. */

@@ -11,6 +11,8 @@ import { timeLimit } from '../../base/async/signals.js'
 import { checkNotDeleted, storageOfChosenGroup } from './membership/chosen-group.js'
 import { Cluster } from './cluster.js'
 import { readDamageMark, writeDamageMark } from './damage/damage-mark.js'
+import { FirstCatchUp } from './first-catch-up.js'
+import { MachineKindGuard } from './machine-kind.js'
 import { FormationEvents } from './membership/formation-events.js'
 import { LeaderRoute } from './requests/leader-route.js'
 import { requestRemoval } from './requests/leaving.js'
@@ -77,6 +79,11 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   readonly formationEvents: FormationEvents
   readonly cluster: Cluster
   scrubber: Scrubber | undefined
+  /** Exists from the opening of a group until this member has caught up with it. Copies in a pool have none: no probe covers them. */
+  #firstCatchUp: FirstCatchUp | undefined
+  /** Exists if the program has a state machine of its own. */
+  readonly #machineKind: MachineKindGuard | undefined
+  #isRecordingKind = false
   /** Exists while a group is open, if this member has the option or has heard from a member that has it. */
   backups: BackupSchedule | undefined
   #machine: KvMachine | MachineAdapter | undefined
@@ -112,6 +119,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
       onGroupId: () => { this.membership.peers.groupChanged() },
       onState: change => { this.#emit('state', change) }
     })
+    this.#machineKind = options.machine && new MachineKindGuard(namespace, options.machine, node)
     this.formationEvents = new FormationEvents(clock, progress => { this.#emit('formation', progress) })
     const route = this.route = new LeaderRoute({
       member, node, options, log,
@@ -172,6 +180,10 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   get incarnation (): string | undefined { return this.group === undefined ? undefined : incarnationOf(this.group.self) }
   get atRest (): AtRest | undefined { return this.#anyStorage?.atRest }
   get setAside (): readonly SetAside[] | undefined { return this.#anyStorage?.setAsideData }
+  /** Whether this node has no group, promise or data of the namespace. False until its storage is loaded. */
+  get isBlank (): boolean { return this.member.groupId === undefined && this.setAside?.length === 0 && this.membership.isUncommitted }
+  /** Says what this member lacks since it has opened its group. Undefined once it has caught up. */
+  get catchingUp (): string | undefined { return this.#firstCatchUp?.look() }
   get #anyStorage (): GroupStorage | DamagedStorage | undefined { return this.#storage ?? this.#repair?.storage }
 
   get queries (): MemberQueries {
@@ -415,6 +427,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     const { member, node, scrubber } = this
     const old = this.group as GroupHandle
     member.group = this.scrubber = undefined
+    this.#endFirstCatchUp()
     this.#stopBackups()
     this.snapshots.close()
     this.kv.close()
@@ -467,6 +480,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
       namespace, storage, machine, timings, snapshots, leaseReads,
       peerId: node.self.toString(),
       closes: closesLog,
+      checkConfiguration: this.#machineKind?.check,
       hasReaders: machine instanceof KvMachine ? () => this.kv.hasReaders : undefined,
       onMark: index => this.scrubber?.onMark(index),
       retention: machine instanceof KvMachine ? () => retentionFor(machine.quota, this.options) : undefined,
@@ -486,10 +500,32 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     group.addEventListener('configuration', ({ detail: { index } }) => { if (this.group === group) this.#onConfiguration(group, index) })
     group.addEventListener('failed', ({ detail }) => { if (this.group === group) this.#onGroupFailure(detail) })
     this.membership.opened(group)
+    if (this.options.keepsVotes !== true) this.#beginFirstCatchUp(group)
     // A leader that was announced before the membership was ready for it is announced again.
     const { leader, role, term } = group.status()
     this.#onLeader(group, announced ?? { leader, role: role === 'leader' ? 'candidate' : role, term })
     this.#checkDeleted(group)
+  }
+
+  #beginFirstCatchUp (group: GroupHandle): void {
+    const { member, log, node: { clock } } = this
+    this.#firstCatchUp = new FirstCatchUp({
+      group, member, clock, log,
+      isUnannounced: () => this.options.role === 'voter' && !this.membership.hasAskedToJoin,
+      diskFault: () => this.operations.diskFault,
+      onDone: () => { this.#endFirstCatchUp() }
+    })
+  }
+
+  #endFirstCatchUp (): void {
+    this.#firstCatchUp?.close()
+    this.#firstCatchUp = undefined
+  }
+
+  #recordMachineKind (group: GroupHandle): void {
+    if (!this.member.leading || this.#isRecordingKind || this.#machineKind?.isDueIn(group) !== true) return
+    this.#isRecordingKind = true
+    void this.membership.editPolicy(group, this.#machineKind.record).then(() => { this.#isRecordingKind = false })
   }
 
   openBackups (): BackupSchedule | undefined {
@@ -534,6 +570,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     this.route.follows(member.leader)
     member.updateRole(group)
     this.membership.onLeader(member.leading)
+    this.#firstCatchUp?.changed()
+    this.#recordMachineKind(group)
     this.node.balancer?.changed()
     this.#wasClosed = group.closed
     this.kv.lead(member.leading && !group.closed ? term : undefined)
@@ -553,6 +591,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     else if (this.#wasClosed && this.member.leading) this.kv.lead(group.status().term)
     this.#wasClosed = group.closed
     this.membership.onConfiguration()
+    this.#firstCatchUp?.changed()
+    this.#recordMachineKind(group)
     this.backups?.onMembers()
     // A watch checks its rights when it wakes. A waiter that has lost them must leave its line before its turn comes.
     this.kv.wakeWatches()
@@ -595,7 +635,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   #onOtherGroups (): void {
     const { list } = this.membership.peers.otherGroups
     const clusterId = this.clusterId as string
-    if (list.length > 0) this.log.error('%s', splitWarning(this.namespace, clusterId, list))
+    if (list.length > 0) this.node.warn(splitWarning(this.namespace, clusterId, list), 'split')
     this.#emit('split', { clusterId, otherGroups: list })
   }
 
@@ -603,6 +643,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     const { member } = this
     if (member.state === 'failed' || member.state === 'closed') return
     member.setFailure(error)
+    this.#endFirstCatchUp()
     this.#stopBackups()
     this.kv.close()
     void this.scrubber?.close()
@@ -638,6 +679,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     this.#forming?.abort(new ClosedError(`${this.namespace} is closing`))
     this.#electionTimer?.cancel()
     this.route.stop()
+    this.#endFirstCatchUp()
+    this.#machineKind?.close()
     if (this.#onNodeFacts !== undefined) this.node.health?.unwatch(this.#onNodeFacts)
     this.#stopBackups()
     this.snapshots.close()

@@ -3,10 +3,13 @@ import type { Deadline, Deadlines } from '../../base/async/deadlines.js'
 /** Longest wait for a group that is not reported, in ms. */
 const QUIET_MS = 2_000
 
+/** A running node is out of reach, or a node at a bootstrap address refuses this one. */
+type Obstacle = 'path' | 'refusal'
+
 /** Says what a node waits for when a group takes long to form. It does so only once, because a node may have thousands of namespaces. */
 export class FormingNotice {
   #isGiven = false
-  #hasNamedPath = false
+  readonly #named = new Set<Obstacle>()
 
   constructor (private readonly deadlines: Pick<Deadlines, 'add'>, private readonly warn: (message: string) => void) {}
 
@@ -15,10 +18,11 @@ export class FormingNotice {
     return this.#isGiven ? undefined : this.deadlines.add(QUIET_MS, () => { this.#give(describe) })
   }
 
-  /** Reports a missing path at once. It gets a warning of its own, because it is found later, and waiting does not help. */
-  missingPath (message: string): void {
-    if (!this.#hasNamedPath) this.warn(message)
-    this.#hasNamedPath = this.#isGiven = true
+  /** Reports an obstacle at once. Each kind gets a warning of its own, because it may be found later, and waiting does not help. */
+  lasts (kind: Obstacle, message: string): void {
+    if (!this.#named.has(kind)) this.warn(message)
+    this.#named.add(kind)
+    this.#isGiven = true
   }
 
   #give (describe: () => string | undefined): void {

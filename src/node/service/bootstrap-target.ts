@@ -11,6 +11,11 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 export const RETRY = { minMs: 250, maxMs: 5_000 }
 /** Pauses between dials of an address that led to this node itself. A load balancer may choose another node next time. */
 const RETRY_OWN = { minMs: 250, maxMs: 60_000 }
+/** A proxy without a node behind it closes a connection sooner than this after it has accepted it, in ms. */
+const SILENT_MS = 1_000
+
+/** The event of libp2p with which the handshake of a dial begins. */
+export const ACCEPTED = 'upgrader:encrypt-outbound-connection'
 
 export interface TargetInit {
   readonly connectionManager: Pick<ConnectionManager, 'openConnection' | 'getConnections'>
@@ -50,6 +55,8 @@ export class BootstrapTarget {
   #lastPeer: string | undefined
   /** Number of dials in a row that led to this node itself. */
   #ownDials = 0
+  /** Whether the present dial, or else the last one, was accepted and got no answer. */
+  #isSilent = false
   #timer: Timer | undefined
   readonly #abort = new AbortController()
 
@@ -77,7 +84,8 @@ export class BootstrapTarget {
 
   entryPoint (): EntryPoint {
     const peer = this.#lastPeer ?? this.peer?.toString()
-    return { address: this.#label, ...(peer === undefined ? {} : { peer }), tried: this.hasAnswered || this.failures.count > 0 }
+    const tried = this.hasAnswered || this.failures.count > 0
+    return { address: this.#label, ...(peer === undefined ? {} : { peer }), tried, ...(this.#isSilent ? { isSilent: true } : {}) }
   }
 
   onDisconnect (peer: PeerId): void {
@@ -93,10 +101,17 @@ export class BootstrapTarget {
 
   #dial (): void {
     this.#timer = undefined
-    const { connectionManager } = this.init
+    const { connectionManager, clock } = this.init
     const { signal } = this.#abort
-    connectionManager.openConnection(this.address, { signal }).then(({ remotePeer }) => {
+    let acceptedAt = Infinity
+    const onProgress = ({ type }: { type: string }): void => {
+      if (type !== ACCEPTED) return
+      acceptedAt = clock.now()
+      this.#isSilent = true
+    }
+    connectionManager.openConnection(this.address, { signal, onProgress }).then(({ remotePeer }) => {
       if (signal.aborted) return
+      this.#isSilent = false
       this.#connectedTo = this.#lastPeer = remotePeer.toString()
       this.#ownDials = 0
       this.failures.clear()
@@ -105,6 +120,7 @@ export class BootstrapTarget {
       if (connectionManager.getConnections(remotePeer).length === 0) this.onDisconnect(remotePeer)
     }, (cause: Error) => {
       if (signal.aborted) return
+      this.#isSilent = !isDialOfSelf(cause) && clock.now() - acceptedAt >= SILENT_MS
       if (isDialOfSelf(cause)) this.#reachedSelf()
       else this.#failed(cause)
     })

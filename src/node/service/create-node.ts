@@ -28,9 +28,10 @@ import { createPool } from '../../pool/pool.js'
 import { poolPorts } from './pool-ports.js'
 import { RelayService } from '../relay/relay-service.js'
 import { resolveRelay } from '../../api/relay.js'
-import { dialPeer, isDiskStalled, nodeKeys, poolsOf, raftService, whyNotStop } from './raft-service.js'
+import { dialPeer, isDiskStalled, nodeKeys, poolsOf, raftService, STOP_MS, whyNotStop } from './raft-service.js'
 import { repeatedIdentify } from '../../libp2p/repeated-identify.js'
 import { checkDiskReserve, resolvePatchLibp2p, SPACE_OVERRIDES } from '../../api/options.js'
+import { ANNOUNCE_STOP } from '../../storage/node/node-store.js'
 import type {
   BootstrapStatus, Client, ClientOptions, Cluster, CreateNodeOptions, JoinOptions, Pool as PoolApi, PoolOptions, Raft,
   RaftNode as RaftNodeApi, RaftNodeEvents
@@ -300,6 +301,7 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
     warnOfIgnored(options, 'stop', ['leave', 'onProgress'])
     const { leave = false } = options
     const onProgress = typeof options.onProgress === 'function' ? options.onProgress : undefined
+    this.store?.[ANNOUNCE_STOP](STOP_MS)
     this.#stopped ??= leave ? this.#leaveAndStop(onProgress) : this.#stopOnce(false)
     await this.#stopped
   }

@@ -1,6 +1,8 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { checkDuration } from '../../base/arguments.js'
 import { ClosedError } from '../../errors.js'
+import { isNeededByOthers } from './drain-together.js'
+import type { NodeContext } from '../peers/node-context.js'
 import type { Drained, DrainOptions } from '../../api/node.js'
 import type { RunningWork } from '../../recipes/shared/running-work.js'
 
@@ -12,8 +14,18 @@ const POLL_MS = 10
 /** @throws InvalidArgumentError */
 export const checkGrace = ({ grace }: DrainOptions): number => checkDuration(grace, GRACE_MS, 'grace', { min: 0, max: 24 * 3_600_000 })
 
-/** Ends the work of a node: see `Raft.drain`. Never rejects. */
-export async function drain (work: RunningWork, graceMs: number): Promise<Drained> {
+/** Ends the work of a node, and waits for the nodes that drain at the same time: see `Raft.drain`. Never rejects. */
+export async function drain (work: RunningWork, graceMs: number, node: NodeContext | undefined): Promise<Drained> {
+  const startedAt = performance.now()
+  const sinceMs = (): number => performance.now() - startedAt
+  node?.health?.noteDraining(true)
+  const drained = await endWork(work, graceMs)
+  node?.health?.noteDraining(false)
+  if (node !== undefined) await until(() => !isNeededByOthers(node, sinceMs()), graceMs - sinceMs())
+  return drained
+}
+
+async function endWork (work: RunningWork, graceMs: number): Promise<Drained> {
   const isIdle = (): boolean => work.workers + work.handlers === 0 && !work.places.some(({ isSection }) => isSection)
   work.stopTaking()
   const finished = await until(isIdle, graceMs)

@@ -61,8 +61,10 @@ export class NodeLogger implements ComponentLogger {
   /** Reports trouble that an operator must know of, also if no logging is turned on. */
   readonly warn = (message: string, kind: WarningKind = 'damage'): void => {
     writeDebug(this.base.forComponent('raft').error, '%s', [message])
-    if (this.#logger instanceof ProcessWarnings) this.#logger.emit(kind, escapeEntry(message))
-    else this.#write('warn', this.#line(undefined, message))
+    if (!(this.#logger instanceof ProcessWarnings)) this.#write('warn', this.#line(undefined, message))
+    // A split may concern thousands of namespaces at once.
+    else if (kind === 'split') this.#logger.emitLimited(kind, message, note => escapeEntry(message + note))
+    else this.#logger.emit(kind, escapeEntry(message))
   }
 
   #fail (namespace: string | undefined, { kind, source, message, error }: Failure): void {

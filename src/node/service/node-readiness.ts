@@ -1,12 +1,13 @@
+import { CATCHING_UP } from '../../api/ready-options.js'
 import { nodeFailure } from './node-failure.js'
 import type { Cluster, Raft } from '../../api/api.js'
 
-/** Checks whether this node serves a namespace: it is a member, and has a leader. */
-export function whyNotServing (cluster: Cluster): string | undefined {
+/** Checks whether this node serves a namespace: it is a member, has a leader, and has caught up since its start. */
+export function whyNotServing (cluster: Cluster & { readonly [CATCHING_UP]?: string | undefined }): string | undefined {
   const state = cluster.state()
   if (state === 'failed') return 'it has failed on this node: see the log for the cause'
   if (!['leader', 'follower', 'candidate'].includes(state)) return `this node is ${state}`
-  return cluster.leader() === undefined ? 'there is no leader' : undefined
+  return cluster.leader() === undefined ? 'there is no leader' : cluster[CATCHING_UP]
 }
 
 /** Adds to {@link whyNotServing} which voters are missing. Only for those who may know the members. */

@@ -20,6 +20,8 @@ const CODES = {
   relay: 'RAFTMESH_RELAY',
   openRelay: 'RAFTMESH_OPEN_RELAY',
   stop: 'RAFTMESH_SLOW_STOP',
+  split: 'RAFTMESH_SPLIT',
+  skipped: 'RAFTMESH_COMMANDS_SKIPPED',
   waiting: 'RAFTMESH_WAITING'
 } as const
 

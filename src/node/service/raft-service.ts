@@ -39,6 +39,7 @@ import { checkBackupPlace } from '../../api/backup-options.js'
 import { checkPeer, resolveClientOptions, resolveInit, resolveJoinOptions, SPACE_OVERRIDES } from '../../api/options.js'
 import { checkNamespace } from '../../api/validate.js'
 import { isTokenName } from '../access/policy.js'
+import { ANNOUNCE_STOP } from '../../storage/node/node-store.js'
 import type { LoadCounters } from '../../base/load/work-queue.js'
 import type { CommandPort } from '../protocol/requests.js'
 import type {
@@ -63,6 +64,8 @@ import type { Deletions, NodeStore } from '../../storage/index.js'
 import type { NamespaceKeys } from '../../wire/index.js'
 import type { ComponentLogger, Logger, PeerId, Startable } from '@libp2p/interface'
 
+/** Time for which the next owner of the data directory waits for the stop of this node, after its grace time, in ms. */
+export const STOP_MS = 30_000
 /** Events after which a link may have another path, or this node other relays. */
 const CONNECTION_EVENTS = ['connection:open', 'connection:close', 'self:peer:update'] as const
 
@@ -173,7 +176,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     const keys: NamespaceKeys = {
       // Requests that this node passes on are sealed with the key of their pool.
       ringOf: namespace => hostedKeys(namespace) ?? poolOf(namespace)?.keys,
-      hosts: namespace => this.#hosts.has(namespace)
+      hosts: namespace => this.#hosts.has(namespace),
+      isBlank: namespace => this.#hosts.get(namespace)?.isBlank === true
     }
     const isOperator = (token: string): boolean => isSecret(token, init.operatorToken)
     const passage = new PoolPassage({ self: components.peerId.toString(), isOperator, poolOf })
@@ -236,6 +240,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
 
   async beforeStop (): Promise<void> {
     this.#started = false
+    if (this.#init.store === undefined) this.running?.store?.[ANNOUNCE_STOP](STOP_MS)
     await this.running?.assembled.beforeStop([...this.#clients, ...this.#restingClients.values()], this.#hosts)
   }
 
@@ -318,7 +323,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   async drain (options: DrainOptions = {}): Promise<Drained> {
     checkOptions(options, ['grace'], 'the options of drain')
     const graceMs = checkGrace(options)
-    return await (this.#drained ??= drain(this.#work, graceMs))
+    this.running?.store?.[ANNOUNCE_STOP](graceMs + STOP_MS)
+    return await (this.#drained ??= drain(this.#work, graceMs, this.running?.node))
   }
 
   get isDraining (): boolean { return this.#drained !== undefined }
@@ -347,6 +353,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     const opensGroups = running?.store !== undefined && this.relays?.stats() === undefined
     return await objectionsToStop({
       pools,
+      isDraining: this.isDraining,
       isStarting: () => opensGroups && this.#isLoading.size + pools.byName.size + this.#clients.size === 0,
       clusters: () => [...this.#hosts.values()].map(({ cluster }) => cluster),
       isLoading: namespace => this.#isLoading.get(namespace) === true,

@@ -17,6 +17,8 @@ export interface StopFacts {
   readonly clusters: () => Cluster[]
   readonly isLoading: (namespace: string) => boolean
   readonly hasFailed: () => boolean
+  /** Whether this node has begun to shut down. Its groups do not count on it any more. */
+  readonly isDraining?: boolean
   readonly pools: NodePools
 }
 
@@ -24,18 +26,19 @@ export interface StopFacts {
 export async function objectionsToStop (facts: StopFacts): Promise<Objection[]> {
   const [own, pools] = [ownObjections(facts), facts.pools.all()]
   if (own.length > 0 || pools.length === 0 || facts.hasFailed()) return own
-  const shortfalls = (await Promise.all(pools.map(async pool => await pool.shortfallsForStop(isUncounted)))).flat()
+  const isSpare = (cluster: Cluster): boolean => isUncounted(cluster, facts.isDraining === true)
+  const shortfalls = (await Promise.all(pools.map(async pool => await pool.shortfallsForStop(isSpare)))).flat()
   const summary = 'not every group of its pool can lose a node now'
   // The groups of this node may have changed during the wait.
   return [...shortfalls.map(shortfall => ({ ...shortfall, summary })), ...ownObjections(facts)]
 }
 
-function ownObjections ({ isStarting, clusters, isLoading, pools }: StopFacts): Objection[] {
+function ownObjections ({ isStarting, clusters, isLoading, pools, isDraining = false }: StopFacts): Objection[] {
   if (isStarting()) return [plainly('it has not opened its groups yet')]
   return [
     ...pools.opening().map(namespace => ({ namespace, ...plainly('this node has not opened the pool yet') })),
     ...clusters().flatMap(cluster => {
-      const objection = isLoading(cluster.namespace) ? plainly('this node is still loading it') : objectionOf(cluster)
+      const objection = isLoading(cluster.namespace) ? plainly('this node is still loading it') : objectionOf(cluster, isDraining)
       return objection === undefined ? [] : [{ namespace: cluster.namespace, ...objection }]
     })
   ]
@@ -44,7 +47,7 @@ function ownObjections ({ isStarting, clusters, isLoading, pools }: StopFacts): 
 const plainly = (why: string): Objection => ({ why, summary: why })
 
 /** Checks whether the group keeps its majority if this node stops now. */
-function objectionOf (cluster: Cluster): Objection | undefined {
+function objectionOf (cluster: Cluster, isDraining: boolean): Objection | undefined {
   const stats = cluster.stats()
   const self = selfIn(cluster)
   const isRelay = stats.relayed?.some(({ between, relay }) => relay === self && between.every(peer => isVoter(stats, peer))) === true
@@ -55,14 +58,14 @@ function objectionOf (cluster: Cluster): Objection | undefined {
     const cause = stats.leader === undefined ? 'there is no leader' : 'the leader is new'
     return plainly(`${cause}, so it is not known how many voters may fail`)
   }
-  if (faultTolerance >= (!isRelay && storesNothing(stats) ? 0 : 1) || needsLargerDisk(stats)) return undefined
+  if (faultTolerance >= (!isRelay && (isDraining || storesNothing(stats)) ? 0 : 1) || needsLargerDisk(stats)) return undefined
   return { why: describeShortfall({ faultTolerance, faults }), summary: describeShortfall({ faultTolerance, faults: [] }) }
 }
 
 /** Returns whether a group that can lose no other node still keeps its majority without this one. */
-function isUncounted (cluster: Cluster): boolean {
+function isUncounted (cluster: Cluster, isDraining: boolean): boolean {
   const stats = cluster.stats()
-  return stats.state === 'failed' || (isVoter(stats, selfIn(cluster)) && (storesNothing(stats) || needsLargerDisk(stats)))
+  return stats.state === 'failed' || (isVoter(stats, selfIn(cluster)) && (isDraining || storesNothing(stats) || needsLargerDisk(stats)))
 }
 
 /** A voter with a stalled or full disk is not counted, so the group has its majority without it. */

@@ -70,12 +70,13 @@ export function newIdentity (): GroupIdentity {
 export function firstConfiguration (
   peer: string, { incarnation }: GroupIdentity, policy: string | undefined, replaces?: Uint8Array
 ): Configuration {
-  const { admission, authorized, roles, merge, record } = policy === undefined ? emptyPolicy : decodePolicy(policy)
+  const { admission, authorized, roles, machine, merge, record } = policy === undefined ? emptyPolicy : decodePolicy(policy)
   const { removed = [] } = record ?? {}
   const next = encodePolicy({
     // The others drop the messages of a member that is not on the allow-list.
     authorized: admission === undefined || authorized.includes(peer) ? authorized : [...authorized, peer].sort(),
     roles,
+    ...(machine === undefined ? {} : { machine }),
     ...(removed.length === 0 ? {} : { record: { removed, learners: [], absent: {} } }),
     ...(admission === undefined ? {} : { admission }),
     ...(replaces === undefined ? {} : { merge: factsOfSuccessor(merge, hex(replaces)) })

@@ -7,7 +7,8 @@ import { openToOthers } from '../../base/owner-only.js'
 import { encodeOps } from './journal/record.js'
 import { dataPath } from '../directory/data-path.js'
 import { firstKey } from '../delete-range.js'
-import { inUseError, lockDirectory } from '../directory/directory-lock.js'
+import { inUseError } from '../directory/directory-lock.js'
+import { lockAfterOwner, removeStoppingMark, writeStoppingMark } from '../directory/stopping-mark.js'
 import { damagedDirectory, describe, DirectoryLostError, diskError, levelCode } from '../directory/disk-errors.js'
 import { Journal } from './journal/journal.js'
 import { JournaledStore } from './journaled-store.js'
@@ -59,6 +60,9 @@ const DATA_FILE = /^(\d+\.(log|ldb|sst)|journal-\d+)$/
 const LEVELDB_FILE = /^(LOCK|LOG|LOG\.old|MANIFEST-\d+|\d+\.dbtmp)$/
 const ALL_KEYS = { gte: Uint8Array.of(0), lt: new Uint8Array(64).fill(0xff) }
 
+/** Key of an internal method of a {@link NodeStore}. */
+export const ANNOUNCE_STOP = Symbol('announce stop')
+
 /** Options of {@link openNodeStore}. */
 export interface NodeStoreOptions {
   /** See {@link NodeStore.bindPeerId}. */
@@ -78,6 +82,7 @@ export class NodeStore implements AsyncDisposable {
   readonly #lock: DirectoryLock
   readonly #lossCheck: LossCheck
   #closing: Promise<void> | undefined
+  #announced: Promise<void> | undefined
 
   private constructor (readonly dataDir: string, readonly level: RootLevel, store: JournaledStore, lock: DirectoryLock, check: LossCheck) {
     this.#lossCheck = check
@@ -92,10 +97,11 @@ export class NodeStore implements AsyncDisposable {
     const given = resolve(dataPath(dataDir))
     await createDirectory(given)
     const path = await prepareStoreDirectory(given)
-    const lock = await lockDirectory(path)
+    const lock = await lockAfterOwner(path, options.signal)
     let level: RootLevel | undefined
     let journal: Journal | undefined
     try {
+      await removeStoppingMark(path)
       await checkContents(path)
       const damage = await DamagedRows.open(path)
       level = await openLevel(path)
@@ -152,6 +158,12 @@ export class NodeStore implements AsyncDisposable {
     return state.is
   }
 
+  /** Makes a node that wants this directory wait for up to `withinMs`, because this one shuts down. Further calls do nothing. */
+  [ANNOUNCE_STOP] (withinMs: number): void {
+    // Without the mark, as on a full disk, the next node is refused until this one has stopped.
+    if (this.#closing === undefined) this.#announced ??= writeStoppingMark(this.dataDir, withinMs).catch(() => {})
+  }
+
   /** Waits for running writes, then releases the directory. Further calls do nothing. */
   async close (): Promise<void> {
     await (this.#closing ??= this.#closeOnce())
@@ -163,6 +175,7 @@ export class NodeStore implements AsyncDisposable {
     await this.store.witnessEnd()
     await this.store.close()
     try {
+      await this.#announced?.then(async () => { await removeStoppingMark(this.dataDir) })
       if (this.store.failure === undefined) await writeStopMark(this.dataDir)
     } catch (error) {
       // A node must be able to stop on a full disk. Without the mark, the next start checks the files as after a crash.
@@ -187,7 +200,7 @@ export class NodeStore implements AsyncDisposable {
 /**
  * Opens the database in `dataDir`, or creates it.
  *
- * @throws StoreInUseError if another node is using the directory
+ * @throws StoreInUseError if another node is using the directory. One that shuts down is waited for
  * @throws StoreIdentityError if the directory belongs to another peer, or to another program
  * @throws StoreCorruptError if the database is damaged
  * @throws DiskFullError, TooManyOpenFilesError, StorePermissionError or StoreIOError if the operating system refuses to read or write

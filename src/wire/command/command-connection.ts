@@ -1,5 +1,6 @@
 import {
-  BusyError, ClosedError, EncryptionKeyError, ProtocolVersionError, TooLargeError, UnknownNamespaceError, asError, errorFromWire
+  BusyError, ClosedError, EncryptionKeyError, ProtocolVersionError, TooLargeError, UnknownNamespaceError, asError, errorFromWire,
+  withFacts
 } from '../../errors.js'
 import { RequestLostError } from '../stream/errors.js'
 import { FramedStream } from '../stream/framed-stream.js'
@@ -220,7 +221,9 @@ export class CommandConnection implements AsyncDisposable {
    */
   #onBoxRefused ({ namespace, keyId, sequence, failure }: BoxRefusal): void {
     const message = (failure?.message ?? `${this.peer} refused a sealed request without a reason`).slice(0, MAX_REFUSAL)
-    const why = failure?.name === UnknownNamespaceError.name ? new UnknownNamespaceError(message) : new EncryptionKeyError(message)
+    const why = failure?.name === UnknownNamespaceError.name
+      ? new UnknownNamespaceError(message)
+      : withFacts(new EncryptionKeyError(message), { isBlank: failure?.isBlank })
     for (const id of this.#boxes.get(boxName(namespace, keyId, sequence))?.ids ?? []) this.#settle(id)?.reject(why)
   }
 

@@ -9,6 +9,8 @@ export interface NamespaceKeys {
   /** Returns the keys of a namespace. Undefined if it has none, or is not on this node. */
   ringOf: (namespace: string) => KeyRing | undefined
   hosts: (namespace: string) => boolean
+  /** Returns whether this node hosts the namespace, and has no group, promise or data of it. */
+  isBlank?: (namespace: string) => boolean
 }
 
 /** How a request was sealed. Its response is sealed in the same way. */

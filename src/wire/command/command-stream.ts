@@ -13,7 +13,7 @@ import type { FrameSource } from '../stream/framed-stream.js'
 import type { PartialFrames } from '../stream/partial-frames.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Envelope, NamespaceKeys, SealRejection } from './command-opener.js'
-import type { BoxRefusal, CommandFrame, Request, Response, SealedCommands } from './pb/command.js'
+import type { BoxRefusal, CommandFrame, Failure, Request, Response, SealedCommands } from './pb/command.js'
 
 /** Where a request came from, and when to stop working on it. */
 export interface RequestContext {
@@ -128,7 +128,7 @@ export class CommandStream {
     const wrong = 'error' in opened ? opened : undefined
     if (wrong !== undefined) this.init.onSealRejected(wrong)
     const { namespace, keyId, sequence } = box
-    const failure = failureOf(wrong?.error ?? opened)
+    const failure = wrong === undefined ? failureOf(opened) : this.#keyFailure(wrong, namespace)
     const size = COMMAND_BOX_OVERHEAD + 3 * (namespace.length + failure.message.length)
     this.#push({ refusal: { namespace, keyId: keyId.slice(), sequence, failure } }, size)
   }
@@ -171,8 +171,12 @@ export class CommandStream {
     if (ring === undefined) return false
     const wrong = unsealedRequest(this.init.self, namespace, ring)
     this.init.onSealRejected(wrong)
-    this.#answer(request.id, { failure: failureOf(wrong.error) }, undefined)
+    this.#answer(request.id, { failure: this.#keyFailure(wrong, namespace) }, undefined)
     return true
+  }
+
+  #keyFailure ({ error }: SealRejection, namespace: string): Failure {
+    return { ...failureOf(error), isBlank: this.init.keys.isBlank?.(namespace) }
   }
 
   #leave (id: number, context: Context, size: number): void {

@@ -71,12 +71,6 @@ const set5: Release = {
       to: 'await queue.counts(), wait).toMatchObject(',
       reason: 'the counts have new fields'
     },
-    {
-      file: 'integration/long/cli/pool.test.ts',
-      from: String.raw`'a is empty, and may be stopped\n'`,
-      to: 'expect.stringMatching(/^a is empty/)',
-      reason: 'the message warns that the directory still needs this node'
-    },
     skip('integration/api/values.test.ts', 'refuses options for a recipe', 'they only cause a warning, because 078fb78 accepted them'),
     skip('integration/long/membership/ill-node.test.ts', 'an embedded node emits', 'a node outlives its deleted directory, so that a backup can be taken'),
     skip('integration/gateway/gateway-roles.test.ts', 'are tested for every endpoint', 'there are new endpoints'),
@@ -103,7 +97,15 @@ const set7: Release = {
     'integration/long/pool/upgrade.test.ts': OTHER_COMMIT,
     'integration/long/old-programs.test.ts': OTHER_COMMIT
   },
-  edits: [skip('integration/long/api/durations.test.ts', 'and this test has all of them', 'it searches the sources of its own repository')]
+  edits: [
+    skip('integration/long/api/durations.test.ts', 'and this test has all of them', 'it searches the sources of its own repository'),
+    {
+      file: 'integration/long/cli/pool.test.ts',
+      from: '/^a is empty, but the directory still needs it/',
+      to: '/^a is empty, and may be stopped/',
+      reason: 'the drained node gives up its vote in the directory'
+    }
+  ]
 }
 
 export const RELEASES: readonly Release[] = [baseline, set5, set7]

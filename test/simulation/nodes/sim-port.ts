@@ -7,6 +7,7 @@ import { RequestLostError } from '../../../src/wire/index.js'
 import type { SimNode } from './sim-node.js'
 import type { World } from './world.js'
 import type { Deadlines } from '../../../src/base/async/deadlines.js'
+import type { KeyRing } from '../../../src/crypto/index.js'
 import type { RaftComponents } from '../../../src/node/peers/raft-components.js'
 import type { NodeNetwork } from '../../../src/node/service/assemble-node.js'
 import type { RequestLimits } from '../../../src/wire/command/command-connection.js'
@@ -19,7 +20,7 @@ export function simulatedNetwork (world: World, node: SimNode, components: RaftC
   const connections = { opened: (peer: string) => new SimConnection(world, node, peer) } as unknown as CommandConnections
   return {
     links,
-    port: new CommandStreams(connections, deadlines, node.identity.peerId, async body => await serve(node.hosts, node.shared, body, { peer: node.peer })),
+    port: new CommandStreams(connections, deadlines, node.identity.peerId, async body => await serve(node.hosts, node.shared, body, { peer: node.peer }), namespace => node.hosts.get(namespace)?.options.keys),
     addresses: new AddressNotes(components, life.clock),
     keyRings: undefined,
     dialer: undefined,
@@ -38,7 +39,7 @@ class SimConnection implements Pick<CommandConnection, 'request' | 'roundTripMs'
 
   constructor (private readonly world: World, private readonly node: SimNode, private readonly peer: string) {}
 
-  async request (body: RequestBody, { timeout, signal }: RequestLimits = {}): Promise<Response> {
+  async request (body: RequestBody, { timeout, signal, keys }: RequestLimits = {}): Promise<Response> {
     const { node, world, peer } = this
     const to = world.nodeOf(peer)
     if (to === undefined) throw new RequestLostError(`${peer} is no node`, false)
@@ -66,11 +67,11 @@ class SimConnection implements Pick<CommandConnection, 'request' | 'roundTripMs'
         if (world.mesh.isLoud(node, to)) reset(false)
         return
       }
-      this.deliver(to, asReceived(body), reset, answer => { end(() => { settleWith(answer, resolve, reject) }) })
+      this.deliver(to, asReceived(body), keys, reset, answer => { end(() => { settleWith(answer, resolve, reject) }) })
     })
   }
 
-  private deliver (to: SimNode, body: RequestBody, reset: (sent: boolean) => void, answered: (answer: Response) => void): void {
+  private deliver (to: SimNode, body: RequestBody, keys: KeyRing | undefined, reset: (sent: boolean) => void, answered: (answer: Response) => void): void {
     const { node, world } = this
     const there = to.alive
     const back = (answer: Response): void => {
@@ -85,6 +86,12 @@ class SimConnection implements Pick<CommandConnection, 'request' | 'roundTripMs'
       if (!world.mesh.open(node, to)) {
         release()
         if (world.mesh.isLoud(node, to)) reset(true)
+        return
+      }
+      const host = to.hosts.get(body.namespace)
+      // Nothing is sealed here, so this stands for a box that does not open. Clients have the right key.
+      if (host !== undefined && !node.isClient && host.options.keys?.current.id !== keys?.current.id) {
+        back({ id: 1, failure: { name: 'EncryptionKeyError', message: `${to.name} has another key`, isBlank: host.isBlank } })
         return
       }
       serve(to.hosts, to.shared, body, { peer: node.peer }).then(

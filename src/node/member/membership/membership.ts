@@ -1,5 +1,5 @@
 import {
-  changeByHand, Formation, isDeletionProven, Joiner, signJoin, Steward, takeStopNotice, UnknownSenders
+  changeByHand, Formation, isDeletionProven, Joiner, Seniority, signJoin, Steward, takeStopNotice, UnknownSenders
 } from '../../../formation/index.js'
 import { NotAuthorizedError } from '../../../errors.js'
 import { successor } from '../../../engine/index.js'
@@ -74,6 +74,9 @@ interface Incarnation {
   /** Whether this node asks to become a member whenever it is none. */
   isStarted: boolean
   wasSettled: boolean
+  /** Whether a leader has confirmed a request to join, which also says whether this node wants a vote. */
+  hasAsked: boolean
+  readonly seniority: Seniority
 }
 
 /**
@@ -102,6 +105,8 @@ export class Membership {
   #onEnded: (successor: Uint8Array | undefined) => void = () => {}
   #successor: Uint8Array | undefined
   #isKept = false
+  /** When this process founded the group, if it did. */
+  #foundedAt: number | undefined
   /** Exists once another group of the same name was in sight, or a peer has asked for the facts of this one. */
   #madeMerger: Merger | undefined
 
@@ -131,10 +136,15 @@ export class Membership {
   /** Whether `start` has loaded what is needed to answer peers. */
   get isReady (): boolean { return this.#isReady }
 
+  /** Whether formation runs, and has neither promised to found a group nor learned of one. */
+  get isUncommitted (): boolean { return this.#formation?.isUncommitted === true }
+
   /** Whether the group's policy says that it is provisional. */
   get provisional (): boolean { return this.access.policy?.provisional === true }
 
   readonly addressesOf = (peer: string): Multiaddr[] => this.peers.addressesOf(peer)
+
+  get hasAskedToJoin (): boolean { return this.#current?.hasAsked === true }
 
   /** Undefined if no group was opened yet, or if it had the newest command set by then. */
   get commandSets (): CommandSets | undefined { return this.#current?.commandSets }
@@ -207,6 +217,7 @@ export class Membership {
     const isUnknown = mayHurry && await node.isUnknown()
     const waiting = node.formingNotice.begin(() => this.notFormed)
     const outcome = await this.#started.run({ signal, isUnknown }).finally(() => { waiting?.cancel() })
+    if (outcome.kind === 'founded') this.#foundedAt = node.clock.now()
     if (outcome.kind === 'join') {
       for (const peer of outcome.via) this.peers.candidates.add(peer)
       // Set before the state changes, because from then on members of that group serve this node's callers.
@@ -227,7 +238,7 @@ export class Membership {
     const takeTurn = (): number => policyStaggerer.take()
     const provisionalTimer = new ProvisionalTimer({
       clock, takeTurn,
-      editPolicy: this.#editPolicy,
+      editPolicy: this.editPolicy,
       phaseMs: bootstrap.timeout,
       isProvisional: () => this.provisional,
       hasRival: () => this.peers.otherGroups.list.length > 0
@@ -240,7 +251,8 @@ export class Membership {
         tell: async (leader, knownCommands) => await this.peers.request(leader, { knownCommands })
       })
     const own: Incarnation = this.#current = {
-      group, commandSets, provisionalTimer, departures: new Departures(), isEnforcing: false, isStarted: false, wasSettled: false
+      group, commandSets, provisionalTimer, departures: new Departures(), isEnforcing: false, isStarted: false, wasSettled: false,
+      hasAsked: false, seniority: new Seniority(group.self, this.#foundedAt)
     }
     group.addEventListener('liveness', () => { own.steward?.changed() })
     group.addEventListener('unknown-sender', ({ detail }) => { this.#unknownSenders(own).met(detail) })
@@ -271,6 +283,7 @@ export class Membership {
     if (own === undefined) return
     const { configuration, configurationIndex, configurationPending } = own.group.status()
     this.access.update(configuration)
+    own.seniority.note(this.init.node.clock.now(), configuration)
     this.peers.setMembers(own.group)
     own.commandSets?.changed()
     this.#joiner(own).changed()
@@ -413,7 +426,7 @@ export class Membership {
     return own.joiner
   }
 
-  #steward (own: Incarnation): Steward { return own.steward ??= this.#makeSteward(own.group) }
+  #steward (own: Incarnation): Steward { return own.steward ??= this.#makeSteward(own) }
   #unknownSenders (own: Incarnation): UnknownSenders { return own.unknownSenders ??= this.#makeUnknownSenders(own.group) }
 
   async #endIncarnation (): Promise<void> {
@@ -444,7 +457,7 @@ export class Membership {
       peers: this.peers,
       onChange: description => {
         this.#report('waiting', description)
-        node.formingNotice.missingPath(member.isForming ? this.notFormed : `${member.namespace} has no leader here: ${description}`)
+        node.formingNotice.lasts('path', member.isForming ? this.notFormed : `${member.namespace} has no leader here: ${description}`)
       }
     })
   }
@@ -458,7 +471,7 @@ export class Membership {
 
   readonly #onNodeFacts = (): void => { this.#current?.steward?.changed() }
 
-  readonly #editPolicy: EditPolicy = async (group, edit) => {
+  readonly editPolicy: EditPolicy = async (group, edit) => {
     const { member, node: { clock }, log } = this.init
     await editAsLeader({
       namespace: member.namespace, clock, log,
@@ -476,7 +489,7 @@ export class Membership {
       groupId: () => member.groupId,
       isLeading: () => member.leading,
       otherGroups: () => this.peers.otherGroups.list,
-      editPolicy: this.#editPolicy,
+      editPolicy: this.editPolicy,
       onProgress: detail => { this.#report('merging', detail) }
     })
   }
@@ -504,6 +517,7 @@ export class Membership {
       meet: async (peer, limits) => await node.exchange.meet(peer, { namespace, keys: options.keys }, limits),
       witness: async (peer, limits) => await node.exchange.witness(peer, this.peers, limits),
       onGap: gap => { (gap === undefined ? this.#missingPaths : this.#paths)?.set(gap) },
+      onRefusingEntry: () => { node.formingNotice.lasts('refusal', this.notFormed) },
       entryPoints: () => options.bootstrap.waitForAddresses === false ? [] : node.entryPoints?.() ?? [],
       load: () => node.forming.load,
       promises: { load: async () => await this.#storage.getStable(FORMATION_RECORD), save: async record => { await this.#save(record) } },
@@ -526,7 +540,7 @@ export class Membership {
     })
   }
 
-  #makeSteward (group: GroupHandle): Steward {
+  #makeSteward ({ group, seniority }: Incarnation): Steward {
     const { access, health, init: { node: { clock, random }, options } } = this
     const { maxVoters, minVoters, replaceMs, removeMs, keepsVotes, isBookkeeping } = options
     // The votes in a pool's namespaces follow their placements. Those in its directory do not.
@@ -538,6 +552,7 @@ export class Membership {
       records: membershipRecords,
       admit: async (claim, { signal }) => { await access.checkJoin(claim, signal) },
       nodes: () => this.init.node.health?.facts,
+      newVoters: () => keepsVotes === true ? undefined : seniority.newVoters(clock.now()),
       onFaultTolerance: safety => { health.measured(safety, activePeers(group)) },
       onProgress: detail => { this.#report('membership', detail) }
     }, { maxVoters, minVoters, replaceMs, removeMs, ...space })
@@ -560,6 +575,7 @@ export class Membership {
       request: async (peer, join, { signal }) => {
         const response = await peers.request(peer, { join: join as Join }, signal)
         const joined = requireField(response.joined, 'the outcome of joining', peerIdOf(peer))
+        own.hasAsked = true
         this.#unknownSenders(own).introduced(peer, joined.members)
         return joined
       },
@@ -599,7 +615,7 @@ export class Membership {
   async #enforceAllowList (own: Incarnation): Promise<void> {
     if (this.init.options.admission !== 'allow-list' || own.isEnforcing) return
     own.isEnforcing = true
-    await this.#editPolicy(own.group, configuration => {
+    await this.editPolicy(own.group, configuration => {
       return policyOf(configuration).admission === 'allow-list' ? undefined : allowListOf(configuration)
     })
     own.isEnforcing = false

@@ -22,7 +22,9 @@ export function availabilityOf ({ route, member, membership, node }: Parts): Ava
   const unreachable = allMembers(configuration).filter(other => !isReached(other)).map(peerOf)
   const follows = role !== 'leader' && member.leader !== undefined
   const told = membership.health.safety
-  if (follows && node.health?.isStalled !== true) return { ...told, unreachable }
+  // The leader learns of a shutdown at the same time as this member, and its new number is still on its way.
+  const isDraining = configuration.voters.some(voter => node.health?.facts.draining.has(peerOf(voter)))
+  if (follows && node.health?.isStalled !== true && !isDraining) return { ...told, unreachable }
   const counted = safetyOf({
     configuration,
     leader: role === 'leader' ? id : undefined,

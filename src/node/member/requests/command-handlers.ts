@@ -352,9 +352,10 @@ const changeMembers: Handler<NonNullable<Request['changeMembers']>> = async (hos
   return { index: { index: await host.operations.changeMembers(changes, { ...options, expectedIndex, force, leaving }) } }
 }
 
-const ready: Handler<NonNullable<Request['ready']>> = async (host, { group }, options, { by }) => {
+const ready: Handler<NonNullable<Request['ready']>> = async (host, { group, withoutSplit }, options, { by }) => {
   host.membership.access.checkAnyRead(by, 'ask whether the group is ready')
-  return { readiness: group ? await host.operations.readiness(options) : await whenReady(host, { timeoutMs: options.timeoutMs * 0.9 }) }
+  if (group) return { readiness: await host.operations.readiness(options) }
+  return { readiness: await whenReady(host, { timeoutMs: options.timeoutMs * 0.9, withoutSplit }) }
 }
 
 const leave: Handler<NonNullable<Request['leave']>> = async (host, { force }, options, { by }) => {

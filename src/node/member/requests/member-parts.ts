@@ -16,6 +16,8 @@ import type { AtRest } from '../../../storage/index.js'
  * NamespaceHost creates the parts and connects them.
  */
 export interface MemberParts {
+  /** Says what this member lacks since it has opened its group. Undefined once it has caught up. */
+  readonly catchingUp: string | undefined
   readonly node: NodeContext
   readonly options: ResolvedJoinOptions
   readonly log: Log

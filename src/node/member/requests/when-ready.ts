@@ -6,12 +6,13 @@ import { LinkedSignal, pause } from '../../../base/async/signals.js'
 import { availabilityOf } from './availability.js'
 import { peerOf } from '../../../wire/index.js'
 import { isMember } from '../../protocol/group-view.js'
+import { splitWarning } from '../membership/split-warning.js'
 import { NOT_ADMITTED } from '../member-state.js'
 import type { WhenReadyOptions } from '../../../api/ready-options.js'
 import type { MemberParts } from './member-parts.js'
 import type { Readiness } from '../../../formation/index.js'
 
-type Parts = Pick<MemberParts, 'atRest' | 'member' | 'membership' | 'node' | 'operations' | 'options' | 'route'>
+type Parts = Pick<MemberParts, 'atRest' | 'catchingUp' | 'member' | 'membership' | 'node' | 'operations' | 'options' | 'route'>
 
 const POLL_MS = 250
 
@@ -22,7 +23,8 @@ const POLL_MS = 250
  *
  * @throws UnavailableError with what is missing, after the timeout; RemovedError if an operator removed this node
  */
-export async function whenReady (parts: Parts, { timeoutMs, signal, onProgress }: WhenReadyOptions): Promise<Readiness> {
+export async function whenReady (parts: Parts, options: WhenReadyOptions & { readonly withoutSplit?: boolean }): Promise<Readiness> {
+  const { timeoutMs, signal, onProgress, withoutSplit = false } = options
   const { member, node: { clock }, options: { requestMs } } = parts
   const { namespace } = member
   const endsAt = clock.now() + timeoutMs
@@ -37,7 +39,7 @@ export async function whenReady (parts: Parts, { timeoutMs, signal, onProgress }
     let why: string
     const limitMs = Math.min(requestMs, Math.max(1, endsAt - clock.now()))
     try {
-      const readiness = await look(parts, limitMs, signal)
+      const readiness = (withoutSplit ? splitOf(parts) : undefined) ?? await look(parts, limitMs, signal)
       if (readiness.ready) return readiness
       why = readiness.why
     } catch (error) {
@@ -86,9 +88,15 @@ function whyJoining (parts: Parts): string {
   return parts.member.leader === undefined ? `${joining}. It ${NOT_ADMITTED}` : joining
 }
 
+const notReady = (why: string): Readiness => ({ ready: false, faultTolerance: -1, why })
+
+function splitOf ({ member: { namespace, clusterId = '' }, membership }: Parts): Readiness | undefined {
+  const { list } = membership.peers.otherGroups
+  return list.length === 0 ? undefined : notReady(splitWarning(namespace, clusterId, list))
+}
+
 async function look (parts: Parts, timeoutMs: number, signal: AbortSignal | undefined): Promise<Readiness> {
   const { member, operations } = parts
-  const notReady = (why: string): Readiness => ({ ready: false, faultTolerance: -1, why })
   if (parts.node.health?.isStalled === true) return notReady('the disk of this node does not finish its writes')
   const status = member.group?.status()
   if (status === undefined) return notReady(member.damage ?? parts.membership.withMissingPath('its group is forming'))
@@ -96,6 +104,8 @@ async function look (parts: Parts, timeoutMs: number, signal: AbortSignal | unde
   const encrypting = encryptionLeft(parts)
   if (encrypting !== undefined) return notReady(encrypting)
   await operations.readIndex(false, { timeoutMs, signal })
+  const { catchingUp } = parts
+  if (catchingUp !== undefined) return notReady(catchingUp)
   // A leader that asks itself waits for silent voters, whatever the timeout.
   using limit = new LinkedSignal([signal])
   limit.limit(parts.node.clock, timeoutMs, () => new UnavailableError('the leader has not heard from all members yet'))

@@ -1761,6 +1761,7 @@ export interface Failure {
   leader?: string
   missing?: string
   advice?: Advice
+  isBlank?: boolean
 }
 
 export namespace Failure {
@@ -1798,6 +1799,11 @@ export namespace Failure {
           Advice.codec().encode(obj.advice, w)
         }
 
+        if (obj.isBlank != null) {
+          w.uint32(48)
+          w.bool(obj.isBlank)
+        }
+
         if (opts.lengthDelimited !== false) {
           w.ldelim()
         }
@@ -1833,6 +1839,10 @@ export namespace Failure {
               obj.advice = Advice.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.advice
               })
+              break
+            }
+            case 6: {
+              obj.isBlank = reader.bool()
               break
             }
             default: {
@@ -7327,6 +7337,7 @@ export namespace DialBack {
 
 export interface Ready {
   group: boolean
+  withoutSplit?: boolean
 }
 
 export namespace Ready {
@@ -7342,6 +7353,11 @@ export namespace Ready {
         if ((obj.group != null && obj.group !== false)) {
           w.uint32(8)
           w.bool(obj.group)
+        }
+
+        if (obj.withoutSplit != null) {
+          w.uint32(16)
+          w.bool(obj.withoutSplit)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -7360,6 +7376,10 @@ export namespace Ready {
           switch (tag >>> 3) {
             case 1: {
               obj.group = reader.bool()
+              break
+            }
+            case 2: {
+              obj.withoutSplit = reader.bool()
               break
             }
             default: {
@@ -7617,6 +7637,8 @@ export interface HealthReport {
   stalled: boolean
   paths: IndirectPath[]
   relays: string[]
+  draining?: boolean
+  working?: boolean
 }
 
 export namespace HealthReport {
@@ -7646,6 +7668,16 @@ export namespace HealthReport {
             w.uint32(26)
             w.string(value)
           }
+        }
+
+        if (obj.draining != null) {
+          w.uint32(32)
+          w.bool(obj.draining)
+        }
+
+        if (obj.working != null) {
+          w.uint32(40)
+          w.bool(obj.working)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -7684,6 +7716,14 @@ export namespace HealthReport {
               }
 
               obj.relays.push(reader.string())
+              break
+            }
+            case 4: {
+              obj.draining = reader.bool()
+              break
+            }
+            case 5: {
+              obj.working = reader.bool()
               break
             }
             default: {

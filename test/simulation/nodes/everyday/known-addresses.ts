@@ -1,5 +1,6 @@
 import { multiaddr } from '@multiformats/multiaddr'
 import { BootstrapDialer } from '../../../../src/node/service/bootstrap-dialer.js'
+import { ACCEPTED } from '../../../../src/node/service/bootstrap-target.js'
 import { addresses, recordOf } from '../sim-components.js'
 import type { SimNode } from '../sim-node.js'
 import type { EverydayWorld } from './everyday-world.js'
@@ -56,7 +57,7 @@ export class KnownAddresses {
         return listed.toSorted((a, b) => Number(b === node.machine) - Number(a === node.machine)).map(machine => addresses[machine])
       },
       connectionManager: {
-        openConnection: async target => await this.connect(node, target as Multiaddr) as never,
+        openConnection: async (target, options) => await this.connect(node, target as Multiaddr, () => { options?.onProgress?.({ type: ACCEPTED } as never) }) as never,
         getConnections: peer => this.world.nodes.filter(other => peer?.equals(other.identity.peerId) === true && this.world.mesh.reachable(node, other)) as never
       },
       events: node.components.events,
@@ -85,13 +86,14 @@ export class KnownAddresses {
     })
   }
 
-  private async connect (node: SimNode, address: Multiaddr): Promise<{ remotePeer: PeerId }> {
+  private async connect (node: SimNode, address: Multiaddr, onAccepted: () => void): Promise<{ remotePeer: PeerId }> {
     const { mesh, nodes } = this.world
     const { life } = node
     await node.alive.sleep(1 + mesh.delay(node, node))
     const other = nodes.find(({ up, machine, isClient }) => up && !isClient && addresses[machine].equals(address))
     if (other === node) throw new Error('Tried to dial self')
     if (other === undefined || mesh.routers.homes.has(other) || !mesh.carries(node, other) || !mesh.carries(other, node)) throw new Error(`nobody answers at ${address.toString()}`)
+    onAccepted()
     await new Promise<void>((resolve, reject) => {
       // The handshake needs both processes. A paused process accepts the connection but never responds.
       other.alive.after(mesh.delay(node, other), () => { node.life?.after(mesh.delay(other, node), resolve) })

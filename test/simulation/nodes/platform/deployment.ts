@@ -23,6 +23,19 @@ export interface Trial {
   readonly kills: boolean
 }
 
+/** A deploy that goes wrong. `count` is the number of new nodes. */
+export type Mistake =
+  /** The platform restarts the new nodes when they fail, and gives up after `ms`. */
+  | { readonly what: 'wrong key', readonly count: number, readonly isMissing: boolean, readonly keepsDisks: boolean, readonly ms: number }
+  /** All old nodes, or half of them, are blocked for `ms` while the new ones start. */
+  | { readonly what: 'frozen', readonly count: number, readonly all: boolean, readonly ms: number }
+  /** The new nodes crash together after each of their `lives`, in ms. In the end they are gone, with their disks. */
+  | { readonly what: 'crash loop', readonly count: number, readonly keepsDisks: boolean, readonly lives: readonly number[] }
+  /** After a blue-green deploy, the old nodes return with their disks over slow links, and the disks of the new ones go. */
+  | { readonly what: 'rollback', readonly writes: number, readonly delayMs: number }
+
+export const isMistake = (step: Step): step is Mistake => ['wrong key', 'frozen', 'crash loop', 'rollback'].includes(step.what)
+
 /** `batch` is the number of nodes that the platform replaces at a time, as far as enough others remain. */
 export type Step =
   /** With `reuses`, nodes of earlier steps return with their disks, as far as there are any. */
@@ -33,6 +46,7 @@ export type Step =
   | { readonly what: 'blue-green' }
   | { readonly what: 'restart of all', readonly startGapMs: number }
   | Trial
+  | Mistake
 
 /** The life of an application on a platform, as plain data. */
 export interface Deployment {
@@ -43,6 +57,10 @@ export interface Deployment {
   readonly thinkMs: number
   /** Mean time between two faults, in ms. Undefined means that there are none. */
   readonly faultMs?: number
+  /** Whether the namespace has a key. A rollback needs one. */
+  readonly key?: boolean
+  /** Whether the nodes expect a number of founders. */
+  readonly expects?: boolean
   /** Whether the nodes make scheduled backups. */
   readonly backups?: boolean
   readonly pace: Pace
@@ -61,6 +79,7 @@ export function drawDeployment (seed: number): Deployment {
   const minVoters = random.chance(0.25) ? 1 : undefined
   // The cost of a seed grows with the square of its nodes.
   const size = (): number => random.chance(0.6) ? random.pick([2, 3, 3, 3, 5]) : random.int(fewestOf({ minVoters }), MAX_NODES)
+  const steps = Array.from({ length: random.pick([1, 2, 2, 3]) }, () => random.chance(0.3) ? drawMistake(random) : drawStep(random, size()))
   return {
     nodes: size(),
     minVoters,
@@ -72,13 +91,25 @@ export function drawDeployment (seed: number): Deployment {
       downMs: random.pick([0, 300, 3_000]),
       restMs: random.pick([0, 0, 0, 1_000, 4_000, 12_000])
     },
-    steps: Array.from({ length: random.pick([1, 2, 2, 3]) }, () => drawStep(random, size())),
+    steps,
+    key: steps.some(({ what }) => what === 'rollback') || random.chance(0.5),
+    expects: random.chance(0.5),
     backups: random.chance(0.3)
   }
 }
 
+function drawMistake (random: Random): Mistake {
+  const [count, keepsDisks] = [random.pick([1, 2, 3, 3, 4]), random.chance(0.5)]
+  return random.pick<Mistake>([
+    { what: 'wrong key', count, keepsDisks, isMissing: random.chance(0.5), ms: random.pick([20_000, 40_000, 80_000]) },
+    { what: 'frozen', count, all: random.chance(0.7), ms: random.pick([8_000, 20_000, 45_000]) },
+    { what: 'crash loop', count, keepsDisks, lives: Array.from({ length: random.int(1, 3) }, () => random.pick([300, 3_000, 6_000, 12_000])) },
+    { what: 'rollback', writes: random.pick([0, 50, 300]), delayMs: random.pick([0, 50, 200]) }
+  ])
+}
+
 function drawStep (random: Random, size: number): Step {
-  const what = random.pick<Step['what']>(['scale', 'scale', 'scale', 'rolling restart', 'rolling replacement', 'blue-green', 'restart of all', 'trial'])
+  const what = random.pick<Exclude<Step, Mistake>['what']>(['scale', 'scale', 'scale', 'rolling restart', 'rolling replacement', 'blue-green', 'restart of all', 'trial'])
   const batch = random.pick([1, 1, 1, 2, 3])
   switch (what) {
     case 'scale': return { what, to: size, reuses: random.chance(0.4) }
@@ -98,7 +129,9 @@ export function newNodesOf ({ nodes, steps }: Deployment): number {
   let size = nodes
   let needed = 0
   for (const step of steps) {
-    if (step.what === 'rolling replacement' || step.what === 'blue-green') needed += size
+    if (step.what === 'rolling replacement' || step.what === 'blue-green' || step.what === 'rollback') needed += size
+    if ('count' in step) needed += step.count
+    if (step.what === 'frozen') size += step.count
     if (step.what !== 'scale') continue
     needed += Math.max(0, step.to - size)
     size = step.to

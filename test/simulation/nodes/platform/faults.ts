@@ -5,6 +5,8 @@ import type { Random } from '../../random.js'
 
 const KINDS = ['crash', 'pause', 'partition', 'oneWay', 'slow', 'reset', 'stall', 'transfer', 'clockJump', 'snapshot', 'overload'] as const satisfies ReadonlyArray<FaultKind | 'overload'>
 
+const HIDING: ReadonlyArray<typeof KINDS[number]> = ['crash', 'partition', 'oneWay']
+
 /** Causes the usual faults while the platform works. Each run has its own mix of them. */
 export class Faults {
   private readonly random: Random
@@ -18,6 +20,9 @@ export class Faults {
     world.mesh.healed = true
     this.plan()
   }
+
+  /** Whether new nodes may find no sign of the old ones: nothing accepts their connections, or not for long. */
+  get hidesNodes (): boolean { return this.kinds.some(kind => HIDING.includes(kind)) }
 
   start (): void {
     this.isOn = true

@@ -12,6 +12,8 @@ export class Fleet {
   readonly wanted = new Set<SimNode>()
   /** Options for the next start of a node. */
   join: JoinOptions = {}
+  /** Whether each step of a stop takes a long round trip. */
+  hasSlowLinks = false
   private readonly stops = new Map<SimNode, Promise<void>>()
 
   /** `onStopped` gets the duration of each orderly stop, in ms. */
@@ -34,10 +36,10 @@ export class Fleet {
   }
 
   /** Starts nodes. A node that is stopping ends first. */
-  async start (nodes: readonly SimNode[]): Promise<void> {
+  async start (nodes: readonly SimNode[], join = this.join): Promise<void> {
     for (const node of nodes) await this.stops.get(node)
     for (const node of nodes) this.wanted.add(node)
-    await this.world.people.start(nodes, this.join)
+    await this.world.people.start(nodes, join)
   }
 
   /** Sends the signal to a node. {@link whenStopped} waits for the end of its process. */

@@ -1,12 +1,14 @@
-import { fewestOf, newNodesOf } from './deployment.js'
+import { fewestOf, isMistake, newNodesOf } from './deployment.js'
 import { Faults } from './faults.js'
 import { Fleet, statusOf } from './fleet.js'
 import { HealthTrial } from './health-trial.js'
 import { MajorityCheck } from './majority-check.js'
+import { KEY, Mistakes } from './mistakes.js'
 import { simulatedTarget } from '../sim-storage.js'
 import { BackupStore } from '../../../../src/backup/store/index.js'
 import { UnknownOutcomeError } from '../../../../src/errors.js'
 import type { Deployment, Step } from './deployment.js'
+import type { Routine } from './mistakes.js'
 import type { EverydayWorld } from '../everyday/everyday-world.js'
 import type { Story } from '../everyday/story.js'
 import type { SimNode } from '../sim-node.js'
@@ -36,7 +38,7 @@ export function storyOfDeployment (deployment: Deployment): Story {
 }
 
 /** Starts and stops nodes like a container platform. It knows nothing of Raft: it has only a readiness probe and a signal. */
-class Platform {
+class Platform implements Routine {
   private readonly fleet: Fleet
   private readonly majority: MajorityCheck
   private readonly health: HealthTrial
@@ -49,7 +51,7 @@ class Platform {
   constructor (private readonly world: EverydayWorld, private readonly deployment: Deployment) {
     const { faultMs } = deployment
     const fleet = this.fleet = new Fleet(world, (node, ms) => {
-      if (faultMs === undefined && ms > STOP_MS) world.fail('a stop ends in time', `${node.name} took ${Math.round(ms)} ms`)
+      if (faultMs === undefined && !this.fleet.hasSlowLinks && ms > STOP_MS) world.fail('a stop ends in time', `${node.name} took ${Math.round(ms)} ms`)
     })
     this.majority = new MajorityCheck(world, fleet, fewestOf(deployment))
     this.health = new HealthTrial(world, fleet)
@@ -57,16 +59,24 @@ class Platform {
   }
 
   async run (): Promise<void> {
-    const { world: { people }, deployment: { minVoters, backups, pace, steps }, fleet, faults, majority } = this
-    fleet.join = { minVoters, backups: backups === true ? BACKUPS : undefined }
+    const { world: { people }, deployment: { nodes, minVoters, backups, key, expects, pace, steps }, fleet, faults, majority } = this
+    fleet.join = {
+      minVoters, ...key === true ? KEY : {},
+      backups: backups === true ? BACKUPS : undefined,
+      bootstrap: expects === true ? { mode: 'expect', expect: Math.min(3, nodes) } : undefined,
+      // A member that is behind then needs many round trips.
+      limits: steps.some(({ what }) => what === 'rollback') ? { append: 1_024 } : undefined
+    }
     await this.launch(people.all)
-    // New nodes that are cut off from all old ones could found a group of their own.
-    if (faults !== undefined) fleet.join = { ...fleet.join, bootstrap: { mode: 'join' } }
+    // New nodes that find no sign of the old ones could found a group of their own.
+    if (faults?.hidesNodes === true) fleet.join = { ...fleet.join, bootstrap: { mode: 'join' } }
     majority.start()
     for (const step of steps) {
       people.note(JSON.stringify(step))
-      majority.isOn = faults === undefined && step.what !== 'trial'
-      if (step.what !== 'trial') faults?.start()
+      const isUsual = step.what !== 'trial' && !isMistake(step)
+      if (isMistake(step)) await this.settle()
+      majority.isOn = faults === undefined && (isUsual || step.what === 'wrong key')
+      if (isUsual) faults?.start()
       await this.take(step)
       if (this.rescued.length > 0) await this.settle()
       await people.sleep(pace.restMs)
@@ -139,13 +149,14 @@ class Platform {
         await this.health.run(step)
         await this.whenReady(fleet.nodes)
         break
+      default: await new Mistakes(this.world, fleet, this, this.deployment.pace).make(step)
     }
   }
 
   /** Without a key, a node believes only the members that it knows. So it can return only while one of those runs. */
   private takeSpares (count: number): SimNode[] {
     const { wanted } = this.fleet
-    const able = [...this.spare].filter(([, known]) => known.some(node => wanted.has(node))).map(([node]) => node).slice(0, count)
+    const able = [...this.spare].filter(([, known]) => this.deployment.key === true || known.some(node => wanted.has(node))).map(([node]) => node).slice(0, count)
     for (const node of able) this.spare.delete(node)
     return able
   }
@@ -170,8 +181,7 @@ class Platform {
     world.voters.onChange = onChange
   }
 
-  /** Starts known nodes and `count` new ones, and waits until their probes have passed. */
-  private async launch (known: readonly SimNode[], count = 0): Promise<void> {
+  async launch (known: readonly SimNode[], count = 0): Promise<void> {
     const fresh = Array.from({ length: count }, () => this.world.people.newcomer())
     await this.fleet.start([...known, ...fresh])
     for (const node of fresh) this.writeFirst(node)
@@ -193,7 +203,7 @@ class Platform {
     })
   }
 
-  private async signal (nodes: readonly SimNode[]): Promise<void> {
+  async signal (nodes: readonly SimNode[]): Promise<void> {
     const { gapMs } = this.deployment.pace
     for (const [i, node] of nodes.entries()) {
       if (i > 0 && gapMs > 0) await this.world.sleep(gapMs)
@@ -207,7 +217,7 @@ class Platform {
   }
 
   /** Waits until the probe of each node has passed once. */
-  private async whenReady (nodes: readonly SimNode[]): Promise<void> {
+  async whenReady (nodes: readonly SimNode[]): Promise<void> {
     const { world, fleet, faults } = this
     const since = world.scheduler.now
     const limit = faults === undefined ? PROBE_MS : STUCK_MS + 2 * PROBE_MS

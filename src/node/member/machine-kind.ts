@@ -1,0 +1,72 @@
+import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
+import { WrongMachineError } from '../../errors.js'
+import { ON_SKIPPED } from '../../machine/exactly-once.js'
+import { policyOf } from '../access/policy-edits.js'
+import { encodePolicy } from '../access/policy.js'
+import type { Timer } from '../../base/async/clock.js'
+import type { GroupHandle } from '../../engine/index.js'
+import type { StateMachine } from '../../machine/types.js'
+import type { Configuration } from '../../raft/types.js'
+import type { MachineKind } from '../access/policy.js'
+import type { NodeContext } from '../peers/node-context.js'
+
+/** Time between two warnings about skipped commands, in ms. The first one comes sooner, when a replay has mostly ended. */
+const WARNING = { firstMs: 250, nextMs: 60_000 }
+const MIGRATION = 'To change that, copy the state into a new namespace: see docs/guide/state-machines.md'
+
+/**
+ * Keeps a program's own state machine from running with `ExactlyOnce` in a group without it, or the other way round. Each of the two would
+ * misread the commands and snapshots of the other. The group's policy records which it has.
+ */
+export class MachineKindGuard {
+  readonly #kind: MachineKind
+  #isRecorded = false
+  #skipped = 0
+  #timer: Timer | undefined
+
+  constructor (private readonly namespace: string, machine: StateMachine, private readonly node: Pick<NodeContext, 'clock' | 'warn'>) {
+    this.#kind = machine.isExactlyOnce === true ? 'exactly-once' : 'plain'
+    if (ON_SKIPPED in machine) machine[ON_SKIPPED] = () => { this.#noteSkipped() }
+  }
+
+  /** @throws InvalidArgumentError if the group has the other kind */
+  readonly check = (configuration: Configuration): void => {
+    const { machine } = policyOf(configuration)
+    this.#isRecorded = machine !== undefined
+    if (machine === undefined || machine === this.#kind) return
+    const [group, own, remedy] = machine === 'plain' ? ['not wrapped', 'is', 'without'] : ['wrapped', 'is not', 'with']
+    throw new WrongMachineError(`The state machine of ${this.namespace} is ${group} in ExactlyOnce, and that of this node ${own}. ` +
+      `Nothing is lost: start this node ${remedy} the wrapper. ${MIGRATION}`)
+  }
+
+  /**
+   * Returns the policy with the record, if this member should add that as the leader. After skipped commands it does not, because the
+   * record would refuse the rollback that brings them back.
+   */
+  readonly record = (configuration: Configuration): string | undefined => {
+    const policy = policyOf(configuration)
+    const isDue = policy.machine === undefined && this.#skipped === 0 && commandSetOf(configuration) >= NEEDED_SETS.machineKind
+    return isDue ? encodePolicy({ ...policy, machine: this.#kind }) : undefined
+  }
+
+  isDueIn (group: GroupHandle): boolean { return !group.closed && this.record(group.status().configuration) !== undefined }
+
+  close (): void {
+    this.#timer?.cancel()
+    if (this.#timer !== undefined) this.#warn()
+  }
+
+  /** With the record, such a command is its sender's mistake, and the result says so. */
+  #noteSkipped (): void {
+    if (this.#isRecorded) return
+    const pauseMs = this.#skipped++ === 0 ? WARNING.firstMs : WARNING.nextMs
+    this.#timer ??= this.node.clock.setTimer(pauseMs, () => { this.#warn() })
+  }
+
+  #warn (): void {
+    this.#timer = undefined
+    this.node.warn(`ExactlyOnce has skipped ${this.#skipped} commands of ${this.namespace} that no session has sent. If its state ` +
+      'machine ran without the wrapper before, this node now has a wrong state. Stop the deploy, and start the node without the wrapper ' +
+      `before its next snapshot makes the loss final. ${MIGRATION}`, 'skipped')
+  }
+}
