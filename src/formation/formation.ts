@@ -298,7 +298,8 @@ export class Formation implements AsyncDisposable {
       if (isRefusal(error)) this.#noteRefusal(peer, error)
       this.#drive(core => {
         const now = this.ports.clock.now()
-        return isRefusal(error) ? core.refused(now, peer, question, mayHaveGroup(error) ? error.message : undefined) : core.failed(now, peer)
+        if (!isRefusal(error)) return core.failed(now, peer)
+        return core.refused(now, peer, question, mayHaveGroup(error) ? error.message : undefined)
       })
     }).finally(() => {
       this.#inflight.delete(peer)

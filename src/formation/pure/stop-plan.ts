@@ -49,7 +49,8 @@ function planWithAnyHeir (view: StopView): Plan | undefined {
   const withAtLeast = (count: number): MemberId[] => [...running, ...left.slice(0, Math.max(0, count - running.length))]
   const all = [...running, ...left]
   const smaller = withAtLeast(keepsMajority(all) ? Math.max(3, options.minVoters) : options.minVoters)
-  const shrinks = keepsMajority(all) ? left.length >= 2 && faultTolerance(smaller, runs) > faultTolerance(all, runs) : keepsMajority(smaller)
+  const isSafer = left.length >= 2 && faultTolerance(smaller, runs) > faultTolerance(all, runs)
+  const shrinks = keepsMajority(all) ? isSafer : keepsMajority(smaller)
   const after = shrinks ? smaller : all
   const changes = changesToVoters(voters, after)
   if (changes.length === 0) return undefined

@@ -360,7 +360,8 @@ export class Client extends KvHandle implements ClientApi {
       try {
         const read: Read<unknown> = (response, peer) => requireField(response.readiness, 'whether it is ready', peer)
         const limits = { signal, at, timeoutMs: Math.min(left, ms), onFailedAttempt }
-        await this.#requests.request('ready', { ready: { group: false, withoutSplit: WITHOUT_SPLIT in options || undefined } }, read, limits)
+        const ready = { group: false, withoutSplit: WITHOUT_SPLIT in options || undefined }
+        await this.#requests.request('ready', { ready }, read, limits)
         return
       } catch (error) {
         if (!(error instanceof UnavailableError || error instanceof NoLeaderError)) throw error
