@@ -7,20 +7,22 @@ import { dirname, isAbsolute, join, posix, relative, resolve } from 'node:path'
 import { rolldown } from 'rolldown'
 
 const OUTPUT = resolve('dist/src')
-const { exports, bin } = JSON.parse(readFileSync('package.json', 'utf8'))
+const { exports, imports, bin } = JSON.parse(readFileSync('package.json', 'utf8'))
 const entries = Object.values(exports).filter(target => typeof target === 'object')
+const programs = [...entries.map(entry => entry.default), ...Object.values(imports)]
 
 /** Bundles all entry points in one run, so that each module is in exactly one chunk. */
 async function bundleEntries () {
   const bundle = await rolldown({
-    input: Object.fromEntries(entries.map(entry => [relative(OUTPUT, entry.default).replace(/\.js$/, ''), entry.default])),
+    input: Object.fromEntries(programs.map(path => [relative(OUTPUT, path).replace(/\.js$/, ''), path])),
     platform: 'node',
     // Programs share classes and state with the dependencies, such as libp2p's errors and prom-client's registry.
     external: id => !id.startsWith('.') && !isAbsolute(id),
     plugins: [{
       name: 'refuse-urls',
       transform: {
-        filter: { id: /[\\/]dist[\\/]src[\\/]/, code: /import\.meta\.(url|dirname|filename)/ },
+        // `imports` of package.json resolve alike from every chunk.
+        filter: { id: /[\\/]dist[\\/]src[\\/]/, code: /import\.meta\.(url(?!\)\.resolve\('#)|dirname|filename)/ },
         handler (_code, id) { this.error(`${id} looks for a file beside it, but moves into a chunk. Embed the file in scripts/embed-files.js`) }
       }
     }]

@@ -49,8 +49,9 @@ export const layers = {
     uses: ['machine', 'engine', 'recipes', 'api', 'node', 'index.ts'],
     rooms: ['dashboard', '.', 'endpoints', 'gateway.ts', 'server.ts', 'index.ts']
   },
+  'spawn': { uses: ['crypto', 'recipes', 'api', 'node', 'gateway'] },
   'keyv': { uses: ['recipes'] },
-  'nestjs': { uses: ['recipes', 'node', 'index.ts'] },
+  'nestjs': { uses: ['recipes', 'node', 'index.ts', 'spawn'] },
   'node-cron': { uses: ['recipes'] },
   'testing': { uses: ['recipes', 'api', 'node'] },
   'cli': {

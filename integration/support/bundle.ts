@@ -1,5 +1,5 @@
 import { readdirSync } from 'node:fs'
-import { copyFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { build } from 'vite'
@@ -7,7 +7,7 @@ import { packageAlias } from './package-alias.js'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const output = join(root, 'dist/bundled')
-const folders = ['src/cli', 'examples', 'demo', 'bench', 'test/support', 'integration']
+const folders = ['src/cli', 'src/spawn', 'examples', 'demo', 'bench', 'test/support', 'integration']
 
 /**
  * Bundles all programs that the tests start, before the first test. A bundled program needs a quarter of the CPU time to start, because
@@ -40,6 +40,7 @@ export async function setup (): Promise<void> {
       rolldownOptions: { input: Object.fromEntries(programs.map(program => [program, join(root, `${program}.ts`)])), output: { entryFileNames: '[name].js' } }
     }
   })
-  // The CLI reads its version there.
-  await copyFile(join(root, 'package.json'), join(output, 'package.json'))
+  // The CLI reads its version there, and `spawnNode` the path of its child.
+  const manifest = await readFile(join(root, 'package.json'), 'utf8')
+  await writeFile(join(output, 'package.json'), manifest.replace('./dist/src/spawn/member-process.js', './src/spawn/member-process.js'))
 }

@@ -1,6 +1,7 @@
 import { InvalidArgumentError, TooLargeError } from '../errors.js'
 import { describe } from '../base/arguments.js'
-import { decodeKvCommand, TooManyItemsError } from '../machine/index.js'
+import { decodeKvCommand } from '../machine/kv/definitions/kv-command.js'
+import { TooManyItemsError } from '../machine/kv/commands/kv-bytes.js'
 import { numberedKey } from '../recipes/shared/names.js'
 import { needsTime, tellUses } from '../machine/kv/definitions/kv-command.js'
 import { operationOf } from '../machine/kv/definitions/operations.js'

@@ -1,5 +1,5 @@
 import { checkNumber, checkOptions, checkSize } from '../base/arguments.js'
-import { DEFAULT_MAX_FRAME_BYTES } from '../wire/index.js'
+import { DEFAULT_MAX_FRAME_BYTES } from '../wire/stream/frames.js'
 import type { NodeLimitOptions } from './api.js'
 import type { InNumbers } from '../base/values.js'
 

@@ -15,6 +15,9 @@ export type Secret = Uint8Array | string
 /** Keys to put into a {@link KeyRing}. `current` is the id of the key to seal with. Default: the first key. */
 export interface KeyRingInit { readonly keys: readonly Secret[], readonly current?: string | undefined }
 
+/** Key of an internal getter of an {@link EncryptionKey}, by which a child process gets the secret. */
+export const SECRET = Symbol('secret')
+
 const KEY_ID_BYTES = 8
 const MAX_KEYS = 16
 const NO_SALT = new Uint8Array(0)
@@ -36,6 +39,8 @@ export class EncryptionKey {
 
   /** The id as bytes. Each call returns a copy. */
   get idBytes (): Uint8Array { return copyOf(this.#idBytes) }
+
+  get [SECRET] (): Uint8Array { return copyOf(this.#secret) }
 
   /** Derives a key for one use in one context; see `deriveKey`. */
   derive (use: string, salt: Uint8Array, context: ReadonlyArray<string | Uint8Array> = []): Uint8Array {

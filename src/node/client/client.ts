@@ -10,6 +10,7 @@ import { GatheredReads } from '../handle/gathered-reads.js'
 import { GatheredWrites } from '../handle/gathered-writes.js'
 import { commandSetOf } from '../../base/command-set.js'
 import { KvHandle } from '../handle/handle.js'
+import { PIPE_END } from '../handle/pipe-end.js'
 import { checkLeave, encodeChanges, memberChanges, requestVote } from '../member/membership/member-changes.js'
 import { checkVerify, verificationOf } from '../protocol/verification.js'
 import { missingIn } from '../member/requests/when-ready.js'
@@ -38,6 +39,7 @@ import type {
 import type { QuotaOptions, QuotaStatus } from '../../api/quota.js'
 import type { BacklogContext } from '../handle/backlog.js'
 import type { AskOptions, HandleContext, ProposeOptions } from '../handle/handle.js'
+import type { PipeEnd } from '../handle/pipe-end.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { Answer, Freshness, Query, QueryType } from '../protocol/queries.js'
 import type { PolicyEdit } from '../access/policy-edits.js'
@@ -70,6 +72,7 @@ export class Client extends KvHandle implements ClientApi {
   readonly #requests: ClientRequests
   readonly #writes: GatheredWrites
   readonly #reads: GatheredReads
+  readonly #backlog: BacklogContext
   #madePolls: LongPolls | undefined
   /** Revision that the newest barrier has confirmed. No later read may come from an older state. */
   #barrierRevision = 0
@@ -83,7 +86,7 @@ export class Client extends KvHandle implements ClientApi {
     this.context = {
       self, clock, random, newId, log, work, signal, checkPeer: peer => { this.#chosen(peer) }, whyUnserved: () => routing.report()
     }
-    const backlog: BacklogContext = {
+    const backlog: BacklogContext = this.#backlog = {
       clock,
       work,
       namespace: this.namespace,
@@ -94,7 +97,8 @@ export class Client extends KvHandle implements ClientApi {
       isForming: () => this.#requests.isForming,
       whyUnserved: () => routing.report()
     }
-    this.#writes = new GatheredWrites({ ...backlog, send: (...write) => this.send(...write), onBundle: freeWhenWritten })
+    const send: Client['send'] = (what, command, kv, options) => this.send(what, command, kv, options)
+    this.#writes = new GatheredWrites({ ...backlog, send, onBundle: freeWhenWritten })
     this.#reads = new GatheredReads(backlog, (query, options) => this.#ask(query, options), options => this.#barrier(options))
   }
 
@@ -105,6 +109,11 @@ export class Client extends KvHandle implements ClientApi {
 
   get closed (): boolean { return this.#requests.signal.aborted }
   get deleted (): boolean { return this.#requests.isDeleted }
+
+  get [PIPE_END] (): PipeEnd {
+    const { signal, isForming } = this.#requests
+    return { ...this.#backlog, signal, starting: isForming ? 'forming' : undefined, send: this.#writes.passOn }
+  }
 
   /** Not longer than the client waits for a member that does not respond at all. */
   protected get pollMs (): number { return Math.min(MAX_POLL_MS, this.init.options.attemptMs) }

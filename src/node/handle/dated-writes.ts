@@ -1,5 +1,5 @@
 import { MembershipError } from '../../errors.js'
-import { decodeKvCommand, encodeKvCommand } from '../../machine/index.js'
+import { decodeKvCommand, encodeKvCommand } from '../../machine/kv/definitions/kv-command.js'
 import { isDatedPush, withDelays } from '../../machine/kv/definitions/dated-pushes.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { TxnCommand } from '../../machine/kv/commands/kv-types.js'

@@ -1,11 +1,11 @@
 import { unshared } from '../../base/bytes.js'
-import { copyCommands } from '../../wire/index.js'
+import { copyCommands } from '../../wire/command/single-use.js'
 import { Gatherer } from '../../base/async/gatherer.js'
-import { encodeBundle, MAX_BUNDLE_BYTES, MAX_BUNDLE_COMMANDS } from '../../machine/index.js'
+import { encodeBundle, MAX_BUNDLE_BYTES, MAX_BUNDLE_COMMANDS } from '../../machine/kv/commands/bundle.js'
 import { givenUpError, resultsIn, unreadableResult } from '../protocol/kv-results.js'
 import { withRefused } from '../protocol/refused-items.js'
 import { PendingCommand } from '../protocol/pending-write.js'
-import { loadOfCommand, loadOfMachineCommand } from '../protocol/write-load.js'
+import { loadOfCommand, loadOfMachineCommand, totalLoad } from '../protocol/write-load.js'
 import { Backlog } from './backlog.js'
 import { SingleRequests } from './single-requests.js'
 import type { BacklogContext } from './backlog.js'
@@ -19,7 +19,7 @@ interface Write { readonly what: string, readonly command: Uint8Array, readonly 
 
 export interface GatheredWritesInit extends BacklogContext {
   /** Sends a command, or a bundle of them. `kv`: it is one for the key-value store. */
-  readonly send: (what: string, command: Uint8Array, kv: boolean, options: ProposeOptions) => Promise<Proposed>
+  readonly send: (what: string, command: Uint8Array, kv: boolean, options: ProposeOptions, load: Load) => Promise<Proposed>
   /** Called with each new bundle before it is sent. */
   readonly onBundle?: (bundle: Uint8Array) => void
 }
@@ -58,8 +58,16 @@ export class GatheredWrites {
   /** `decoded`: the command, if the caller has decoded it already. */
   propose (what: string, command: Uint8Array, options: ProposeOptions = PLAIN, decoded?: KvCommand): Promise<Proposed> {
     this.init.engine?.noteCall()
+    return this.#gather(what, command, loadOfCommand(new PendingCommand(command, decoded)), options)
+  }
+
+  /** Sends what another handle has gathered. It may be a bundle, so it shares none. */
+  readonly passOn = (what: string, command: Uint8Array, load: Load, options: ProposeOptions): Promise<Proposed> => {
+    return this.#gather(what, command, load, { ...options, alone: true })
+  }
+
+  #gather (what: string, command: Uint8Array, load: Load, options: ProposeOptions): Promise<Proposed> {
     const { signal, timeoutMs, attemptMs, forward, peer, alone, last } = options
-    const load = loadOfCommand(new PendingCommand(command, decoded))
     const round = load.priority === 'cron' ? 'cron' : this.#round
     if (last === true) this.#round = `round ${++this.#alone}`
     const isPlain = timeoutMs === undefined && attemptMs === undefined && forward === undefined && peer === undefined
@@ -75,8 +83,9 @@ export class GatheredWrites {
   apply (command: Uint8Array, options: ProposeOptions = {}): Promise<Proposed> {
     this.init.engine?.noteCall()
     this.#machineCommands ??= new SingleRequests(this.init, WINDOW)
-    const send = (limits: ProposeOptions): Promise<Proposed> => this.init.send('apply', command, false, limits)
-    return this.#machineCommands.run(send, options, loadOfMachineCommand(command), command.byteLength)
+    const load = loadOfMachineCommand(command)
+    const send = (limits: ProposeOptions): Promise<Proposed> => this.init.send('apply', command, false, limits, load)
+    return this.#machineCommands.run(send, options, load, command.byteLength)
   }
 
   /** Lets later writes wait for those in flight. Call it when they will take a shorter path, on which they could overtake them. */
@@ -86,12 +95,12 @@ export class GatheredWrites {
   }
 
   async #send (writes: readonly Write[], options: ProposeOptions): Promise<ReadonlyArray<Proposed | Error>> {
-    const { what, command } = writes[0]
-    if (writes.length === 1) return [await this.init.send(what, unshared(command), true, options)]
+    const { what, command, load } = writes[0]
+    if (writes.length === 1) return [await this.init.send(what, unshared(command), true, options, load)]
     const name = writes.every(write => write.what === what) ? what : 'a write'
     const bundle = copyCommands(writes.map(({ command }) => command), encodeBundle)
     this.init.onBundle?.(bundle)
-    const { index, result, refused } = await this.init.send(name, bundle, true, options)
+    const { index, result, refused } = await this.init.send(name, bundle, true, options, totalLoad(writes, write => write.load))
     const all = withRefused(resultsIn(result).map((result): Proposed => ({ index, result })), refused)
     if (all.length !== writes.length) throw unreadableResult(`${all.length} results for ${writes.length} commands`)
     return all

@@ -1,6 +1,6 @@
 import { InvalidArgumentError, LeaseNotFoundError, ProtocolVersionError, UnavailableError } from '../../errors.js'
 import { copyOf } from '../../base/bytes.js'
-import { singleUse } from '../../wire/index.js'
+import { singleUse } from '../../wire/command/single-use.js'
 import { checkNumber, checkOptions, checkSignal, toBytes, warnOfMisplaced, withOwnBytes } from '../../base/arguments.js'
 import {
   spanAfter, checkHeld, checkLease, checkWrite, deletedBy, encode, PAGE, readTxn, resolveBarrier, resolveKeys, resolveRead, resolveScan,

@@ -1,7 +1,7 @@
 import { toString } from 'uint8arrays/to-string'
 import { ConflictError, InvalidArgumentError } from '../../errors.js'
 import { checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, describe, toBytes, viewBytes } from '../../base/arguments.js'
-import { encodeKvCommand } from '../../machine/index.js'
+import { encodeKvCommand } from '../../machine/kv/definitions/kv-command.js'
 import { MAX_KEY_TTL, MAX_LEASE_TTL, MAX_RANGE_DELETE, MIN_LEASE_TTL } from '../../machine/kv/commands/kv-types.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { checkList } from '../../base/list-limits.js'

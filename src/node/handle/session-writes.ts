@@ -1,6 +1,7 @@
 import { retry } from '../../base/async/backoff.js'
 import { BusyError, NotLeaderError, QuotaExceededError, SessionExpiredError, UnknownOutcomeError } from '../../errors.js'
-import { decodeKvResult, encodeKvCommand } from '../../machine/index.js'
+import { decodeKvResult } from '../../machine/kv/definitions/kv-result.js'
+import { encodeKvCommand } from '../../machine/kv/definitions/kv-command.js'
 import { MAX_SESSION_ANSWERS } from '../../machine/kv/commands/kv-types.js'
 import { isTransient } from '../../recipes/shared/waiting.js'
 import type { Failures } from '../../base/async/backoff.js'

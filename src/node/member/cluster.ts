@@ -17,6 +17,7 @@ import { LongPolls } from '../handle/long-polls.js'
 import { GatheredReads } from '../handle/gathered-reads.js'
 import { GatheredWrites } from '../handle/gathered-writes.js'
 import { KvHandle } from '../handle/handle.js'
+import { PIPE_END } from '../handle/pipe-end.js'
 import { ownAnswer } from '../local-kv/own-answer.js'
 import { readQuota, toSetQuota } from '../handle/quota.js'
 import { openSession } from '../handle/session.js'
@@ -45,6 +46,7 @@ import type {
 import type { QuotaOptions, QuotaStatus } from '../../api/quota.js'
 import type { BacklogContext } from '../handle/backlog.js'
 import type { AskOptions, HandleContext, ProposeOptions } from '../handle/handle.js'
+import type { PipeEnd } from '../handle/pipe-end.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { SessionInit } from '../handle/session.js'
 import type { RequestOptions } from '../protocol/leader-call.js'
@@ -116,6 +118,16 @@ export class Cluster extends KvHandle implements ClusterApi {
 
   get [CATCHING_UP] (): string | undefined { return this.host.catchingUp }
   get [SCHEDULED_BACKUPS] (): BackupSchedule | undefined { return this.host.backups }
+
+  get [PIPE_END] (): PipeEnd {
+    const { signal, isForming, isResuming } = this.#member
+    const starting = isForming ? 'forming' : isResuming && this.host.options.hasRequestTimeout !== true ? 'resuming' : undefined
+    const send: PipeEnd['send'] = async (...write) => {
+      if (this.#isStarting) await this.#whenStarted(write[3])
+      return await this.#writes.passOn(...write)
+    }
+    return { ...this.#backlogContext, signal, starting, send }
+  }
 
   /** Returns a scheduler for the cron jobs of the namespace. It runs while this member leads. */
   makeScheduler (presence: NodePresence): CronScheduler { return new CronScheduler(this.recipes, presence) }

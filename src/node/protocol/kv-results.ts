@@ -2,7 +2,8 @@ import {
   BusyError, InvalidArgumentError, InvalidValueError, LeaseNotFoundError, LockLostError, quotaExceeded, SessionExpiredError,
   TooLargeError, UnknownOutcomeError
 } from '../../errors.js'
-import { decodeBundle, decodeKvResult } from '../../machine/index.js'
+import { decodeBundle } from '../../machine/kv/commands/bundle.js'
+import { decodeKvResult } from '../../machine/kv/definitions/kv-result.js'
 import { MAX_RANGE_DELETE, MAX_TXN_RANGES } from '../../machine/kv/commands/kv-types.js'
 import type { RaftMeshError } from '../../errors.js'
 import type { KvAnswer, KvResult, RefusalReason } from '../../machine/kv/commands/kv-types.js'

@@ -1,5 +1,6 @@
 import { InvalidArgumentError } from '../../errors.js'
-import { decodeBundle, decodeKvCommand, encodeBundle, isBundle } from '../../machine/index.js'
+import { decodeBundle, encodeBundle, isBundle } from '../../machine/kv/commands/bundle.js'
+import { decodeKvCommand } from '../../machine/kv/definitions/kv-command.js'
 import { resultsIn, unreadableResult } from './kv-results.js'
 import { bothRefused, errorOf, partition, partitionInTurns } from './refused-items.js'
 import type { TimeSlice } from '../../base/async/time-slice.js'

@@ -1,5 +1,5 @@
 import { errorFromWire, InvalidArgumentError, NotAuthorizedError } from '../../errors.js'
-import { failureOf } from '../../wire/index.js'
+import { failureOf } from '../../wire/command/commands.js'
 import type { TimeSlice } from '../../base/async/time-slice.js'
 import type { Refused } from '../../wire/index.js'
 

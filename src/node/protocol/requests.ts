@@ -1,5 +1,5 @@
 import { UnavailableError, UnknownOutcomeError } from '../../errors.js'
-import { Consistency as WireConsistency } from '../../wire/index.js'
+import { Consistency as WireConsistency } from '../../wire/command/pb/command.js'
 import type { Consistency } from '../../api/api.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { RequestBody, Response } from '../../wire/index.js'

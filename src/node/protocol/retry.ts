@@ -4,7 +4,7 @@ import {
   NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotLeaderError, RaftMeshError, UnavailableError, UnknownNamespaceError,
   UnknownOutcomeError
 } from '../../errors.js'
-import { RequestLostError, UnreachableError } from '../../wire/index.js'
+import { RequestLostError, UnreachableError } from '../../wire/stream/errors.js'
 import type { Clock } from '../../base/async/clock.js'
 
 const RETRY = { minMs: 5, maxMs: 250 }

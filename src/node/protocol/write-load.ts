@@ -1,5 +1,6 @@
 import { hasPrefix } from '../../base/bytes.js'
-import { decodeKvCommand, isPlainWrite, MAX_RANGE_DELETE } from '../../machine/index.js'
+import { decodeKvCommand, isPlainWrite } from '../../machine/kv/definitions/kv-command.js'
+import { MAX_RANGE_DELETE } from '../../machine/kv/commands/kv-types.js'
 import { KvCommandError } from '../../machine/kv/definitions/kv-command.js'
 import { isPush } from '../../machine/kv/definitions/queue-commands.js'
 import { ROOT } from '../../recipes/cron/rows.js'

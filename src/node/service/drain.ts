@@ -1,18 +1,12 @@
-import { setTimeout as pause } from 'node:timers/promises'
-import { checkDuration } from '../../base/arguments.js'
-import { ClosedError } from '../../errors.js'
-import { isNeededByOthers } from './drain-together.js'
-import type { NodeContext } from '../peers/node-context.js'
-import type { Drained, DrainOptions } from '../../api/node.js'
+import { faultTolerance } from '../../raft/quorum.js'
+import { peerOf } from '../../wire/index.js'
+import { endWork, until } from './end-work.js'
+import type { Drained } from '../../api/node.js'
 import type { RunningWork } from '../../recipes/shared/running-work.js'
+import type { NodeContext } from '../peers/node-context.js'
 
-const GRACE_MS = 10_000
-/** Time that handlers and holders of locks get after their signals have aborted, in ms. */
-const WIND_DOWN_MS = 2_000
-const POLL_MS = 10
-
-/** @throws InvalidArgumentError */
-export const checkGrace = ({ grace }: DrainOptions): number => checkDuration(grace, GRACE_MS, 'grace', { min: 0, max: 24 * 3_600_000 })
+/** Time in which the signals of one shutdown reach all nodes, and their reports this one, in ms. */
+const TOGETHER_MS = 1_000
 
 /** Ends the work of a node, and waits for the nodes that drain at the same time: see `Raft.drain`. Never rejects. */
 export async function drain (work: RunningWork, graceMs: number, node: NodeContext | undefined): Promise<Drained> {
@@ -25,24 +19,25 @@ export async function drain (work: RunningWork, graceMs: number, node: NodeConte
   return drained
 }
 
-async function endWork (work: RunningWork, graceMs: number): Promise<Drained> {
-  const isIdle = (): boolean => work.workers + work.handlers === 0 && !work.places.some(({ isSection }) => isSection)
-  work.stopTaking()
-  const finished = await until(isIdle, graceMs)
-  work.isClosed = true
-  work.abortHandlers(new ClosedError(`The node shuts down, and its grace time of ${graceMs} ms is over`))
-  for (const place of work.places) place.warn()
-  await until(isIdle, WIND_DOWN_MS)
-  // A handler that ignores its signal may still work under any of the locks. They end after their ttl, as after a crash.
-  const abandoned = work.handlers
-  if (abandoned === 0) await Promise.all(work.places.map(async place => { await place.giveUp() }))
-  return { finished, abandoned }
-}
-
-/** Returns whether the condition has come true within `ms`. */
-async function until (condition: () => boolean, ms: number): Promise<boolean> {
-  const endsAt = performance.now() + ms
-  // Not with the system clock, whose timers do not keep the process alive.
-  do await pause(POLL_MS); while (!condition() && performance.now() < endsAt)
-  return condition()
+/**
+ * Returns whether a node that has drained should run on, because other nodes drain too, and need its vote to acknowledge their jobs and
+ * release their locks. `sinceMs`: time since its own drain began.
+ */
+function isNeededByOthers ({ self, engine, health }: Pick<NodeContext, 'self' | 'engine' | 'health'>, sinceMs: number): boolean {
+  if (engine === undefined || health === undefined) return false
+  const isEarly = sinceMs < TOGETHER_MS
+  // Two nodes could otherwise each count on the other.
+  if (isEarly && !health.hasToldAll) return true
+  const { draining } = health.facts
+  const mayWork = (peer: string): boolean => engine.network.isUp(peer) && (health.isWorking(peer) || (isEarly && !draining.has(peer)))
+  if (![...engine.neighbours].some(mayWork)) return false
+  const own = self.toString()
+  const runs = (peer: string): boolean => peer === own || engine.network.isUp(peer)
+  const stays = (peer: string): boolean => peer !== own && runs(peer) && (!draining.has(peer) || health.isWorking(peer))
+  return engine.groups().some(group => {
+    const { configuration: { voters, learners } } = group.status()
+    const peers = voters.map(peerOf)
+    return peers.includes(own) && faultTolerance(peers, runs) >= 0 && faultTolerance(peers, stays) < 0 &&
+      [...peers, ...learners.map(peerOf)].some(peer => peer !== own && mayWork(peer))
+  })
 }

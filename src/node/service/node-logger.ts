@@ -67,6 +67,9 @@ export class NodeLogger implements ComponentLogger {
     else this.#logger.emit(kind, escapeEntry(message))
   }
 
+  /** Writes a line that the logger of another process has made. */
+  pass (level: keyof Logger, line: string): void { this.#write(level, line) }
+
   #fail (namespace: string | undefined, { kind, source, message, error }: Failure): void {
     const text = (note: string): string => this.#line(namespace, `${escapeLine(message)}${note}: ${errorText(error)}`)
     if (this.#logger instanceof ProcessWarnings) this.#logger.emitLimited(kind, `${namespace} ${source}`, text)

@@ -1,0 +1,36 @@
+import { setTimeout as pause } from 'node:timers/promises'
+import { checkDuration } from '../../base/arguments.js'
+import { ClosedError } from '../../errors.js'
+import type { Drained, DrainOptions } from '../../api/node.js'
+import type { RunningWork } from '../../recipes/shared/running-work.js'
+
+const GRACE_MS = 10_000
+/** Time that handlers and holders of locks get after their signals have aborted, in ms. */
+const WIND_DOWN_MS = 2_000
+const POLL_MS = 10
+
+/** @throws InvalidArgumentError */
+export const checkGrace = ({ grace }: DrainOptions): number => checkDuration(grace, GRACE_MS, 'grace', { min: 0, max: 24 * 3_600_000 })
+
+/** Ends the handlers and locks of a process. Never rejects. */
+export async function endWork (work: RunningWork, graceMs: number): Promise<Drained> {
+  const isIdle = (): boolean => work.workers + work.handlers === 0 && !work.places.some(({ isSection }) => isSection)
+  work.stopTaking()
+  const finished = await until(isIdle, graceMs)
+  work.isClosed = true
+  work.abortHandlers(new ClosedError(`The node shuts down, and its grace time of ${graceMs} ms is over`))
+  for (const place of work.places) place.warn()
+  await until(isIdle, WIND_DOWN_MS)
+  // A handler that ignores its signal may still work under any of the locks. They end after their ttl, as after a crash.
+  const abandoned = work.handlers
+  if (abandoned === 0) await Promise.all(work.places.map(async place => { await place.giveUp() }))
+  return { finished, abandoned }
+}
+
+/** Returns whether the condition has come true within `ms`. */
+export async function until (condition: () => boolean, ms: number): Promise<boolean> {
+  const endsAt = performance.now() + ms
+  // Not with the system clock, whose timers do not keep the process alive.
+  do await pause(POLL_MS); while (!condition() && performance.now() < endsAt)
+  return condition()
+}

@@ -1,0 +1,161 @@
+import { setMaxListeners } from 'node:events'
+import { systemClock } from '../base/async/clock.js'
+import { whenAborted } from '../base/async/signals.js'
+import { KeyRing, SECRET } from '../crypto/key-ring.js'
+import { ClosedError, messageOf } from '../errors.js'
+import { givenUpError } from '../node/protocol/kv-results.js'
+import { pack, tagged, unpack } from './values.js'
+import type { Pipe } from './pipe.js'
+import type { PackOwn, Plain, UnpackOwn } from './values.js'
+
+export type Message =
+  /** A call with the id 0 gets no response. */
+  | readonly [type: 'call', id: number, method: string, args: unknown]
+  | readonly [type: 'done' | 'failed', id: number, value: unknown]
+  | readonly [type: 'abort', id: number, reason: string]
+  | readonly [type: 'ring', id: number, state: RingState | undefined]
+  | readonly [type: 'crash', id: 0, why: string]
+
+interface RingState { readonly keys: readonly Uint8Array[], readonly current: string }
+type Method = (...args: never[]) => unknown
+type Methods<T> = Record<keyof T, Method>
+type Arguments<F extends Method, P = Parameters<F>> = { [I in keyof P]: P[I] | Plain<P[I]> }
+type Result<F extends Method, R = Awaited<ReturnType<F>>> = R extends Plain<infer T> ? T : R
+
+/** The functions and key rings that a call has lent to the other side. Each entry ends one loan. */
+export type Loans = Array<() => void>
+
+interface Pending { readonly resolve: (value: never) => void, readonly reject: (error: unknown) => void, signal?: AbortSignal, end: Loans }
+
+/** Longest wait for the other side to say what has become of an aborted call, in ms. Its process may be frozen. */
+const ABORT_MS = 1_000
+/** Stands for the reason of a caller's signal, which stays on the caller's side. */
+class Aborted extends Error {}
+
+const stateOf = ({ keys, current }: KeyRing): RingState => ({ keys: keys.map(key => key[SECRET]), current: current.id })
+const packReason: PackOwn = value => value instanceof Aborted ? tagged('reason') : undefined
+
+/**
+ * Calls methods of the other process, and serves its calls. Both sides use it alike. An argument may contain one signal, and any number of
+ * functions and key rings. Calls begin in the order in which they were made.
+ */
+export class Calls<Theirs extends Methods<Theirs>> {
+  readonly #pending = new Map<number, Pending>()
+  readonly #running = new Map<number, AbortController>()
+  readonly #functions = new Map<number, Method>()
+  readonly #rings = new Map<number, KeyRing>()
+  #lastId = 0
+  #ended: Error | undefined
+
+  constructor (private readonly pipe: Pipe<Message>, private readonly served: object) {}
+
+  /** `loans` gets the functions and key rings of the arguments. Default: they are lent until the call has ended. */
+  call<K extends keyof Theirs & string> (method: K, args: Arguments<Theirs[K]>, loans?: Loans): Promise<Result<Theirs[K]>> {
+    return new Promise((resolve, reject) => {
+      if (this.#ended !== undefined) throw this.#ended
+      const id = ++this.#lastId
+      const pending: Pending = { resolve, reject, end: [] }
+      const packed = pack(args, value => this.#lend(value, pending, loans ?? pending.end))
+      this.#pending.set(id, pending)
+      this.pipe.send(['call', id, method, packed])
+      const { signal } = pending
+      if (signal !== undefined) pending.end.push(whenAborted(signal, () => { this.#abort(id, method, signal) }))
+    })
+  }
+
+  /** Calls a method that returns nothing, and does not fail. */
+  tell<K extends keyof Theirs & string> (method: K, ...args: Arguments<Theirs[K]>): void {
+    this.pipe.send(['call', 0, method, pack(args, packReason)])
+  }
+
+  /** Rejects all calls, because the other process is gone. */
+  end (error: Error): void {
+    this.#ended ??= error
+    for (const id of this.#pending.keys()) this.#take(id)?.reject(error)
+    for (const running of this.#running.values()) running.abort(error)
+  }
+
+  receive ([type, id, ...rest]: Message): void {
+    if (type === 'call') this.#serve(id, rest[0] as string, rest[1])
+    else if (type === 'abort') this.#running.get(id)?.abort(new Aborted(rest[0] as string))
+    else if (type === 'ring') this.#followRing(id, rest[0] as RingState | undefined)
+    else {
+      const pending = this.#take(id)
+      pending?.[type === 'done' ? 'resolve' : 'reject'](unpack(rest[0], () => pending.signal?.reason) as never)
+    }
+  }
+
+  #take (id: number): Pending | undefined {
+    const pending = this.#pending.get(id)
+    this.#pending.delete(id)
+    for (const end of pending?.end ?? []) end()
+    return pending
+  }
+
+  /** The other side ends the call, because only it knows whether a write was sent. */
+  #abort (id: number, method: string, signal: AbortSignal): void {
+    this.pipe.send(['abort', id, messageOf(signal.reason)])
+    const timer = systemClock.setTimer(ABORT_MS, () => {
+      this.#take(id)?.reject(method === 'ask' ? signal.reason : givenUpError('A call', signal.reason))
+    })
+    this.#pending.get(id)?.end.push(() => { timer.cancel() })
+  }
+
+  #lend (value: object, pending: Pending, loans: Loans): unknown {
+    if (value instanceof AbortSignal) return tagged('signal', (pending.signal = value).aborted ? messageOf(value.reason) : undefined)
+    if (typeof value !== 'function' && !(value instanceof KeyRing)) return undefined
+    const id = ++this.#lastId
+    if (value instanceof KeyRing) {
+      loans.push(value.onChange(() => { this.pipe.send(['ring', id, stateOf(value)]) }), () => { this.pipe.send(['ring', id, undefined]) })
+      return tagged('ring', [id, stateOf(value)])
+    }
+    this.#functions.set(id, value as Method)
+    loans.push(() => { this.#functions.delete(id) })
+    return tagged('function', id)
+  }
+
+  #borrow (callId: number): UnpackOwn {
+    return (kind, payload) => {
+      if (kind === 'function') return (...args: unknown[]) => this.#callBack(payload as number, args)
+      if (kind === 'ring') {
+        const [id, state] = payload as [number, RingState]
+        return this.#rings.set(id, new KeyRing(state)).get(id)
+      }
+      const running = new AbortController()
+      setMaxListeners(0, running.signal)
+      if (typeof payload === 'string') running.abort(new Aborted(payload))
+      return this.#running.set(callId, running).get(callId)?.signal
+    }
+  }
+
+  #callBack (id: number, args: unknown[]): Promise<unknown> {
+    const result = this.call(String(id) as never, args as never)
+    // Nobody awaits a function that only reports progress.
+    result.catch(() => {})
+    return result
+  }
+
+  /** One change of a ring adds a key, makes one the current one, or drops one. */
+  #followRing (id: number, state: RingState | undefined): void {
+    const ring = this.#rings.get(id)
+    if (state === undefined || ring === undefined) return void this.#rings.delete(id)
+    const wanted = new KeyRing(state)
+    for (const key of wanted.keys) if (ring.get(key.id) === undefined) ring.add(key[SECRET])
+    if (ring.current.id !== state.current) ring.use(state.current)
+    for (const key of ring.keys) if (wanted.get(key.id) === undefined) ring.drop(key.id)
+  }
+
+  #serve (id: number, name: string, args: unknown): void {
+    const run = (): unknown => {
+      const method = (this.served as Partial<Record<string, Method>>)[name] ?? this.#functions.get(Number(name))
+      if (method === undefined) throw new ClosedError('The call or the handle that has got this function has ended')
+      return Reflect.apply(method, name in this.served ? this.served : undefined, unpack(args, this.#borrow(id)) as unknown[])
+    }
+    if (id === 0) return void run()
+    const respond = (type: 'done' | 'failed') => (value: unknown): void => {
+      this.#running.delete(id)
+      this.pipe.send([type, id, pack(value, packReason)])
+    }
+    new Promise(resolve => { resolve(run()) }).then(respond('done'), respond('failed'))
+  }
+}

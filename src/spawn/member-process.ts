@@ -1,0 +1,24 @@
+/** The program of the child. It lives until the application closes the pipe, which the operating system does when that dies. */
+import '../base/polyfill.js'
+import { Socket } from 'node:net'
+import { inspect } from 'node:util'
+import { Pipe, PIPE_FD } from './pipe.js'
+import type { Message } from './calls.js'
+
+// Supervisors and file watchers signal all processes of a service, and the shutdown of the application still needs this one.
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR2']) process.on(signal, () => {})
+
+const socket = new Socket({ fd: PIPE_FD })
+const pipe = new Pipe<Message>(socket, true)
+// `process.exit` would wait for the threads of a disk that hangs.
+socket.on('close', () => { process.kill(process.pid, 'SIGKILL') })
+
+function crash (error: unknown): void {
+  pipe.send(['crash', 0, inspect(error)])
+  pipe.flush()
+  process.exit(1)
+}
+
+process.on('uncaughtException', crash)
+// Loaded last, because that takes long and may fail. The application waits for the first sign of life.
+import('./member-side.js').then(({ MemberSide }) => new MemberSide(pipe), crash)

@@ -1,0 +1,202 @@
+import { whenAborted } from '../base/async/signals.js'
+import { ClosedError } from '../errors.js'
+import { PIPE_END } from '../node/handle/pipe-end.js'
+import { createNode } from '../node/service/create-node.js'
+import { partsOf } from '../node/service/raft-service.js'
+import { counted } from '../recipes/shared/running-work.js'
+import { Calls } from './calls.js'
+import { Reporter } from './reporter.js'
+import { Plain } from './values.js'
+import type { Message } from './calls.js'
+import type { Pipe } from './pipe.js'
+import type { ApplicationSide, ClientReport, ClusterReport, HandleReport, NodeReport } from './protocol.js'
+import type { ClientOptions, ClusterEvents, CreateNodeOptions, JoinOptions, Raft, RaftNode, RaftNodeEvents } from '../api/api.js'
+import type { Logger } from '../api/logger.js'
+import type { AbortOptions } from '../base/async/signals.js'
+import type { LoadCounters } from '../base/load/work-queue.js'
+import type { HttpServer, HttpServerOptions } from '../gateway/index.js'
+import type { Client } from '../node/client/client.js'
+import type { AskOptions, ProposeOptions } from '../node/handle/handle.js'
+import type { Cluster } from '../node/member/cluster.js'
+import type { Proposed } from '../node/protocol/proposed.js'
+import type { Answer, Query, QueryType } from '../node/protocol/queries.js'
+import type { Load } from '../node/protocol/write-load.js'
+import type { PeerId } from '@libp2p/interface'
+
+const NODE_EVENTS = Object.keys({ bootstrap: true, failed: true, name: true } satisfies Record<keyof RaftNodeEvents, true>)
+const CLUSTER_EVENTS = Object.keys({
+  deleted: true, failed: true, formation: true, leader: true, members: true, split: true, state: true
+} satisfies Record<keyof ClusterEvents, true>)
+
+type Handle = Cluster | Client
+type Events = Pick<EventTarget, 'addEventListener'>
+
+/** What the application may call in its child: a node of `createNode`, and its handles by their numbers. */
+export class MemberSide {
+  readonly #reporter: Reporter
+  readonly #calls: Calls<ApplicationSide>
+  readonly #handles = new Map<number, Handle>()
+  readonly #servers = new Map<string, HttpServer>()
+  /** The handles that have served a call, so that the report which a first result changes was sent. */
+  readonly #used = new WeakSet<Handle>()
+  #node!: RaftNode
+  #report: NodeReport | undefined
+  #isStopping = false
+
+  constructor (pipe: Pipe<Message>) {
+    this.#calls = new Calls(pipe, this)
+    this.#reporter = new Reporter(this.#calls, pipe)
+    pipe.onMessage = message => { this.#calls.receive(message) }
+    process.on('warning', ({ message, name, code }: Error & { code?: string }) => { this.#reporter.warning(message, name, code) })
+  }
+
+  async start (options: CreateNodeOptions, hasLogger: boolean): Promise<{ peerId: PeerId }> {
+    const at = (level: keyof Logger) => (line: string): void => { this.#reporter.log(level, line) }
+    const logger = hasLogger ? { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') } : undefined
+    const node = this.#node = await createNode({ ...options, logger })
+    this.#reporter.add(0, () => this.#report = {
+      addresses: node.addresses(),
+      bootstrap: node.bootstrap(),
+      isReady: node.isReady(),
+      // A node that has stopped has none.
+      stats: this.#isStopping && this.#report !== undefined ? this.#report.stats : node.raft.stats()
+    })
+    this.#passEvents(0, node, NODE_EVENTS)
+    return { peerId: node.peerId }
+  }
+
+  async join (id: number, namespace: string, options: JoinOptions | undefined): Promise<Pick<Cluster, 'isEncrypted' | 'limits'> & {
+    requestMs: number
+  }> {
+    const cluster = await this.#node.join(namespace, options) as Cluster
+    this.#passEvents(id, cluster, CLUSTER_EVENTS)
+    // The event `deleted` follows the last change of the state.
+    cluster.addEventListener('state', ({ detail }) => { if (detail.state === 'closed') queueMicrotask(() => { this.#forget(id) }) })
+    this.#add(id, cluster, () => clusterReport(cluster))
+    this.#reporter.now(0)
+    return { isEncrypted: cluster.isEncrypted, limits: cluster.limits, requestMs: cluster[PIPE_END].requestMs }
+  }
+
+  /** With `principal`, it is a client of `clientFor`. */
+  client (id: number, namespace: string, options: ClientOptions | undefined, principal?: PeerId | string): void {
+    const { raft } = this.#node
+    const client = (principal === undefined ? raft.client(namespace, options) : raft.clientFor(principal, namespace)) as Client
+    this.#add(id, client, (): ClientReport => ({ ...handleReport(client), deleted: client.deleted, peers: client.peers() }))
+    whenAborted(client[PIPE_END].signal, () => { this.#forget(id) })
+  }
+
+  /** Calls any method of a handle, or else of the node or its service. */
+  async forward (id: number, method: string, args: unknown[]): Promise<unknown> {
+    const target: Handle | RaftNode | Raft = id !== 0 ? this.#handle(id) : method in this.#node ? this.#node : this.#node.raft
+    try {
+      return await Reflect.apply(Reflect.get(target, method) as () => unknown, target, args)
+    } finally {
+      this.#reporter.now(id)
+      this.#reporter.now(0)
+    }
+  }
+
+  async send (id: number, what: string, command: Uint8Array, load: Load, options: ProposeOptions): Promise<Plain<Proposed>> {
+    return await this.#serve(id, handle => handle[PIPE_END].send(what, command, load, options))
+  }
+
+  async ask (id: number, query: Query, options: AskOptions): Promise<Plain<Answer<QueryType>>> {
+    return await this.#serve(id, handle => handle.ask<QueryType>(query, options))
+  }
+
+  /** `take` resolves when the application wants the next piece. */
+  async backup (id: number, options: AbortOptions, take: (piece: Uint8Array) => Promise<void>): Promise<void> {
+    for await (const piece of this.#handle(id).backup(options)) await take(piece)
+  }
+
+  /** Adds the calls that wait in the application, or were refused there, to the figures of a handle. */
+  count (id: number, change: LoadCounters): void {
+    const counters = this.#handles.get(id)?.[PIPE_END].counters
+    if (counters === undefined) return
+    counters.waitingCalls += change.waitingCalls
+    counters.refusedCalls += change.refusedCalls
+  }
+
+  /** The node has no work of its own. It counts that of the application, which has ended when `whenEnded` resolves. */
+  async drain (grace: number, whenEnded: () => Promise<unknown>): Promise<void> {
+    const { raft } = this.#node
+    await Promise.all([counted(partsOf(raft).node.work, 'workers', whenEnded), raft.drain({ grace })])
+  }
+
+  async serveHttp (options: HttpServerOptions | undefined): Promise<string> {
+    const server = await (await import('../gateway/index.js')).serveHttp(this.#node, options)
+    this.#servers.set(server.url, server)
+    return server.url
+  }
+
+  async closeHttp (url: string): Promise<void> {
+    await this.#servers.get(url)?.close()
+    this.#servers.delete(url)
+  }
+
+  async stop (leave: boolean): Promise<void> {
+    this.#isStopping = true
+    await this.#node.stop({ leave })
+  }
+
+  async #serve<T> (id: number, call: (handle: Handle) => Promise<T>): Promise<Plain<T>> {
+    const handle = this.#handle(id)
+    let isRoutine = false
+    try {
+      const result = await call(handle)
+      isRoutine = this.#used.has(handle) && this.#report?.isReady === true
+      this.#used.add(handle)
+      return new Plain(result)
+    } finally {
+      // A report costs more than a call, and such a result changes only figures.
+      if (isRoutine) this.#reporter.soon(id)
+      else for (const each of [id, 0]) this.#reporter.now(each)
+    }
+  }
+
+  #handle (id: number): Handle {
+    const handle = this.#handles.get(id)
+    if (handle === undefined) throw new ClosedError('The handle is closed: join again, or create another client')
+    return handle
+  }
+
+  #add (id: number, handle: Handle, read: () => HandleReport): void {
+    const { signal } = handle[PIPE_END]
+    this.#handles.set(id, handle)
+    this.#reporter.add(id, read)
+    whenAborted(signal, () => {
+      this.#reporter.now(id)
+      this.#calls.tell('closing', id, signal.reason)
+    })
+  }
+
+  #forget (id: number): void {
+    this.#reporter.delete(id)
+    this.#handles.delete(id)
+    this.#calls.tell('closed', id)
+  }
+
+  #passEvents (id: number, source: object, types: readonly string[]): void {
+    for (const type of types) {
+      (source as Events).addEventListener(type, event => {
+        if (type === 'failed' || type === 'state' || type === 'leader') this.#reporter.soon(0)
+        this.#reporter.event(id, type, (event as CustomEvent).detail)
+      })
+    }
+  }
+}
+
+function handleReport (handle: Handle): HandleReport {
+  const { starting, whyUnserved } = handle[PIPE_END]
+  return { clusterId: handle.clusterId, starting, whyUnserved: whyUnserved() }
+}
+
+function clusterReport (cluster: Cluster): ClusterReport {
+  const { disk: _disk, ...stats } = cluster.stats()
+  const { backups } = stats
+  return {
+    ...handleReport(cluster),
+    state: cluster.state(), leader: cluster.leader(), members: cluster.members(), policy: cluster.policy(), localQuota: cluster.localQuota(),
+    stats: backups?.last === undefined ? stats : { ...stats, backups: { ...backups, last: { ...backups.last, ageMs: 0 } } }
+  }
+}

@@ -1,0 +1,39 @@
+import { PipedHandle } from './piped-handle.js'
+import type { ClientReport } from './protocol.js'
+import type { Client } from '../api/api.js'
+import type { AskOptions } from '../node/handle/handle.js'
+import type { PeerId } from '@libp2p/interface'
+
+/** The handle of a client that runs in the child. */
+export class PipedClient extends PipedHandle<Client, ClientReport> implements Client {
+  readonly addLearner = this.forward('addLearner')
+  readonly addVoter = this.forward('addVoter')
+  readonly apply = this.forward('apply')
+  readonly authorize = this.forward('authorize')
+  readonly cancelMerge = this.forward('cancelMerge')
+  readonly deauthorize = this.forward('deauthorize')
+  readonly demote = this.forward('demote')
+  readonly destroy = this.forward('destroy')
+  readonly exchangePeers = this.forward('exchangePeers')
+  readonly joinVoter = this.forward('joinVoter')
+  readonly leave = this.forward('leave')
+  readonly members = this.forward('members')
+  readonly policy = this.forward('policy')
+  readonly promote = this.forward('promote')
+  readonly quota = this.forward('quota')
+  readonly ready = this.forward('ready')
+  readonly removeServer = this.forward('removeServer')
+  readonly replace = this.forward('replace')
+  readonly setQuota = this.forward('setQuota')
+  readonly setRole = this.forward('setRole')
+  readonly stats = this.forward('stats')
+  readonly transferLeadership = this.forward('transferLeadership')
+  readonly verify = this.forward('verify')
+
+  get closed (): boolean { return this.known.closing.signal.aborted }
+  get deleted (): boolean { return this.known.report.deleted }
+
+  peers (): PeerId[] { return [...this.known.report.peers] }
+
+  protected barrierOptions ({ signal, peer }: AskOptions): AskOptions { return { signal, peer } }
+}

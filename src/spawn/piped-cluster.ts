@@ -1,0 +1,86 @@
+import { checkKey, checkKvCommand } from '../api/kv-limits.js'
+import { GuardedEmitter } from '../node/protocol/guarded-emitter.js'
+import { PipedHandle } from './piped-handle.js'
+import type { HandleState, PipedHandleInit } from './piped-handle.js'
+import type { ClusterReport } from './protocol.js'
+import type { Cluster, ClusterEvents, ClusterState, ClusterStats, DiskStats, GroupPolicy, Member, QuotaStatus } from '../api/api.js'
+import type { AskOptions, ProposeOptions } from '../node/handle/handle.js'
+import type { Proposed } from '../node/protocol/proposed.js'
+import type { Answer, Query, QueryType } from '../node/protocol/queries.js'
+import type { PeerId } from '@libp2p/interface'
+
+export interface PipedClusterInit extends PipedHandleInit, Pick<Cluster, 'isEncrypted' | 'limits'> {
+  readonly disk: () => DiskStats | undefined
+}
+
+/** The handle of a member that runs in the child. Methods that return at once answer from the last report. */
+export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements Cluster {
+  readonly isEncrypted: boolean
+  readonly #events = new GuardedEmitter<ClusterEvents>(this.context.log)
+
+  constructor (private readonly joined: PipedClusterInit, known: HandleState<ClusterReport>) {
+    super({ ...joined, maxOperations: joined.limits.batch }, known)
+    this.isEncrypted = joined.isEncrypted
+  }
+
+  readonly addEventListener: Cluster['addEventListener'] = this.#events.addEventListener.bind(this.#events)
+  readonly removeEventListener: Cluster['removeEventListener'] = this.#events.removeEventListener.bind(this.#events)
+  readonly listenerCount = this.#events.listenerCount.bind(this.#events)
+  readonly dispatchEvent: Cluster['dispatchEvent'] = this.#events.dispatchEvent.bind(this.#events)
+  readonly safeDispatchEvent: Cluster['safeDispatchEvent'] = this.#events.safeDispatchEvent.bind(this.#events)
+
+  readonly addLearner = this.forward('addLearner')
+  readonly addVoter = this.forward('addVoter')
+  readonly apply = this.forward('apply')
+  readonly authorize = this.forward('authorize')
+  readonly cancelMerge = this.forward('cancelMerge')
+  readonly deauthorize = this.forward('deauthorize')
+  readonly demote = this.forward('demote')
+  readonly destroy = this.forward('destroy')
+  readonly dropSetAside = this.forward('dropSetAside')
+  readonly joinVoter = this.forward('joinVoter')
+  readonly leave = this.forward('leave')
+  readonly promote = this.forward('promote')
+  readonly quota = this.forward('quota')
+  readonly ready = this.forward('ready')
+  readonly removeServer = this.forward('removeServer')
+  readonly replace = this.forward('replace')
+  readonly setQuota = this.forward('setQuota')
+  readonly setRole = this.forward('setRole')
+  readonly transferLeadership = this.forward('transferLeadership')
+  readonly verify = this.forward('verify')
+  readonly waitForLeader = this.forward('waitForLeader')
+
+  get limits (): Cluster['limits'] { return { ...this.joined.limits } }
+
+  isLeader (): boolean { return this.state() === 'leader' }
+  leader (): PeerId | undefined { return this.known.report.leader }
+  state (): ClusterState { return this.known.report.state }
+  members (): Member[] { return this.known.report.members.map(member => ({ ...member, addresses: [...member.addresses] })) }
+  policy (): GroupPolicy { return structuredClone(this.known.report.policy) }
+  localQuota (): QuotaStatus { return structuredClone(this.known.report.localQuota) }
+
+  stats (): ClusterStats {
+    const [stats, disk] = [{ ...structuredClone(this.known.report.stats), state: this.state() }, this.joined.disk()]
+    const last = stats.backups?.last
+    if (last !== undefined) Object.assign(last, { ageMs: Math.max(0, Date.now() - last.at) })
+    return disk === undefined ? stats : { ...stats, disk }
+  }
+
+  /** The child gets commands in bundles, so their limits are checked here. */
+  override propose (what: string, command: Uint8Array, options?: ProposeOptions): Promise<Proposed> {
+    try {
+      checkKvCommand(command, this.joined.limits)
+    } catch (error) {
+      return Promise.reject(error)
+    }
+    return super.propose(what, command, options)
+  }
+
+  override async ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
+    if ('key' in query) checkKey(query.key, this.joined.limits)
+    return await super.ask(query, options)
+  }
+
+  protected barrierOptions ({ signal }: AskOptions): AskOptions { return { signal } }
+}

@@ -1,0 +1,160 @@
+import { randomBytes } from 'node:crypto'
+import { setMaxListeners } from 'node:events'
+import { PassThrough } from 'node:stream'
+import { warnOfIgnored } from '../base/arguments.js'
+import { systemClock } from '../base/async/clock.js'
+import { LinkedSignal } from '../base/async/signals.js'
+import { asError } from '../errors.js'
+import { GatheredReads } from '../node/handle/gathered-reads.js'
+import { GatheredWrites } from '../node/handle/gathered-writes.js'
+import { KvHandle } from '../node/handle/handle.js'
+import { LongPolls } from '../node/handle/long-polls.js'
+import { openSession } from '../node/handle/session.js'
+import { Plain } from './values.js'
+import type { Calls, Loans } from './calls.js'
+import type { MemberSide } from './member-side.js'
+import type { HandleReport } from './protocol.js'
+import type { Session, SessionOptions } from '../api/api.js'
+import type { AbortOptions } from '../base/async/signals.js'
+import type { LoadCounters } from '../base/load/work-queue.js'
+import type { BacklogContext } from '../node/handle/backlog.js'
+import type { AskOptions, HandleContext, ProposeOptions } from '../node/handle/handle.js'
+import type { Proposed } from '../node/protocol/proposed.js'
+import type { Answer, Query, QueryType } from '../node/protocol/queries.js'
+
+export interface PipedHandleInit extends Pick<HandleContext, 'self' | 'work' | 'log' | 'maxOperations' | 'checkPeer'> {
+  readonly id: number
+  readonly namespace: string
+  readonly calls: Calls<MemberSide>
+  readonly pollMs: number
+  readonly requestMs: number
+  /** How long a session waits for one peer, in ms. */
+  readonly attemptMs: number
+}
+
+/** What the node knows of a handle, from before the handle exists. */
+export class HandleState<Report extends HandleReport> {
+  readonly closing = new AbortController()
+  readonly loans: Loans = []
+  readonly counters: LoadCounters = { waitingCalls: 0, refusedCalls: 0 }
+  /** The part of `counters` that the child has been told. */
+  readonly told: LoadCounters = { ...this.counters }
+  /** Whether the child has forgotten the handle, or is gone. */
+  isClosed = false
+
+  constructor (readonly report: Report) { setMaxListeners(0, this.closing.signal) }
+}
+
+type AsyncMethod<Api> = { [K in keyof Api]: Api[K] extends (...args: never[]) => Promise<unknown> ? K : never }[keyof Api] & string
+
+/**
+ * A handle whose group is served by the child. Calls are gathered and held back here, as in any handle, so the pipe carries only as much
+ * work as the group takes, and a renewal is never far behind. Recipes run on top of it, in the application.
+ */
+export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHandle {
+  readonly namespace: string
+  protected readonly context: HandleContext
+  protected readonly pollMs: number
+  readonly #writes: GatheredWrites
+  readonly #reads: GatheredReads
+  readonly #polls: LongPolls
+
+  constructor (private readonly init: PipedHandleInit, protected readonly known: HandleState<Report>) {
+    super()
+    const { id, namespace, calls, pollMs, requestMs, self, work, log, maxOperations, checkPeer } = init
+    const { report, counters, closing: { signal } } = known
+    const shared = { namespace, work, clock: systemClock, whyUnserved: () => report.whyUnserved }
+    this.namespace = namespace
+    this.pollMs = pollMs
+    this.context = { ...shared, self, log, maxOperations, checkPeer, signal, random: Math.random, newId: () => randomBytes(8).toString('hex') }
+    const backlog: BacklogContext = {
+      ...shared, requestMs, counters, isClosed: () => signal.aborted, isForming: () => report.starting !== undefined
+    }
+    const ask = async <K extends QueryType>(query: Query<K>, { progress: _progress, ...options }: AskOptions = {}): Promise<Answer<K>> => {
+      signal.throwIfAborted()
+      return await calls.call('ask', [id, new Plain(query as Query), options]) as Answer<K>
+    }
+    this.#writes = new GatheredWrites({
+      ...backlog,
+      send: async (what, command, _kv, options, load) => {
+        signal.throwIfAborted()
+        return await calls.call('send', [id, what, new Plain(command), new Plain(load), options])
+      }
+    })
+    this.#reads = new GatheredReads(backlog, ask, async options => await this.call('barrier', [this.barrierOptions(options)]) as number)
+    this.#polls = new LongPolls({ ...this.context, namespace, pollMs, send: ask })
+  }
+
+  get clusterId (): string | undefined { return this.known.report.clusterId }
+
+  propose (what: string, command: Uint8Array, options?: ProposeOptions): Promise<Proposed> {
+    const { known: { report, closing: { signal } }, init: { requestMs } } = this
+    if (signal.aborted) return Promise.reject(signal.reason)
+    const isLimited = options?.isLimited === true && report.starting === 'resuming'
+    return this.#writes.propose(what, command, isLimited ? { timeoutMs: requestMs, ...options } : options)
+  }
+
+  async ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
+    this.context.signal.throwIfAborted()
+    return await ('waitMs' in query && query.waitMs > 0 ? this.#polls : this.#reads).ask(query, options)
+  }
+
+  async barrier (options?: AskOptions): Promise<number> {
+    warnOfIgnored(options, 'barrier', Object.keys(this.barrierOptions({})))
+    this.context.signal.throwIfAborted()
+    return await this.#reads.barrier(this.barrierOptions(options ?? {}))
+  }
+
+  async latestRevision (options?: AbortOptions): Promise<number> { return await this.call('latestRevision', [options]) as number }
+  async commandSet (options?: AbortOptions): Promise<number> { return await this.call('commandSet', [options]) as number }
+
+  async session (options?: SessionOptions): Promise<Session> {
+    const { pollMs, requestMs, attemptMs } = this.init
+    const send = async (...write: Parameters<KvHandle['propose']>): Promise<Proposed> => await this.propose(...write)
+    return await openSession({ handle: this, context: this.context, pollMs, requestMs, attemptMs, send }, options)
+  }
+
+  backup (options?: AbortOptions): AsyncIterable<Uint8Array> {
+    warnOfIgnored(options, 'backup')
+    return this.#pieces(options?.signal)
+  }
+
+  async close (options?: AbortOptions): Promise<void> {
+    if (this.known.isClosed) return
+    // The child may have forgotten the handle while this call was on its way.
+    await this.call('close', options === undefined ? [] : [options]).catch((error: unknown) => { if (!this.known.isClosed) throw error })
+  }
+
+  async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
+
+  /** Returns the options that `barrier` of this kind of handle takes. */
+  protected abstract barrierOptions (options: AskOptions): AskOptions
+
+  /** Returns a method that the handle in the child carries out. */
+  protected forward<K extends AsyncMethod<Api>> (method: K): Api[K] {
+    return (async (...args: unknown[]) => await this.call(method, args)) as Api[K]
+  }
+
+  private async call (method: string, args: unknown[]): Promise<unknown> {
+    if (this.known.isClosed) throw this.context.signal.reason
+    return await this.init.calls.call('forward', [this.init.id, method, args])
+  }
+
+  async * #pieces (caller: AbortSignal | undefined): AsyncGenerator<Uint8Array> {
+    this.context.signal.throwIfAborted()
+    const [pieces, left] = [new PassThrough({ objectMode: true, highWaterMark: 1 }), new AbortController()]
+    using either = new LinkedSignal([caller, left.signal])
+    const take = async (piece: Uint8Array): Promise<void> => {
+      await new Promise((resolve, reject) => {
+        pieces.once('close', reject).write(piece, () => { resolve(pieces.off('close', reject)) })
+      })
+    }
+    this.init.calls.call('backup', [this.init.id, { signal: either.signal }, take])
+      .then(() => pieces.end(), (error: unknown) => pieces.destroy(asError(error)))
+    try {
+      yield * pieces
+    } finally {
+      left.abort()
+    }
+  }
+}

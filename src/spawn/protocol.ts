@@ -1,0 +1,36 @@
+import type { Client, Cluster, NodeStats, RaftNode } from '../api/api.js'
+import type { Logger } from '../api/logger.js'
+import type { Starting } from '../node/handle/pipe-end.js'
+
+/** The child tells of changes after this time at the latest, in ms, unless it has thousands of handles. */
+export const REPORT_MS = 250
+/** A child that has nothing to tell still gives a sign of life after this time, in ms. */
+export const HEARTBEAT_MS = 1_000
+
+/** What the methods of these names return. */
+type Results<T, K extends keyof T> = { readonly [P in K]: T[P] extends () => infer R ? R : T[P] }
+
+export interface NodeReport extends Results<RaftNode, 'addresses' | 'bootstrap' | 'isReady'> { readonly stats: NodeStats }
+
+export interface HandleReport {
+  readonly clusterId: string | undefined
+  readonly starting: Starting | undefined
+  readonly whyUnserved: string
+}
+
+/** `stats` lacks what changes while a namespace is idle: the disk of the node, and the age of the last backup. */
+export type ClusterReport = HandleReport & Results<Cluster, 'state' | 'leader' | 'members' | 'policy' | 'localQuota' | 'stats'>
+export type ClientReport = HandleReport & Results<Client, 'deleted' | 'peers'>
+
+/** What the child tells the application. Handles have numbers, and 0 stands for the node. */
+export interface ApplicationSide {
+  /** Has the fields that have changed. */
+  report: (handle: number, changes: object) => void
+  event: (handle: number, type: string, detail: unknown) => void
+  /** The handle takes no more calls. */
+  closing: (handle: number, reason: unknown) => void
+  /** The child has forgotten the handle. */
+  closed: (handle: number) => void
+  log: (level: keyof Logger, line: string) => void
+  warning: (message: string, type: string, code: string | undefined) => void
+}

@@ -1,0 +1,73 @@
+import { privateKeyFromProtobuf, privateKeyToProtobuf } from '@libp2p/crypto/keys'
+import { isPeerId, isPrivateKey } from '@libp2p/interface'
+import { peerIdFromString } from '@libp2p/peer-id'
+import { isMultiaddr, multiaddr } from '@multiformats/multiaddr'
+import { copyOf } from '../base/bytes.js'
+import * as errors from '../errors.js'
+import * as retries from '../node/protocol/retry.js'
+
+/** A value that the structured clone keeps as it is, and that nobody changes any more. It is neither searched nor copied. */
+export class Plain<T> { constructor (readonly value: T) {} }
+
+/** Stands for a value that cannot be cloned. It is a Map, which nothing else in a packed value is. */
+export const tagged = (kind: string, payload?: unknown): Map<string, unknown> => new Map([[kind, payload]])
+
+/** Packs or unpacks the values whose meaning depends on a call. Returns undefined for all others. */
+export type PackOwn = (value: object) => unknown
+export type UnpackOwn = (kind: string, payload: unknown) => unknown
+
+/** Deeper values are left out. Only a cycle is that deep. */
+const MAX_DEPTH = 12
+
+/** The classes that errors keep. An error of another class gets the nearest one that it extends. */
+const ERROR_CLASSES = [Error, TypeError, RangeError, ...Object.values({ ...errors, ...retries })]
+  .flatMap(value => typeof value === 'function' && (value === Error || value.prototype instanceof Error) ? [value.prototype as Error] : [])
+
+interface PackedError { readonly kind: number, readonly message: string, readonly stack?: string, cause?: unknown, readonly fields: object }
+
+/** Returns a copy of a value that the structured clone can carry. */
+export function pack (value: unknown, own: PackOwn, depth = 0): unknown {
+  if (typeof value === 'symbol') return String(value)
+  if (value === null || (typeof value !== 'object' && typeof value !== 'function')) return value
+  if (value instanceof Plain) return tagged('plain', value.value)
+  if (value instanceof Uint8Array) return copyOf(value)
+  const special = own(value)
+  if (special !== undefined || typeof value === 'function' || depth > MAX_DEPTH) return special
+  const inner = (item: unknown): unknown => pack(item, own, depth + 1)
+  if (Array.isArray(value)) return value.map(inner)
+  if (value instanceof Error) return tagged('error', packError(value, inner))
+  if (isPeerId(value)) return tagged('peer', value.toString())
+  if (isMultiaddr(value)) return tagged('address', value.toString())
+  if (isPrivateKey(value)) return tagged('key', privateKeyToProtobuf(value))
+  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, inner(item)]))
+}
+
+export function unpack (value: unknown, own: UnpackOwn): unknown {
+  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value
+  if (Array.isArray(value)) return value.map(item => unpack(item, own))
+  if (!(value instanceof Map)) return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, unpack(item, own)]))
+  const [[kind, payload]] = value as Map<string, unknown>
+  switch (kind) {
+    case 'plain': return payload
+    case 'error': return unpackError(payload as PackedError, own)
+    case 'peer': return peerIdFromString(payload as string)
+    case 'address': return multiaddr(payload as string)
+    case 'key': return privateKeyFromProtobuf(payload as Uint8Array)
+    default: return own(kind, payload)
+  }
+}
+
+function packError (error: Error, inner: (item: unknown) => unknown): PackedError {
+  let known = Object.getPrototypeOf(error) as Error
+  while (!ERROR_CLASSES.includes(known)) known = Object.getPrototypeOf(known) as Error
+  // Errors of libraries may refer to sockets and the like.
+  const fields = Object.entries(error).filter(([, item]) => ['string', 'number', 'boolean'].includes(typeof item))
+  const { name, message, stack, cause } = error
+  const packed = { kind: ERROR_CLASSES.indexOf(known), message, stack, fields: { name, ...Object.fromEntries(fields) } }
+  return cause === undefined ? packed : { ...packed, cause: inner(cause) }
+}
+
+function unpackError ({ kind, message, stack, cause, fields }: PackedError, own: UnpackOwn): Error {
+  const error = new Error(message, cause === undefined ? undefined : { cause: unpack(cause, own) })
+  return Object.assign(Object.setPrototypeOf(error, ERROR_CLASSES[kind]) as Error, fields, { stack })
+}
