@@ -12,8 +12,13 @@ const RISKS = [
   'upgrade-set-7.test.ts'
 ].map(file => `integration/long/${file}`)
 
-const missing = RISKS.find(file => !existsSync(new URL(file, import.meta.url)))
-if (missing !== undefined) throw new Error(`${missing} does not exist: correct RISKS in vitest.config.ts`)
+/** The tests that run a second time, with `spawnNode` in the place of `createNode`. */
+const SPAWNED = [
+  ...['call-options', 'destroy', 'import-export', 'json', 'kv', 'leases', 'locks', 'queues', 'quota', 'requests', 'ttl', 'values'].map(name => `api/${name}`)
+].map(name => `integration/${name}.test.ts`)
+
+const missing = [...RISKS, ...SPAWNED].find(file => !existsSync(new URL(file, import.meta.url)))
+if (missing !== undefined) throw new Error(`${missing} does not exist: correct its list in vitest.config.ts`)
 
 const slow = { alias, globalSetup: 'integration/support/bundle.ts', maxWorkers: 1, testTimeout: 30 * 60_000, hookTimeout: 120_000 }
 
@@ -50,6 +55,9 @@ export default defineConfig({
       },
       {
         test: { ...slow, name: 'risks', include: RISKS }
+      },
+      {
+        test: { ...slow, name: 'spawned', include: SPAWNED, setupFiles: 'integration/support/spawn-instead.ts', testTimeout: 180_000, maxWorkers: 2 }
       }
     ]
   }

@@ -1,6 +1,7 @@
 declare module 'raftmesh' {
   const ANNOUNCE_STOP: any;
   const ON_SKIPPED: any;
+  const SECRET: any;
   import type { AddressManager } from '@libp2p/interface-internal';
   import type { ComponentLogger } from '@libp2p/interface';
   import type { ConnectionManager } from '@libp2p/interface-internal';
@@ -292,6 +293,7 @@ declare module 'raftmesh' {
     readonly lacksOnlySpace?: boolean | undefined;
     readonly relayed?: readonly RelayedLink[] | undefined;
     readonly diskStalled?: boolean | undefined;
+    readonly late?: Lateness | undefined;
     readonly unreachable?: readonly string[] | undefined;
     readonly missingPath?: string | undefined;
     readonly needsDecision?: string | undefined;
@@ -581,6 +583,7 @@ declare module 'raftmesh' {
   class EncryptionKey {
     readonly id: string;
     get idBytes(): Uint8Array;
+    get [SECRET](): Uint8Array;
     derive(use: string, salt: Uint8Array, context?: ReadonlyArray<string | Uint8Array>): Uint8Array;
   }
   export type { EncryptionKey };
@@ -1007,9 +1010,17 @@ declare module 'raftmesh' {
     after?: Key | undefined;
     limit?: number | undefined;
   }
+  export type LateCause = 'event-loop' | 'thread-pool' | 'disk';
   export interface LatencyStats {
     readonly counts: readonly number[];
     readonly sum: number;
+  }
+  export interface Lateness {
+    readonly cause: LateCause;
+    readonly advice: string;
+    readonly eventLoopMs: number;
+    readonly threadPoolMs: number;
+    readonly diskMs: number;
   }
   export interface Leader {
     readonly value: Uint8Array;
@@ -1252,6 +1263,7 @@ declare module 'raftmesh' {
     readonly links: LinkStats;
     readonly disk?: DiskStats | undefined;
     readonly diskStalled?: boolean | undefined;
+    readonly late?: Lateness | undefined;
     readonly relay?: RelayStats | undefined;
     readonly used: {
       readonly partialBytes: number;
@@ -2304,6 +2316,7 @@ declare module 'raftmesh/nestjs' {
   export interface RaftmeshModuleOptions extends DrainOptions, Pick<StopOptions, 'leave'> {
     namespace: string;
     node: CreateNodeOptions;
+    spawn?: boolean | undefined;
     join?: JoinOptions | undefined;
     client?: ClientOptions | undefined;
     workers?: boolean | undefined;
@@ -2320,6 +2333,122 @@ declare module 'raftmesh/node-cron' {
   export interface RaftmeshCoordinatorOptions {
     readonly prefix?: string | undefined;
   }
+}
+
+declare module 'raftmesh/spawn' {
+  import type { TypedEventTarget } from '@libp2p/interface';
+  import { BackupError } from 'raftmesh';
+  import { BackupStoreError } from 'raftmesh';
+  import { BootstrapError } from 'raftmesh';
+  import { BusyError } from 'raftmesh';
+  import { ClosedError } from 'raftmesh';
+  import { Cluster } from 'raftmesh';
+  import { CompactedError } from 'raftmesh';
+  import { ConflictError } from 'raftmesh';
+  import { CreateNodeOptions } from 'raftmesh';
+  import { DiskFullError } from 'raftmesh';
+  import { EncryptionKeyError } from 'raftmesh';
+  import { FinalError } from 'raftmesh';
+  import { ForeignClusterError } from 'raftmesh';
+  import { FormationError } from 'raftmesh';
+  import { GroupFailedError } from 'raftmesh';
+  import { HttpServer } from 'raftmesh/gateway';
+  import { HttpServerOptions } from 'raftmesh/gateway';
+  import { InvalidArgumentError } from 'raftmesh';
+  import { InvalidNamespaceError } from 'raftmesh';
+  import { InvalidValueError } from 'raftmesh';
+  import { JoinOptions } from 'raftmesh';
+  import { KeyRing } from 'raftmesh';
+  import { LeaseLostError } from 'raftmesh';
+  import { LeaseNotFoundError } from 'raftmesh';
+  import { LockLostError } from 'raftmesh';
+  import { MalformedFrameError } from 'raftmesh';
+  import { MembershipError } from 'raftmesh';
+  import { NamespaceDeletedError } from 'raftmesh';
+  import { NoLeaderError } from 'raftmesh';
+  import { NoResultError } from 'raftmesh';
+  import { NotAuthorizedError } from 'raftmesh';
+  import { NotFoundError } from 'raftmesh';
+  import { NotLeaderError } from 'raftmesh';
+  import { ProtocolVersionError } from 'raftmesh';
+  import { QuotaExceededError } from 'raftmesh';
+  import { Raft } from 'raftmesh';
+  import { RaftMeshError } from 'raftmesh';
+  import { RaftNode } from 'raftmesh';
+  import { RaftNodeEvents } from 'raftmesh';
+  import { RemovedError } from 'raftmesh';
+  import { SessionExpiredError } from 'raftmesh';
+  import { StoreCorruptError } from 'raftmesh';
+  import { StoreIOError } from 'raftmesh';
+  import { StoreIdentityError } from 'raftmesh';
+  import { StoreInUseError } from 'raftmesh';
+  import { StorePermissionError } from 'raftmesh';
+  import { StorePoisonedError } from 'raftmesh';
+  import { TooLargeError } from 'raftmesh';
+  import { TooManyOpenFilesError } from 'raftmesh';
+  import { UnavailableError } from 'raftmesh';
+  import { UnknownNamespaceError } from 'raftmesh';
+  import { UnknownOutcomeError } from 'raftmesh';
+  import { generateEncryptionKey } from 'raftmesh';
+  export {};
+  export { BackupError };
+  export { BackupStoreError };
+  export { BootstrapError };
+  export { BusyError };
+  export { ClosedError };
+  export { CompactedError };
+  export { ConflictError };
+  export { DiskFullError };
+  export { EncryptionKeyError };
+  export { FinalError };
+  export { ForeignClusterError };
+  export { FormationError };
+  export { GroupFailedError };
+  export { InvalidArgumentError };
+  export { InvalidNamespaceError };
+  export { InvalidValueError };
+  export { KeyRing };
+  export { LeaseLostError };
+  export { LeaseNotFoundError };
+  export { LockLostError };
+  export { MalformedFrameError };
+  export { MembershipError };
+  export { NamespaceDeletedError };
+  export { NoLeaderError };
+  export { NoResultError };
+  export { NotAuthorizedError };
+  export { NotFoundError };
+  export { NotLeaderError };
+  export { ProtocolVersionError };
+  export { QuotaExceededError };
+  export { RaftMeshError };
+  export { RemovedError };
+  export { SessionExpiredError };
+  export type SpawnNodeOptions = Omit<CreateNodeOptions, 'libp2p'>;
+  export type SpawnedJoinOptions = Omit<JoinOptions, 'machine'>;
+  export interface SpawnedNode extends Pick<RaftNode, 'peerId' | 'addresses' | 'bootstrap' | 'client' | 'compact' | 'stop' | 'safeToStop' | 'shutdown' | 'isReady'>, AsyncDisposable, TypedEventTarget<RaftNodeEvents> {
+    readonly raft: SpawnedRaft;
+    readonly pid: number;
+    join: (namespace: string, options?: SpawnedJoinOptions) => Promise<Cluster>;
+    serveHttp: (options?: HttpServerOptions) => Promise<HttpServer>;
+  }
+  export interface SpawnedRaft extends Omit<Raft, 'join' | 'failure'> {
+    readonly failure: Error | undefined;
+    join: SpawnedNode['join'];
+  }
+  export { StoreCorruptError };
+  export { StoreIOError };
+  export { StoreIdentityError };
+  export { StoreInUseError };
+  export { StorePermissionError };
+  export { StorePoisonedError };
+  export { TooLargeError };
+  export { TooManyOpenFilesError };
+  export { UnavailableError };
+  export { UnknownNamespaceError };
+  export { UnknownOutcomeError };
+  export { generateEncryptionKey };
+  export function spawnNode(options?: SpawnNodeOptions): Promise<SpawnedNode>;
 }
 
 declare module 'raftmesh/testing' {

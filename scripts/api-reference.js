@@ -8,7 +8,7 @@ const root = fileURLToPath(new URL('..', import.meta.url))
 const [directory] = process.argv.slice(2)
 if (directory === undefined) throw new Error('Name the directory for the reference, or use "npm run docs:api"')
 
-const SUBPATHS = ['gateway', 'keyv', 'nestjs', 'node-cron', 'testing']
+const SUBPATHS = ['gateway', 'keyv', 'nestjs', 'node-cron', 'spawn', 'testing']
 /** The names under which programs import the entry points, by the names that TypeDoc derives from their files. */
 const MODULES = new Map([['index', 'raftmesh'], ...SUBPATHS.map(name => /** @type {const} */ ([name, `raftmesh/${name}`]))])
 

@@ -56,8 +56,6 @@ export class InvalidNamespaceError extends InvalidArgumentError { static overrid
  * refused the value, `cause` is the list of its issues. `increment` throws it for a value that is no integer, or would become too large.
  */
 export class InvalidValueError extends InvalidArgumentError { static override readonly name: string = 'InvalidValueError' }
-/** The state machine of a member does not fit its group. Programs see an InvalidArgumentError. */
-export class WrongMachineError extends InvalidArgumentError {}
 /** A key or value is larger than its limit. */
 export class TooLargeError extends InvalidArgumentError { static override readonly name: string = 'TooLargeError' }
 /**

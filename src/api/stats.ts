@@ -92,6 +92,8 @@ export interface ClusterStats {
   readonly relayed?: readonly RelayedLink[] | undefined
   /** True while a write to this node's disk is overdue. The node is not ready then, and does not count as a voter. Otherwise absent. */
   readonly diskStalled?: boolean | undefined
+  /** Why this member's node delays its groups. Absent if it does not. */
+  readonly late?: Lateness | undefined
   /**
    * Peer ids of the members that this one cannot reach. The leader lists those that do not respond, and the others those whose node they
    * have no link to. Absent on a node that is no member or has failed.
@@ -166,6 +168,23 @@ export interface ClusterStats {
   readonly connections: Readonly<Record<string, number | null>>
 }
 
+/** What a node may have to wait for: its event loop, libuv's thread pool, or its disk. */
+export type LateCause = 'event-loop' | 'thread-pool' | 'disk'
+
+/** The delays of a node in the last 30 s. Only delays of 200 ms or more count. A node is late if those of one cause add up to 3 s. */
+export interface Lateness {
+  /** The cause with the largest sum. */
+  readonly cause: LateCause
+  /** The cause and its remedy, for people. */
+  readonly advice: string
+  /** How long the event loop was blocked, in ms. */
+  readonly eventLoopMs: number
+  /** How long tasks waited for a thread of libuv's pool, in ms. */
+  readonly threadPoolMs: number
+  /** How long writes that had a thread waited for the disk, in ms. */
+  readonly diskMs: number
+}
+
 /** Statistics of a node over all its namespaces. */
 export interface NodeStats {
   /** Requests that this node serves for other peers. */
@@ -176,6 +195,8 @@ export interface NodeStats {
   readonly disk?: DiskStats | undefined
   /** True while a write to that disk is overdue. Otherwise absent. */
   readonly diskStalled?: boolean | undefined
+  /** Why this node delays its groups. Absent if it does not. */
+  readonly late?: Lateness | undefined
   /** The work of this node as a relay. Absent without the option `relay`. */
   readonly relay?: RelayStats | undefined
   /** How much of each limit in `NodeLimitOptions` is in use now, and how often something was refused because of a limit. */

@@ -15,6 +15,8 @@ export type Shortage = 'short' | 'full'
 export interface NodeFacts {
   /** Nodes whose disk does not finish a write. */
   readonly stalled: ReadonlySet<string>
+  /** Those of them whose write only waits for a thread. */
+  readonly lackThreads?: ReadonlySet<string> | undefined
   readonly shortages: ReadonlyMap<string, Shortage>
   /** Nodes that have begun to shut down. They still vote, but not for long. */
   readonly draining: ReadonlySet<string>
@@ -53,6 +55,7 @@ const REASONS = {
   draining: 'is shutting down',
   failed: 'has a copy that has failed',
   stalled: 'has a disk that does not finish its writes',
+  threads: 'has a full thread pool, so its writes do not finish',
   short: 'is short of disk space',
   full: 'has a full disk'
 }
@@ -89,7 +92,8 @@ function safetyWithout (view: SafetyView, excluded: readonly Shortage[]): GroupS
     const absence = absenceOf(voter)
     const shortage = excluded.find(kind => kind === nodes.shortages.get(nodeOf(voter)))
     const draining = nodes.draining.has(nodeOf(voter)) ? 'draining' : undefined
-    const fault = absence !== 'stopping' && nodes.stalled.has(nodeOf(voter)) ? 'stalled' : absence ?? draining ?? shortage
+    const stall = nodes.lackThreads?.has(nodeOf(voter)) === true ? 'threads' : 'stalled'
+    const fault = absence !== 'stopping' && nodes.stalled.has(nodeOf(voter)) ? stall : absence ?? draining ?? shortage
     if (fault === undefined) working.push(voter)
     else faults.push(`node ${nodes.describe(nodeOf(voter))} ${REASONS[fault]}`)
   }

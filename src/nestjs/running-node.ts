@@ -3,11 +3,12 @@ import { checkBoolean, checkOptions } from '../base/arguments.js'
 import { retry } from '../base/async/backoff.js'
 import { systemClock } from '../base/async/clock.js'
 import { InvalidArgumentError } from '../errors.js'
-import { createNode } from '../index.js'
 import { checkGrace } from '../node/service/end-work.js'
+import { spawnNode } from '../spawn/spawn-node.js'
 import { isTransient, lacksRoom } from '../recipes/shared/waiting.js'
 import type { OnApplicationShutdown } from '@nestjs/common'
 import type { Client, ClientOptions, Cluster, CreateNodeOptions, DrainOptions, JoinOptions, RaftNode, StopOptions } from '../index.js'
+import type { SpawnedNode } from '../spawn/types.js'
 
 /** Options of {@link RaftmeshModule.forRoot}. */
 export interface RaftmeshModuleOptions extends DrainOptions, Pick<StopOptions, 'leave'> {
@@ -15,6 +16,8 @@ export interface RaftmeshModuleOptions extends DrainOptions, Pick<StopOptions, '
   namespace: string
   /** Options of `createNode`. A member needs `dataDir`. Without a `logger`, the node writes to Nest's, and leaves out its debug lines. */
   node: CreateNodeOptions
+  /** Runs the node in a child process, with `spawnNode`, so that busy handlers do not delay the group. Default false. */
+  spawn?: boolean | undefined
   /** Options of `join`. */
   join?: JoinOptions | undefined
   /** Makes this process a client with these options, and not a member. `{}` takes the defaults. */
@@ -34,13 +37,15 @@ export class RunningNode implements OnApplicationShutdown {
   readonly failedWorkers: string[] = []
   #isStopped = false
 
-  constructor (readonly node: RaftNode, readonly handle: Cluster | Client, readonly options: RaftmeshModuleOptions) {}
+  constructor (readonly node: RaftNode | SpawnedNode, readonly handle: Cluster | Client, readonly options: RaftmeshModuleOptions) {}
 
   /** Starts the node and opens the namespace. It does not wait for the group, so the application can answer its probes meanwhile. */
   static async start (options: RaftmeshModuleOptions): Promise<RunningNode> {
     checkModuleOptions(options)
     const { namespace, client, join } = options
-    const node = await createNode({
+    // Loaded on demand, because an application with a child needs neither libp2p nor LevelDB.
+    const startNode = options.spawn === true ? spawnNode : (await import('../node/service/create-node.js')).createNode
+    const node = await startNode({
       ...options.node,
       logger: options.node.logger ?? {
         debug: () => {}, info: line => { logger.log(line) }, warn: line => { logger.warn(line) }, error: line => { logger.error(line) }
@@ -100,7 +105,8 @@ export class RunningNode implements OnApplicationShutdown {
 }
 
 function checkModuleOptions (options: RaftmeshModuleOptions): void {
-  checkOptions(options ?? null, ['namespace', 'node', 'join', 'client', 'workers', 'grace', 'leave'], 'the options of RaftmeshModule')
+  const known = ['namespace', 'node', 'spawn', 'join', 'client', 'workers', 'grace', 'leave']
+  checkOptions(options ?? null, known, 'the options of RaftmeshModule')
   if (typeof options.node !== 'object' || options.node === null) {
     throw new InvalidArgumentError("RaftmeshModule needs the option node: pass the options of createNode, such as { dataDir: './data' }")
   }
@@ -108,6 +114,7 @@ function checkModuleOptions (options: RaftmeshModuleOptions): void {
     throw new InvalidArgumentError('RaftmeshModule has both join and client: keep join for a member, or client for a process without data')
   }
   checkBoolean(options.workers, true, 'workers')
+  checkBoolean(options.spawn, false, 'spawn')
   checkBoolean(options.leave, false, 'leave')
   checkGrace(options)
 }

@@ -247,3 +247,9 @@ export function findNode<T extends { peer: string, name?: string | undefined }> 
   throw new InvalidArgumentError(`${named.length} nodes of ${pool} are named "${given}": use the peer id, one of ` +
     `${named.map(({ peer }) => peer).join(', ')}. "raftmesh pool status" shows which of them is up`)
 }
+
+/**
+ * Returns how many members the directory keeps, even if they are draining. With fewer than three, it survives no failure. But in a pool
+ * with single copies and one node that stays, a member that is going to stop would only take the majority with it.
+ */
+export const leastSeats = (staying: number, replicas = 3): number => staying === 1 && replicas === 1 ? 1 : 3

@@ -1,6 +1,5 @@
 import { ConflictError } from '../errors.js'
-import { assignmentsOf, Directory, findNode } from './directory.js'
-import { leastSeats } from './options.js'
+import { assignmentsOf, Directory, findNode, leastSeats } from './directory.js'
 import type { PoolAdmin } from './admin.js'
 import type { Client, PoolNode, PoolStatus } from '../api/api.js'
 import type { AbortOptions } from '../base/async/signals.js'

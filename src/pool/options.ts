@@ -12,11 +12,6 @@ export const DEFAULT_REPLICAS = 3
 /** Number of nodes that are members of the directory. */
 export const SEATS = 5
 
-/**
- * Returns how many members the directory keeps, even if they are draining. With fewer than three, it survives no failure. But in a pool
- * with single copies and one node that stays, a member that is going to stop would only take the majority with it.
- */
-export const leastSeats = (staying: number, replicas = 3): number => staying === 1 && replicas === 1 ? 1 : 3
 const REPAIR_AFTER = { min: 1_000, max: 30 * 24 * 60 * 60_000 }
 const NAMESPACE_OPTIONS = ['quota', 'preset', 'timeouts', 'snapshots', 'limits', 'history', 'leaseReads', 'encryptionKey', 'encryptAtRest']
 

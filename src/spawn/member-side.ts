@@ -192,11 +192,13 @@ function handleReport (handle: Handle): HandleReport {
 }
 
 function clusterReport (cluster: Cluster): ClusterReport {
-  const { disk: _disk, ...stats } = cluster.stats()
+  const stats = { ...cluster.stats() }
+  delete stats.disk
+  delete stats.late
   const { backups } = stats
   return {
-    ...handleReport(cluster),
-    state: cluster.state(), leader: cluster.leader(), members: cluster.members(), policy: cluster.policy(), localQuota: cluster.localQuota(),
+    ...handleReport(cluster), state: cluster.state(), leader: cluster.leader(),
+    members: cluster.members(), policy: cluster.policy(), localQuota: cluster.localQuota(),
     stats: backups?.last === undefined ? stats : { ...stats, backups: { ...backups, last: { ...backups.last, ageMs: 0 } } }
   }
 }

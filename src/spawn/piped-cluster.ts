@@ -3,14 +3,14 @@ import { GuardedEmitter } from '../node/protocol/guarded-emitter.js'
 import { PipedHandle } from './piped-handle.js'
 import type { HandleState, PipedHandleInit } from './piped-handle.js'
 import type { ClusterReport } from './protocol.js'
-import type { Cluster, ClusterEvents, ClusterState, ClusterStats, DiskStats, GroupPolicy, Member, QuotaStatus } from '../api/api.js'
+import type { Cluster, ClusterEvents, ClusterState, ClusterStats, GroupPolicy, Member, NodeStats, QuotaStatus } from '../api/api.js'
 import type { AskOptions, ProposeOptions } from '../node/handle/handle.js'
 import type { Proposed } from '../node/protocol/proposed.js'
 import type { Answer, Query, QueryType } from '../node/protocol/queries.js'
 import type { PeerId } from '@libp2p/interface'
 
 export interface PipedClusterInit extends PipedHandleInit, Pick<Cluster, 'isEncrypted' | 'limits'> {
-  readonly disk: () => DiskStats | undefined
+  readonly nodeStats: () => NodeStats
 }
 
 /** The handle of a member that runs in the child. Methods that return at once answer from the last report. */
@@ -61,10 +61,10 @@ export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements
   localQuota (): QuotaStatus { return structuredClone(this.known.report.localQuota) }
 
   stats (): ClusterStats {
-    const [stats, disk] = [{ ...structuredClone(this.known.report.stats), state: this.state() }, this.joined.disk()]
+    const [stats, { disk, late }] = [{ ...structuredClone(this.known.report.stats), state: this.state() }, this.joined.nodeStats()]
     const last = stats.backups?.last
     if (last !== undefined) Object.assign(last, { ageMs: Math.max(0, Date.now() - last.at) })
-    return disk === undefined ? stats : { ...stats, disk }
+    return { ...stats, ...disk === undefined ? {} : { disk }, ...late === undefined ? {} : { late } }
   }
 
   /** The child gets commands in bundles, so their limits are checked here. */

@@ -66,7 +66,8 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
     const shared = { namespace, work, clock: systemClock, whyUnserved: () => report.whyUnserved }
     this.namespace = namespace
     this.pollMs = pollMs
-    this.context = { ...shared, self, log, maxOperations, checkPeer, signal, random: Math.random, newId: () => randomBytes(8).toString('hex') }
+    const newId = (): string => randomBytes(8).toString('hex')
+    this.context = { ...shared, self, log, maxOperations, checkPeer, signal, random: Math.random, newId }
     const backlog: BacklogContext = {
       ...shared, requestMs, counters, isClosed: () => signal.aborted, isForming: () => report.starting !== undefined
     }
@@ -81,7 +82,7 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
         return await calls.call('send', [id, what, new Plain(command), new Plain(load), options])
       }
     })
-    this.#reads = new GatheredReads(backlog, ask, async options => await this.call('barrier', [this.barrierOptions(options)]) as number)
+    this.#reads = new GatheredReads(backlog, ask, async options => await this.#call('barrier', [this.barrierOptions(options)]) as number)
     this.#polls = new LongPolls({ ...this.context, namespace, pollMs, send: ask })
   }
 
@@ -105,8 +106,8 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
     return await this.#reads.barrier(this.barrierOptions(options ?? {}))
   }
 
-  async latestRevision (options?: AbortOptions): Promise<number> { return await this.call('latestRevision', [options]) as number }
-  async commandSet (options?: AbortOptions): Promise<number> { return await this.call('commandSet', [options]) as number }
+  async latestRevision (options?: AbortOptions): Promise<number> { return await this.#call('latestRevision', [options]) as number }
+  async commandSet (options?: AbortOptions): Promise<number> { return await this.#call('commandSet', [options]) as number }
 
   async session (options?: SessionOptions): Promise<Session> {
     const { pollMs, requestMs, attemptMs } = this.init
@@ -122,7 +123,7 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
   async close (options?: AbortOptions): Promise<void> {
     if (this.known.isClosed) return
     // The child may have forgotten the handle while this call was on its way.
-    await this.call('close', options === undefined ? [] : [options]).catch((error: unknown) => { if (!this.known.isClosed) throw error })
+    await this.#call('close', options === undefined ? [] : [options]).catch((error: unknown) => { if (!this.known.isClosed) throw error })
   }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
@@ -132,10 +133,10 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
 
   /** Returns a method that the handle in the child carries out. */
   protected forward<K extends AsyncMethod<Api>> (method: K): Api[K] {
-    return (async (...args: unknown[]) => await this.call(method, args)) as Api[K]
+    return (async (...args: unknown[]) => await this.#call(method, args)) as Api[K]
   }
 
-  private async call (method: string, args: unknown[]): Promise<unknown> {
+  async #call (method: string, args: unknown[]): Promise<unknown> {
     if (this.known.isClosed) throw this.context.signal.reason
     return await this.init.calls.call('forward', [this.init.id, method, args])
   }

@@ -18,7 +18,7 @@ export interface HandleReport {
   readonly whyUnserved: string
 }
 
-/** `stats` lacks what changes while a namespace is idle: the disk of the node, and the age of the last backup. */
+/** `stats` lacks what changes while a namespace is idle: the figures of the node, and the age of the last backup. */
 export type ClusterReport = HandleReport & Results<Cluster, 'state' | 'leader' | 'members' | 'policy' | 'localQuota' | 'stats'>
 export type ClientReport = HandleReport & Results<Client, 'deleted' | 'peers'>
 

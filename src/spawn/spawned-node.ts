@@ -107,7 +107,7 @@ export class SpawnedNode extends GuardedEmitter<RaftNodeEvents> implements Spawn
       throw error
     })
     const limits = { pollMs: POLL_MS.member, attemptMs: facts.requestMs / SESSION_TRIES }
-    const init = { ...this.#handleInit(id, namespace, `raft:${namespace}`), ...facts, ...limits, disk: () => this.#report.stats.disk }
+    const init = { ...this.#handleInit(id, namespace, `raft:${namespace}`), ...facts, ...limits, nodeStats: () => this.#report.stats }
     const cluster = entry.cluster = new PipedCluster(init, known)
     if (!known.isClosed) this.#joined.set(namespace, cluster)
     systemClock.setImmediate(() => {

@@ -19,11 +19,12 @@ export type UnpackOwn = (kind: string, payload: unknown) => unknown
 /** Deeper values are left out. Only a cycle is that deep. */
 const MAX_DEPTH = 12
 
-/** The classes that errors keep. An error of another class gets the nearest one that it extends. */
-const ERROR_CLASSES = [Error, TypeError, RangeError, ...Object.values({ ...errors, ...retries })]
-  .flatMap(value => typeof value === 'function' && (value === Error || value.prototype instanceof Error) ? [value.prototype as Error] : [])
+/** Has the classes that errors keep, by their names. An error of another class gets the nearest one that it extends. */
+const PROTOTYPES = new Map(Object.entries({ Error, TypeError, RangeError, ...errors, ...retries })
+  .flatMap(([name, value]) => typeof value === 'function' ? [[name, value.prototype as object] as const] : []))
+const CLASS_NAMES = new Map([...PROTOTYPES].map(([name, prototype]) => [prototype, name]))
 
-interface PackedError { readonly kind: number, readonly message: string, readonly stack?: string, cause?: unknown, readonly fields: object }
+interface PackedError { readonly kind: string, readonly message: string, readonly stack?: string, cause?: unknown, readonly fields: object }
 
 /** Returns a copy of a value that the structured clone can carry. */
 export function pack (value: unknown, own: PackOwn, depth = 0): unknown {
@@ -58,16 +59,16 @@ export function unpack (value: unknown, own: UnpackOwn): unknown {
 }
 
 function packError (error: Error, inner: (item: unknown) => unknown): PackedError {
-  let known = Object.getPrototypeOf(error) as Error
-  while (!ERROR_CLASSES.includes(known)) known = Object.getPrototypeOf(known) as Error
+  let known: object = error
+  while (!CLASS_NAMES.has(known)) known = Object.getPrototypeOf(known) as object
   // Errors of libraries may refer to sockets and the like.
   const fields = Object.entries(error).filter(([, item]) => ['string', 'number', 'boolean'].includes(typeof item))
   const { name, message, stack, cause } = error
-  const packed = { kind: ERROR_CLASSES.indexOf(known), message, stack, fields: { name, ...Object.fromEntries(fields) } }
+  const packed = { kind: CLASS_NAMES.get(known) as string, message, stack, fields: { name, ...Object.fromEntries(fields) } }
   return cause === undefined ? packed : { ...packed, cause: inner(cause) }
 }
 
 function unpackError ({ kind, message, stack, cause, fields }: PackedError, own: UnpackOwn): Error {
   const error = new Error(message, cause === undefined ? undefined : { cause: unpack(cause, own) })
-  return Object.assign(Object.setPrototypeOf(error, ERROR_CLASSES[kind]) as Error, fields, { stack })
+  return Object.assign(Object.setPrototypeOf(error, PROTOTYPES.get(kind) as object) as Error, fields, { stack })
 }

@@ -68,6 +68,7 @@ describe('the safety of a group', () => {
     [{ paths: [{ ends: ['b', 'learner'] }] }, 1, []],
     [{ silent: ['c'], paths: [{ ends: ['b', 'c'] }] }, 0, ['node c does not answer']]
   ])('names what is missing: %j', (situation, faultTolerance, faults) => {
-    expect(safety({ ...three, ...situation })).toEqual({ faultTolerance, faults })
+    const lacksOnlySpace = (faults.length > 0 && faults.every(fault => fault.endsWith('is short of disk space'))) || undefined
+    expect(safety({ ...three, ...situation })).toEqual({ faultTolerance, faults, lacksOnlySpace })
   })
 })

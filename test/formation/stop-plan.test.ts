@@ -45,7 +45,8 @@ function plan (scene: Scene): string | undefined {
 describe('the plan for voters that stop', () => {
   it.each<[string, Scene, string | undefined]>([
     ['changes nothing for one of three', { voters: 'ABC', stopping: 'B' }, undefined],
-    ['changes nothing for two of five', { voters: 'ABCDE', stopping: 'B', silent: 'C' }, undefined],
+    ['changes nothing for one of five', { voters: 'ABCDE', stopping: 'B' }, undefined],
+    ['goes on with three of five, of which one may then fail', { voters: 'ABCDE', stopping: 'B', silent: 'C' }, 'ADE'],
     ['gives the vote to a learner that has just caught up', { voters: 'ABC', learners: 'D', stopping: 'B' }, 'ACD'],
     ['prefers a learner with disk space', { voters: 'ABC', learners: 'DE', stopping: 'B', shortages: { D: 'short' } }, 'ACE'],
     ['keeps a vote from a learner that is short of space', { voters: 'ABC', learners: 'D', stopping: 'B', shortages: { D: 'short' } }, undefined],

@@ -347,8 +347,8 @@ export const formation = [
     {
       name: 'founds-without-entry-peers',
       bug: 'A node founds a group although it reached none of its bootstrap addresses',
-      find: 'const obstacle = quorum.reached ? obstacleTo',
-      replace: 'const obstacle = quorum.total >= 0 ? obstacleTo',
+      find: '(quorum.reached ? obstacleTo',
+      replace: '(quorum.total >= 0 ? obstacleTo',
       caughtBy: 'test/formation/core-rules.test.ts'
     },
     {

@@ -5,6 +5,7 @@ import { setImmediate, setTimeout as pause } from 'node:timers/promises'
 import { privateKeyFromProtobuf } from '@libp2p/crypto/keys'
 import { collectGarbage } from './collect-garbage.js'
 import { createNode } from 'raftmesh'
+import { spawnNode } from 'raftmesh/spawn'
 import { profilerMethods } from './profiler.js'
 import { emit, release, serve } from './rpc.js'
 import type { NodeEvents, NodeMethods, RemoteMember } from './node-api.js'
@@ -83,11 +84,14 @@ const methods: NodeMethods = {
   start: async config => {
     const privateKey = config.privateKey === undefined ? undefined : privateKeyFromProtobuf(config.privateKey)
     const { dataDir, listen, bootstrap, limits, name } = config
-    running = await createNode({ dataDir, listen: [...listen], bootstrap: [...bootstrap], privateKey, limits, name })
-    const { libp2p } = running
-    libp2p.addEventListener('peer:connect', ({ detail }) => { tell('peer:connect', { peer: detail.toString() }) })
-    libp2p.addEventListener('peer:disconnect', ({ detail }) => { tell('peer:disconnect', { peer: detail.toString() }) })
-    return { peer: libp2p.peerId.toString(), addresses: libp2p.getMultiaddrs().map(address => address.toString()) }
+    const options = { dataDir, listen: [...listen], bootstrap: [...bootstrap], privateKey, limits, name }
+    if (process.env.SPAWN_NODES === '1') running = await spawnNode(options) as unknown as RunningNode
+    else {
+      running = await createNode(options)
+      running.libp2p.addEventListener('peer:connect', ({ detail }) => { tell('peer:connect', { peer: detail.toString() }) })
+      running.libp2p.addEventListener('peer:disconnect', ({ detail }) => { tell('peer:disconnect', { peer: detail.toString() }) })
+    }
+    return { peer: running.peerId.toString(), addresses: running.addresses().map(address => address.toString()) }
   },
   join: async ({ namespace, options }) => {
     const joined = await node().raft.join(namespace, options)

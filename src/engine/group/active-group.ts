@@ -1,8 +1,9 @@
 import { raceSignal } from 'race-signal'
 import { checkCommandSet, commandSetOf } from '../../base/command-set.js'
 import {
-  GroupFailedError, ProtocolVersionError, StoreCorruptError, StorePoisonedError, UnknownOutcomeError, WrongMachineError, asError
+  GroupFailedError, ProtocolVersionError, StoreCorruptError, StorePoisonedError, UnknownOutcomeError, asError
 } from '../../errors.js'
+import { WrongMachineError } from '../../machine/wrong-machine.js'
 import { LostEntriesError } from '../../raft/assert.js'
 import { isMark } from '../../raft/mark.js'
 import { farewell } from '../../raft/quiesce.js'

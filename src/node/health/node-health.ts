@@ -1,5 +1,8 @@
 import { NO_NODE_FACTS } from '../../base/group-safety.js'
 import { HealthReports } from './health-reports.js'
+import { FULL_POOL, LatenessWatch } from './lateness.js'
+import type { ProcessProbes } from './lateness.js'
+import type { Lateness } from '../../api/stats.js'
 import type { HealthReportsInit } from './health-reports.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { NodeFacts, WeakPath } from '../../base/group-safety.js'
@@ -20,7 +23,9 @@ export interface NodeHealthInit extends Pick<HealthReportsInit, 'clock' | 'log' 
   /** Returns the nodes that are below their reserve of disk space, this one included. */
   readonly shortages?: () => NodeFacts['shortages'] | undefined
   readonly describe: NodeFacts['describe']
-  readonly warn: (message: string) => void
+  readonly warn: (message: string, kind?: 'late') => void
+  /** Absent in simulations, whose nodes share one process. */
+  readonly probes?: ProcessProbes | undefined
 }
 
 const CHECK_MS = 500
@@ -36,8 +41,8 @@ const MAX_PATHS = 256
 /** Maximum number of relays in a report. The work to judge a group grows steeply with the number of nodes that may die. */
 const MAX_RELAYS = 4
 
-const summaryOf = ({ stalled, shortages, draining, paths }: NodeFacts): string => {
-  return JSON.stringify([[...stalled].sort(), [...shortages].sort(), [...draining].sort(), paths])
+const summaryOf = ({ stalled, lackThreads, shortages, draining, paths }: NodeFacts): string => {
+  return JSON.stringify([[...stalled].sort(), [...lackThreads ?? []].sort(), [...shortages].sort(), [...draining].sort(), paths])
 }
 
 /**
@@ -51,6 +56,7 @@ export class NodeHealth implements EngineObserver {
   /** For each neighbour, the number of checks since its link went up or down. Checks and not time, because this process may be paused. */
   readonly #linkAges = new Map<string, number>()
   readonly #listeners = new Set<() => void>()
+  readonly #lateness: LatenessWatch | undefined
   #electionMs = Infinity
   #wasOverdue = false
   #warnedAt = -Infinity
@@ -59,6 +65,7 @@ export class NodeHealth implements EngineObserver {
 
   constructor (private readonly init: NodeHealthInit) {
     this.#facts = { ...NO_NODE_FACTS, describe: init.describe }
+    this.#lateness = init.probes && new LatenessWatch(init.clock, init.probes)
     const onChange = (): void => {
       this.#updateFacts()
       this.#plan()
@@ -70,6 +77,12 @@ export class NodeHealth implements EngineObserver {
 
   /** Whether a write to this node's disk is overdue. */
   get isStalled (): boolean { return this.#own.stalled }
+
+  /** Why this node delays its groups. Undefined if it does not. */
+  get lateness (): Lateness | undefined { return this.#lateness?.stats() }
+
+  /** Whether the overdue write waits for a thread, and not for the disk. */
+  get lacksThreads (): boolean { return this.#own.lacksThreads === true }
 
   /** Whether each linked neighbour has answered the present report of this node, or has failed to. */
   get hasToldAll (): boolean { return this.#reports.isSent }
@@ -124,10 +137,12 @@ export class NodeHealth implements EngineObserver {
   }
 
   #plan (): void {
-    if (this.#timer === undefined && !this.#isStopped) this.#timer = this.init.clock.setTimer(CHECK_MS, () => { this.#check() })
+    if (this.#timer !== undefined || this.#isStopped) return
+    const dueAt = this.init.clock.now() + CHECK_MS
+    this.#timer = this.init.clock.setTimer(CHECK_MS, () => { this.#check(dueAt) })
   }
 
-  #check (): void {
+  #check (dueAt: number): void {
     const { clock, engine: { neighbours, writes } } = this.init
     this.#timer = undefined
     for (const peer of this.#linkAges.keys()) if (!neighbours.has(peer)) this.#linkAges.delete(peer)
@@ -135,7 +150,13 @@ export class NodeHealth implements EngineObserver {
     const writingMs = writes.stalledFor(clock.now())
     const paths = [...neighbours].flatMap(peer => this.#pathTo(peer)).slice(0, MAX_PATHS)
     const relays = paths.some(({ relay }) => relay !== undefined) ? this.init.ownRelays?.().slice(0, MAX_RELAYS) ?? [] : []
-    const own = { ...this.#own, stalled: this.#checkDisk(writingMs), paths, relays }
+    this.#lateness?.sample(clock.now() - dueAt, writingMs, CHECK_MS)
+    const lacksThreads = this.#lateness?.hasThread(writingMs) === false
+    const stalled = this.#checkDisk(writingMs, lacksThreads)
+    // A node without neighbours delays nobody else, and a stall has a warning of its own.
+    const warning = neighbours.size > 0 && writingMs < MIN_STALL_MS ? this.#lateness?.takeWarning() : undefined
+    if (warning !== undefined) this.init.warn(warning, 'late')
+    const own = { ...this.#own, stalled, lacksThreads: (stalled && lacksThreads) || undefined, paths, relays }
     if (JSON.stringify(own) !== JSON.stringify(this.#own)) {
       this.#own = own
       this.#reports.changed()
@@ -148,7 +169,7 @@ export class NodeHealth implements EngineObserver {
   }
 
   /** Returns whether the disk is stalled, and warns when that begins. */
-  #checkDisk (writingMs: number): boolean {
+  #checkDisk (writingMs: number, lacksThreads: boolean): boolean {
     const { clock, log, warn } = this.init
     const isOverdue = writingMs > Math.max(MIN_STALL_MS, STALL_ELECTIONS * this.#electionMs)
     // After a pause of this process, one check may run before the end of a write is noticed.
@@ -157,8 +178,12 @@ export class NodeHealth implements EngineObserver {
     if (!isStalled && this.isStalled) log('the disk finishes its writes again')
     if (isStalled && !this.isStalled && clock.now() - this.#warnedAt >= WARNING_MS) {
       this.#warnedAt = clock.now()
-      warn(`The disk of this node has not finished a write for ${Math.round(writingMs / 1_000)} s. ` +
-        'Until it does, the node is not ready and does not count as a voter. Check the disk, and stop no other node')
+      const [seconds, effect] = [Math.round(writingMs / 1_000), 'the node is not ready and does not count as a voter']
+      if (lacksThreads) warn(`A write of this node has waited for a thread for ${seconds} s, so ${effect}. ${FULL_POOL}`, 'late')
+      else {
+        warn(`The disk of this node has not finished a write for ${seconds} s. Until it does, ${effect}. ` +
+          'Check the disk, and stop no other node')
+      }
     }
     return isStalled
   }
@@ -195,8 +220,9 @@ export class NodeHealth implements EngineObserver {
       }
     }
     const paths = [...byPair.keys()].sort().map(pair => byPair.get(pair) as WeakPath)
-    const draining = new Set([...reports].flatMap(([peer, report]) => report.draining === true ? [peer] : []))
-    const facts = { stalled: new Set(stalled), shortages: this.init.shortages?.() ?? NO_NODE_FACTS.shortages, draining, paths, describe }
+    const those = (fact: 'draining' | 'lacksThreads'): Set<string> => new Set([...reports.keys()].filter(peer => reports.get(peer)?.[fact]))
+    const shortages = this.init.shortages?.() ?? NO_NODE_FACTS.shortages
+    const facts = { stalled: new Set(stalled), lackThreads: those('lacksThreads'), shortages, draining: those('draining'), paths, describe }
     if (summaryOf(facts) === summaryOf(this.#facts)) return
     this.#facts = facts
     for (const listener of this.#listeners) listener()

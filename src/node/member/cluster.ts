@@ -342,6 +342,8 @@ export class Cluster extends KvHandle implements ClusterApi {
     if (membership.missingPath !== undefined) Object.assign(stats, { missingPath: membership.missingPath })
     if (node.space !== undefined) Object.assign(stats, { disk: node.space.stats() })
     if (node.health?.isStalled === true) Object.assign(stats, { diskStalled: true })
+    const late = node.health?.lateness
+    if (late !== undefined) Object.assign(stats, { late })
     const relayed = group === undefined ? [] : relayedLinks(stats.configuration, node.health?.facts.paths ?? [])
     if (relayed.length > 0) Object.assign(stats, { relayed })
     const cronJobsAhead = this.host.kv.scheduler?.jobsAhead ?? 0

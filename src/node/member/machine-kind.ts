@@ -1,6 +1,6 @@
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
-import { WrongMachineError } from '../../errors.js'
 import { ON_SKIPPED } from '../../machine/exactly-once.js'
+import { WrongMachineError } from '../../machine/wrong-machine.js'
 import { policyOf } from '../access/policy-edits.js'
 import { encodePolicy } from '../access/policy.js'
 import type { Timer } from '../../base/async/clock.js'

@@ -80,7 +80,7 @@ type Given = Pick<NodeContext,
   'components' | 'logger' | 'clock' | 'random' | 'newId' | 'deadlines' | 'commandSet' | 'entryPoints' | 'isUnknown' | 'work' | 'pools' |
   'isOperator' | 'objectionsToStop' | 'makeGuest'>
 
-export interface NodeInit extends Given, Pick<NodeNamesInit, 'name' | 'onName'> {
+export interface NodeInit extends Given, Pick<NodeNamesInit, 'name' | 'onName'>, Pick<NodeHealthInit, 'probes'> {
   readonly network: NodeNetwork
   /** Undefined for a node that hosts no groups. */
   readonly storage: NodeStorage | undefined
@@ -200,11 +200,12 @@ export class AssembledNode {
   }
 
   #makeHealth (engine: Engine, { describe }: NodeNames): NodeHealth {
-    const { components, network: { port, relayTo, ownRelays }, clock, logger, warn } = this.init
+    const { components, network: { port, relayTo, ownRelays }, clock, logger, warn, probes } = this.init
     return engine.observer = new NodeHealth({
       self: components.peerId.toString(), clock, port, engine, relayTo, ownRelays, describe, log: logger.forComponent('raft:health'),
       shortages: () => this.context.space?.reports.shortages,
-      warn: message => { warn(message, 'stall') }
+      warn: (message, kind) => { warn(message, kind ?? 'stall') },
+      probes
     })
   }
 

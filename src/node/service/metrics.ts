@@ -100,6 +100,16 @@ export function raftMetrics (source: MetricSource): RaftMetric[] {
         return state === undefined ? {} : numbers({ ...sizes, short: Number(state !== 'ok'), full: Number(state === 'full') })
       }
     },
+    {
+      name: 'raft_late_seconds',
+      label: 'cause',
+      help: 'How long this node has delayed its groups in the last 30 s. It is 0 unless the node is late',
+      isCounter: false,
+      read: () => {
+        const { eventLoopMs = 0, threadPoolMs = 0, diskMs = 0 } = source.node()?.late ?? {}
+        return { 'event-loop': eventLoopMs / 1_000, 'thread-pool': threadPoolMs / 1_000, 'disk': diskMs / 1_000 }
+      }
+    },
     ...Object.entries(ofNamespace).map(([name, [help, read]]) => ({
       name,
       label: 'namespace',

@@ -22,5 +22,8 @@ export function explainNotServing (cluster: Cluster): string | undefined {
 export function whyNodeNotReady (raft: Raft): string | undefined {
   if (raft.isDraining) return 'it is shutting down'
   const failure = raft.failure?.message ?? nodeFailure(raft)
-  return failure ?? (raft.stats().diskStalled === true ? 'its disk does not finish its writes' : undefined)
+  if (failure !== undefined) return failure
+  const { diskStalled, late } = raft.stats()
+  if (diskStalled !== true) return undefined
+  return late?.cause === 'thread-pool' ? 'its thread pool is full, so its writes do not finish' : 'its disk does not finish its writes'
 }

@@ -20,6 +20,7 @@ const CODES = {
   relay: 'RAFTMESH_RELAY',
   openRelay: 'RAFTMESH_OPEN_RELAY',
   stop: 'RAFTMESH_SLOW_STOP',
+  late: 'RAFTMESH_LATE',
   split: 'RAFTMESH_SPLIT',
   skipped: 'RAFTMESH_COMMANDS_SKIPPED',
   waiting: 'RAFTMESH_WAITING'

@@ -15,6 +15,7 @@ import { passingPool, PoolPassage } from './pool-passage.js'
 import { AssembledNode } from './assemble-node.js'
 import { Libp2pNetwork } from './libp2p-network.js'
 import { Stops } from './stops.js'
+import { processProbes } from '../health/lateness.js'
 import { dataDisk } from '../space/node-space.js'
 import { ControlSocket } from './control-socket.js'
 import { watchDirectory } from './directory-watch.js'
@@ -195,6 +196,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       warn: logger.warn,
       work: this.#work,
       commandSet: COMMAND_SET,
+      probes: processProbes,
       newId: () => randomBytes(8).toString('hex'),
       isUnknown: this.isUnlisted ? async () => !await hasMetPeers(components) : undefined,
       objectionsToStop: async () => await this.objectionsToStop(),
@@ -443,12 +445,13 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   stats (): NodeStats {
     const { node, network: { server, links, partial } } = requireRunning(this.running)
     const [commands, linked] = [server.stats(), links.stats()]
-    const relay = this.relays?.stats()
+    const [relay, late] = [this.relays?.stats(), node.health?.lateness]
     return {
       commands,
       links: linked,
       ...(node.space === undefined ? {} : { disk: node.space.stats() }),
       ...(node.health?.isStalled === true ? { diskStalled: true } : {}),
+      ...(late === undefined ? {} : { late }),
       ...(relay === undefined ? {} : { relay }),
       used: {
         partialBytes: partial.bytes,

@@ -97,7 +97,9 @@ function splitOf ({ member: { namespace, clusterId = '' }, membership }: Parts):
 
 async function look (parts: Parts, timeoutMs: number, signal: AbortSignal | undefined): Promise<Readiness> {
   const { member, operations } = parts
-  if (parts.node.health?.isStalled === true) return notReady('the disk of this node does not finish its writes')
+  const { health } = parts.node
+  if (health?.lacksThreads === true) return notReady('the thread pool of this node is full, so its writes do not finish')
+  if (health?.isStalled === true) return notReady('the disk of this node does not finish its writes')
   const status = member.group?.status()
   if (status === undefined) return notReady(member.damage ?? parts.membership.withMissingPath('its group is forming'))
   if (status.configurationPending || !isMember(status.configuration, status.id)) return notReady(whyJoining(parts))

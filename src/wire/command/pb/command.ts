@@ -7637,6 +7637,7 @@ export interface HealthReport {
   stalled: boolean
   paths: IndirectPath[]
   relays: string[]
+  lacksThreads?: boolean
   draining?: boolean
   working?: boolean
 }
@@ -7668,6 +7669,11 @@ export namespace HealthReport {
             w.uint32(26)
             w.string(value)
           }
+        }
+
+        if (obj.lacksThreads != null) {
+          w.uint32(48)
+          w.bool(obj.lacksThreads)
         }
 
         if (obj.draining != null) {
@@ -7716,6 +7722,10 @@ export namespace HealthReport {
               }
 
               obj.relays.push(reader.string())
+              break
+            }
+            case 6: {
+              obj.lacksThreads = reader.bool()
               break
             }
             case 4: {

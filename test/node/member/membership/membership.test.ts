@@ -21,6 +21,7 @@ it('a node that was just removed still tells new nodes that there is a group', a
     store: { batch: async () => {} },
     forming: { call: () => {}, load: 1 },
     exchange: { enter: () => {}, leave: () => {}, tell: () => {}, isApart: () => false },
+    names: { enter: () => {}, leave: () => {} },
     rendezvous: { enter: () => ({ setSettled: () => {}, close: () => {} }) }
   }
   const membership = new Membership({
