@@ -8,13 +8,18 @@ const RISKS = [
   'api/sessions.test.ts',
   'gateway/gateway-roles.test.ts',
   'overload/open-loop.test.ts',
+  'spawn/processes.test.ts',
   'storage/damage-repair.test.ts',
   'upgrade-set-7.test.ts'
 ].map(file => `integration/long/${file}`)
 
 /** The tests that run a second time, with `spawnNode` in the place of `createNode`. */
 const SPAWNED = [
-  ...['call-options', 'destroy', 'import-export', 'json', 'kv', 'leases', 'locks', 'queues', 'quota', 'requests', 'ttl', 'values'].map(name => `api/${name}`)
+  ...['call-options', 'import-export', 'json', 'kv', 'leases', 'locks', 'queues', 'quota', 'requests', 'ttl', 'values'].map(name => `api/${name}`),
+  ...[
+    'cron', 'first-calls', 'queue', 'queue-keys', 'queue-results', 'queue-workers', 'sessions', 'several-namespaces', 'shutdown', 'watchers'
+  ].map(name => `long/api/${name}`),
+  'storage/scheduled-backups'
 ].map(name => `integration/${name}.test.ts`)
 
 const missing = [...RISKS, ...SPAWNED].find(file => !existsSync(new URL(file, import.meta.url)))

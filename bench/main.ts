@@ -12,6 +12,7 @@ import { compareColdStarts } from './scenarios/cold.js'
 import { compareDistances, distanceReport } from './scenarios/distance.js'
 import { compareGroups, groupsReport } from './scenarios/groups.js'
 import { enduranceTable, measureEndurance } from './scenarios/endurance.js'
+import { compareHosted, hostedReport } from './scenarios/hosted.js'
 import { measureNamespaces, namespacesTable } from './scenarios/namespaces.js'
 import { compareOverload, overloadReport } from './scenarios/overload.js'
 import { measurePlanner, PLANNER_SIZES, plannerTable } from './scenarios/planner.js'
@@ -79,6 +80,8 @@ async function run (options: BenchOptions): Promise<void> {
   if (distance.length > 0) console.log(`\nLong distances, ${machine.cores} cores for everything\n\n${distanceReport(distance)}`)
   const overload = options.parts.includes('overload') ? await compareOverload(options, say) : []
   if (overload.length > 0) console.log(`\nFloods of ${options.overload.seconds} s, ${machine.cores} cores for everything\n\n${overloadReport(overload)}`)
+  const hosted = options.parts.includes('hosted') ? await compareHosted(options, say) : undefined
+  if (hosted !== undefined) console.log(`\nThree applications, ${machine.cores} cores for everything\n\n${hostedReport(hosted)}`)
 
   for (const operation of ['write', 'read'] as const) {
     if (!options.parts.includes(`${operation}s`)) continue
@@ -96,7 +99,7 @@ async function run (options: BenchOptions): Promise<void> {
   const { loads, failovers } = bench
   const report = {
     startedAt, machine, options, timeouts: TIMEOUTS, callers, loads, failovers, groups, namespaces, pool, planner, sizes, ranges, endurance, locks, queues,
-    cold, distance, overload
+    cold, distance, overload, hosted
   }
   await writeFile(path, JSON.stringify(report, (_, value: unknown) => value instanceof RegExp ? value.source : value, 2))
   console.log(`\nResults as JSON: ${relative(process.cwd(), path)}`)

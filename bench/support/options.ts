@@ -14,7 +14,7 @@ export interface BenchOptions {
   readonly rounds: number
   readonly concurrency: readonly number[]
   readonly parts: readonly Part[]
-  /** Selects rows of the parts `callers`, `locks` and `queues` by their names. */
+  /** Selects rows of the parts `callers`, `locks`, `queues` and `hosted` by their names. */
   readonly loads: RegExp
   readonly peers: readonly PeerName[]
   /** Also measure the handle of the leader's own process. */
@@ -42,7 +42,7 @@ export interface BenchOptions {
 
 const PARTS = [
   'callers', 'writes', 'reads', 'failover', 'groups', 'namespaces', 'pool', 'planner', 'sizes', 'ranges', 'endurance', 'locks', 'queues',
-  'distance', 'cold', 'overload'
+  'distance', 'cold', 'overload', 'hosted'
 ] as const
 /** The parts that run by default. The others take a minute or more each. */
 export const DEFAULT_PARTS: readonly Part[] = ['callers', 'writes', 'reads', 'failover']
@@ -50,7 +50,7 @@ const COMPARED: readonly string[] = ['own', ...PEERS, 'bullmq', 'nats']
 
 export const help = `npm run bench [-- OPTIONS]
 
-  --seconds N         length of each measurement (default 4, and 15 for overload)
+  --seconds N         length of each measurement (default 4, and 15 for overload and hosted)
   --rounds N          how often to repeat each measurement; the median is reported (default 3)
   --warmup N          seconds of load before the first measurement of each part (default 30), and of each load of callers and overload (default 6)
   --concurrency LIST  numbers of requests in flight at the same time, for writes and reads (default 1,16,64,256,1024)
@@ -71,7 +71,8 @@ export const help = `npm run bench [-- OPTIONS]
                         distance    round trips of each call, large values and catching up, with 50 and 200 ms, against etcd
                         cold        the first seconds of a new group, one write at a time, against etcd
                         overload    more writes than a group can do, beside a process that holds a lock, against etcd
-  --load PATTERN      measure only the rows of callers, locks and queues that match this regular expression
+                        hosted      members inside busy applications, with createNode and spawnNode, against etcd's Node client
+  --load PATTERN      measure only the rows of callers, locks, queues and hosted that match this regular expression
   --peers LIST        what to compare the client with: own,etcd,hashicorp-raft,bullmq,nats (default), some of them, or none. "own" is
                       the leader's own handle. etcd, hashicorp-raft and nats need Go, which builds them and their load. An etcd, or a
                       nats-server from 2.10, on the PATH is used as it is. bullmq needs redis-server on the PATH

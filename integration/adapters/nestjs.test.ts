@@ -3,10 +3,11 @@ import { expect, it } from 'vitest'
 import { CronHandler, QueueHandler, RAFTMESH_NODE } from '../../src/nestjs/index.js'
 import { handleOf, healthOf, member, provider, start } from './nestjs-app.js'
 import type { RaftNode } from '../../src/index.js'
+import type { SpawnedNode } from '../../src/spawn/index.js'
 
-it('a NestJS application runs its handlers, stores their results, is healthy, and stops its node', async () => {
+it.each([false, true])('a NestJS application runs its handlers, stores their results, is healthy, and stops its node: spawn %s', async spawn => {
   let ticks = 0
-  const app = await start(await member(), [
+  const app = await start({ ...await member(), spawn }, [
     provider(QueueHandler('numbers'), async ({ value }: { value: number }) => ({ doubled: 2 * value })),
     provider(CronHandler('tick', { schedule: { every: '1s' }, delivery: 'at-least-once' }), () => { ticks++ })
   ])
@@ -18,5 +19,8 @@ it('a NestJS application runs its handlers, stores their results, is healthy, an
   expect(await healthOf(app)).toEqual({ status: 'up' })
 
   await app.close()
-  expect(app.get<RaftNode>(RAFTMESH_NODE).libp2p.status).toBe('stopped')
+  const node = app.get<RaftNode | SpawnedNode>(RAFTMESH_NODE)
+  expect('pid' in node).toBe(spawn)
+  if ('pid' in node) expect(() => process.kill(node.pid, 0)).toThrow('ESRCH')
+  else expect(node.libp2p.status).toBe('stopped')
 })

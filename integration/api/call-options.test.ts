@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { createNode, InvalidArgumentError, UnavailableError } from '../../src/index.js'
 import { LocalNodes } from '../support/local-nodes.js'
+import { IS_SPAWNED } from '../support/node-kind.js'
 import type { Client, Cluster, RaftNode } from '../../src/index.js'
 import type { NodeContext } from '../../src/node/peers/node-context.js'
 
@@ -68,7 +69,7 @@ describe('the option barrier', () => {
 })
 
 describe('the option peer', () => {
-  it('sends each call to that member, which forwards writes', async () => {
+  it.skipIf(IS_SPAWNED)('sends each call to that member, which forwards writes', async () => {
     const { peerId } = nodes.all[followers[0]]
     for (const peer of [peerId, peerId.toString(), nodes.all[followers[0]].addresses()[0], String(nodes.all[followers[0]].addresses()[0])]) {
       const sent = await sentBy(async () => {
@@ -86,7 +87,7 @@ describe('the option peer', () => {
     }
   })
 
-  it('gathers the calls of a turn for each peer', async () => {
+  it.skipIf(IS_SPAWNED)('gathers the calls of a turn for each peer', async () => {
     const peers = followers.map(i => nodes.all[i].peerId.toString())
     const calls = peers.flatMap(peer => [1, 2, 3].map(n => ({ key: `${peer}/${n}`, peer })))
     const sent = await sentBy(async () => {
@@ -127,7 +128,7 @@ describe('the option peer', () => {
 })
 
 describe('joinVoter with the option peer', () => {
-  it('sends all its requests to that member', async () => {
+  it.skipIf(IS_SPAWNED)('sends all its requests to that member', async () => {
     const node = nodes.all[followers[1]]
     const { port } = (node.raft as unknown as { running: { node: NodeContext } }).running.node
     await using own = node.client(NS)
@@ -140,7 +141,7 @@ describe('joinVoter with the option peer', () => {
 })
 
 describe('with members down', () => {
-  it('a call for a stopped peer fails, and no other member serves it', async () => {
+  it.skipIf(IS_SPAWNED)('a call for a stopped peer fails, and no other member serves it', async () => {
     const peer = nodes.all[followers[0]].peerId
     await using brief = guest.client(NS, { timeouts: { request: 1_000 } })
     await brief.get('key', { peer, barrier: '20s' })

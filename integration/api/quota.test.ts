@@ -37,7 +37,8 @@ describe('a quota', () => {
     await client.set('z', '1')
     const counted = { limits: { bytes: 1 << 20 }, usage: { bytes: 10_002, keys: 1_001 }, counting: false }
     await expect.poll(async () => await client.quota()).toEqual(counted)
-    expect(cluster.stats().quota).toEqual(counted)
+    // A node in a child process reports its figures a moment later.
+    await expect.poll(() => cluster.stats().quota).toEqual(counted)
   })
 
   it('refuses members, clients and sessions, and in a bundle only the writes that are too large', async () => {

@@ -6,6 +6,7 @@ import { serveHttp } from '../../src/gateway/index.js'
 import { createNode } from '../../src/index.js'
 import { inspectNode } from '../../src/offline/inspect.js'
 import { HttpCaller } from '../support/http-caller.js'
+import { IS_SPAWNED } from '../support/node-kind.js'
 import type { HttpServer } from '../../src/gateway/index.js'
 import type { Cluster, RaftNode } from '../../src/index.js'
 
@@ -56,7 +57,7 @@ describe('dataDir', () => {
     expect(warnings).toEqual([])
   })
 
-  it.each(['~/raft', ''])('stays the literal path %j if that holds a store, with a warning', async dataDir => {
+  it.skipIf(IS_SPAWNED).each(['~/raft', ''])('stays the literal path %j if that holds a store, with a warning', async dataDir => {
     const peer = await peerOf(join(cwd, dataDir))
     expect(await peerOf(dataDir)).toBe(peer)
     expect(await readdir(home)).toEqual([])
@@ -90,7 +91,7 @@ describe('a running node', () => {
     expect(await second.client(NS, { peers: [`${address}/p2p/${node.peerId.toString()}`] }).getText('key')).toBe('value')
   })
 
-  it('listens on localhost:port, and announces host:port', async () => {
+  it.skipIf(IS_SPAWNED)('listens on localhost:port, and announces host:port', async () => {
     await using local = await createNode({ listen: ['localhost:0'] })
     expect((await node.libp2p.dial(local.addresses())).remotePeer.toString()).toBe(local.peerId.toString())
     await using announcing = await createNode({ listen: ['127.0.0.1:0'], announce: ['[::1]:4001'] })

@@ -16,6 +16,8 @@ export interface MemberInit {
   readonly place: NodePlace
   readonly dataDir: string
   readonly bootstrap: readonly string[]
+  /** Whether the node runs in a child of its process. */
+  readonly isSpawned: boolean
   readonly namespace: string
   readonly options: RemoteJoinOptions
   readonly onStep: (member: Member, text: string) => void
@@ -33,10 +35,12 @@ export class Member {
   hosting = false
   #child: Child<FaultNodeMethods> | undefined
   #run = { asked: false }
+  #pid = -1
 
   constructor (readonly name: string, private readonly init: MemberInit) {}
 
-  get pid (): number { return this.#child?.pid ?? -1 }
+  /** The process that has the data directory. */
+  get pid (): number { return this.init.isSpawned ? this.#pid : this.#child?.pid ?? -1 }
   get dataDir (): string { return this.init.dataDir }
   get running (): boolean { return this.#child?.running === true }
 
@@ -51,7 +55,7 @@ export class Member {
     if (this.running) throw new Error(`${this.name} is running`)
     // A killed process leaves its socket. Everything up to the start of the new process is synchronous, so that a kill() right after this
     // call finds that process.
-    const { dataDir, bootstrap, place: { socket, execPath, listen, announce, localAddress } } = this.init
+    const { dataDir, bootstrap, isSpawned, place: { socket, execPath, listen, announce, localAddress } } = this.init
     if (socket !== undefined) rmSync(socket, { force: true })
     const child = startChild<FaultNodeMethods>({ name: this.name, script: 'node-process', execPath })
     this.#child = child
@@ -61,7 +65,9 @@ export class Member {
     void child.exited.then(exit => { if (this.#child === child) this.hosting = false; this.init.onExit(this, exit, run.asked, child.output) })
     const began = performance.now()
     await soon(`the start of ${this.name}`, START_MS, (async () => {
-      this.peer = (await child.call('start', { dataDir, listen, announce, localAddress, bootstrap })).peer
+      const { peer, pid } = await child.call('start', { dataDir, listen, announce, localAddress, bootstrap, isSpawned })
+      this.peer = peer
+      this.#pid = pid
       await child.call('join', { namespace: this.init.namespace, options: this.init.options })
     })())
     this.hosting = true
@@ -86,7 +92,7 @@ export class Member {
     this.init.onStep(this, `closed in ${Math.round(performance.now() - began)} ms`)
   }
 
-  /** Pauses the process. Returns a function that resumes it, which has no effect on a later process. */
+  /** Pauses the process, but not its child. Returns a function that resumes it, which has no effect on a later process. */
   pause (): () => void {
     const child = this.child
     child.signal('SIGSTOP')

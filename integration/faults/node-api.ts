@@ -13,13 +13,15 @@ export interface FaultNodeConfig {
   /** The address to dial from. */
   readonly localAddress?: string
   readonly bootstrap: readonly string[]
+  /** Runs the node with `spawnNode`, which cannot choose the address to dial from. */
+  readonly isSpawned?: boolean
 }
 
 /** The state of a node after the entry `applied`. Nothing was applied while it was read. */
 export interface State { readonly applied: number, readonly rows: ReadonlyArray<readonly [key: string, value: string]> }
 
 export interface FaultNodeMethods extends Pick<NodeMethods, 'join' | 'set' | 'get' | 'delete' | 'batch' | 'barrier' | 'stats'> {
-  start: (config: FaultNodeConfig) => Promise<{ peer: string }>
+  start: (config: FaultNodeConfig) => Promise<{ peer: string, pid: number }>
   /** Holds back the end of every write to the disk, or lets them end. */
   freezeDisk: (args: { isFrozen: boolean }) => Promise<void>
   /** Serves the HTTP API on loopback, and resolves with its URL. */

@@ -3,16 +3,16 @@ import { tcp } from '@libp2p/tcp'
 import { createNode } from '../../src/index.js'
 import { defer } from '../../src/base/async/deferred.js'
 import { serveHttp } from '../../src/gateway/index.js'
+import { spawnNode } from '../../src/spawn/index.js'
 import { JournaledStore } from '../../src/storage/node/journaled-store.js'
 import { emit, release, serve } from '../../test/support/rpc.js'
 import { CLOSING_FAILED } from './node-api.js'
 import type { NodeEvents } from '../../test/support/node-api.js'
 import type { FaultNodeMethods } from './node-api.js'
-import type { Cluster, KeyValue } from '../../src/index.js'
+import type { Cluster, KeyValue, RaftNode } from '../../src/index.js'
+import type { SpawnedNode } from '../../src/spawn/index.js'
 
-type RunningNode = Awaited<ReturnType<typeof createNode>>
-
-let node: RunningNode | undefined
+let node: RaftNode | SpawnedNode | undefined
 let joined: Cluster | undefined
 let visited: (KeyValue & { readonly namespace: string }) | undefined
 
@@ -54,11 +54,12 @@ function freezeDisk (): () => void {
 let thaw: (() => void) | undefined
 
 const methods: FaultNodeMethods = {
-  start: async ({ dataDir, listen, announce, localAddress, bootstrap }) => {
+  start: async ({ dataDir, listen, announce, localAddress, bootstrap, isSpawned }) => {
     const some = (address: string | undefined): string[] => address === undefined ? [] : [address]
     const dialOpts = { noDelay: true, localAddress }
-    node = await createNode({ dataDir, listen: some(listen), announce: some(announce), bootstrap: [...bootstrap], libp2p: { transports: [tcp({ dialOpts })] } })
-    return { peer: node.peerId.toString() }
+    const options = { dataDir, listen: some(listen), announce: some(announce), bootstrap: [...bootstrap] }
+    node = isSpawned === true ? await spawnNode(options) : await createNode({ ...options, libp2p: { transports: [tcp({ dialOpts })] } })
+    return { peer: node.peerId.toString(), pid: 'pid' in node ? node.pid : process.pid }
   },
   join: async ({ namespace, options }) => {
     if (node === undefined) throw new Error('The node has not been started')
@@ -71,7 +72,7 @@ const methods: FaultNodeMethods = {
   },
   serveHttp: async () => {
     if (node === undefined) throw new Error('The node has not been started')
-    return (await serveHttp(node)).url
+    return (await ('pid' in node ? node.serveHttp() : serveHttp(node))).url
   },
   visit: async ({ namespace, options }) => {
     if (node === undefined) throw new Error('The node has not been started')

@@ -32,7 +32,7 @@ export interface Report {
 
 /** Forms a group, runs operations and faults at the same time, lets the group recover, and checks the results. */
 export async function run (options: FaultOptions, print: (line: string) => void): Promise<Report> {
-  const world = await World.create({ network: options.network, nodes: options.nodes, clients: CLIENTS, print })
+  const world = await World.create({ network: options.network, nodes: options.nodes, clients: CLIENTS, spawns: true, print })
   const history = new History(() => performance.now())
   const random = new Random(options.seed)
   const kinds = await possibleKinds(options.kinds, world, text => { world.journal.say(text) })

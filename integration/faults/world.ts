@@ -12,7 +12,14 @@ import type { Network } from './network.js'
 import type { NetworkChoice } from './open-network.js'
 import type { Outsider } from './outsider.js'
 
-export interface WorldOptions { readonly network: NetworkChoice, readonly nodes: number, readonly clients: number, readonly print: (line: string) => void }
+export interface WorldOptions {
+  /** Whether some nodes run with `spawnNode`, where the network allows that. */
+  readonly spawns?: boolean
+  readonly network: NetworkChoice
+  readonly nodes: number
+  readonly clients: number
+  readonly print: (line: string) => void
+}
 
 /** The nodes, the network between them, the clients outside the group, and all violations that were found. */
 export class World implements AsyncDisposable {
@@ -31,7 +38,7 @@ export class World implements AsyncDisposable {
   }
 
   /** Resolves when the group is formed and has a leader. */
-  static async create ({ network, nodes, clients, print }: WorldOptions): Promise<World> {
+  static async create ({ network, nodes, clients, spawns, print }: WorldOptions): Promise<World> {
     const directory = await mkdtemp(join(tmpdir(), 'raftmesh-faults-'))
     const opened = await openNetwork(network, directory, print).catch(async (error: unknown) => {
       await rm(directory, { recursive: true })
@@ -39,7 +46,7 @@ export class World implements AsyncDisposable {
     })
     const world = new World(directory, opened, print)
     try {
-      await world.#build(nodes, clients)
+      await world.#build(nodes, clients, spawns)
       await untilServing(world)
       return world
     } catch (error) {
@@ -69,7 +76,7 @@ export class World implements AsyncDisposable {
 
   async removeFiles (): Promise<void> { await rm(this.directory, { recursive: true, force: true }) }
 
-  async #build (nodes: number, clients: number): Promise<void> {
+  async #build (nodes: number, clients: number, spawns: boolean | undefined): Promise<void> {
     const names = Array.from({ length: nodes }, (_, i) => 'abcdefg'.charAt(i))
     const places = await Promise.all(names.map(async name => await this.network.node(name)))
     const addresses = places.map(({ announce }) => announce)
@@ -78,6 +85,8 @@ export class World implements AsyncDisposable {
         place: places[i],
         dataDir: join(this.directory, name),
         bootstrap: addresses.filter((_, j) => j !== i),
+        // The proxy tells the nodes apart by the addresses that they dial from.
+        isSpawned: spawns === true && i % 2 === 0 && this.network.name === 'namespaces',
         namespace: NAMESPACE,
         options: { preset: 'local', timeouts: { request: REQUEST_MS }, bootstrap: { mode: 'expect', expect: nodes } },
         onStep: (member, text) => { this.journal.note(member.name, text) },

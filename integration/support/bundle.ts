@@ -31,7 +31,7 @@ export async function setup (): Promise<void> {
         handler: (code, id) => code.replaceAll('import.meta.url', JSON.stringify(pathToFileURL(join(output, relative(root, id)).replace(/ts$/, 'js'))))
       }
     }],
-    ssr: { noExternal: true, external: ['classic-level', 'bullmq'] },
+    ssr: { noExternal: true, external: ['classic-level', 'bullmq', 'etcd3'] },
     build: {
       ssr: true,
       target: 'node20',

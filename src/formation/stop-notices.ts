@@ -1,7 +1,7 @@
 import { pause, timeLimit } from '../base/async/signals.js'
 import { MembershipError, UnavailableError } from '../errors.js'
 import { mayChange } from './pure/steward-plan.js'
-import { mayGainHeirs, planStop } from './pure/stop-plan.js'
+import { mayGainHeirs, mayYetBeSaved, planStop } from './pure/stop-plan.js'
 import type { Steward } from './steward.js'
 import type { StewardGroup } from './types.js'
 import type { Clock } from '../base/async/clock.js'
@@ -20,6 +20,8 @@ export interface StopPorts {
   readonly clock: Clock
   readonly group: Pick<StewardGroup, 'liveMembers'>
   readonly steward: Pick<Steward, 'changed' | 'leadingFor' | 'make' | 'storing' | 'view'>
+  /** Returns whether this node has a link to a member's node. */
+  readonly isLinked?: (member: MemberId) => boolean
 }
 
 /**
@@ -30,7 +32,8 @@ export interface StopPorts {
  *
  * @throws NotLeaderError or ClosedError if this member stops leading; UnavailableError after `timeoutMs`
  */
-export async function takeStopNotice ({ clock, group, steward }: StopPorts, member: MemberId, timeoutMs: number): Promise<void> {
+export async function takeStopNotice (ports: StopPorts, member: MemberId, timeoutMs: number): Promise<void> {
+  const { clock, group, steward, isLinked = () => false } = ports
   const startedAt = clock.now()
   const { health } = steward.view()
   const announce = (): void => { health.announceStop(member, startedAt + timeoutMs + CLOSING_MS) }
@@ -53,6 +56,8 @@ export async function takeStopNotice ({ clock, group, steward }: StopPorts, memb
         const limit = timeLimit(clock, Math.max(0, startedAt + timeoutMs - clock.now()))
         if (!await isMade(steward.make(plan, view.status, limit), limit)) continue
       }
+      const { status: after } = steward.view()
+      if (after.configuration.voters.includes(member) && mayYetBeSaved({ ...view, status: after }, isLinked)) continue
     }
     health.announceStop(member, clock.now() + CLOSING_MS)
     return

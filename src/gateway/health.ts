@@ -24,6 +24,9 @@ export function checkReady (raft: Raft, served: ServedNamespaces, pools: ServedP
   }
   const own = check(served, look, 'this node has not joined it yet')
   const missing = Object.fromEntries(pools.missing().map(pool => [pool, 'this node has not opened the pool yet']))
+  for (const pool of poolsOf(raft).all()) {
+    if (pool.lacksDirectory && pools.all().includes(pool)) missing[pool.name] = 'this node has not found the directory of the pool yet'
+  }
   const node = whyNodeNotReady(raft)
   const reasons = { ...(node === undefined ? {} : { node }), ...own.reasons, ...missing }
   return { ok: Object.keys(reasons).length === 0, reasons }

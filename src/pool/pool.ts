@@ -117,6 +117,8 @@ export class Pool implements PoolApi {
   }
 
   get isClosed (): boolean { return this.#stopping !== undefined }
+  /** Whether this node hosts copies, and has never found the directory: it has not formed, or it refuses this node. */
+  get lacksDirectory (): boolean { return this.seat !== undefined && this.identity.id === undefined }
 
   async start (): Promise<void> {
     await this.#host?.start()

@@ -8,7 +8,7 @@ import { GroupFailedError, InvalidArgumentError, NamespaceDeletedError, Unavaila
 import { isTokenName } from '../node/access/policy.js'
 import { GuardedEmitter } from '../node/protocol/guarded-emitter.js'
 import { HandleClosedError } from '../node/protocol/retry.js'
-import { checkGrace, endWork } from '../node/service/end-work.js'
+import { checkGrace, endWork, tooLateToLeave } from '../node/service/end-work.js'
 import { NodeLogger } from '../node/service/node-logger.js'
 import { RunningWork } from '../recipes/shared/running-work.js'
 import { Calls } from './calls.js'
@@ -57,6 +57,8 @@ export class SpawnedNode extends GuardedEmitter<RaftNodeEvents> implements Spawn
   #lastId = 0
   #drained: Promise<Drained> | undefined
   #stopped: Promise<void> | undefined
+  /** Whether the first call of `stop` has asked to leave. */
+  #leaves = false
   #hasEnded = false
 
   private constructor (private readonly child: Child, private readonly logger: NodeLogger) {
@@ -156,7 +158,10 @@ export class SpawnedNode extends GuardedEmitter<RaftNodeEvents> implements Spawn
   /** `onProgress` has nothing to report, because it is for the copies of a pool. */
   async stop (options: StopOptions = {}): Promise<void> {
     warnOfIgnored(options, 'stop', ['leave', 'onProgress'])
-    await (this.#stopped ??= this.#stop(Boolean(options.leave)))
+    const leave = Boolean(options.leave)
+    if (this.#stopped === undefined) this.#leaves = leave
+    await (this.#stopped ??= this.#stop(leave))
+    if (leave && !this.#leaves) throw tooLateToLeave()
   }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.stop() }

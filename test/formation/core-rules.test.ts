@@ -401,6 +401,14 @@ describe('before it founds a group, a node', () => {
     expect(node.outcome).toEqual({ kind: 'refused', by: ['N'] })
   })
 
+  it('founds nothing while an entry peer that has refused it restarts, and has not joined yet', () => {
+    const node = alone({ entries: () => [entry('X'), entry('Y')] })
+    const other = (peer: string): void => { node.receive(now, peer, view('y', {}, { policy: 'auto' }), node.question) }
+    play(node, 3_000, peer => { if (peer === 'X') node.refused(now, peer, node.question, 'another key'); else other(peer) })
+    play(node, 8_000, peer => { if (peer === 'X') node.absent(now, peer, node.question, absence); else other(peer) })
+    expect(node.waitingFor).toContain('may have one: another key')
+  })
+
   it('ends if all reached peers refuse it, and continues if one does not', () => {
     const refused = alone({ entries: () => [entry('X')] })
     play(refused, 5_000, peer => { refused.refused(now, peer, refused.question) })

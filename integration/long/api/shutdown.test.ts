@@ -58,6 +58,12 @@ describe.each(['member', 'client'])('the shutdown of a %s', kind => {
     expect(await other.queue('q').pop({ limit: 5 })).toMatchObject([{ value: new TextEncoder().encode('second'), attempts: 1 }])
   }, 60_000)
 
+  it('does not say that a node has left when an earlier call has only stopped it', async () => {
+    await using nodes = await LocalNodes.start(['a'])
+    await nodes.all[0].stop()
+    await expect(nodes.all[0].shutdown({ leave: true })).rejects.toThrow(/has not left its groups.*Keep its data/)
+  })
+
   it('aborts handlers after the grace time, and then frees their items and locks', async () => {
     await using nodes = await LocalNodes.start([])
     const { node, own, other } = await begin(nodes)

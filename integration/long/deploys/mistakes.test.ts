@@ -3,9 +3,10 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
 import { runCli } from '../../support/cli-process.js'
 import { DelayingProxy } from '../../support/delaying-proxy.js'
+import { LocalNodes } from '../../support/local-nodes.js'
 import { Machines, WAIT } from './apps.js'
 import type { App } from './apps.js'
-import type { JoinOptions } from '../../../src/index.js'
+import type { JoinOptions, RaftNode } from '../../../src/index.js'
 
 const [BLUE, GREEN] = [[0, 1, 2], [3, 4, 5]]
 const ALL = [...BLUE, ...GREEN]
@@ -70,6 +71,16 @@ describe('new nodes', () => {
   })
 })
 
+it('a new node of a pool is not ready before it has found the directory', async () => {
+  await using nodes = await LocalNodes.start(['a', 'b', 'c'])
+  const open = async (node: RaftNode): Promise<unknown> => await node.pool('/raft/tenants', { directory: { bootstrap: { mode: 'expect', expect: 3 } } })
+  const [first, ...others] = nodes.all
+  await open(first)
+  expect(first.isReady()).toBe(false)
+  await Promise.all(others.map(open))
+  await vi.waitFor(() => { expect(nodes.all.map(node => node.isReady())).toEqual([true, true, true]) }, WAIT)
+})
+
 it('two groups of one name warn, and fail "raftmesh ready", but not their probes', async () => {
   await using machines = await Machines.open()
   const [first] = await machines.launch([0], [0], { bootstrap: { mode: 'force' } })
@@ -113,6 +124,21 @@ it('a blue-green deploy ends with three running voters, of which one may fail', 
   await green[2].end('SIGKILL')
   await green[0].call('set', 'after', 1)
   expect((await green[0].call('stats')).configuration.voters).toHaveLength(3)
+})
+
+it('old nodes that stop wait for new ones that are blocked', async () => {
+  await using machines = await Machines.open()
+  // A group that a process has not founded itself counts as old at once.
+  await Promise.all((await machines.launch(BLUE, BLUE, THREE)).map(async app => await app.end('SIGKILL')))
+  const blue = await machines.launch(BLUE, BLUE, THREE)
+  const green = await machines.launch(GREEN, ALL, THREE)
+  for (const app of green) app.signal('SIGSTOP')
+  const stopped = machines.discard(blue, 'SIGTERM')
+  await pause(8_000)
+  for (const app of green) app.signal('SIGCONT')
+  await stopped
+  await green[0].call('set', 'after', 1)
+  expect(await green[1].call('count')).toBe(1)
 })
 
 describe('a shutdown', () => {
@@ -167,6 +193,7 @@ it.each([['plain', 'wrapped'], ['wrapped', 'plain']] as const)('a group with a %
   expect(await c.call('balance')).toBe(1_000)
   await c.end('SIGTERM')
   await expect(machines.start(2, BLUE, THREE, { machine: other }).joined).rejects.toThrow(/ExactlyOnce.*Nothing is lost.*new namespace/)
+  await expect(machines.start(2, BLUE, THREE).joined).rejects.toThrow(/built-in key-value store. Nothing is lost/)
   const joiner = machines.start(3, BLUE, THREE, { machine: other })
   await joiner.untilPrinted(/ExactlyOnce.*Nothing is lost/)
   expect(await joiner.call('isReady')).toBe(false)

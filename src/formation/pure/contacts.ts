@@ -31,7 +31,9 @@ export interface ContactsOptions {
 interface Known {
   readonly knownSince: number
   /** Times of the first and the latest refusal in a row. Undefined if the peer does not refuse this node. */
-  refused?: { readonly since: number, readonly until: number, readonly signOfGroup: string | undefined }
+  refused?: { readonly since: number, readonly until: number }
+  /** The text of the latest refusal, if the peer may have a group. */
+  signOfGroup?: string | undefined
   contact?: Contact
   /** Time of the last message or response. */
   heardAt: number
@@ -101,14 +103,17 @@ export class Contacts {
     if (known.contact?.member !== member) this.#tellSoon(now)
     known.quiet = isNews(known.contact?.view, view) ? 0 : known.quiet + 1
     this.#setContact(known, contact)
-    known.refused = undefined
+    known.refused = known.signOfGroup = undefined
     known.dormant = false
     known.absences = 0
     known.nextAt = now + this.#afterNews(known)
     return contact
   }
 
-  /** Records that the peer doesn't host the namespace. `dormant`: its disk has data of a group of the namespace. */
+  /**
+   * Records that the peer doesn't host the namespace. `dormant`: its disk has data of a group of the namespace. A sign of a group stays: a
+   * peer that restarts cannot say `dormant` to a node with another key.
+   */
   absent (now: number, peer: string, question: number, dormant: boolean): void {
     const known = this.#signOfLife(now, peer, question)
     if (known === undefined) return
@@ -127,7 +132,8 @@ export class Contacts {
     const known = this.#signOfLife(now, peer, question)
     if (known === undefined) return
     this.#setContact(known, undefined)
-    known.refused = { since: known.refused?.since ?? now, until: now, signOfGroup }
+    known.refused = { since: known.refused?.since ?? now, until: now }
+    known.signOfGroup = signOfGroup
     known.nextAt = now + this.#interval(known)
   }
 
@@ -216,7 +222,7 @@ export class Contacts {
   }
 
   /** Returns the text with which a peer that may have a group has refused this node last. */
-  signOfGroupAt (peer: string): string | undefined { return this.#known.get(peer)?.refused?.signOfGroup }
+  signOfGroupAt (peer: string): string | undefined { return this.#known.get(peer)?.signOfGroup }
 
   get isRefused (): boolean { return [...this.#known.values()].some(known => known.refused !== undefined) }
 

@@ -66,6 +66,18 @@ export function mayGainHeirs (view: StopView, knowsCandidates: boolean): boolean
   return [withoutLearners(view, ['short', 'full']), withoutLearners(view, ['full'])].some(each => mayGainAnyHeir(each, knowsCandidates))
 }
 
+/**
+ * Returns whether the running voters are no majority, and a learner could still save it. `isLinked`: the learner's process exists, although
+ * it may be blocked for the moment.
+ */
+export function mayYetBeSaved ({ status, health, record, liveMembers }: StopView, isLinked: (member: MemberId) => boolean): boolean {
+  const { voters, learners } = status.configuration
+  if (faultTolerance(voters, voter => liveMembers.has(voter) && !health.isSilent(voter) && !health.isStopping(voter)) >= 0) return false
+  const lags = (learner: MemberId): boolean => !liveMembers.has(learner) || health.isSilent(learner) || !health.keepsUp(learner)
+  return learners.some(learner => lags(learner) && isLinked(learner) && !health.isStopping(learner) &&
+    !record.learners.includes(peerOf(learner)))
+}
+
 function mayGainAnyHeir (view: StopView, knowsCandidates: boolean): boolean {
   const { status: { configuration: { voters, learners } }, health, record, liveMembers } = view
   const heirs = liveHeirs(view)

@@ -14,6 +14,13 @@ import type { NodeContext } from '../peers/node-context.js'
 const WARNING = { firstMs: 250, nextMs: 60_000 }
 const MIGRATION = 'To change that, copy the state into a new namespace: see docs/guide/state-machines.md'
 
+/** @throws InvalidArgumentError if the group has a state machine of a program, and so cannot be served by the built-in one */
+export function checkBuiltIn (namespace: string, configuration: Configuration): void {
+  if (policyOf(configuration).machine === undefined) return
+  throw new WrongMachineError(`${namespace} has a state machine of its program, and this node has the built-in key-value store. ` +
+    'Nothing is lost: start this node with the option "machine"')
+}
+
 /**
  * Keeps a program's own state machine from running with `ExactlyOnce` in a group without it, or the other way round. Each of the two would
  * misread the commands and snapshots of the other. The group's policy records which it has.

@@ -12,7 +12,7 @@ import { checkNotDeleted, storageOfChosenGroup } from './membership/chosen-group
 import { Cluster } from './cluster.js'
 import { readDamageMark, writeDamageMark } from './damage/damage-mark.js'
 import { FirstCatchUp } from './first-catch-up.js'
-import { MachineKindGuard } from './machine-kind.js'
+import { checkBuiltIn, MachineKindGuard } from './machine-kind.js'
 import { FormationEvents } from './membership/formation-events.js'
 import { LeaderRoute } from './requests/leader-route.js'
 import { requestRemoval } from './requests/leaving.js'
@@ -480,7 +480,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
       namespace, storage, machine, timings, snapshots, leaseReads,
       peerId: node.self.toString(),
       closes: closesLog,
-      checkConfiguration: this.#machineKind?.check,
+      checkConfiguration: this.#machineKind?.check ?? (configuration => { checkBuiltIn(this.namespace, configuration) }),
       hasReaders: machine instanceof KvMachine ? () => this.kv.hasReaders : undefined,
       onMark: index => this.scrubber?.onMark(index),
       retention: machine instanceof KvMachine ? () => retentionFor(machine.quota, this.options) : undefined,

@@ -13,6 +13,7 @@ import { loadNodeKey, openNodeStore } from '../../storage/index.js'
 import { signedAddressesFirst } from '../../libp2p/address-order.js'
 import { libp2pPatches } from '../../libp2p/patches.js'
 import { BootstrapDialer, parseBootstrap } from './bootstrap-dialer.js'
+import { tooLateToLeave } from './end-work.js'
 import { foreignRelayCheck } from './foreign-relays.js'
 import { delayedIdentifyPush } from '../../libp2p/delayed-identify-push.js'
 import { isLoopback } from '../peers/addresses.js'
@@ -212,6 +213,8 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
   readonly #logger: NodeLogger
   #stopped: Promise<void> | undefined
   // libp2p does not dial the peers that mDNS finds.
+  /** Whether the first call of `stop` has asked to leave. */
+  #leaves = false
   readonly #onDiscovery = (event: CustomEvent<PeerInfo>): void => {
     const { id } = event.detail
     if (this.libp2p.getConnections(id).length > 0) return
@@ -302,8 +305,9 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
     const { leave = false } = options
     const onProgress = typeof options.onProgress === 'function' ? options.onProgress : undefined
     this.store?.[ANNOUNCE_STOP](STOP_MS)
-    this.#stopped ??= leave ? this.#leaveAndStop(onProgress) : this.#stopOnce(false)
-    await this.#stopped
+    if (this.#stopped === undefined) this.#leaves = leave
+    await (this.#stopped ??= leave ? this.#leaveAndStop(onProgress) : this.#stopOnce(false))
+    if (leave && !this.#leaves) throw tooLateToLeave()
   }
 
   async shutdown (options: ShutdownOptions = {}): Promise<Drained> {
@@ -319,7 +323,7 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
     const { raft } = this
     if (this.#stopped !== undefined || whyNodeNotReady(raft) !== undefined) return false
     const pools = [...this.#pools].filter(([, pool]) => pool?.isClosed !== true)
-    if (pools.some(([, pool]) => pool === undefined)) return false
+    if (pools.some(([, pool]) => pool === undefined || pool.lacksDirectory)) return false
     const isRelay = this.libp2p.services.raftRelays.stats() !== undefined
     if (this.store !== undefined && !isRelay && pools.length + raft.namespaces().length === 0) return false
     // The copies of a pool come and go all the time, and the node also answers without them.

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { checkDuration } from '../../base/arguments.js'
-import { ClosedError } from '../../errors.js'
+import { ClosedError, MembershipError } from '../../errors.js'
 import type { Drained, DrainOptions } from '../../api/node.js'
 import type { RunningWork } from '../../recipes/shared/running-work.js'
 
@@ -34,3 +34,6 @@ export async function until (condition: () => boolean, ms: number): Promise<bool
   do await pause(POLL_MS); while (!condition() && performance.now() < endsAt)
   return condition()
 }
+
+export const tooLateToLeave = (): MembershipError => new MembershipError('This node has not left its groups, because an earlier call has ' +
+  'stopped it without "leave". Keep its data, or remove it from another member with removeServer')

@@ -377,7 +377,9 @@ export class Membership {
     const { group } = own
     if (!isMember(group.status().configuration, stopping)) throw new NotAuthorizedError(`${stopping} is no member of ${group.namespace}`)
     if (stopping !== group.self) this.init.node.stopWindow.otherStops()
-    await takeStopNotice({ clock: this.init.node.clock, group, steward: this.#steward(own) }, stopping, timeoutMs)
+    const { clock, engine } = this.init.node
+    const isLinked = (member: MemberId): boolean => engine?.network.isUp(peerPart(member)) === true
+    await takeStopNotice({ clock, group, steward: this.#steward(own), isLinked }, stopping, timeoutMs)
   }
 
   /** Returns whether a member has announced its stop. Only the leader knows that. */

@@ -19,8 +19,9 @@ type Parts = Pick<MemberParts, 'log' | 'member' | 'membership' | 'node' | 'optio
  * Close the group at once afterwards. A later leader would count this member for as long as it responds.
  */
 export async function announceStop (parts: Parts): Promise<void> {
-  const { member, log, node: { clock, stopWindow } } = parts
+  const { member, log, node: { clock, stopWindow, health, self } } = parts
   const { group } = member
+  if ([...health?.facts.draining ?? []].some(peer => peer !== self.toString())) stopWindow.otherStops()
   while (group !== undefined && stopWindow.leftMs() > 0 && mayHelp(parts, group)) {
     try {
       if (member.leader !== undefined && await tellLeader(parts, group, stopWindow.leftMs())) return

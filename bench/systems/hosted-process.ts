@@ -1,0 +1,114 @@
+/** An application with a member of raftmesh, or with a client of raftmesh or etcd. Its own work takes no CPU time, so cores do not matter. */
+import { execFileSync } from 'node:child_process'
+import { closeSync, openSync, writeSync } from 'node:fs'
+import { open } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setImmediate, setTimeout as pause } from 'node:timers/promises'
+import { serve } from '../../test/support/rpc.js'
+import type { Cluster } from '../../src/index.js'
+
+export type Kind = 'createNode' | 'spawnNode' | 'etcd'
+/** The application blocks for `blockMs` and is free for `freeMs`, or keeps `tasks` of 100 ms in libuv's pool. */
+export interface Work { readonly blockMs?: number, readonly freeMs?: number, readonly tasks?: number }
+export interface Quiet { readonly latencies: number[], readonly failed: number, readonly hasLostLock: boolean }
+
+interface Store {
+  readonly set: (key: string) => Promise<unknown>
+  /** Resolves with a function that releases the lock, and returns whether it was lost. */
+  readonly lock: () => Promise<() => Promise<boolean>>
+}
+
+const NAMESPACE = '/raft/hosted'
+const VALUE = 'v'.repeat(256)
+const TASK_MS = 100
+const THREADS = 4
+
+let store: Store
+let cluster: Cluster | undefined
+let joinGroup: (() => Promise<void>) | undefined
+
+async function startRaftmesh (kind: Kind, dataDir: string | undefined, bootstrap: string[]): Promise<{ address: string, pids: number[] }> {
+  const start = kind === 'spawnNode' ? (await import('../../src/spawn/index.js')).spawnNode : (await import('../../src/index.js')).createNode
+  const node = await start({ dataDir, bootstrap })
+  joinGroup = async () => {
+    if (dataDir !== undefined) cluster = await node.join(NAMESPACE, { bootstrap: { mode: 'expect', expect: 3 } })
+    const handle = cluster ?? node.client(NAMESPACE)
+    await handle.ready()
+    store = {
+      set: async key => await handle.set(key, VALUE),
+      lock: async () => {
+        const lock = await handle.lock('held')
+        return async () => lock.signal.aborted || await lock.release().then(() => false, () => true)
+      }
+    }
+  }
+  return { address: String(node.addresses().at(0)), pids: 'pid' in node ? [process.pid, node.pid] : [process.pid] }
+}
+
+async function startEtcd (hosts: string[]): Promise<{ address: string, pids: number[] }> {
+  const client = new (await import('etcd3')).Etcd3({ hosts })
+  store = {
+    set: async key => await client.put(key).value(VALUE).exec(),
+    lock: async () => {
+      const lease = client.lease(10)
+      await lease.put('held').value('').exec()
+      return async () => lease.revoked() || await lease.revoke().then(() => false)
+    }
+  }
+  return { address: '', pids: [process.pid] }
+}
+
+/** Keeps tasks in libuv's pool that wait for a byte from a named pipe. Each byte ends one of them. */
+async function fillPool (directory: string, tasks: number, endsAt: number): Promise<void> {
+  const path = join(directory, `pipe-${process.pid}-${Math.round(endsAt)}`)
+  execFileSync('mkfifo', [path])
+  await using pipe = await open(path, 'r+')
+  const writer = openSync(path, 'w')
+  const feeder = setInterval(() => { writeSync(writer, Buffer.alloc(performance.now() < endsAt ? THREADS : tasks)) }, TASK_MS)
+  await Promise.all(Array.from({ length: tasks }, async () => { while (performance.now() < endsAt) await pipe.read(Buffer.alloc(1), 0, 1) }))
+  clearInterval(feeder)
+  closeSync(writer)
+}
+
+const methods = {
+  start: async ({ kind, dataDir, peers }: { kind: Kind, dataDir?: string, peers: string[] }) => {
+    return kind === 'etcd' ? await startEtcd(peers) : await startRaftmesh(kind, dataDir, peers)
+  },
+  join: async () => { await joinGroup?.() },
+  elections: async () => cluster?.stats().elections ?? 0,
+
+  work: async ({ blockMs, freeMs, tasks, ms, directory }: Work & { ms: number, directory: string }) => {
+    const endsAt = performance.now() + ms
+    if (tasks !== undefined) await fillPool(directory, tasks, endsAt)
+    while (blockMs !== undefined && performance.now() < endsAt) {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, blockMs * (0.75 + Math.random() / 2))
+      await (freeMs === undefined ? setImmediate() : pause(freeMs))
+    }
+  },
+
+  /** Begins `perSecond` writes in each second, whether the earlier ones have ended or not. */
+  quiet: async ({ perSecond, ms, holdsLock }: { perSecond: number, ms: number, holdsLock: boolean }): Promise<Quiet> => {
+    const release = holdsLock ? await store.lock() : undefined
+    const writes: Array<Promise<number | undefined>> = []
+    for (const endsAt = performance.now() + ms; performance.now() < endsAt; await pause(1_000 / perSecond)) {
+      const began = performance.now()
+      writes.push(store.set('quiet').then(() => performance.now() - began, () => undefined))
+    }
+    const latencies = (await Promise.all(writes)).filter(latency => latency !== undefined).sort((a, b) => a - b)
+    return { latencies, failed: writes.length - latencies.length, hasLostLock: await release?.() ?? false }
+  },
+
+  /** Resolves with the writes per second. */
+  rate: async ({ concurrency, ms }: { concurrency: number, ms: number }) => {
+    const began = performance.now()
+    let done = 0
+    await Promise.all(Array.from({ length: concurrency }, async () => {
+      for (; performance.now() < began + ms; done++) await store.set(`key/${done % 10_000}`)
+    }))
+    return done / (performance.now() - began) * 1_000
+  }
+}
+
+export type HostedMethods = typeof methods
+
+serve(methods)

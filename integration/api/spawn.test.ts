@@ -1,0 +1,94 @@
+// `npm run test:spawned` runs the tests of the API against such nodes. integration/long/spawn/ has the cases with signals and tools.
+import { once } from 'node:events'
+import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { createNode } from '../../src/index.js'
+import { ConflictError, generateEncryptionKey, GroupFailedError, InvalidArgumentError, KeyRing, spawnNode } from '../../src/spawn/index.js'
+import type { Cluster } from '../../src/index.js'
+import type { SpawnedNode } from '../../src/spawn/index.js'
+
+const NS = '/raft/shop'
+const WAIT = { timeout: 30_000 }
+
+describe('a node in a child process', () => {
+  const first = generateEncryptionKey()
+  const keys = new KeyRing({ keys: [first] })
+  const lines: string[] = []
+  let dataDir: string
+  let node: SpawnedNode
+  let cluster: Cluster
+
+  beforeAll(async () => {
+    dataDir = await mkdtemp(join(tmpdir(), 'raftmesh-spawn-'))
+    const keep = (line: string): void => { lines.push(line) }
+    node = await spawnNode({ dataDir, logger: { debug: keep, info: keep, warn: keep, error: keep } })
+    cluster = await node.join(NS, { encryptionKey: keys, bootstrap: { mode: 'force' } })
+  })
+  afterAll(async () => {
+    await node.stop()
+    await rm(dataDir, { recursive: true })
+  })
+
+  it('has reported its state when a write resolves, and passes on errors with their classes, and the log', async () => {
+    await cluster.set('a', '1')
+    expect([cluster.isLeader(), node.isReady(), cluster.leader()?.equals(node.peerId)]).toEqual([true, true, true])
+    await expect(cluster.set('a', '2', { ifRevision: 0 })).rejects.toThrow(ConflictError)
+    expect(lines.join('\n')).toContain(NS)
+  })
+
+  it('refuses what cannot cross by its name', async () => {
+    await expect(spawnNode({ libp2p: {} } as object)).rejects.toThrow(/option libp2p cannot cross/)
+    await expect(node.join('/raft/own', { machine: {} } as object)).rejects.toThrow(/option machine cannot cross/)
+    await expect(spawnNode({ dataDir: 7 } as object)).rejects.toThrow(InvalidArgumentError)
+  })
+
+  it('uses a key from the moment in which the ring has it, and has no key in its arguments', async () => {
+    const old = keys.current.id
+    keys.add(generateEncryptionKey())
+    keys.use(keys.keys.find(({ id }) => id !== old)?.id as string)
+    const pieces = await collect(cluster.backup())
+    expect(Buffer.concat(pieces).includes(Buffer.from(keys.current.id, 'hex')) || Buffer.concat(pieces).includes(keys.current.id)).toBe(true)
+    if (process.platform === 'linux') expect(await readFile(`/proc/${node.pid}/cmdline`, 'utf8')).toMatch(/member-process\.js\0$/)
+  })
+
+  it('serves HTTP from the child', async () => {
+    await using server = await node.serveHttp({ port: 0 })
+    expect((await fetch(`${server.url}/health`)).status).toBe(200)
+  })
+
+  it('is not ready while its child is frozen', async () => {
+    process.kill(node.pid, 'SIGSTOP')
+    try {
+      await vi.waitFor(() => { expect(node.isReady()).toBe(false) }, WAIT)
+    } finally {
+      process.kill(node.pid, 'SIGCONT')
+    }
+    await vi.waitFor(() => { expect(node.isReady()).toBe(true) }, WAIT)
+  })
+
+  it('fails when its child dies, ends locks and jobs, and leaves the directory to createNode', async () => {
+    const lock = await cluster.lock('l')
+    await cluster.queue('q').push('job')
+    const item = await cluster.queue('q').take()
+    const failed = once(node, 'failed')
+    process.kill(node.pid, 'SIGSTOP')
+    const sent = cluster.set('b', '1').catch((error: unknown) => error)
+    await new Promise(resolve => setTimeout(resolve, 50))
+    process.kill(node.pid, 'SIGKILL')
+    await failed
+    expect(await sent).toMatchObject({ outcome: 'unknown' })
+    expect(node.raft.failure).toBeInstanceOf(GroupFailedError)
+    expect([node.isReady(), cluster.state(), lock.signal.aborted, item?.signal.aborted]).toEqual([false, 'failed', true, true])
+
+    await using embedded = await createNode({ dataDir })
+    expect(await (await embedded.join(NS, { encryptionKey: keys })).getText('a')).toBe('1')
+  })
+})
+
+async function collect (source: AsyncIterable<Uint8Array>): Promise<Uint8Array[]> {
+  const pieces: Uint8Array[] = []
+  for await (const piece of source) pieces.push(piece)
+  return pieces
+}
