@@ -27,7 +27,12 @@ const ROWS: ReadonlyArray<{ readonly name: string, readonly work: Work, readonly
 const CONCURRENCY = 64
 
 type App = Child<HostedMethods>
-interface Row extends Omit<Quiet, 'latencies'> { readonly name: string, readonly median: number | undefined, readonly elections: number }
+interface Row extends Omit<Quiet, 'latencies'> {
+  readonly name: string
+  readonly median: number | undefined
+  readonly elections: number
+  readonly hasLostLock: boolean
+}
 /** `bytes`: memory of one application and its child, without the pages of files, before the first load. */
 interface HostedSystem { readonly kind: Kind, readonly rows: Row[], readonly rate: number, readonly bytes: number }
 export interface HostedResult { readonly systems: HostedSystem[], readonly importMs: Record<string, number> }
@@ -81,13 +86,15 @@ async function measureRow (
     return (await Promise.all(apps.map(async app => await app.call('elections', undefined)))).reduce((sum, one) => sum + one)
   }
   // The group has recovered from the row before.
-  await Promise.all(apps.map(async app => await app.call('quiet', { perSecond: 10, ms: 1_000, holdsLock: false })))
+  await Promise.all(apps.map(async app => await app.call('quiet', { perSecond: 10, ms: 1_000 })))
+  await client.call('lock', undefined)
   const before = await elections()
   const [{ latencies, ...quiet }] = await Promise.all([
-    (isOwn ? apps[0] : client).call('quiet', { perSecond: isOwn ? 10 : 5, ms: run.ms, holdsLock: !isOwn }),
+    (isOwn ? apps[0] : client).call('quiet', { perSecond: isOwn ? 10 : 5, ms: run.ms }),
     ...apps.map(async app => { await app.call('work', { ...work, ...run }) })
   ])
-  return { name, ...quiet, median: latencies.length === 0 ? undefined : percentile(latencies, 0.5), elections: await elections() - before }
+  const median = latencies.length === 0 ? undefined : percentile(latencies, 0.5)
+  return { name, ...quiet, median, hasLostLock: await client.call('release', undefined), elections: await elections() - before }
 }
 
 /** Returns the median CPU time of an import in five new processes, in ms. */

@@ -10,7 +10,7 @@ import type { Cluster } from '../../src/index.js'
 export type Kind = 'createNode' | 'spawnNode' | 'etcd'
 /** The application blocks for `blockMs` and is free for `freeMs`, or keeps `tasks` of 100 ms in libuv's pool. */
 export interface Work { readonly blockMs?: number, readonly freeMs?: number, readonly tasks?: number }
-export interface Quiet { readonly latencies: number[], readonly failed: number, readonly hasLostLock: boolean }
+export interface Quiet { readonly latencies: number[], readonly failed: number }
 
 interface Store {
   readonly set: (key: string) => Promise<unknown>
@@ -24,6 +24,7 @@ const TASK_MS = 100
 const THREADS = 4
 
 let store: Store
+let release: () => Promise<boolean>
 let cluster: Cluster | undefined
 let joinGroup: (() => Promise<void>) | undefined
 
@@ -75,6 +76,9 @@ const methods = {
     return kind === 'etcd' ? await startEtcd(peers) : await startRaftmesh(kind, dataDir, peers)
   },
   join: async () => { await joinGroup?.() },
+  lock: async () => { release = await store.lock() },
+  /** Resolves with whether the lock was lost. */
+  release: async () => await release(),
   elections: async () => cluster?.stats().elections ?? 0,
 
   work: async ({ blockMs, freeMs, tasks, ms, directory }: Work & { ms: number, directory: string }) => {
@@ -87,15 +91,14 @@ const methods = {
   },
 
   /** Begins `perSecond` writes in each second, whether the earlier ones have ended or not. */
-  quiet: async ({ perSecond, ms, holdsLock }: { perSecond: number, ms: number, holdsLock: boolean }): Promise<Quiet> => {
-    const release = holdsLock ? await store.lock() : undefined
+  quiet: async ({ perSecond, ms }: { perSecond: number, ms: number }): Promise<Quiet> => {
     const writes: Array<Promise<number | undefined>> = []
     for (const endsAt = performance.now() + ms; performance.now() < endsAt; await pause(1_000 / perSecond)) {
       const began = performance.now()
       writes.push(store.set('quiet').then(() => performance.now() - began, () => undefined))
     }
     const latencies = (await Promise.all(writes)).filter(latency => latency !== undefined).sort((a, b) => a - b)
-    return { latencies, failed: writes.length - latencies.length, hasLostLock: await release?.() ?? false }
+    return { latencies, failed: writes.length - latencies.length }
   },
 
   /** Resolves with the writes per second. */

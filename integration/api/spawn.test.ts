@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { createNode } from '../../src/index.js'
 import { ConflictError, generateEncryptionKey, GroupFailedError, InvalidArgumentError, KeyRing, spawnNode } from '../../src/spawn/index.js'
-import type { Cluster } from '../../src/index.js'
+import type { Cluster, QueueItem } from '../../src/index.js'
 import type { SpawnedNode } from '../../src/spawn/index.js'
 
 const NS = '/raft/shop'
@@ -34,7 +34,7 @@ describe('a node in a child process', () => {
   it('has reported its state when a write resolves, and passes on errors with their classes, and the log', async () => {
     await cluster.set('a', '1')
     expect([cluster.isLeader(), node.isReady(), cluster.leader()?.equals(node.peerId)]).toEqual([true, true, true])
-    await expect(cluster.set('a', '2', { ifRevision: 0 })).rejects.toThrow(ConflictError)
+    await expect(cluster.set('a', '2', { version: 0 })).rejects.toThrow(ConflictError)
     expect(lines.join('\n')).toContain(NS)
   })
 
@@ -71,7 +71,10 @@ describe('a node in a child process', () => {
   it('fails when its child dies, ends locks and jobs, and leaves the directory to createNode', async () => {
     const lock = await cluster.lock('l')
     await cluster.queue('q').push('job')
-    const item = await cluster.queue('q').take()
+    const item = await new Promise<QueueItem>(resolve => {
+      // The consumer rejects with the failure.
+      cluster.queue('q').consume(async taken => { resolve(taken); await once(taken.signal, 'abort') }).catch(() => {})
+    })
     const failed = once(node, 'failed')
     process.kill(node.pid, 'SIGSTOP')
     const sent = cluster.set('b', '1').catch((error: unknown) => error)
@@ -80,7 +83,7 @@ describe('a node in a child process', () => {
     await failed
     expect(await sent).toMatchObject({ outcome: 'unknown' })
     expect(node.raft.failure).toBeInstanceOf(GroupFailedError)
-    expect([node.isReady(), cluster.state(), lock.signal.aborted, item?.signal.aborted]).toEqual([false, 'failed', true, true])
+    expect([node.isReady(), cluster.state(), lock.signal.aborted, item.signal.aborted]).toEqual([false, 'failed', true, true])
 
     await using embedded = await createNode({ dataDir })
     expect(await (await embedded.join(NS, { encryptionKey: keys })).getText('a')).toBe('1')
