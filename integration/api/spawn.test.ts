@@ -53,15 +53,43 @@ describe('a node in a child process', () => {
     if (process.platform === 'linux') expect(await readFile(`/proc/${node.pid}/cmdline`, 'utf8')).toMatch(/member-process\.js\0$/)
   })
 
+  it('takes options that are inherited, and ignores what a function returns', async () => {
+    class Options {
+      readonly #key = first
+      readonly bootstrap = { mode: 'force' } as const
+      get encryptionKey (): typeof first { return this.#key }
+    }
+    await using sealed = await node.join('/raft/sealed', new Options())
+    expect(sealed.isEncrypted).toBe(true)
+    const tangle: unknown[] = []
+    tangle.push(...Array.from({ length: 100 }, () => ({ tangle })))
+    const onProgress = vi.fn(() => tangle)
+    await expect(sealed.ready({ timeout: 1_500, onProgress })).rejects.toThrow()
+    expect(onProgress).toHaveBeenCalled()
+  })
+
+  it('rejects with the reason of a signal, also if the application is blocked after the abort', async () => {
+    await using unformed = await node.join('/raft/unformed', { bootstrap: { mode: 'join' } })
+    const [aborter, reason] = [new AbortController(), new Error('enough')]
+    const waiting = unformed.waitForLeader({ signal: aborter.signal })
+    await cluster.barrier()
+    aborter.abort(reason)
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_200)
+    await expect(waiting).rejects.toBe(reason)
+  })
+
   it('serves HTTP from the child', async () => {
     await using server = await node.serveHttp({ port: 0 })
     expect((await fetch(`${server.url}/health`)).status).toBe(200)
   })
 
-  it('is not ready while its child is frozen', async () => {
+  it('is not ready, does not lead, and ends its calls while its child is frozen', async () => {
+    await using client = node.client(NS, { encryptionKey: keys, timeouts: { request: 2_000 } })
     process.kill(node.pid, 'SIGSTOP')
     try {
-      await vi.waitFor(() => { expect(node.isReady()).toBe(false) }, WAIT)
+      const outcomes = await Promise.all([client.get('a'), client.set('c', '1')].map(async call => await call.catch((error: unknown) => error)))
+      expect(outcomes).toMatchObject([{ outcome: 'refused' }, { outcome: 'unknown' }])
+      expect([node.isReady(), cluster.isLeader()]).toEqual([false, false])
     } finally {
       process.kill(node.pid, 'SIGCONT')
     }
@@ -88,6 +116,12 @@ describe('a node in a child process', () => {
     await using embedded = await createNode({ dataDir })
     expect(await (await embedded.join(NS, { encryptionKey: keys })).getText('a')).toBe('1')
   })
+})
+
+it('a node in a child process says that it has stopped, and not that it has crashed', async () => {
+  const node = await spawnNode()
+  await node.stop()
+  await expect(node.compact()).rejects.toMatchObject({ name: 'UnavailableError', outcome: 'refused' })
 })
 
 async function collect (source: AsyncIterable<Uint8Array>): Promise<Uint8Array[]> {

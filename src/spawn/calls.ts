@@ -1,8 +1,7 @@
 import { setMaxListeners } from 'node:events'
-import { systemClock } from '../base/async/clock.js'
 import { whenAborted } from '../base/async/signals.js'
 import { KeyRing, SECRET } from '../crypto/key-ring.js'
-import { ClosedError, messageOf } from '../errors.js'
+import { ClosedError, messageOf, UnavailableError } from '../errors.js'
 import { givenUpError } from '../node/protocol/kv-results.js'
 import { pack, tagged, unpack } from './values.js'
 import type { Pipe } from './pipe.js'
@@ -25,10 +24,21 @@ type Result<F extends Method, R = Awaited<ReturnType<F>>> = R extends Plain<infe
 /** The functions and key rings that a call has lent to the other side. Each entry ends one loan. */
 export type Loans = Array<() => void>
 
-interface Pending { readonly resolve: (value: never) => void, readonly reject: (error: unknown) => void, signal?: AbortSignal, end: Loans }
+export interface CallOptions {
+  /** Gets the functions and key rings of the arguments. Default: they are lent until the call has ended. */
+  readonly loans?: Loans
+  /** Silence of the other process after which the call fails, in ms. See {@link Calls.noteSilence}. Default: none. */
+  readonly limitMs?: number
+}
 
-/** Longest wait for the other side to say what has become of an aborted call, in ms. Its process may be frozen. */
-const ABORT_MS = 1_000
+interface Pending extends CallOptions {
+  readonly method: string
+  readonly resolve: (value: never) => void
+  readonly reject: (error: unknown) => void
+  readonly end: Loans
+  signal?: AbortSignal
+}
+
 /** Stands for the reason of a caller's signal, which stays on the caller's side. */
 class Aborted extends Error {}
 
@@ -49,17 +59,18 @@ export class Calls<Theirs extends Methods<Theirs>> {
 
   constructor (private readonly pipe: Pipe<Message>, private readonly served: object) {}
 
-  /** `loans` gets the functions and key rings of the arguments. Default: they are lent until the call has ended. */
-  call<K extends keyof Theirs & string> (method: K, args: Arguments<Theirs[K]>, loans?: Loans): Promise<Result<Theirs[K]>> {
+  call<K extends keyof Theirs & string> (method: K, args: Arguments<Theirs[K]>, options: CallOptions = {}): Promise<Result<Theirs[K]>> {
+    const { loans, limitMs } = options
     return new Promise((resolve, reject) => {
       if (this.#ended !== undefined) throw this.#ended
       const id = ++this.#lastId
-      const pending: Pending = { resolve, reject, end: [] }
+      const pending: Pending = { method, limitMs, resolve, reject, end: [] }
       const packed = pack(args, value => this.#lend(value, pending, loans ?? pending.end))
       this.#pending.set(id, pending)
       this.pipe.send(['call', id, method, packed])
       const { signal } = pending
-      if (signal !== undefined) pending.end.push(whenAborted(signal, () => { this.#abort(id, method, signal) }))
+      // The other side ends the call, because only it knows whether a write was sent.
+      if (signal !== undefined) pending.end.push(whenAborted(signal, () => { this.pipe.send(['abort', id, messageOf(signal.reason)]) }))
     })
   }
 
@@ -68,11 +79,21 @@ export class Calls<Theirs extends Methods<Theirs>> {
     this.pipe.send(['call', 0, method, pack(args, packReason)])
   }
 
-  /** Rejects all calls, because the other process is gone. */
-  end (error: Error): void {
-    this.#ended ??= error
+  /** Rejects all calls, because the other process is gone. Later calls get `later`. */
+  end (error: Error, later: Error): void {
+    this.#ended = later
     for (const id of this.#pending.keys()) this.#take(id)?.reject(error)
     for (const running of this.#running.values()) running.abort(error)
+  }
+
+  /** Gives up the calls that were aborted or have reached their limit, because the other process has been silent for `ms`. */
+  noteSilence (ms: number): void {
+    for (const [id, { method, signal, limitMs = Infinity }] of this.#pending) {
+      if (signal?.aborted !== true && ms < limitMs) continue
+      const why: unknown = signal?.reason ?? new UnavailableError(`The process of this node has not responded for ${ms / 1_000} s`)
+      this.pipe.send(['abort', id, messageOf(why)])
+      this.#take(id)?.reject(method === 'ask' ? why : givenUpError('A call', why))
+    }
   }
 
   receive ([type, id, ...rest]: Message): void {
@@ -92,15 +113,6 @@ export class Calls<Theirs extends Methods<Theirs>> {
     return pending
   }
 
-  /** The other side ends the call, because only it knows whether a write was sent. */
-  #abort (id: number, method: string, signal: AbortSignal): void {
-    this.pipe.send(['abort', id, messageOf(signal.reason)])
-    const timer = systemClock.setTimer(ABORT_MS, () => {
-      this.#take(id)?.reject(method === 'ask' ? signal.reason : givenUpError('A call', signal.reason))
-    })
-    this.#pending.get(id)?.end.push(() => { timer.cancel() })
-  }
-
   #lend (value: object, pending: Pending, loans: Loans): unknown {
     if (value instanceof AbortSignal) return tagged('signal', (pending.signal = value).aborted ? messageOf(value.reason) : undefined)
     if (typeof value !== 'function' && !(value instanceof KeyRing)) return undefined
@@ -109,7 +121,11 @@ export class Calls<Theirs extends Methods<Theirs>> {
       loans.push(value.onChange(() => { this.pipe.send(['ring', id, stateOf(value)]) }), () => { this.pipe.send(['ring', id, undefined]) })
       return tagged('ring', [id, stateOf(value)])
     }
-    this.#functions.set(id, value as Method)
+    // A function that returns an object mostly does so by accident, and that may refer to half of the heap.
+    this.#functions.set(id, async (...args) => {
+      const result: unknown = await (value as Method)(...args)
+      return Object(result) === result ? {} : result
+    })
     loans.push(() => { this.#functions.delete(id) })
     return tagged('function', id)
   }

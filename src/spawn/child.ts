@@ -22,6 +22,8 @@ export class Child {
   /** Resolves when the process has ended and its last messages are read, with the reason for people. */
   readonly ended: Promise<string>
   onMessage: (message: Message) => void = () => {}
+  /** Called every second while the child is silent, with the time for which it has been, in ms. */
+  onSilence: (ms: number) => void = () => {}
   readonly #process: ChildProcess
   readonly #socket: Socket
   #cause: string | undefined
@@ -67,7 +69,8 @@ export class Child {
 
   #watch (): void {
     this.#timer = systemClock.setTimer(HEARTBEAT_MS, () => {
-      if (++this.#missed < MISSED.dead) return this.#watch()
+      if (++this.#missed > MISSED.silent) this.onSilence((this.#missed - 1) * HEARTBEAT_MS)
+      if (this.#missed < MISSED.dead) return this.#watch()
       this.#cause = `it has not responded for ${MISSED.dead * HEARTBEAT_MS / 1_000} s, and was killed`
       void this.kill()
     })

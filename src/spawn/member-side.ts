@@ -65,6 +65,12 @@ export class MemberSide {
     return { peerId: node.peerId }
   }
 
+  /** Takes over the application's present folder and variables, which paths and the credentials of buckets depend on. */
+  follow (cwd: string, env: NodeJS.ProcessEnv): void {
+    if (cwd !== process.cwd()) process.chdir(cwd)
+    Object.assign(process.env, env)
+  }
+
   async join (id: number, namespace: string, options: JoinOptions | undefined): Promise<Pick<Cluster, 'isEncrypted' | 'limits'> & {
     requestMs: number
   }> {

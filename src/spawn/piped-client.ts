@@ -30,10 +30,17 @@ export class PipedClient extends PipedHandle<Client, ClientReport> implements Cl
   readonly transferLeadership = this.forward('transferLeadership')
   readonly verify = this.forward('verify')
 
-  get closed (): boolean { return this.known.closing.signal.aborted }
+  #isClosing = false
+
+  get closed (): boolean { return this.#isClosing || this.known.closing.signal.aborted }
   get deleted (): boolean { return this.known.report.deleted }
 
   peers (): PeerId[] { return [...this.known.report.peers] }
+
+  override async close (): Promise<void> {
+    this.#isClosing = true
+    await super.close()
+  }
 
   protected barrierOptions ({ signal, peer }: AskOptions): AskOptions { return { signal, peer } }
 }

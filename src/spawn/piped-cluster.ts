@@ -11,6 +11,7 @@ import type { PeerId } from '@libp2p/interface'
 
 export interface PipedClusterInit extends PipedHandleInit, Pick<Cluster, 'isEncrypted' | 'limits'> {
   readonly nodeStats: () => NodeStats
+  readonly isSilent: () => boolean
 }
 
 /** The handle of a member that runs in the child. Methods that return at once answer from the last report. */
@@ -53,7 +54,7 @@ export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements
 
   get limits (): Cluster['limits'] { return { ...this.joined.limits } }
 
-  isLeader (): boolean { return this.state() === 'leader' }
+  isLeader (): boolean { return this.state() === 'leader' && !this.joined.isSilent() }
   leader (): PeerId | undefined { return this.known.report.leader }
   state (): ClusterState { return this.known.report.state }
   members (): Member[] { return this.known.report.members.map(member => ({ ...member, addresses: [...member.addresses] })) }

@@ -71,15 +71,16 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
     const backlog: BacklogContext = {
       ...shared, requestMs, counters, isClosed: () => signal.aborted, isForming: () => report.starting !== undefined
     }
+    const limit = { limitMs: requestMs }
     const ask = async <K extends QueryType>(query: Query<K>, { progress: _progress, ...options }: AskOptions = {}): Promise<Answer<K>> => {
       signal.throwIfAborted()
-      return await calls.call('ask', [id, new Plain(query as Query), options]) as Answer<K>
+      return await calls.call('ask', [id, new Plain(query as Query), options], limit) as Answer<K>
     }
     this.#writes = new GatheredWrites({
       ...backlog,
       send: async (what, command, _kv, options, load) => {
         signal.throwIfAborted()
-        return await calls.call('send', [id, what, new Plain(command), new Plain(load), options])
+        return await calls.call('send', [id, what, new Plain(command), new Plain(load), options], limit)
       }
     })
     this.#reads = new GatheredReads(backlog, ask, async options => await this.#call('barrier', [this.barrierOptions(options)]) as number)
@@ -138,7 +139,7 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
 
   async #call (method: string, args: unknown[]): Promise<unknown> {
     if (this.known.isClosed) throw this.context.signal.reason
-    return await this.init.calls.call('forward', [this.init.id, method, args])
+    return await this.init.calls.call('forward', [this.init.id, method, args], { limitMs: this.init.requestMs })
   }
 
   async * #pieces (caller: AbortSignal | undefined): AsyncGenerator<Uint8Array> {

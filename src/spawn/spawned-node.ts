@@ -17,6 +17,7 @@ import { PipedClient } from './piped-client.js'
 import { PipedCluster } from './piped-cluster.js'
 import { HandleState } from './piped-handle.js'
 import { REPORT_MS } from './protocol.js'
+import { without } from './values.js'
 import type { Child } from './child.js'
 import type { MemberSide } from './member-side.js'
 import type { PipedHandleInit } from './piped-handle.js'
@@ -32,6 +33,8 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 /** As for the handles in the child. */
 const POLL_MS = { member: 60_000, client: 10_000 }
 const SESSION_TRIES = 3
+/** A shutdown does not wait for a child that has been silent for this long. Killing it loses no acknowledged write. */
+const STOP_LIMIT = { limitMs: 10_000 }
 
 /** libp2p's logger, which the variable DEBUG turns on, is only in the child. */
 const noLine = Object.assign(() => {}, { error: () => {}, trace: () => {}, enabled: false })
@@ -65,11 +68,15 @@ export class SpawnedNode extends GuardedEmitter<RaftNodeEvents> implements Spawn
     super(logger.forComponent('raft:node'))
     this.#calls = new Calls(child.pipe, this.#applicationSide())
     child.onMessage = message => { this.#calls.receive(message) }
+    child.onSilence = ms => { this.#calls.noteSilence(ms) }
   }
 
-  static async start (child: Child, { logger, ...options }: SpawnNodeOptions): Promise<SpawnedNode> {
+  static async start (child: Child, options: SpawnNodeOptions): Promise<SpawnedNode> {
+    const { logger } = options
     const node = new SpawnedNode(child, new NodeLogger(NO_DEBUG, { name: options.name, logger }))
-    const started = child.loaded.then(async () => await node.#calls.call('start', [options, logger !== undefined]))
+    const args: [SpawnNodeOptions, boolean] = [without(options, 'logger'), logger !== undefined]
+    // The key ring of a relay stays lent.
+    const started = child.loaded.then(async () => await node.#calls.call('start', args, { loans: [] }))
     node.peerId = (await Promise.race([started, child.ended.then(why => { throw notStarted(why) })])).peerId
     void child.ended.then(why => { node.#onEnded(why) })
     node.#tellCounters()
@@ -102,14 +109,16 @@ export class SpawnedNode extends GuardedEmitter<RaftNodeEvents> implements Spawn
     const [id, known] = [++this.#lastId, new HandleState({} as ClusterReport)]
     const entry: Entry = { known, early: [] }
     this.#entries.set(id, entry)
-    this.#deleted.delete(namespace)
-    const facts = await this.#calls.call('join', [id, namespace, options], known.loans).catch((error: unknown) => {
+    const followed = this.#calls.call('follow', [process.cwd(), { ...process.env }])
+    const [facts] = await Promise.all([this.#calls.call('join', [id, namespace, options], known), followed]).catch((error: unknown) => {
       if (error instanceof NamespaceDeletedError) this.#deleted.add(namespace)
       this.#close(id, error)
       throw error
     })
+    this.#deleted.delete(namespace)
     const limits = { pollMs: POLL_MS.member, attemptMs: facts.requestMs / SESSION_TRIES }
-    const init = { ...this.#handleInit(id, namespace, `raft:${namespace}`), ...facts, ...limits, nodeStats: () => this.#report.stats }
+    const ofNode = { nodeStats: () => this.#report.stats, isSilent: () => this.child.isSilent }
+    const init = { ...this.#handleInit(id, namespace, `raft:${namespace}`), ...facts, ...limits, ...ofNode }
     const cluster = entry.cluster = new PipedCluster(init, known)
     if (!known.isClosed) this.#joined.set(namespace, cluster)
     systemClock.setImmediate(() => {
@@ -169,17 +178,17 @@ export class SpawnedNode extends GuardedEmitter<RaftNodeEvents> implements Spawn
   async #drain (graceMs: number): Promise<Drained> {
     const ended = endWork(this.#work, graceMs)
     // Without a child, there are no other nodes to wait for.
-    await this.#calls.call('drain', [graceMs, async () => await ended]).catch((error: unknown) => {
-      if (!this.#hasEnded && this.#stopped === undefined) throw error
+    await this.#calls.call('drain', [graceMs, async () => await ended], STOP_LIMIT).catch((error: unknown) => {
+      if (!this.#hasEnded && !this.child.isSilent && this.#stopped === undefined) throw error
     })
     return await ended
   }
 
   async #stop (leave: boolean): Promise<void> {
     try {
-      await this.#calls.call('stop', [leave])
+      await this.#calls.call('stop', [leave], STOP_LIMIT)
     } catch (error) {
-      if (leave || !this.#hasEnded) throw error
+      if (leave || !(this.#hasEnded || this.child.isSilent)) throw error
     } finally {
       await this.child.kill()
     }
@@ -200,7 +209,7 @@ export class SpawnedNode extends GuardedEmitter<RaftNodeEvents> implements Spawn
     const id = ++this.#lastId
     const known = new HandleState<ClientReport>({ clusterId, starting: undefined, whyUnserved: '', deleted: false, peers: [] })
     this.#entries.set(id, { known })
-    this.#calls.call('client', [id, namespace, options, principal], known.loans).catch((error: unknown) => { this.#close(id, error) })
+    this.#calls.call('client', [id, namespace, options, principal], known).catch((error: unknown) => { this.#close(id, error) })
     return new PipedClient({
       ...this.#handleInit(id, namespace, `raft:client:${namespace}`), requestMs, attemptMs,
       pollMs: Math.min(POLL_MS.client, attemptMs),
@@ -242,15 +251,16 @@ export class SpawnedNode extends GuardedEmitter<RaftNodeEvents> implements Spawn
     const failure = new GroupFailedError(`The process of this node is gone, because ${why}. ` +
       'Writes that were under way may have happened. End the application, so that its supervisor starts both again')
     const isFailure = this.#stopped === undefined
-    this.#calls.end(failure)
+    this.#calls.end(failure, isFailure ? failure : stopped())
     for (const [id, { known, cluster }] of this.#entries) {
       const [previous, state] = [cluster?.state(), isFailure ? 'failed' : 'closed']
       Object.assign(known.report, { state, leader: undefined, starting: undefined })
+      Object.assign((known.report as Partial<ClusterReport>).stats ?? {}, { leader: undefined })
       this.#close(id, isFailure ? failure : new HandleClosedError('The node has stopped'))
       cluster?.safeDispatchEvent('state', { detail: { state, previous } })
       if (isFailure) cluster?.safeDispatchEvent('failed', { detail: failure })
     }
-    if (!isFailure) return this.#calls.end(stopped())
+    if (!isFailure) return
     logFailure(this.logger.forComponent('raft:node'), { kind: 'group', source: 'node', message: 'the node has failed', error: failure })
     this.#emit(0, 'failed', failure)
   }

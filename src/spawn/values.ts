@@ -40,7 +40,29 @@ export function pack (value: unknown, own: PackOwn, depth = 0): unknown {
   if (isPeerId(value)) return tagged('peer', value.toString())
   if (isMultiaddr(value)) return tagged('address', value.toString())
   if (isPrivateKey(value)) return tagged('key', privateKeyToProtobuf(value))
-  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, inner(item)]))
+  const packed = Object.fromEntries(Object.entries(value).map(([name, item]) => [name, inner(item)]))
+  const inherited = inheritedOf(value)
+  return inherited === undefined ? packed : tagged('heir', [packed, inner(inherited)])
+}
+
+/** Returns a copy of options without one of them. It inherits what they do, because only their own names are checked. */
+export function without<T extends object> (options: T, name: keyof T): T {
+  const [inherited, own] = [{ ...inheritedOf(options) } as T, { ...options }]
+  delete inherited[name]
+  delete own[name]
+  return Object.setPrototypeOf(own, inherited) as T
+}
+
+/** Options may be getters or methods of a class, or come from a prototype with defaults. */
+function inheritedOf (value: object): object | undefined {
+  let found: Record<string, unknown> | undefined
+  for (let from = value; (from = Object.getPrototypeOf(from) as object) !== null && Object.getPrototypeOf(from) !== null;) {
+    for (const name of Object.getOwnPropertyNames(from).filter(name => name !== 'constructor')) {
+      const item: unknown = Reflect.get(value, name)
+      found = { ...found, [name]: typeof item === 'function' ? item.bind(value) : item }
+    }
+  }
+  return found
 }
 
 export function unpack (value: unknown, own: UnpackOwn): unknown {
@@ -50,6 +72,7 @@ export function unpack (value: unknown, own: UnpackOwn): unknown {
   const [[kind, payload]] = value as Map<string, unknown>
   switch (kind) {
     case 'plain': return payload
+    case 'heir': return Object.setPrototypeOf(...unpack(payload, own) as [object, object])
     case 'error': return unpackError(payload as PackedError, own)
     case 'peer': return peerIdFromString(payload as string)
     case 'address': return multiaddr(payload as string)
