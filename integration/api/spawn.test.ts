@@ -64,7 +64,8 @@ describe('a node in a child process', () => {
     const tangle: unknown[] = []
     tangle.push(...Array.from({ length: 100 }, () => ({ tangle })))
     const onProgress = vi.fn(() => tangle)
-    await expect(sealed.ready({ timeout: 1_500, onProgress })).rejects.toThrow()
+    await using unformed = await node.join('/raft/waiting', { bootstrap: { mode: 'join' } })
+    await expect(unformed.ready({ timeout: 1_500, onProgress })).rejects.toThrow()
     expect(onProgress).toHaveBeenCalled()
   })
 

@@ -121,10 +121,10 @@ export class Calls<Theirs extends Methods<Theirs>> {
       loans.push(value.onChange(() => { this.pipe.send(['ring', id, stateOf(value)]) }), () => { this.pipe.send(['ring', id, undefined]) })
       return tagged('ring', [id, stateOf(value)])
     }
-    // A function that returns an object mostly does so by accident, and that may refer to half of the heap.
+    // Only `onSplit` returns more than a primitive value. Any other object is an accident, and may refer to half of the heap.
     this.#functions.set(id, async (...args) => {
       const result: unknown = await (value as Method)(...args)
-      return Object(result) === result ? {} : result
+      return Object(result) !== result || result instanceof Uint8Array ? result : {}
     })
     loans.push(() => { this.#functions.delete(id) })
     return tagged('function', id)
