@@ -1,15 +1,19 @@
 import { checkDuration, checkInteger, checkOptions } from '../../base/arguments.js'
+import { warnOnce } from '../../base/warn.js'
 import { InvalidArgumentError } from '../../errors.js'
 import type { Duration } from '../../base/values.js'
 
 /**
  * The backups of a group to keep: a number of them, an age such as `30d`, or both. With both, a backup stays if either rule keeps it. The
- * newest good backup always stays.
+ * newest good backup always stays. The age of a backup counts from the next one, so `30d` keeps the state of 30 days ago.
  */
 export type BackupKeep = number | string | { readonly count?: number | undefined, readonly age?: Duration | undefined }
 
 /** {@link BackupKeep} in numbers. `age` is in ms. */
 export interface Retention { readonly count?: number, readonly age?: number }
+
+/** A shorter age without a unit was probably meant in days or seconds. */
+const PLAUSIBLE_MS = 60 * 60_000
 
 /**
  * Checks a {@link BackupKeep}. `what`: its name, for the error message.
@@ -26,6 +30,10 @@ export function resolveKeep (keep: BackupKeep, what = 'keep'): Retention {
   checkOptions(keep, ['count', 'age'], what)
   const { count, age } = keep ?? {}
   if (count === undefined && age === undefined) throw new InvalidArgumentError(`${what} needs a count, an age, or both`)
+  if (typeof age === 'number' && age > 0 && age < PLAUSIBLE_MS) {
+    warnOnce('RAFTMESH_DURATION_UNIT', `${what}.age is ${age} ms, so nearly all backups are deleted. ` +
+      `Write '${age}d' if you mean days, or '${age}ms' to confirm it`)
+  }
   return { ...count === undefined ? {} : countOf(count, `${what}.count`), ...age === undefined ? {} : ageOf(age, `${what}.age`) }
 }
 

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs'
 import { mkdtemp, readdir, readFile, rm, stat, truncate, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { openBackupStore, resolveKeep } from '../../../src/backup/store/index.js'
 import { KeyRing } from '../../../src/crypto/index.js'
 import { BackupError, BackupStoreError, ConflictError, EncryptionKeyError, InvalidArgumentError } from '../../../src/errors.js'
@@ -155,12 +155,25 @@ describe('retention', () => {
   it('keeps a backup that the count or the age keeps, and always the newest', async () => {
     for (const index of [1, 2, 3, 4]) await touch(store.locate(await add({ index, createdAt: daysAgo(10 - index) })), daysAgo(10 - index))
     store = openBackupStore(store.location)
-    await store.prune(NS, A, { count: 1, age: '8.5d' })
+    await store.prune(NS, A, { count: 1, age: '7.5d' })
     expect(await indexes()).toEqual([4, 3, 2])
     await store.prune(NS, A, { count: 2, age: '1d' })
     expect(await indexes()).toEqual([4, 3])
     await store.prune(NS, A, '1d')
     expect(await indexes()).toEqual([4])
+  })
+
+  it('keeps the last backup of a long rest for the whole age after the next one', async () => {
+    for (const index of [1, 2]) await touch(store.locate(await add({ index, createdAt: daysAgo(100 - index) })), daysAgo(100 - index))
+    await add({ index: 3 })
+    await store.prune(NS, A, '30d')
+    expect(await indexes()).toEqual([3, 2])
+  })
+
+  it('warns of an age that lacks its unit', () => {
+    using warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    for (const age of [30, '30ms', 30 * DAY]) resolveKeep({ age })
+    expect(warning.mock.calls).toEqual([[expect.stringContaining("Write '30d'"), expect.objectContaining({ code: 'RAFTMESH_DURATION_UNIT' })]])
   })
 
   it('does not take a backup for old because the clock of its maker is behind', async () => {
