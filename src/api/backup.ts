@@ -17,7 +17,7 @@ export interface BackupStats {
   /**
    * - `current`: the last backup has everything that this member has applied, however old it is.
    * - `pending`: there are changes that the next backup will have.
-   * - `failing`: the same, but an attempt has failed since the last backup.
+   * - `failing`: the same, but an attempt has failed since the last backup. Also if this member cannot delete old backups.
    * - `overdue`: changes have had no backup for twice `every` and another 30 s.
    * - `unknown`: this member has just started, or has no leader.
    */

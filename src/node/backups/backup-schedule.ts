@@ -17,7 +17,7 @@ const WAIT_MS = 30_000
 /** The same while an operator waits too. */
 const REQUEST_WAIT_MS = 3_000
 const RETRY = { minMs: 5_000, maxMs: 5 * 60_000 }
-/** Time between two checks that the last backup is still in the target, in ms. */
+/** Longest time between two checks that the last backup is still in the target, in ms. */
 const AUDIT_MS = 24 * 60 * 60_000
 /** A backup is overdue after two periods and this time, in ms. */
 const GRACE_MS = 30_000
@@ -33,6 +33,8 @@ export interface BackupMaker {
   readonly isWanted: () => boolean
   /** See `BackupRecord.basis`. */
   readonly basis: () => string
+  /** Calls `listener` when the basis may have changed. Returns a function that ends that. */
+  readonly onBasis?: ((listener: () => void) => () => void) | undefined
   /** Resolves when this member has applied everything that was committed before the call. */
   readonly barrier: (signal: AbortSignal) => Promise<unknown>
   readonly make: (signal: AbortSignal) => Promise<MadeBackup>
@@ -88,6 +90,9 @@ export class BackupSchedule implements ScheduledBackups {
   #currentAt: number | undefined
   readonly #startedAt: number
   #auditAt = -Infinity
+  /** Whether this member's last attempt to delete old backups has failed. */
+  #isUnpruned = false
+  readonly #endListening: (() => void) | undefined
 
   constructor (private readonly init: BackupScheduleInit) {
     const { clock, random, log, self } = init
@@ -98,11 +103,13 @@ export class BackupSchedule implements ScheduledBackups {
     }, WAIT_MS)
     const startMs = START.minMs + random() * (Math.min(START.maxMs, this.#everyMs) - START.minMs)
     this.#startTimer = clock.setTimer(startMs, () => { this.#kick() })
+    this.#endListening = init.maker?.onBasis?.(() => { if (this.#isInformed) this.#kick() })
   }
 
   /** Does not wait for a running backup, because its target may hang. */
   stop (): void {
     this.#startTimer?.cancel()
+    this.#endListening?.()
     void this.#turns.stop()
   }
 
@@ -150,12 +157,15 @@ export class BackupSchedule implements ScheduledBackups {
 
   #stateOf (isCurrent: boolean, lagMs: number): BackupStats['state'] {
     if (!this.#isInformed || !this.init.hasLeader()) return 'unknown'
-    if (isCurrent) return 'current'
+    if (isCurrent) return this.#isUnpruned ? 'failing' : 'current'
     if (lagMs > 2 * this.#everyMs + GRACE_MS) return 'overdue'
-    return this.#failure !== undefined || this.#failingPeers.length > 0 ? 'failing' : 'pending'
+    return this.#failure !== undefined || this.#isUnpruned || this.#failingPeers.length > 0 ? 'failing' : 'pending'
   }
 
   get #everyMs (): number { return this.init.maker?.everyMs ?? Math.max(START.minMs, this.#record?.everyMs ?? WAIT_MS) }
+
+  /** Shorter than a period, so that each turn of an unchanged group has a check. */
+  get #auditMs (): number { return Math.min(AUDIT_MS, this.#everyMs / 2) }
 
   /** The backup of a former member does not count, because it may have been on that member's disk. */
   get #validRecord (): DatedRecord | undefined {
@@ -169,7 +179,8 @@ export class BackupSchedule implements ScheduledBackups {
   #checkCurrent (): boolean {
     const record = this.#record
     if (record === undefined || record.isWithdrawn || !contains(record, this.init.version())) return false
-    const isValid = this.#validRecord !== undefined
+    const { self, maker } = this.init
+    const isValid = this.#validRecord !== undefined && (record.maker !== self || record.basis === (maker?.basis() ?? record.basis))
     if (isValid) this.#currentAt = this.init.clock.now()
     return isValid
   }
@@ -215,6 +226,7 @@ export class BackupSchedule implements ScheduledBackups {
     const request = this.#request
     try {
       await this.#audit(maker, signal)
+      if (this.#isUnpruned && this.#idleMs() > 0) await this.#prune(maker, signal)
       if (this.#idleMs() > 0) return this.#idleMs()
       const reports = await this.#exchange(true, signal)
       if (this.#idleMs() > 0) return 0
@@ -246,7 +258,8 @@ export class BackupSchedule implements ScheduledBackups {
     const isSame = record.basis === maker.basis()
     if (isSame && clock.now() < this.#auditAt) return
     const exists = isSame && await maker.exists(record, signal)
-    this.#auditAt = clock.now() + AUDIT_MS
+    this.#auditAt = clock.now() + this.#auditMs
+    if (isSame && !exists) this.#warn(maker, `its last backup, ${record.path}, is gone, and is made again. Check the place and its mount`)
     const newest = this.#record ?? record
     if (!exists && newest.path === record.path) this.#record = { ...newest, serial: newest.serial + 1, isWithdrawn: true }
     else if (this.#checkCurrent()) this.#failure = undefined
@@ -268,17 +281,21 @@ export class BackupSchedule implements ScheduledBackups {
       const next = { serial: (this.#record?.serial ?? 0) + 1, request: Math.max(request, this.#record?.request ?? 0) }
       if (made !== undefined) {
         this.#accept({ ...made, ...next, maker: self, basis, everyMs: maker.everyMs, isWithdrawn: false })
-        this.#auditAt = clock.now() + AUDIT_MS
+        this.#auditAt = clock.now() + this.#auditMs
       } else if (old !== undefined) this.#accept({ ...old, ...next, index: Math.max(old.index, state.index) })
     } finally {
       this.#isBusy = false
     }
     await this.#save(maker)
     await this.#exchange(false, signal)
-    if (made === undefined) return
-    await maker.prune(signal).catch((error: unknown) => {
+    if (made !== undefined) await this.#prune(maker, signal)
+  }
+
+  async #prune (maker: BackupMaker, signal: AbortSignal): Promise<void> {
+    this.#isUnpruned = await maker.prune(signal).then(() => false, (error: unknown) => {
       signal.throwIfAborted()
       this.#warn(maker, `old backups were not deleted: ${messageOf(error)}`)
+      return true
     })
   }
 

@@ -86,6 +86,7 @@ function makerOf (parts: MemberParts, open: OpenGroup, options: ResolvedBackupOp
     everyMs,
     isWanted: () => pool?.isNamed(clusterId) !== false,
     basis: () => hashOf(to, keys?.current.id),
+    onBasis: keys && (listener => keys.onChange(listener)),
     barrier: async signal => await operations.barrier({ timeoutMs: requestMs, signal }),
     make: async signal => await queue.run(make, signal),
     prune: async caller => {

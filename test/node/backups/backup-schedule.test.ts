@@ -27,6 +27,8 @@ class Group {
   takesMs = 100
   messages = 0
   prunes = 0
+  canPrune = true
+  readonly keyListeners = new Set<() => void>()
 
   static async start (makers = ['a', 'b', 'c']): Promise<Group> {
     const group = new Group()
@@ -83,7 +85,14 @@ class Group {
         this.made.push({ peer, at, path })
         return { ...state, at, path, bytes: 1 }
       },
-      prune: async () => { this.prunes++ },
+      onBasis: listener => {
+        this.keyListeners.add(listener)
+        return () => { this.keyListeners.delete(listener) }
+      },
+      prune: async () => {
+        if (!this.canPrune) throw new Error('no right to delete')
+        this.prunes++
+      },
       exists: async ({ path }) => !this.lostFiles.has(path),
       load: async () => this.#disks.get(peer),
       save: async record => { this.#disks.set(peer, record) },
@@ -211,6 +220,34 @@ describe('the schedule of backups', () => {
     const group = await Group.start()
     change(group)
     await group.clock.advance(EVERY + MINUTE)
+    expect([group.made.length, group.states]).toEqual([2, ['current']])
+  })
+
+  it('backs up at once under a new key, and is not current before', async () => {
+    const group = await Group.start()
+    group.basis = 'second key'
+    for (const listener of group.keyListeners) listener()
+    expect(group.running.get(group.maker)?.stats().state).toBe('pending')
+    await group.clock.advance(1_000)
+    expect([group.made.length, group.states]).toEqual([2, ['current']])
+  })
+
+  it('says within a period that the place has lost the last backup', async () => {
+    const group = await Group.start()
+    group.lostFiles.add('file 0')
+    await group.clock.advance(EVERY)
+    expect([group.made.length, group.warnings]).toEqual([2, [expect.stringContaining('file 0, is gone')]])
+    expect(group.running.get(group.maker)?.stats().lastFailure?.message).toContain('is gone')
+  })
+
+  it('is failing for as long as old backups cannot be deleted', async () => {
+    const group = await Group.start()
+    group.canPrune = false
+    group.write()
+    await group.clock.advance(2 * EVERY)
+    expect(group.running.get(group.maker)?.stats().state).toBe('failing')
+    group.canPrune = true
+    await group.clock.advance(EVERY)
     expect([group.made.length, group.states]).toEqual([2, ['current']])
   })
 
