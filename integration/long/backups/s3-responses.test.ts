@@ -115,12 +115,23 @@ describe('a backup store in a bucket', () => {
     expect([spaces, await store.list()]).toMatchObject([5, [backup]])
   })
 
-  it('waits while the server asks for fewer requests', async () => {
+  it.each([[503, 'SlowDown'], [503, 'SlowDownWrite'], [429, 'too_many_requests'], [400, 'Throttling']])('waits while the server asks for fewer requests: %i %s', async (status, code) => {
     const bucket = new Bucket()
     const store = await bucket.open()
     let requests = 0
-    bucket.intercept = (_request, response) => ++requests <= 4 && refuse(response, 503, 'SlowDown')
+    bucket.intercept = (_request, response) => ++requests <= 4 && refuse(response, status, code)
     expect(await store.list()).toEqual([])
+  })
+
+  it('obeys Retry-After, and names the code of any provider', async () => {
+    const bucket = new Bucket()
+    const store = await bucket.open()
+    const times: number[] = []
+    bucket.intercept = (_request, response) => times.push(performance.now()) === 1 && refuse(response.setHeader('retry-after', '3'), 503, 'Busy')
+    await store.list()
+    expect(times[1] - times[0]).toBeGreaterThan(2_900)
+    bucket.intercept = (_request, response) => refuse(response, 400, 'XMinioStorageFull')
+    await expect(store.list()).rejects.toThrow('400 XMinioStorageFull')
   })
 
   it('no longer has a backup whose bucket was deleted, but does not know while access is denied', async () => {

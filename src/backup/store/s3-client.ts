@@ -21,6 +21,9 @@ export interface S3Request extends TargetOptions {
 
 /** A failed request. `code` is the server's, such as `NoSuchKey`. */
 export class S3Failure extends BackupStoreError {
+  /** Set if the server asks for fewer requests: the pause that it names, in ms, or 0. */
+  throttledMs: number | undefined
+
   constructor (message: string, readonly code: string | undefined, readonly isTransient: boolean) { super(message) }
 }
 
@@ -33,7 +36,13 @@ const BACKOFF = { minMs: 250, maxMs: 2_000 }
 /** Most bytes of a response that is no file. A page of a listing has far fewer. */
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024
 const ACTIONS = { GET: 'read', PUT: 'write', POST: 'write', DELETE: 'delete' }
-const TRANSIENT_CODES = ['InternalError', 'OperationAborted', 'RequestTimeout', 'SlowDown', 'ServiceUnavailable']
+const TRANSIENT_CODES = ['InternalError', 'OperationAborted', 'RequestTimeout', 'ServiceUnavailable']
+/** The codes with which providers ask for fewer requests, whatever the status. */
+const THROTTLING_CODE = /^(SlowDown|TooManyRequests|Throttl|RequestLimitExceeded|RequestThrottled|RequestRateLimitExceeded)/
+/** Longest pause that a server can ask for, in ms. A scheduled backup gives up after a minute without a response. */
+const MAX_THROTTLED_MS = 30_000
+/** Such as `NoSuchKey`, `XMinioStorageFull`, `too_many_requests` or `10058`. Any other text might quote the credentials. */
+const PROVIDER_CODE = /^(X?[A-Z][a-z][A-Za-z]{1,62}|[a-z]{2,20}(_[a-z]{2,20}){1,4}|\d{3,6})$/
 const CERTIFICATE_CODE = /CERT|^UNABLE_TO_VERIFY_LEAF_SIGNATURE$/
 
 /** Signs and sends requests to one bucket. It repeats a request after a failure that may pass. */
@@ -119,19 +128,23 @@ export class S3Client {
       throw this.failure(request, `has a certificate that is not trusted (${messageOf(error)}). ` +
         'Check the endpoint, or name the file of your certificate authority in NODE_EXTRA_CA_CERTS')
     }
-    if (earlierFailures + 1 >= (code === 'SlowDown' ? THROTTLED_ATTEMPTS : ATTEMPTS)) {
+    const throttledMs = error instanceof S3Failure ? error.throttledMs : undefined
+    if (earlierFailures + 1 >= (throttledMs === undefined ? ATTEMPTS : THROTTLED_ATTEMPTS)) {
       if (error instanceof S3Failure) throw error
       throw this.failure(request, `has failed (${messageOf(error).trim() || code}). Check the endpoint, the server and the network`)
     }
     // Not a timer of the system clock, which would let the process of a command end.
-    await sleep(backoffMs(earlierFailures, BACKOFF, Math.random), undefined, { signal }).catch(() => { signal?.throwIfAborted() })
+    const pauseMs = Math.max(throttledMs ?? 0, backoffMs(earlierFailures, BACKOFF, Math.random))
+    await sleep(pauseMs, undefined, { signal }).catch(() => { signal?.throwIfAborted() })
   }
 
   /** The server's own message is left out, because it may quote the credentials. */
   #refusal (request: S3Request, { status, headers }: HttpResponse, text: string, { source }: Credentials): S3Failure {
-    const code = /^[A-Z][a-z][A-Za-z]{1,62}$/.exec(textOf(text, 'Code') ?? '')?.[0]
+    const code = PROVIDER_CODE.exec(textOf(text, 'Code') ?? '')?.[0]
+    const askedMs = retryAfterMs(headers['retry-after'])
+    const isThrottled = status === 429 || THROTTLING_CODE.test(code ?? '') || (status === 503 && askedMs !== undefined)
     const region = /^[a-z0-9-]{1,32}$/.exec(String(headers['x-amz-bucket-region'] ?? textOf(text, 'Region') ?? ''))?.[0]
-    const isTransient = status >= 500 || status === 429 || TRANSIENT_CODES.includes(code ?? '')
+    const isTransient = status >= 500 || isThrottled || TRANSIENT_CODES.includes(code ?? '')
     const advice = (): string => {
       if (region !== undefined && region !== this.#address.region) return `The bucket is in another region: set ?region=${region}`
       if (code === 'NoSuchBucket') return 'Create the bucket, or correct its name'
@@ -140,10 +153,19 @@ export class S3Client {
       if (/Token/.test(code ?? '')) return `Renew the session token in ${source}`
       if (code === 'InvalidAccessKeyId' || code === 'SignatureDoesNotMatch') return `Check the credentials in ${source}`
       if (status === 401 || status === 403) return `Check the credentials in ${source}, and their rights to list, read, write and delete`
+      if (isThrottled) return 'It takes fewer requests: back up less often, or raise the limits of the bucket'
       return isTransient ? 'Check the server and its free space, and try again' : 'Check the endpoint, the region and the bucket'
     }
-    return this.failure(request, `responds with ${status}${code === undefined ? '' : ` ${code}`}. ${advice()}`, code, isTransient)
+    const failure = this.failure(request, `responds with ${status}${code === undefined ? '' : ` ${code}`}. ${advice()}`, code, isTransient)
+    if (isThrottled) failure.throttledMs = Math.min(MAX_THROTTLED_MS, askedMs ?? 0)
+    return failure
   }
+}
+
+/** The header has seconds or a date. */
+function retryAfterMs (header = ''): number | undefined {
+  const ms = /^\d+$/.test(header) ? 1_000 * Number(header) : Date.parse(header) - Date.now()
+  return Number.isNaN(ms) ? undefined : Math.max(0, ms)
 }
 
 /** Encodes as the signature does. */
