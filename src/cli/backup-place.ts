@@ -2,6 +2,7 @@ import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { systemClock } from '../base/async/clock.js'
 import { BackupError, InvalidArgumentError } from '../errors.js'
+import { STANDARD_STREAM } from './input-file.js'
 import { toJson } from './output.js'
 import { UsageError } from './usage-error.js'
 import type { BackupFilter, BackupProgress, BackupStore } from '../backup/store/index.js'
@@ -36,18 +37,20 @@ export function fileOrPlace (parsed: Parsed, file: string | undefined, option: '
   return file
 }
 
-/** Returns a backup file as a stream, and prints the progress of reading it. */
+/** Returns a backup file, or standard input for `-`, as a stream, and prints the progress of reading it. */
 export async function readBackupFile (file: string, parsed: Parsed, { signal, output }: RunContext): Promise<AsyncIterable<Uint8Array>> {
-  const facts = await stat(file).catch((cause: unknown) => { throw new InvalidArgumentError(`Cannot read ${file}`, { cause }) })
-  if (facts.isDirectory()) throw new InvalidArgumentError(`${file} is a directory: name it with --from`)
+  const isInput = file === STANDARD_STREAM
+  const unreadable = (cause: unknown): never => { throw new InvalidArgumentError(`Cannot read ${file}`, { cause }) }
+  const facts = isInput ? undefined : await stat(file).catch(unreadable)
+  if (facts?.isDirectory() === true) throw new InvalidArgumentError(`${file} is a directory: name it with --from`)
   const onProgress = backupProgress(output, parsed.flag('json'), file)
   const pieces = async function * (): AsyncGenerator<Uint8Array> {
     let bytes = 0
-    for await (const piece of createReadStream(file) as AsyncIterable<Buffer>) {
+    for await (const piece of (isInput ? process.stdin : createReadStream(file)) as AsyncIterable<Buffer>) {
       signal.throwIfAborted()
       bytes += piece.length
       // A pipe has no size.
-      onProgress({ step: 'read', bytes, total: Math.max(bytes, facts.size) })
+      onProgress({ step: 'read', bytes, total: Math.max(bytes, facts?.size ?? 0) })
       yield piece
     }
   }

@@ -1,14 +1,16 @@
 import { backupProgress, backupStoreOf, fileOrPlace } from '../backup-place.js'
+import { STANDARD_STREAM } from '../input-file.js'
 import { keyRing } from '../key-file.js'
 import { writeNewFile } from '../new-file.js'
-import { toJson } from '../output.js'
+import { printData, toJson } from '../output.js'
 import { reach, rights } from '../shared-options.js'
+import { UsageError } from '../usage-error.js'
 import { withClient } from '../with-client.js'
 import type { Command, Handler, Parsed, RunContext } from '../command.js'
 import type { BackupStore } from '../../backup/store/index.js'
 import type { BackupHeader } from '../../backup/backup-file.js'
 
-/** Writes a backup to a new file. */
+/** Writes a backup to a new file, or to standard output. */
 const takeBackup: Handler = async (client, { positionals: [, path = ''] }, { signal, output, json }) => {
   let header: BackupHeader | undefined
   let bytes = 0
@@ -19,12 +21,15 @@ const takeBackup: Handler = async (client, { positionals: [, path = ''] }, { sig
       yield piece
     }
   }
-  await writeNewFile(path, 'backup', pieces())
+  const isOutput = path === STANDARD_STREAM
+  if (isOutput) for await (const piece of pieces()) printData(output, piece, '')
+  else await writeNewFile(path, 'backup', pieces())
   const { revision, key } = header as BackupHeader
   const sealed = key === undefined ? '' : `, sealed with key ${key.id}`
-  output.out(json
+  const report = isOutput ? output.err : output.out
+  report(json
     ? toJson({ file: path, bytes, revision, key: key?.id })
-    : `wrote ${client.namespace}${asOf(revision)} to ${path} (${bytes} bytes${sealed})`)
+    : `wrote ${client.namespace}${asOf(revision)} to ${isOutput ? 'standard output' : path} (${bytes} bytes${sealed})`)
   return 0
 }
 
@@ -41,6 +46,9 @@ const asOf = (revision: number | undefined): string => revision === undefined ? 
 
 async function runBackup (parsed: Parsed, context: RunContext): Promise<number> {
   const file = fileOrPlace(parsed, parsed.positionals.at(1), 'to', [])
+  if (file === STANDARD_STREAM && process.stdout.isTTY) {
+    throw new UsageError('A backup is no text: send standard output to a file or a program, or name a FILE', parsed.command)
+  }
   return await withClient(file === undefined ? storeBackup(await backupStoreOf(parsed, 'to')) : takeBackup)(parsed, context)
 }
 
