@@ -597,6 +597,9 @@ declare module 'raftmesh' {
     readonly tried: boolean;
     readonly isSilent?: boolean | undefined;
   }
+  export type EntryToImport = Omit<ImportedEntry, 'ttl'> & {
+    readonly ttl?: Duration | null | undefined;
+  };
   class EventLog {
     readonly name: string;
     append(event: Value, options?: WriteOptions): Promise<{
@@ -685,6 +688,11 @@ declare module 'raftmesh' {
     bytes?: Size | undefined;
   }
   export interface ImportOptions extends AbortOptions {
+    readonly ignoreTtl?: boolean | undefined;
+    readonly onTtls?: ((ttls: {
+      readonly count: number;
+      readonly shortestMs: number;
+    }) => void) | undefined;
     readonly onProgress?: ((written: number) => void) | undefined;
   }
   export interface ImportedEntry {
@@ -2176,7 +2184,7 @@ declare module 'raftmesh' {
   export function createNode(options?: CreateNodeOptions): Promise<RaftNode>;
   export function generateEncryptionKey(): string;
   export const generateKey: typeof generateEncryptionKey;
-  export function importEntries(target: Pick<KeyValue, 'batch'>, entries: AsyncIterable<ImportedEntry>, { signal, onProgress }?: ImportOptions): Promise<number>;
+  export function importEntries(target: Pick<KeyValue, 'batch'>, entries: AsyncIterable<EntryToImport>, options?: ImportOptions): Promise<number>;
   export function migrateNode(options: MigrateOptions): Promise<Migrated>;
   export function migrationReport(options: MigrationReportOptions): Promise<MigrationReport>;
   export const once: typeof openCommandSession;

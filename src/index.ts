@@ -10,7 +10,7 @@ export type { Command, StateMachine } from './machine/types.js'
 export { importEntries } from './recipes/import/import-entries.js'
 export { parseEntries } from './recipes/import/parse-entries.js'
 export type { EntryFormat, ParseEntriesOptions } from './recipes/import/parse-entries.js'
-export type { ImportedEntry, ImportOptions } from './recipes/import/import-entries.js'
+export type { EntryToImport, ImportedEntry, ImportOptions } from './recipes/import/import-entries.js'
 export { openCommandSession } from './recipes/command-session.js'
 export type { NamedBarrier } from './recipes/lock/barrier.js'
 // These get longer names, because other exported types are also called HistoryOptions and UpdateOptions.

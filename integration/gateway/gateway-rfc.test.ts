@@ -165,3 +165,10 @@ describe.each(Object.entries(mounts))('a gateway that is mounted by its %s', (ki
     expect(statusesOf(await http.raw('GET /health HTTP/1.0\r\n\r\n'))).toEqual([200])
   })
 })
+
+it('takes an empty parameter of a read as absent, and a wrong one as an error', async () => {
+  const status = async (query: string): Promise<number> => {
+    return (await web.fetch(new Request(`http://localhost/v1/events?${query}`, { headers: { authorization: `Bearer ${SECRET}` } }))).status
+  }
+  expect([await status('after='), await status('after=x')]).toEqual([200, 400])
+})

@@ -35,7 +35,12 @@ export class UrlParser {
     const { ns, ...parameters } = parametersOf(url)
     const { pathEncoding } = hasNames(path) ? pathEncodingQuery.parse(parameters) : {}
     if (pathEncoding !== undefined) delete parameters['pathEncoding']
-    const query = endpoint.query?.parse(endpoint.scope === 'node' && ns !== undefined ? { ...parameters, ns } : parameters)
+    const given = endpoint.scope === 'node' && ns !== undefined ? { ...parameters, ns } : parameters
+    // In a read, an empty parameter is absent, unless it has a meaning of its own.
+    const meaningless = endpoint.method === 'GET' ? endpoint.query?.safeParse(given).error?.issues.map(({ path }) => path.at(0)) : undefined
+    const query = endpoint.query?.parse(Object.fromEntries(Object.entries(given).filter(([name, value]) => {
+      return value !== '' || meaningless?.includes(name) !== true
+    })))
     const parsed = { ns, pathEncoding, query: Object.freeze(query) }
     if (this.#queries.size >= MAX_QUERIES) this.#queries.clear()
     if (url.search.length <= MAX_QUERY_LENGTH) this.#queries.set(url.search, parsed)

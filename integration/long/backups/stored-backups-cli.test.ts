@@ -1,3 +1,4 @@
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm, truncate } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -5,9 +6,9 @@ import { basename, join } from 'node:path'
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import { openBackups } from '../../../src/index.js'
 import { B, sampleBackup } from '../../../test/backup/store/sample-backups.js'
+import { programPath } from '../../../test/support/program.js'
 import { CliNode, launchCli, runCli } from '../../support/cli-process.js'
 import { missingSeaweed, Seaweed } from '../../support/seaweed.js'
-import type { Writable } from 'node:stream'
 import type { ListedBackup, StoredBackup } from '../../../src/index.js'
 import type { CliResult } from '../../support/cli-process.js'
 
@@ -49,8 +50,9 @@ it('streams a backup through standard output and input', async () => {
   const [data, restored] = [join(root, 'first'), join(root, 'restored')]
   await withNode('first', async run => {
     await run('set', NS, 'colour', 'green')
-    const [writer, reader] = [launchCli(['backup', NS, '-', '--data', data, ...key]), launchCli(['restore', '-', '--namespace', NS, '--data', restored, ...key])]
-    writer.stdout?.pipe(reader.stdin as Writable)
+    const writer = launchCli(['backup', NS, '-', '--data', data, ...key])
+    const restore = [programPath('src/cli/main.js'), 'restore', '-', '--namespace', NS, '--data', restored, ...key]
+    const reader = spawn(process.execPath, restore, { stdio: [writer.stdout, 'ignore', 'inherit'] })
     expect(await Promise.all([writer, reader].map(async child => await once(child, 'exit')))).toEqual([[0, null], [0, null]])
   })
   expect(await withNode('restored', async run => await run('get', NS, 'colour'))).toContain('green')

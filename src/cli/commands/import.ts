@@ -26,18 +26,15 @@ export const importData: Handler = async (client, parsed, context) => {
   const { signal, output, json } = context
   const prefix = Buffer.from(parsed.text('prefix') ?? '')
   const entries = await checkedEntries(parsed, context)
-  const ttls = { count: 0, shortest: Infinity }
+  const ttls = { count: 0, shortestMs: Infinity }
   const withPrefix = async function * (): AsyncGenerator<ImportedEntry> {
-    for await (const entry of entries) {
-      if (typeof entry.ttl === 'number') Object.assign(ttls, { count: ttls.count + 1, shortest: Math.min(ttls.shortest, entry.ttl) })
-      yield { ...entry, key: Buffer.concat([prefix, Buffer.from(entry.key)]) }
-    }
+    for await (const entry of entries) yield { ...entry, key: Buffer.concat([prefix, Buffer.from(entry.key)]) }
   }
   const onProgress = (written: number): void => { output.err(json ? toJson({ written }) : `${written} keys`) }
-  const written = await importEntries(client, withPrefix(), { signal, onProgress })
+  const written = await importEntries(client, withPrefix(), { signal, onProgress, onTtls: found => Object.assign(ttls, found) })
   output.out(json ? toJson({ imported: written }) : `imported ${written} keys into ${client.namespace}`)
   // The unit is named, because other systems count a ttl in seconds.
-  if (!json && ttls.count > 0) output.err(`${ttls.count} of the keys have a ttl. The shortest is ${ttls.shortest} ms`)
+  if (!json && ttls.count > 0) output.err(`${ttls.count} of the keys have a ttl. The shortest is ${ttls.shortestMs} ms`)
   return 0
 }
 

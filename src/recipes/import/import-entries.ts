@@ -1,6 +1,7 @@
 import { QuotaExceededError, TooLargeError } from '../../errors.js'
 import { checkDuration, toBytes } from '../../base/arguments.js'
 import { MAX_COMMAND_BYTES, MAX_KEY_TTL } from '../../base/size-limits.js'
+import { warnOnce } from '../../base/warn.js'
 import type { Duration } from '../../base/values.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { KeyValue, Value } from '../key-value.js'
@@ -12,7 +13,14 @@ export interface ImportedEntry {
   readonly ttl?: Duration | undefined
 }
 
+/** An entry for `importEntries`. A `ttl` of `null` or -1 makes the key permanent, as in the exports of other systems. */
+export type EntryToImport = Omit<ImportedEntry, 'ttl'> & { readonly ttl?: Duration | null | undefined }
+
 export interface ImportOptions extends AbortOptions {
+  /** Makes all keys permanent, for entries whose field `ttl` means something else. Default false. */
+  readonly ignoreTtl?: boolean | undefined
+  /** Called at the end if keys have got a ttl. Without it, a ttl of less than ten seconds causes a warning. */
+  readonly onTtls?: ((ttls: { readonly count: number, readonly shortestMs: number }) => void) | undefined
   /** Called after each batch with the number of entries that are written so far. */
   readonly onProgress?: ((written: number) => void) | undefined
 }
@@ -20,6 +28,8 @@ export interface ImportOptions extends AbortOptions {
 /** Limits of a batch. It is small enough that other writes need not wait long. */
 const BATCH_ENTRIES = 500
 const BATCH_BYTES = 512 * 1024
+/** A shorter ttl was probably meant in seconds, or not as a ttl of the key at all. */
+const PLAUSIBLE_TTL_MS = 10_000
 
 /**
  * Writes existing data into a namespace, in batches. These are ordinary writes, so an import that was interrupted can simply be repeated.
@@ -32,8 +42,10 @@ const BATCH_BYTES = 512 * 1024
  * ```
  */
 export async function importEntries (
-  target: Pick<KeyValue, 'batch'>, entries: AsyncIterable<ImportedEntry>, { signal, onProgress }: ImportOptions = {}
+  target: Pick<KeyValue, 'batch'>, entries: AsyncIterable<EntryToImport>, options: ImportOptions = {}
 ): Promise<number> {
+  const { signal, onProgress, ignoreTtl = false, onTtls = warnOfShortTtls } = options
+  const ttls = { count: 0, shortestMs: Infinity }
   let batch: Array<{ type: 'set', key: Uint8Array, value: Uint8Array, ttl?: number }> = []
   let bytes = 0
   let written = 0
@@ -59,13 +71,21 @@ export async function importEntries (
     }
     const [key, value] = [toBytes(entry.key, 'A key'), toBytes(entry.value, 'A value')]
     if (batch.length === BATCH_ENTRIES || bytes + size > BATCH_BYTES) await write()
-    const { ttl = null } = entry
-    const lifetime = ttl === null ? {} : { ttl: checkTtl(ttl, `The ttl of entry ${written + batch.length + 1}`) }
-    batch.push({ type: 'set', key, value, ...lifetime })
+    const isPermanent = ignoreTtl || (entry.ttl ?? -1) === -1
+    const ttl = isPermanent ? undefined : checkTtl(entry.ttl, `The ttl of entry ${written + batch.length + 1}`)
+    if (ttl !== undefined) Object.assign(ttls, { count: ttls.count + 1, shortestMs: Math.min(ttls.shortestMs, ttl) })
+    batch.push({ type: 'set', key, value, ...ttl === undefined ? {} : { ttl } })
     bytes += size
   }
   await write()
+  if (ttls.count > 0) onTtls(ttls)
   return written
+}
+
+function warnOfShortTtls ({ count, shortestMs }: { count: number, shortestMs: number }): void {
+  if (shortestMs >= PLAUSIBLE_TTL_MS) return
+  warnOnce('RAFTMESH_DURATION_UNIT', `${count} imported keys expire, the first after ${shortestMs} ms, because their entries have a ` +
+    'field ttl. If it means something else, import them again with the option ignoreTtl')
 }
 
 /** Returns a ttl in ms. `what` begins the message of the InvalidArgumentError. */

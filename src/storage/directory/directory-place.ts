@@ -5,6 +5,8 @@ import type { BigIntStats } from 'node:fs'
 /** The present target of a directory's path. `gone`: the directory was deleted, or it or a parent was renamed. */
 export type Whereabouts = 'same' | 'gone' | 'replaced' | 'unmounted'
 
+type Permission = NodeJS.ProcessPermission | undefined
+
 /** Remembers which directory a path has led to. That directory must stay open, or a new one could get its inode number. */
 export class DirectoryPlace {
   /** @param found - the directory and all its parents, from the inside out */
@@ -13,7 +15,9 @@ export class DirectoryPlace {
   static async of (path: string): Promise<DirectoryPlace> {
     const paths = [path]
     for (let inner = path; dirname(inner) !== inner; inner = dirname(inner)) paths.push(dirname(inner))
-    return new DirectoryPlace(await Promise.all(paths.map(async path => ({ path, stats: await statIfExists(path) }))))
+    // Node's permission model may hide the parents.
+    const visible = paths.filter((each, depth) => depth === 0 || (process.permission as Permission)?.has('fs.read', each) !== false)
+    return new DirectoryPlace(await Promise.all(visible.map(async path => ({ path, stats: await statIfExists(path) }))))
   }
 
   async look (): Promise<Whereabouts> {

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { TooLargeError } from '../../../src/errors.js'
 import { importEntries } from '../../../src/recipes/import/import-entries.js'
 import type { BatchOperation, KeyValue } from '../../../src/recipes/key-value.js'
@@ -15,6 +15,19 @@ it('writes entries in batches of limited size, in order', async () => {
   expect(await importEntries(target, entries(), { onProgress: written => { progress.push(written) } })).toBe(1_102)
   expect(batches.map(({ length }) => length)).toEqual([500, 500, 100, 1, 1])
   expect(progress).toEqual([500, 1_000, 1_100, 1_101, 1_102])
+})
+
+it('takes -1 and null as no ttl, warns of a short one, and can ignore the field', async () => {
+  using warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  const written: unknown[] = []
+  const target = { batch: async (operations: Array<{ ttl?: number }>) => written.push(operations.map(({ ttl }) => ttl)) } as unknown as Pick<KeyValue, 'batch'>
+  const entries = async function * (): AsyncGenerator<{ key: string, value: string, ttl: number | null }> {
+    for (const ttl of [-1, null, 300, 60_000]) yield { key: String(ttl), value: 'x', ttl }
+  }
+  await importEntries(target, entries(), { ignoreTtl: true })
+  await importEntries(target, entries())
+  expect(written).toEqual([[undefined, undefined, undefined, undefined], [undefined, undefined, 300, 60_000]])
+  expect(warning.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/^2 imported keys expire, the first after 300 ms.*ignoreTtl/)])
 })
 
 it('names the entry that is too large, and how many were written', async () => {
