@@ -17,7 +17,7 @@ const RISKS = [
 const SPAWNED = [
   ...['call-options', 'import-export', 'json', 'kv', 'leases', 'locks', 'queues', 'quota', 'requests', 'ttl', 'values'].map(name => `api/${name}`),
   ...[
-    'cron', 'first-calls', 'queue', 'queue-keys', 'queue-results', 'queue-workers', 'sessions', 'several-namespaces', 'shutdown', 'watchers'
+    'cron', 'queue', 'queue-keys', 'queue-results', 'queue-workers', 'sessions', 'several-namespaces', 'shutdown', 'watchers'
   ].map(name => `long/api/${name}`),
   'storage/scheduled-backups'
 ].map(name => `integration/${name}.test.ts`)

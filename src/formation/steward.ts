@@ -243,6 +243,13 @@ export class Steward implements AsyncDisposable {
     return readiness
   }
 
+  /** Lets a learner have its vote without the wait of a newcomer, because somebody needs that. */
+  awaitVote (member: MemberId): void {
+    const term = this.#checkLeading()
+    term.awaited = new Set([...term.awaited ?? [], member])
+    term.repeater.kick()
+  }
+
   async close (): Promise<void> {
     this.#closed = true
     this.#resign(new ClosedError(CLOSING))

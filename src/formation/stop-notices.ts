@@ -20,8 +20,8 @@ export interface StopPorts {
   readonly clock: Clock
   readonly group: Pick<StewardGroup, 'liveMembers'>
   readonly steward: Pick<Steward, 'changed' | 'leadingFor' | 'make' | 'storing' | 'view'>
-  /** Returns whether this node has a link to a member's node. */
-  readonly isLinked?: (member: MemberId) => boolean
+  /** Returns whether this node has a connection to a member's node. */
+  readonly isConnected?: (member: MemberId) => boolean
 }
 
 /**
@@ -33,7 +33,7 @@ export interface StopPorts {
  * @throws NotLeaderError or ClosedError if this member stops leading; UnavailableError after `timeoutMs`
  */
 export async function takeStopNotice (ports: StopPorts, member: MemberId, timeoutMs: number): Promise<void> {
-  const { clock, group, steward, isLinked = () => false } = ports
+  const { clock, group, steward, isConnected = () => false } = ports
   const startedAt = clock.now()
   const { health } = steward.view()
   const announce = (): void => { health.announceStop(member, startedAt + timeoutMs + CLOSING_MS) }
@@ -57,7 +57,7 @@ export async function takeStopNotice (ports: StopPorts, member: MemberId, timeou
         if (!await isMade(steward.make(plan, view.status, limit), limit)) continue
       }
       const { status: after } = steward.view()
-      if (after.configuration.voters.includes(member) && mayYetBeSaved({ ...view, status: after }, isLinked)) continue
+      if (after.configuration.voters.includes(member) && mayYetBeSaved({ ...view, status: after }, isConnected)) continue
     }
     health.announceStop(member, clock.now() + CLOSING_MS)
     return

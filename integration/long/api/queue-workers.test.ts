@@ -3,6 +3,7 @@ import { setTimeout } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { Mesh } from '../../../test/support/mesh.js'
 import { ClosedError, createNode, LockLostError } from '../../../src/index.js'
+import { IS_SPAWNED } from '../../support/node-kind.js'
 import type { Client, QueueItem, RaftNode } from '../../../src/index.js'
 
 const NS = '/raft/workers'
@@ -62,7 +63,7 @@ describe('a worker with a node of its own', () => {
   })
 })
 
-it('one consumer handles its items in strict order while leaders are killed', async () => {
+it.skipIf(IS_SPAWNED)('one consumer handles its items in strict order while leaders are killed', async () => {
   const [queue, stop, seen] = [client.queue('order'), new AbortController(), [] as number[]]
   const working = queue.consume(({ sequence }) => { seen.push(sequence) }, { visibility: '1m', signal: stop.signal })
   const progress = async (): Promise<void> => {

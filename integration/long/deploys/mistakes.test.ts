@@ -134,7 +134,7 @@ it('old nodes that stop wait for new ones that are blocked', async () => {
   const green = await machines.launch(GREEN, ALL, THREE)
   for (const app of green) app.signal('SIGSTOP')
   const stopped = machines.discard(blue, 'SIGTERM')
-  await pause(8_000)
+  await pause(6_000)
   for (const app of green) app.signal('SIGCONT')
   await stopped
   await green[0].call('set', 'after', 1)

@@ -67,14 +67,15 @@ export function mayGainHeirs (view: StopView, knowsCandidates: boolean): boolean
 }
 
 /**
- * Returns whether the running voters are no majority, and a learner could still save it. `isLinked`: the learner's process exists, although
- * it may be blocked for the moment.
+ * Returns whether the running voters are no majority, and a learner could still save it. `isConnected`: the learner's process exists,
+ * although it may be blocked for the moment.
  */
-export function mayYetBeSaved ({ status, health, record, liveMembers }: StopView, isLinked: (member: MemberId) => boolean): boolean {
+export function mayYetBeSaved (view: StopView, isConnected: (member: MemberId) => boolean): boolean {
+  const { status, health, record, liveMembers } = view
   const { voters, learners } = status.configuration
   if (faultTolerance(voters, voter => liveMembers.has(voter) && !health.isSilent(voter) && !health.isStopping(voter)) >= 0) return false
   const lags = (learner: MemberId): boolean => !liveMembers.has(learner) || health.isSilent(learner) || !health.keepsUp(learner)
-  return learners.some(learner => lags(learner) && isLinked(learner) && !health.isStopping(learner) &&
+  return learners.some(learner => lags(learner) && isConnected(learner) && !health.isStopping(learner) &&
     !record.learners.includes(peerOf(learner)))
 }
 

@@ -377,10 +377,13 @@ export class Membership {
     const { group } = own
     if (!isMember(group.status().configuration, stopping)) throw new NotAuthorizedError(`${stopping} is no member of ${group.namespace}`)
     if (stopping !== group.self) this.init.node.stopWindow.otherStops()
-    const { clock, engine } = this.init.node
-    const isLinked = (member: MemberId): boolean => engine?.network.isUp(peerPart(member)) === true
-    await takeStopNotice({ clock, group, steward: this.#steward(own), isLinked }, stopping, timeoutMs)
+    const { clock, components: { connectionManager } } = this.init.node
+    const isConnected = (member: MemberId): boolean => connectionManager.getConnections(peerIdOf(peerPart(member))).length > 0
+    await takeStopNotice({ clock, group, steward: this.#steward(own), isConnected }, stopping, timeoutMs)
   }
+
+  /** See {@link Steward.awaitVote}. This member must lead. */
+  awaitVote (member: MemberId): void { this.#steward(this.#open).awaitVote(member) }
 
   /** Returns whether a member has announced its stop. Only the leader knows that. */
   isStopping (member: MemberId): boolean { return this.#current?.steward?.isStopping(member) === true }

@@ -53,7 +53,7 @@ import type { PeerId } from '@libp2p/interface'
 export interface MemberOperationsInit {
   readonly member: MemberState
   readonly route: LeaderRoute
-  readonly membership: Pick<Membership, 'addressesOf' | 'change' | 'commandSets' | 'merger' | 'provisional' | 'readiness' | 'takeIn'>
+  readonly membership: Pick<Membership, 'addressesOf' | 'awaitVote' | 'change' | 'commandSets' | 'merger' | 'provisional' | 'readiness' | 'takeIn'>
   readonly node: Pick<
     NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'engine' | 'health' | 'pools' | 'random' | 'space'
   >
@@ -480,7 +480,10 @@ export class MemberOperations {
       what: 'a transfer of leadership',
       write: true,
       here: async group => {
-        await group.transfer(to === undefined ? undefined : this.#memberOf(group, to))
+        const target = to === undefined ? undefined : this.#memberOf(group, to)
+        // This call fails for a learner, but a later one can succeed.
+        if (target !== undefined && group.status().configuration.learners.includes(target)) this.init.membership.awaitVote(target)
+        await group.transfer(target)
         this.init.node.balancer?.chosen(group)
         return 0
       },
