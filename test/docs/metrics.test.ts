@@ -49,7 +49,7 @@ describe('the reference of the metrics', () => {
 
   it('has the values of the labels', () => {
     const listed = rowsOf(text, 'metric', 'values of the label').flatMap(([name, values]) => namesIn(values).map(value => `${namesIn(name)[0]} ${value}`))
-    expect(listed.sort()).toEqual(series.flatMap(one => /^(\w+)\{\w+="(\w+)"/.exec(one)?.slice(1).join(' ') ?? []).sort())
+    expect(listed.sort()).toEqual(series.flatMap(one => /^(\w+)\{\w+="([\w-]+)"/.exec(one)?.slice(1).join(' ') ?? []).sort())
   })
 
   it('has every metric that another page names', () => {

@@ -134,8 +134,8 @@ export class S3Client {
       throw this.failure(request, `has failed (${messageOf(error).trim() || code}). Check the endpoint, the server and the network`)
     }
     // Not a timer of the system clock, which would let the process of a command end.
-    const pauseMs = Math.max(throttledMs ?? 0, backoffMs(earlierFailures, BACKOFF, Math.random))
-    await sleep(pauseMs, undefined, { signal }).catch(() => { signal?.throwIfAborted() })
+    await sleep(Math.max(throttledMs ?? 0, backoffMs(earlierFailures, BACKOFF, Math.random)), undefined, { signal })
+      .catch(() => { signal?.throwIfAborted() })
   }
 
   /** The server's own message is left out, because it may quote the credentials. */

@@ -53,7 +53,9 @@ import type { PeerId } from '@libp2p/interface'
 export interface MemberOperationsInit {
   readonly member: MemberState
   readonly route: LeaderRoute
-  readonly membership: Pick<Membership, 'addressesOf' | 'awaitVote' | 'change' | 'commandSets' | 'merger' | 'provisional' | 'readiness' | 'takeIn'>
+  readonly membership: Pick<
+    Membership, 'addressesOf' | 'awaitVote' | 'change' | 'commandSets' | 'merger' | 'provisional' | 'readiness' | 'takeIn'
+  >
   readonly node: Pick<
     NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'engine' | 'health' | 'pools' | 'random' | 'space'
   >
