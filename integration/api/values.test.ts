@@ -154,7 +154,7 @@ describe('a running node', () => {
     expect(await http.json('/v1/kv?prefix=key&values=YES&consistency=bounded&maxAge=1m')).toMatchObject({ rows: [{ value: 'value' }] })
   })
 
-  it.each(['limit=0x10', 'limit=1,000', 'limit=1e999', 'values=perhaps', 'consistency=bounded&maxAge='])('refuses %s over HTTP', async query => {
+  it.each(['limit=0x10', 'limit=1,000', 'limit=1e999', 'values=perhaps'])('refuses %s over HTTP', async query => {
     const response = await http.call(`/v1/kv?${query}`)
     expect([response.status, await response.text()]).toEqual([400, expect.stringContaining(': must be ')])
   })

@@ -167,8 +167,7 @@ describe.each(Object.entries(mounts))('a gateway that is mounted by its %s', (ki
 })
 
 it('takes an empty parameter of a read as absent, and a wrong one as an error', async () => {
-  const status = async (query: string): Promise<number> => {
-    return (await web.fetch(new Request(`http://localhost/v1/events?${query}`, { headers: { authorization: `Bearer ${SECRET}` } }))).status
-  }
+  await using server = await serveHttp(node)
+  const status = async (query: string): Promise<number> => (await fetch(`${server.url}/v1/events?${query}`)).status
   expect([await status('after='), await status('after=x')]).toEqual([200, 400])
 })

@@ -19,7 +19,8 @@ it("starts a node whose directory has parents that Node's permission model hides
     console.log('stopped')`
   const model = process.allowedNodeEnvironmentFlags.has('--permission') ? '--permission' : '--experimental-permission'
   const network = process.allowedNodeEnvironmentFlags.has('--allow-net') ? ['--allow-net'] : []
-  const flags = [model, ...network, '--allow-addons', `--allow-fs-read=${root}*`, ...['read', 'write'].map(what => `--allow-fs-${what}=${directory}*`)]
+  // The loader of LevelDB looks for Alpine Linux.
+  const flags = [model, ...network, '--allow-addons', '--allow-fs-read=/etc/alpine-release', `--allow-fs-read=${root}*`, ...['read', 'write'].map(what => `--allow-fs-${what}=${directory}*`)]
   const { stdout } = await promisify(execFile)(process.execPath, [...flags, '--input-type=module', '--eval', code])
   expect(stdout).toBe('stopped\n')
 })
