@@ -39,6 +39,10 @@ const excludedInBoth: Release['excluded'] = {
   'integration/long/upgrade.test.ts': OTHER_COMMIT
 }
 
+const emptyParameter: Release['edits'][number] = {
+  file: 'integration/api/values.test.ts', from: ", 'consistency=bounded&maxAge='", to: '', reason: 'an empty parameter of a read is absent, as in 078fb78'
+}
+
 const set5: Release = {
   ...layout,
   commit: SET_5_RELEASE,
@@ -71,6 +75,7 @@ const set5: Release = {
       to: 'await queue.counts(), wait).toMatchObject(',
       reason: 'the counts have new fields'
     },
+    emptyParameter,
     skip('integration/api/values.test.ts', 'refuses options for a recipe', 'they only cause a warning, because 078fb78 accepted them'),
     skip('integration/long/membership/ill-node.test.ts', 'an embedded node emits', 'a node outlives its deleted directory, so that a backup can be taken'),
     skip('integration/gateway/gateway-roles.test.ts', 'are tested for every endpoint', 'there are new endpoints'),
@@ -98,6 +103,7 @@ const set7: Release = {
     'integration/long/old-programs.test.ts': OTHER_COMMIT
   },
   edits: [
+    emptyParameter,
     skip('integration/long/api/durations.test.ts', 'and this test has all of them', 'it searches the sources of its own repository'),
     {
       file: 'integration/long/cli/pool.test.ts',
