@@ -1,3 +1,5 @@
+import { setMaxListeners } from 'node:events'
+
 /**
  * Like an AbortController, but creates its signal when it is first needed. Each open namespace has many parts that can be stopped, and few
  * of them ever need a signal. In Node 20, a signal takes 2 KB.
@@ -11,6 +13,8 @@ export class LazyAbortController {
   get signal (): AbortSignal {
     if (this.#controller === undefined) {
       this.#controller = new AbortController()
+      // A part may send a request to each of its peers, and each request listens.
+      setMaxListeners(0, this.#controller.signal)
       if (this.#reason !== undefined) this.#controller.abort(this.#error)
     }
     return this.#controller.signal

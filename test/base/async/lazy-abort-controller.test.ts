@@ -19,3 +19,10 @@ it('returns an aborted signal after the end', () => {
   controller.abort(new Error('over'))
   expect([controller.signal.aborted, controller.signal.reason]).toEqual([true, new Error('over')])
 })
+
+it('takes a listener for each of many peers without a warning', () => {
+  using warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  const { signal } = new LazyAbortController()
+  for (let i = 0; i < 20; i++) signal.addEventListener('abort', () => {})
+  expect(warning).not.toHaveBeenCalled()
+})
