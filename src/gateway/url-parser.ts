@@ -37,7 +37,8 @@ export class UrlParser {
     if (pathEncoding !== undefined) delete parameters['pathEncoding']
     const given = endpoint.scope === 'node' && ns !== undefined ? { ...parameters, ns } : parameters
     // In a read, an empty parameter is absent, unless it has a meaning of its own.
-    const meaningless = endpoint.method === 'GET' ? endpoint.query?.safeParse(given).error?.issues.map(({ path }) => path.at(0)) : undefined
+    const isReadWithEmpty = endpoint.method === 'GET' && Object.values(given).includes('')
+    const meaningless = isReadWithEmpty ? endpoint.query?.safeParse(given).error?.issues.map(({ path }) => path.at(0)) : undefined
     const query = endpoint.query?.parse(Object.fromEntries(Object.entries(given).filter(([name, value]) => {
       return value !== '' || meaningless?.includes(name) !== true
     })))

@@ -21,12 +21,14 @@ export interface StopView extends Pick<StewardView, 'status' | 'health' | 'candi
  * A learner that is short of disk space gets a vote only if the majority would be lost otherwise, and one whose disk is full gets none.
  */
 export function planStop (view: StopView): Plan | undefined {
-  const { status, health, liveMembers } = view
   const plan = planWithAnyHeir(withoutLearners(view, ['short', 'full']))
-  const runs = (member: MemberId): boolean => liveMembers.has(member) && !health.isSilent(member) && !health.isStopping(member)
-  if (faultTolerance(votersAfter(status.configuration, plan?.changes ?? []), runs) >= 0) return plan
+  if (faultTolerance(votersAfter(view.status.configuration, plan?.changes ?? []), member => runsIn(view, member)) >= 0) return plan
   return planWithAnyHeir(withoutLearners(view, ['full']))
 }
+
+/** A member may have closed since its response. Its notice has ended then, but it does not run. */
+const answersIn = ({ liveMembers, health }: StopView, member: MemberId): boolean => liveMembers.has(member) && !health.isSilent(member)
+const runsIn = (view: StopView, member: MemberId): boolean => answersIn(view, member) && !view.health.isStopping(member)
 
 /** Returns the view in which the learners with one of these shortages have not responded. */
 function withoutLearners (view: StopView, excluded: readonly Shortage[]): StopView {
@@ -36,10 +38,9 @@ function withoutLearners (view: StopView, excluded: readonly Shortage[]): StopVi
 }
 
 function planWithAnyHeir (view: StopView): Plan | undefined {
-  const { status: { configuration: { voters } }, health, options, liveMembers } = view
-  // A member may have closed since its response. Its notice has ended then, but it does not run.
-  const answers = (member: MemberId): boolean => liveMembers.has(member) && !health.isSilent(member)
-  const runs = (member: MemberId): boolean => answers(member) && !health.isStopping(member)
+  const { status: { configuration: { voters } }, options } = view
+  const answers = (member: MemberId): boolean => answersIn(view, member)
+  const runs = (member: MemberId): boolean => runsIn(view, member)
   const heirs = liveHeirs(view)
   // Those that stop come first. They give up their votes first, and keep them longest in a smaller group, because they have the most data.
   const idle = voters.filter(voter => !runs(voter)).sort((a, b) => Number(answers(b)) - Number(answers(a)))
@@ -71,10 +72,10 @@ export function mayGainHeirs (view: StopView, knowsCandidates: boolean): boolean
  * although it may be blocked for the moment.
  */
 export function mayYetBeSaved (view: StopView, isConnected: (member: MemberId) => boolean): boolean {
-  const { status, health, record, liveMembers } = view
+  const { status, health, record } = view
   const { voters, learners } = status.configuration
-  if (faultTolerance(voters, voter => liveMembers.has(voter) && !health.isSilent(voter) && !health.isStopping(voter)) >= 0) return false
-  const lags = (learner: MemberId): boolean => !liveMembers.has(learner) || health.isSilent(learner) || !health.keepsUp(learner)
+  if (faultTolerance(voters, voter => runsIn(view, voter)) >= 0) return false
+  const lags = (learner: MemberId): boolean => !answersIn(view, learner) || !health.keepsUp(learner)
   return learners.some(learner => lags(learner) && isConnected(learner) && !health.isStopping(learner) &&
     !record.learners.includes(peerOf(learner)))
 }

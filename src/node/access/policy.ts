@@ -33,7 +33,7 @@ export interface RoleRule {
   readonly role: Role
 }
 
-export type MachineKind = 'plain' | 'exactly-once'
+export type OwnMachineKind = 'plain' | 'exactly-once'
 
 /**
  * Who may become a member, and what peers outside the group may do. It is part of the configuration, so it is replicated and rolled back
@@ -56,7 +56,7 @@ export interface Policy {
   /** Sorted by peer and prefix. There is at most one rule for each pair. */
   readonly roles: readonly RoleRule[]
   /** Whether the program's own state machine is wrapped in `ExactlyOnce`. Absent for the built-in one, and before command set 8. */
-  readonly machine?: MachineKind
+  readonly machine?: OwnMachineKind
   /** The group's notes on its members, such as removals. Absent if there are none. */
   readonly record?: GroupRecord
 }

@@ -7,7 +7,7 @@ import type { Timer } from '../../base/async/clock.js'
 import type { GroupHandle } from '../../engine/index.js'
 import type { StateMachine } from '../../machine/types.js'
 import type { Configuration } from '../../raft/types.js'
-import type { MachineKind } from '../access/policy.js'
+import type { OwnMachineKind } from '../access/policy.js'
 import type { NodeContext } from '../peers/node-context.js'
 
 /** Time between two warnings about skipped commands, in ms. The first one comes sooner, when a replay has mostly ended. */
@@ -26,7 +26,7 @@ export function checkBuiltIn (namespace: string, configuration: Configuration): 
  * misread the commands and snapshots of the other. The group's policy records which it has.
  */
 export class MachineKindGuard {
-  readonly #kind: MachineKind
+  readonly #kind: OwnMachineKind
   #isRecorded = false
   #skipped = 0
   #timer: Timer | undefined
