@@ -24,9 +24,9 @@ export class RaftMeshError extends Error {
 /** Words of a message that only a program can follow, and those that replace them on the command line and over HTTP. */
 export interface Advice { readonly program: string, readonly cli: string, readonly http: string }
 
-/** What an error says in a form for code, so that its message can be reworded. Peers send it beside the message. */
+/** Details of an error that code reads, so that no code depends on the wording of its message. Peers send them with the message. */
 export interface ErrorFacts {
-  /** What a member that is not ready waits for. */
+  /** The reason why a member is not ready. */
   readonly missing?: string | undefined
   readonly advice?: Advice | undefined
   /** The peer that refuses a key has no group, promise or data of the namespace. */

@@ -168,7 +168,7 @@ export interface ClusterStats {
   readonly connections: Readonly<Record<string, number | null>>
 }
 
-/** What a node may have to wait for: its event loop, libuv's thread pool, or its disk. */
+/** The cause of a node's delay: a blocked event loop, a full thread pool of libuv, or a slow disk. */
 export type LateCause = 'event-loop' | 'thread-pool' | 'disk'
 
 /** The delays of a node in the last 30 s. Only delays of 200 ms or more count. A node is late if those of one cause add up to 3 s. */

@@ -11,7 +11,6 @@ import type { ResolvedBackupOptions } from '../api/backup-options.js'
 export const DEFAULT_REPLICAS = 3
 /** Number of nodes that are members of the directory. */
 export const SEATS = 5
-
 const REPAIR_AFTER = { min: 1_000, max: 30 * 24 * 60 * 60_000 }
 const NAMESPACE_OPTIONS = ['quota', 'preset', 'timeouts', 'snapshots', 'limits', 'history', 'leaseReads', 'encryptionKey', 'encryptAtRest']
 

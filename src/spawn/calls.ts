@@ -146,7 +146,7 @@ export class Calls<Theirs extends Methods<Theirs>> {
 
   #callBack (id: number, args: unknown[]): Promise<unknown> {
     const result = this.call(String(id) as never, args as never)
-    // Nobody awaits a function that only reports progress.
+    // Callers do not await a callback such as `onProgress`, so its failure would be an unhandled rejection.
     result.catch(() => {})
     return result
   }

@@ -31,7 +31,7 @@ const CLUSTER_EVENTS = Object.keys({
 type Handle = Cluster | Client
 type Events = Pick<EventTarget, 'addEventListener'>
 
-/** What the application may call in its child: a node of `createNode`, and its handles by their numbers. */
+/** Serves the calls of the application in the child. It has a node of `createNode`, and knows each handle by a number. */
 export class MemberSide {
   readonly #reporter: Reporter
   readonly #calls: Calls<ApplicationSide>

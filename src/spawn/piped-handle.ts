@@ -32,7 +32,7 @@ export interface PipedHandleInit extends Pick<HandleContext, 'self' | 'work' | '
   readonly attemptMs: number
 }
 
-/** What the node knows of a handle, from before the handle exists. */
+/** The application's state of one handle. It exists before the handle, because the child reports while `join` is still running. */
 export class HandleState<Report extends HandleReport> {
   readonly closing = new AbortController()
   readonly loans: Loans = []

@@ -7,7 +7,7 @@ export const REPORT_MS = 250
 /** A child that has nothing to tell still gives a sign of life after this time, in ms. */
 export const HEARTBEAT_MS = 1_000
 
-/** What the methods of these names return. */
+/** An object that has the result of each named method under the method's name. */
 type Results<T, K extends keyof T> = { readonly [P in K]: T[P] extends () => infer R ? R : T[P] }
 
 export interface NodeReport extends Results<RaftNode, 'addresses' | 'bootstrap' | 'isReady'> { readonly stats: NodeStats }
@@ -22,7 +22,7 @@ export interface HandleReport {
 export type ClusterReport = HandleReport & Results<Cluster, 'state' | 'leader' | 'members' | 'policy' | 'localQuota' | 'stats'>
 export type ClientReport = HandleReport & Results<Client, 'deleted' | 'peers'>
 
-/** What the child tells the application. Handles have numbers, and 0 stands for the node. */
+/** The methods of the application that the child calls. Handles have numbers, and 0 stands for the node. */
 export interface ApplicationSide {
   /** Has the fields that have changed. */
   report: (handle: number, changes: object) => void

@@ -9,7 +9,7 @@ export const PIPE_END = Symbol('pipe end')
 /** Calls wait for a group that is `forming`, or for the first leader after a restart, and their timeouts do not run. */
 export type Starting = 'forming' | 'resuming'
 
-/** What a handle in another process needs from this one, besides its public methods. */
+/** The internal parts of a handle that `spawnNode` uses to serve the application's handle. */
 export interface PipeEnd {
   /** Aborts when the handle is closed. */
   readonly signal: AbortSignal

@@ -17,7 +17,7 @@ const CAUSES: Readonly<Record<LateCause, (seconds: number) => string>> = {
   'disk': s => `it has waited for its disk for ${s} s. Give the data directory a faster disk, or one of its own`
 }
 
-/** What a process can find out about itself. */
+/** Functions that measure the thread pool and the event loop of this process. */
 export interface ProcessProbes {
   /** Resolves when libuv's thread pool has run a task that needs no disk. */
   readonly runTask: () => Promise<void>
@@ -35,7 +35,7 @@ export class LatenessWatch {
   #delays: Array<{ readonly at: number, readonly cause: LateCause, readonly ms: number }> = []
   /** The task that is under way. A blocked loop delays its callback too, so only idle time counts as its wait. */
   #task: { readonly idleAt: number, countedMs: number } | undefined
-  /** When the last task was queued that did not have to wait. */
+  /** The time at which the last task was queued that got a thread without a wait. */
   #poolFreeAt = -Infinity
   #warnedAt = -Infinity
 

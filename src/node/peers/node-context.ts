@@ -114,7 +114,7 @@ export interface NodeContext {
   readonly space: NodeSpace | undefined
   /** The targets of scheduled backups. Undefined without a data directory. */
   readonly backups: BackupTargets | undefined
-  /** Which disks are stalled, and which nodes do not reach each other. Undefined without a data directory. */
+  /** Knows the stalled disks, and the nodes that do not reach each other. Undefined without a data directory. */
   readonly health: NodeHealth | undefined
   /** Reports trouble that an operator must know of, also if no logging is turned on. */
   readonly warn: (message: string, kind?: 'damage' | 'repair' | 'skipped' | 'split' | 'waiting') => void

@@ -69,7 +69,7 @@ export interface NodeNetwork extends Pick<NodeContext, 'port' | 'addresses' | 'k
   closeLinks: () => Promise<void>
 }
 
-/** Where a node keeps its groups, and their backups. */
+/** The store and disk of a node, and its access to places for backups. */
 export interface NodeStorage extends Pick<BackupTargetsInit, 'openPlace'> {
   readonly store: OrderedStore
   readonly disk: DataDisk

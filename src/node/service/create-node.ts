@@ -212,9 +212,9 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
   readonly #dialer: BootstrapDialer
   readonly #logger: NodeLogger
   #stopped: Promise<void> | undefined
-  // libp2p does not dial the peers that mDNS finds.
   /** Whether the first call of `stop` has asked to leave. */
   #leaves = false
+  // libp2p does not dial the peers that mDNS finds.
   readonly #onDiscovery = (event: CustomEvent<PeerInfo>): void => {
     const { id } = event.detail
     if (this.libp2p.getConnections(id).length > 0) return

@@ -105,7 +105,7 @@ export class Membership {
   #onEnded: (successor: Uint8Array | undefined) => void = () => {}
   #successor: Uint8Array | undefined
   #isKept = false
-  /** When this process founded the group, if it did. */
+  /** The time at which this process founded the group. Undefined if it did not. */
   #foundedAt: number | undefined
   /** Exists once another group of the same name was in sight, or a peer has asked for the facts of this one. */
   #madeMerger: Merger | undefined

@@ -11,7 +11,7 @@ const OTHER_KEY = { encryptionKey: new Uint8Array(32).fill(2), encryptAtRest: fa
 const FAILOVER_MS = 10_000
 const PADDING = 'x'.repeat(1_000)
 
-/** What a platform does by the book. A mistake is made of the same actions. */
+/** The actions of a correct deploy. Each mistake is a sequence of the same actions. */
 export interface Routine {
   /** Starts known nodes and `count` new ones, and waits until their probes have passed. */
   launch: (known: readonly SimNode[], count?: number) => Promise<void>
