@@ -1,5 +1,5 @@
-import { QuotaExceededError, TooLargeError } from '../../errors.js'
-import { checkDuration, toBytes } from '../../base/arguments.js'
+import { InvalidArgumentError, QuotaExceededError, TooLargeError } from '../../errors.js'
+import { checkBoolean, checkDuration, describe, toBytes } from '../../base/arguments.js'
 import { MAX_COMMAND_BYTES, MAX_KEY_TTL } from '../../base/size-limits.js'
 import { warnOnce } from '../../base/warn.js'
 import type { Duration } from '../../base/values.js'
@@ -44,7 +44,9 @@ const PLAUSIBLE_TTL_MS = 10_000
 export async function importEntries (
   target: Pick<KeyValue, 'batch'>, entries: AsyncIterable<EntryToImport>, options: ImportOptions = {}
 ): Promise<number> {
-  const { signal, onProgress, ignoreTtl = false, onTtls = warnOfShortTtls } = options
+  const { signal, onProgress, onTtls = warnOfShortTtls } = options
+  const ignoreTtl = checkBoolean(options.ignoreTtl, false, 'ignoreTtl')
+  if (typeof onTtls !== 'function') throw new InvalidArgumentError(`onTtls must be a function, got ${describe(onTtls)}`)
   const ttls = { count: 0, shortestMs: Infinity }
   let batch: Array<{ type: 'set', key: Uint8Array, value: Uint8Array, ttl?: number }> = []
   let bytes = 0

@@ -30,6 +30,13 @@ it('takes -1 and null as no ttl, warns of a short one, and can ignore the field'
   expect(warning.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/^2 imported keys expire, the first after 300 ms.*ignoreTtl/)])
 })
 
+it.each([['ignoreTtl', 'false'], ['onTtls', true]])('refuses %s: %j before it writes', async (option, value) => {
+  const batch = vi.fn(async () => ({ revision: 1 }))
+  const entries = async function * (): AsyncGenerator<{ key: string, value: string }> { yield { key: 'a', value: 'x' } }
+  await expect(importEntries({ batch }, entries(), { [option]: value })).rejects.toThrow(`${option} must be`)
+  expect(batch).not.toHaveBeenCalled()
+})
+
 it('names the entry that is too large, and how many were written', async () => {
   const batch: KeyValue['batch'] = async operations => {
     if (operations.length === 1) throw new TooLargeError('The value has too many bytes')
