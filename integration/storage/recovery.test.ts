@@ -172,7 +172,7 @@ describe('a state machine of the program', () => {
     }
     await restoreGroup(createReadStream(file), { dataDir: join(directory, 'copy'), namespace: '/raft/copy' })
     expect((await goOn('copy', '/raft/copy')).index).toBeGreaterThan(last.index + 1_000_000)
-    await recoverGroup({ dataDir: join(directory, 'a'), namespace: NS, confirm: async () => true })
+    await recoverGroup({ dataDir: `${join(directory, 'a')}/.`, namespace: NS, confirm: async () => true })
     expect((await goOn('a', NS)).term).toBeGreaterThan(last.term + 1_000)
   })
 })

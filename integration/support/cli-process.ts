@@ -5,6 +5,8 @@ import { programPath } from '../../test/support/program.js'
 import type { ChildProcess } from 'node:child_process'
 
 export interface CliPlace {
+  /** Id of the user and of the group. */
+  readonly user?: number
   /** Program that runs Node, for example in another network namespace. */
   readonly execPath?: string
   readonly cwd?: string
@@ -16,8 +18,8 @@ export interface CliResult { code: number | null, out: string, err: string }
 
 export type CliEvent = { event: string } & Record<string, unknown>
 
-export function launchCli (args: readonly string[], { execPath = process.execPath, cwd, main = programPath('src/cli/main.js') }: CliPlace = {}): ChildProcess {
-  return spawn(execPath, [main, ...args], { stdio: ['ignore', 'pipe', 'pipe'], cwd })
+export function launchCli (args: readonly string[], { execPath = process.execPath, cwd, user, main = programPath('src/cli/main.js') }: CliPlace = {}): ChildProcess {
+  return spawn(execPath, [main, ...args], { stdio: ['ignore', 'pipe', 'pipe'], cwd, uid: user, gid: user })
 }
 
 /** Runs `raftmesh` to its end. */

@@ -27,6 +27,7 @@ import { startCommands } from './commands/start.js'
 import { memberListCommands, statusCommands } from './commands/status.js'
 import { storedBackupCommands } from './commands/stored-backups.js'
 import { watchCommands } from './commands/watch.js'
+import { fileArgument, pathOption } from './path-arguments.js'
 import { DASHES } from './shared-options.js'
 import { UsageError } from './usage-error.js'
 import type { Command, CommandSpec, OptionSpec, Parsed, RunContext } from './command.js'
@@ -99,8 +100,12 @@ export function parseCommand (
   const { values: given, positionals } = parse(name, spec, own)
   const values = { ...fromEnvironment(name, spec, given, env), ...given }
   if (values.help === true) return { help: name }
-  const unnamed = Object.keys(given).find(option => given[option] === '' && spec.options[option]?.value === 'FILE')
-  if (unnamed !== undefined) throw new UsageError(`--${unnamed} is empty: give it the name of a file, or leave it out`, name)
+  const sourceOf = (option: string): string => (given[option] === undefined ? spec.options[option]?.env : undefined) ?? `--${option}`
+  for (const [option, value] of Object.entries(values)) {
+    const read = (text: string): string => pathOption(text, spec.options[option], sourceOf(option), name)
+    if (typeof value === 'string') values[option] = read(value)
+    else if (Array.isArray(value)) values[option] = value.map(read)
+  }
   if (spec.rest !== undefined && behind.length === 0) {
     const listing = positionals[0] === 'list' && isCommand(`${name} ls`) ? `. Did you mean "${name} ls"?` : ''
     throw new UsageError(`${name} needs "-- ${spec.rest}" at its end${listing}`, name)
@@ -112,15 +117,12 @@ export function parseCommand (
   }
   return {
     command: name,
-    positionals,
+    positionals: positionals.map((text, i) => spec.positionals[i].includes('FILE') ? fileArgument(text, name) : text),
     rest: behind,
     text: option => values[option] as string | undefined,
     list: option => (values[option] as string[] | undefined) ?? [],
     flag: option => values[option] === true,
-    number: option => {
-      const source = given[option] === undefined ? spec.options[option]?.env : undefined
-      return toNumber(values[option], source ?? `--${option}`, name, spec.options[option])
-    }
+    number: option => toNumber(values[option], sourceOf(option), name, spec.options[option])
   }
 }
 

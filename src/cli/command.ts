@@ -14,6 +14,8 @@ export interface OptionSpec {
   env?: string
   /** The variable is ignored if this option was given. */
   unless?: string
+  /** The path may be `-`, for standard input or output. */
+  takesStream?: boolean
   help: string
 }
 

@@ -1,11 +1,11 @@
 import { lstat, stat } from 'node:fs/promises'
 import { InvalidArgumentError } from '../errors.js'
-import { dataPath } from '../storage/directory/data-path.js'
+import { dataPath, DEFAULT_DATA_NAME } from '../storage/directory/data-path.js'
 import type { Parsed } from './command.js'
 
-const DEFAULT_DATA_DIR = './raftmesh-data'
+const DEFAULT_DATA_DIR = `./${DEFAULT_DATA_NAME}`
 
-/** Returns the data directory of a command. A shell does not replace the `~` in `--data=~/raft`, nor does a file of variables. */
+/** Returns the data directory of a command. */
 export async function dataDirOf (parsed: Parsed): Promise<string> {
   const given = parsed.text('data')
   return given === undefined ? await defaultDataDir() : dataPath(given)

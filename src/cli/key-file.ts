@@ -5,10 +5,18 @@ import { tryDecodeText } from '../base/text-file.js'
 import { readBytes } from './input-file.js'
 import type { Parsed } from './command.js'
 
+/** Several parts of a command may need the keys, and a pipe can be read only once. */
+const rings = new WeakMap<Parsed, Promise<KeyRing>>()
+
 /** Reads the keys of --key-file, one per line. The first one is current. Returns undefined without the option. */
 export async function keyRing (parsed: Parsed): Promise<KeyRing | undefined> {
   const path = parsed.text('key-file')
   if (path === undefined) return undefined
+  if (!rings.has(parsed)) rings.set(parsed, readKeys(path))
+  return await rings.get(parsed)
+}
+
+async function readKeys (path: string): Promise<KeyRing> {
   let bytes: Buffer
   let problem: string | undefined
   try {

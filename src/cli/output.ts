@@ -13,6 +13,8 @@ export interface Output {
    * given. Default: `out`.
    */
   readonly data?: (bytes: Uint8Array, end?: string) => void
+  /** Waits until the reader has taken all data so far. Resolves with false if it never will, as after a closed pipe or on a full disk. */
+  readonly flush?: () => Promise<boolean>
 }
 
 export function printLines (output: Output, lines: readonly string[]): void { for (const line of lines) output.out(line) }
@@ -21,6 +23,15 @@ export function printLines (output: Output, lines: readonly string[]): void { fo
 export function printData (output: Output, bytes: Uint8Array, end?: string): void {
   if (output.data === undefined) output.out(Buffer.from(bytes).toString())
   else output.data(bytes, end)
+}
+
+/** Prints stored data as fast as the reader takes it. Stops and returns false if the output takes no more. */
+export async function printPieces (output: Output, pieces: AsyncIterable<Uint8Array>, end?: string): Promise<boolean> {
+  for await (const piece of pieces) {
+    printData(output, piece, end)
+    if (await output.flush?.() === false) return false
+  }
+  return true
 }
 
 /** Formats rows as lines with aligned columns. The first row is the heading. */

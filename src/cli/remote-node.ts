@@ -15,7 +15,6 @@ import { requestConnection } from '../node/client/request-connection.js'
 import { readToken } from './token.js'
 import { checkAddress } from '../api/address.js'
 import type { Client, RaftNode } from '../api/api.js'
-import type { KeyRing } from '../crypto/index.js'
 import type { RelayService } from '../node/relay/relay-service.js'
 import type { CommandPort } from '../node/protocol/requests.js'
 import type { Parsed } from './command.js'
@@ -32,8 +31,6 @@ const OTHER_ADDRESSES_MS = 500
 /** Nodes that --peer names. The first one gets the requests that are for a single node. */
 export class RemoteNode implements ReachedNode {
   readonly peerId: PeerId
-  /** The keys of --key-file, once {@link ask} has needed them. */
-  #keys: Promise<KeyRing | undefined> | undefined
 
   private constructor (
     private readonly node: RaftNode, private readonly peers: readonly Multiaddr[], private readonly operatorToken: string | undefined,
@@ -89,7 +86,7 @@ export class RemoteNode implements ReachedNode {
 
   readonly ask: ReachedNode['ask'] = async (body, { timeoutMs, signal }) => {
     // The request needs no key, but a relay may.
-    if (isCircuit(this.peers[0] as Multiaddr)) this.#relays.addKeys(await (this.#keys ??= keyRing(this.parsed)))
+    if (isCircuit(this.peers[0] as Multiaddr)) this.#relays.addKeys(await keyRing(this.parsed))
     const limit = AbortSignal.any([signal, timeLimit(systemClock, timeoutMs)])
     const stream = await this.node.libp2p.dialProtocol(this.peers[0] as Multiaddr, COMMAND_PROTOCOL, { signal: limit })
     await using connection = requestConnection(stream, this.peerId.toString(), this.node.peerId.toString())

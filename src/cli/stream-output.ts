@@ -1,9 +1,10 @@
 import { Console } from 'node:console'
+import { fstatSync, writeFileSync } from 'node:fs'
+import { Writable } from 'node:stream'
 import { escapeLine, escapeText } from '../base/escape-line.js'
 import type { Output } from './output.js'
-import type { Writable } from 'node:stream'
 
-export interface Streams { readonly stdout: Writable & { readonly isTTY?: boolean }, readonly stderr: Writable }
+export interface Streams { readonly stdout: Writable & { readonly isTTY?: boolean, readonly fd?: number }, readonly stderr: Writable }
 
 /**
  * Returns the output of the commands to the streams of a process. It escapes every line, so that no command has to know which parts of its
@@ -14,12 +15,30 @@ export function streamOutput ({ stdout, stderr }: Streams, onLost: (error: Error
   const lines = new Console({ stdout, stderr })
   // A reader such as `head` may close the pipe when it has enough.
   const onError = (error: NodeJS.ErrnoException): void => { if (error.code !== 'EPIPE') onLost(error) }
+  const sink = stdout.fd !== undefined && fstatSync(stdout.fd).isFile() ? wholeWrites(stdout.fd) : stdout
+  let written = Promise.resolve(true)
   return {
     out: line => { lines.log(escapeLine(line)) },
     err: line => { lines.error(escapeLine(line)) },
     data: (bytes, end = '\n') => {
-      if (!stdout.listeners('error').includes(onError)) stdout.on('error', onError)
-      stdout.write(stdout.isTTY === true ? `${escapeText(bytes)}\n` : Buffer.concat([bytes, Buffer.from(end)]))
-    }
+      if (!sink.listeners('error').includes(onError)) sink.on('error', onError)
+      const piece = stdout.isTTY === true ? `${escapeText(bytes)}\n` : Buffer.concat([bytes, Buffer.from(end)])
+      written = new Promise(resolve => { sink.write(piece, error => { resolve(error === undefined || error === null) }) })
+    },
+    flush: async () => await written
   }
+}
+
+/** Node's own standard output reports success if a file has taken only a part of a write, as on a disk that becomes full. */
+function wholeWrites (fd: number): Writable {
+  return new Writable({
+    write: (piece: Buffer, _encoding, done) => {
+      try {
+        writeFileSync(fd, piece)
+      } catch (error) {
+        return done(error as Error)
+      }
+      done()
+    }
+  })
 }

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path'
 import { hex } from '../base/bytes.js'
 import { ConflictError, StoreCorruptError } from '../errors.js'
 import { storedAddresses } from '../node/peers/address-book.js'
@@ -65,7 +66,7 @@ export async function recoverGroup (options: RecoverOptions): Promise<Recovered 
   })
   if (!await confirm(facts)) return undefined
   signal?.throwIfAborted()
-  const copy = `${dataDir.replace(/\/+$/, '')}.before-recovery-${new Date().toISOString().replaceAll(':', '-')}`
+  const copy = `${resolve(dataDir)}.before-recovery-${new Date().toISOString().replaceAll(':', '-')}`
   await copyDataDirectory(dataDir, copy)
   await using store = await openExistingStore(dataDir)
   const group = await openStoredGroup(store, namespace, keys)

@@ -1,7 +1,7 @@
 import { PassThrough, Writable } from 'node:stream'
 import fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
-import { table, toJson } from '../../src/cli/output.js'
+import { printPieces, table, toJson } from '../../src/cli/output.js'
 import { streamOutput } from '../../src/cli/stream-output.js'
 import type { Output } from '../../src/cli/output.js'
 
@@ -35,6 +35,20 @@ describe('stored data', () => {
 
   it('keeps only its tabs and line ends on a terminal', () => {
     expect(String(printed(true, output => { output.data(Buffer.from('a\tb\nc\r\nd\re\x1b[2J\u202e')) }))).toBe('a\tb\nc\r\nd\\re\\u001b[2J\\u202e\n')
+  })
+
+  it('is fetched only as fast as it is read, and no longer', async () => {
+    const writes: Array<(error?: Error) => void> = []
+    const stdout = new Writable({ write: (_chunk, _encoding, done) => { writes.push(done) } })
+    let fetched = 0
+    const pieces = async function * (): AsyncGenerator<Uint8Array> { while (++fetched < 10) yield Uint8Array.of(1) }
+    const printing = printPieces(streamOutput({ stdout, stderr: new PassThrough() }, vi.fn()), pieces())
+    await new Promise(setImmediate)
+    expect(fetched).toBe(1)
+    writes[0]()
+    await new Promise(setImmediate)
+    writes[1](Object.assign(new Error('closed'), { code: 'EPIPE' }))
+    expect([await printing, fetched]).toEqual([false, 2])
   })
 
   it.each([['ENOSPC', 1], ['EPIPE', 0]])('that meets %s is reported as lost %i times', async (code, times) => {

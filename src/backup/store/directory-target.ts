@@ -1,9 +1,10 @@
 import { createReadStream } from 'node:fs'
-import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
+import { open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { randomBytes } from 'node:crypto'
 import { dirname, join, resolve } from 'node:path'
 import { BackupStoreError, messageOf } from '../../errors.js'
-import { expandHome } from '../../storage/directory/data-path.js'
+import { expandPath } from '../../base/typed-path.js'
+import { keepOwner, makeFolder } from '../../storage/directory/folder-owner.js'
 import { syncDirectory } from '../../storage/directory/sync-directory.js'
 import { missingFile, unchangedForLong } from './target.js'
 import type { Target, TargetFile, TargetOptions, WriteOptions } from './target.js'
@@ -27,7 +28,7 @@ const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException | und
 export class DirectoryTarget implements Target {
   readonly #root: string
 
-  constructor (root: string) { this.#root = resolve(expandHome(root)) }
+  constructor (root: string) { this.#root = resolve(expandPath(root)) }
 
   locate (path: string): string { return join(this.#root, path) }
 
@@ -52,6 +53,7 @@ export class DirectoryTarget implements Target {
     const file = await open(this.locate(part), 'wx', 0o600).catch(fail)
     try {
       try {
+        await keepOwner(this.locate(part))
         for await (const piece of pieces) {
           signal?.throwIfAborted()
           await file.appendFile(piece).catch(fail)
@@ -103,11 +105,4 @@ export class DirectoryTarget implements Target {
     const advice = ADVICE[codeOf(cause)] ?? 'Check the directory and its disk'
     return new BackupStoreError(`Cannot ${action} backups in ${this.#root}: ${messageOf(cause)}. ${advice}`, { cause })
   }
-}
-
-/** Creates a folder and its parents for their owner alone, and makes their names durable. */
-async function makeFolder (folder: string): Promise<void> {
-  const first = await mkdir(folder, { recursive: true, mode: 0o700 })
-  if (first === undefined) return
-  for (let made = folder; made.length >= first.length && made !== dirname(made); made = dirname(made)) await syncDirectory(dirname(made))
 }

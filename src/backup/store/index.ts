@@ -1,4 +1,5 @@
 import { describe } from '../../base/arguments.js'
+import { isFileUrl } from '../../base/typed-path.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { BackupStore } from './backup-store.js'
 import { DirectoryTarget } from './directory-target.js'
@@ -27,6 +28,7 @@ export function openBackupStore (to: string, { env = process.env }: BackupStoreO
   if (typeof to !== 'string' || to.trim() === '' || to.includes('\0')) {
     throw new InvalidArgumentError(`The place of the backups must be a directory or s3://bucket/prefix, got ${describe(to)}`)
   }
+  if (isFileUrl(to)) return new BackupStore(new DirectoryTarget(to))
   const scheme = /^\s*([a-z][a-z0-9+.-]+):\//i.exec(to)?.[1]
   if (scheme === undefined) {
     // A mistyped bucket must not become a directory, where backups would succeed on the disk that they are meant to outlive.

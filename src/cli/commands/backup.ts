@@ -1,8 +1,8 @@
+import { BackupError } from '../../errors.js'
 import { backupProgress, backupStoreOf, fileOrPlace } from '../backup-place.js'
-import { STANDARD_STREAM } from '../input-file.js'
 import { keyRing } from '../key-file.js'
-import { writeNewFile } from '../new-file.js'
-import { printData, toJson } from '../output.js'
+import { isStandardOutput, writeNewFile } from '../new-file.js'
+import { printPieces, toJson } from '../output.js'
 import { reach, rights } from '../shared-options.js'
 import { UsageError } from '../usage-error.js'
 import { withClient } from '../with-client.js'
@@ -21,9 +21,11 @@ const takeBackup: Handler = async (client, { positionals: [, path = ''] }, { sig
       yield piece
     }
   }
-  const isOutput = path === STANDARD_STREAM
-  if (isOutput) for await (const piece of pieces()) printData(output, piece, '')
-  else await writeNewFile(path, 'backup', pieces())
+  const isOutput = isStandardOutput(path)
+  if (!isOutput) await writeNewFile(path, 'backup', pieces())
+  else if (!await printPieces(output, pieces(), '')) {
+    throw new BackupError('Standard output is closed or full, so the backup there is incomplete: check its reader or disk, and try again')
+  }
   const { revision, key } = header as BackupHeader
   const sealed = key === undefined ? '' : `, sealed with key ${key.id}`
   const report = isOutput ? output.err : output.out
@@ -46,7 +48,7 @@ const asOf = (revision: number | undefined): string => revision === undefined ? 
 
 async function runBackup (parsed: Parsed, context: RunContext): Promise<number> {
   const file = fileOrPlace(parsed, parsed.positionals.at(1), 'to', [])
-  if (file === STANDARD_STREAM && process.stdout.isTTY) {
+  if (file !== undefined && isStandardOutput(file) && process.stdout.isTTY) {
     throw new UsageError('A backup is no text: send standard output to a file or a program, or name a FILE', parsed.command)
   }
   return await withClient(file === undefined ? storeBackup(await backupStoreOf(parsed, 'to')) : takeBackup)(parsed, context)

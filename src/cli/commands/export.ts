@@ -1,7 +1,6 @@
 import { ProtocolVersionError } from '../../errors.js'
-import { STANDARD_STREAM } from '../input-file.js'
-import { writeNewFile } from '../new-file.js'
-import { printData, textField, toJson } from '../output.js'
+import { isStandardOutput, writeNewFile } from '../new-file.js'
+import { printPieces, textField, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
 import type { Command, Handler } from '../command.js'
@@ -27,19 +26,20 @@ export const exportData: Handler = async (client, { positionals: [, path = ''], 
   let page = first
   let exported = 0
   let leased = 0
-  const pages = async function * (): AsyncGenerator<string> {
+  const pages = async function * (end: string): AsyncGenerator<Buffer> {
     while (true) {
       exported += page.rows.length
       leased += page.rows.filter(({ lease }) => lease !== 0).length
-      if (page.rows.length > 0) yield page.rows.map(lineOf).join('')
+      if (page.rows.length > 0) yield Buffer.from(page.rows.map(lineOf).join('\n') + end)
       if (page.next === undefined) return
       output.err(json ? toJson({ written: exported }) : `${exported} keys`)
       page = await scan(page.next)
     }
   }
-  const isOutput = path === STANDARD_STREAM
-  if (isOutput) for await (const lines of pages()) printData(output, Buffer.from(lines.slice(0, -1)))
-  else await writeNewFile(path, 'export', pages())
+  const isOutput = isStandardOutput(path)
+  if (!isOutput) await writeNewFile(path, 'export', pages('\n'))
+  // A reader such as `head` may have enough. The output itself fails the command for any other reason.
+  else if (!await printPieces(output, pages(''))) return 0
 
   const [firstRevision, revision] = [first.revision, page.revision]
   const when = firstRevision === revision ? `as of revision ${revision}` : `between revisions ${firstRevision} and ${revision}`
@@ -56,7 +56,7 @@ export const exportData: Handler = async (client, { positionals: [, path = ''], 
 }
 
 function lineOf ({ key, value, ttl }: Row): string {
-  return `${toJson({ ...textField('key', key), ...textField('value', value), ttl })}\n`
+  return toJson({ ...textField('key', key), ...textField('value', value), ttl })
 }
 
 export const exportCommands = {

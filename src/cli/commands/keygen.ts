@@ -1,6 +1,8 @@
-import { open } from 'node:fs/promises'
+import { open, writeFile } from 'node:fs/promises'
 import { InvalidArgumentError } from '../../errors.js'
 import { generateEncryptionKey, KeyRing } from '../../crypto/index.js'
+import { isStandardOutput, isStream } from '../new-file.js'
+import { printData } from '../output.js'
 import type { Command, Parsed } from '../command.js'
 import type { Output } from '../output.js'
 
@@ -8,8 +10,8 @@ import type { Output } from '../output.js'
 export async function runKeygen (parsed: Parsed, { output }: { output: Output }): Promise<number> {
   const key = generateEncryptionKey()
   const path = parsed.text('out')
-  if (path === undefined) {
-    output.out(key)
+  if (path === undefined || isStandardOutput(path)) {
+    printData(output, Buffer.from(key))
     return 0
   }
   await writeKeyFile(path, key)
@@ -19,6 +21,7 @@ export async function runKeygen (parsed: Parsed, { output }: { output: Output })
 
 async function writeKeyFile (path: string, key: string): Promise<void> {
   try {
+    if (await isStream(path)) return await writeFile(path, `${key}\n`)
     // Never overwrite a key. Everything that was encrypted with it would be lost.
     await using file = await open(path, 'wx', 0o600)
     await file.writeFile(`${key}\n`)
@@ -37,7 +40,7 @@ export const keygenCommands = {
     summary: 'generate an encryption key for a namespace',
     options: {
       out: {
-        type: 'string', short: 'o', value: 'FILE',
+        type: 'string', short: 'o', value: 'FILE', takesStream: true,
         help: 'write the key to a new file that only its owner can read (default: print it)'
       }
     },

@@ -1,4 +1,5 @@
 import { checkNamespace } from '../../api/validate.js'
+import { STANDARD_STREAM } from '../input-file.js'
 import { keyRing } from '../key-file.js'
 import { errorText, toJson } from '../output.js'
 import { reachNode, requestTimeout } from '../reach.js'
@@ -39,7 +40,7 @@ function progressPrinter (parsed: Parsed, { output }: RunContext): (progress: Po
     else if (step === 'leases') show({ waitMs }, `${name}: waiting ${Math.ceil(waitMs / 1_000)} s for the old group's leases`)
     else if (step === 'backup') show({}, `${name}: it serves again, and its first backup is being made`)
     else if (step === 'sending' && performance.now() - shownAt >= PROGRESS_MS) {
-      show({ bytes, total }, `${name}: sent ${bytes} of ${total} bytes`)
+      show({ bytes, total }, `${name}: sent ${bytes}${total === undefined ? '' : ` of ${total}`} bytes`)
     }
   }
 }
@@ -82,11 +83,15 @@ async function runRestore (parsed: Parsed, context: RunContext): Promise<number>
   if (names.length !== 1 && (backup ?? clusterId) !== undefined) {
     throw new UsageError('--backup and --cluster choose the backup of one namespace: give exactly one --name', 'pool restore')
   }
+  const isInput = from === STANDARD_STREAM
+  if (isInput && names.length !== 1) {
+    throw new UsageError('--from - reads the backup of one namespace from standard input: give exactly one --name', 'pool restore')
+  }
   return await withRestorer(parsed, context, async (restorer, options) => {
     if (names.length !== 1) {
       return printResults(parsed, context, await restorer.restoreAll({ ...options, from, replace, ...names.length > 0 ? { names } : {} }))
     }
-    const adopted = await restorer.restore(names[0], { ...options, from, backup, clusterId, replace })
+    const adopted = await restorer.restore(names[0], { ...options, from: isInput ? process.stdin : from, backup, clusterId, replace })
     warnOfMissingBackup(parsed, context, adopted)
     context.output.out(parsed.flag('json') ? toJson(adopted) : adoptedLine(pool, adopted))
     return 0
@@ -133,7 +138,10 @@ export const poolRestoreCommands = {
     positionals: ['POOL'],
     summary: 'restore all namespaces of a running pool from their backups, or those of --name',
     options: {
-      from: { type: 'string', value: 'PLACE', help: 'directory or s3://bucket/prefix with the backups; with one --name, also a file' },
+      from: {
+        type: 'string', value: 'PLACE', takesStream: true,
+        help: 'directory or s3://bucket/prefix with the backups; with one --name, also a file, or - for standard input'
+      },
       name: { type: 'string', multiple: true, value: 'NAME', help: 'restore only this name, also if it was deleted (repeatable)' },
       backup: { type: 'string', value: 'NAME', help: 'with one --name: name of a stored backup, or its beginning (default: the newest)' },
       cluster: { type: 'string', value: 'ID', help: 'with one --name: take the newest backup of the group with this cluster id' },

@@ -3,6 +3,7 @@ import { inUseError, lockDirectory } from '../../storage/directory/directory-loc
 import { diskError, levelCode } from '../../storage/directory/disk-errors.js'
 import { LevelOrderedStore } from '../../storage/index.js'
 import { DamagedRows } from '../../storage/node/level-files/damaged-rows.js'
+import { keepOwnerOfDatabase } from '../../storage/directory/folder-owner.js'
 import type { OrderedStore } from '../../storage/index.js'
 
 /** The LevelDB database of a data directory, without its journal. */
@@ -20,6 +21,7 @@ export async function openDatabase (path: string, { createIfMissing = false } = 
     const damage = await DamagedRows.open(path)
     const level = new Level<Uint8Array, Uint8Array>(path, { keyEncoding: 'view', valueEncoding: 'view', createIfMissing })
     await level.open()
+    await keepOwnerOfDatabase(path)
     const store = new LevelOrderedStore(level, damage)
     return { store, [Symbol.asyncDispose]: async () => { await store.close().finally(lock.release) } }
   } catch (error) {

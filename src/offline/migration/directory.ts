@@ -1,4 +1,4 @@
-import { chmod, mkdir, rename, rm, stat } from 'node:fs/promises'
+import { chmod, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { utf8Bytes } from '../../base/bytes.js'
 import { deleteRange, firstKey, KeyLayout, nodeKey } from '../../storage/index.js'
@@ -6,13 +6,13 @@ import { GROUPS } from '../../storage/keys.js'
 import { syncDirectory } from '../../storage/directory/sync-directory.js'
 import { openDatabase } from './database.js'
 import { setState } from './states.js'
+import { makeFolder } from '../../storage/directory/folder-owner.js'
 import type { Advance } from './types.js'
 import type { OrderedStore, StoreOp } from '../../storage/index.js'
 
 /** A database with only the node's own records is valid in format 5. Later versions raise the format when they open it. */
 const NEW_FORMAT: StoreOp = { type: 'put', key: nodeKey('format'), value: utf8Bytes('raftmesh 5') }
 const ALL_KEYS = { gte: Uint8Array.of(0), lt: Uint8Array.of(0xff) }
-const PRIVATE_MODE = 0o700
 
 /**
  * Returns the place of the old data. It is inside the data directory, because that may be a mounted volume, which cannot be renamed and has
@@ -38,7 +38,7 @@ async function saveCopy (dataDir: string, store: OrderedStore, advance: Advance)
   const target = oldDirectoryOf(dataDir)
   const draft = `${target}.partial`
   await rm(draft, { recursive: true, force: true })
-  await mkdir(draft, { mode: PRIVATE_MODE })
+  await makeFolder(draft)
   {
     await using copy = await openDatabase(draft, { createIfMissing: true })
     let done = 0

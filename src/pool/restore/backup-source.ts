@@ -5,6 +5,7 @@ import { encodeBackup, MAX_HEADER, openBackup, readHeader } from '../../backup/b
 import { chooseBackup, openBackupStore, withEarlierBackup } from '../../backup/store/index.js'
 import { describe } from '../../base/arguments.js'
 import { copyOf } from '../../base/bytes.js'
+import { filePath } from '../../base/typed-path.js'
 import type { Placement } from '../directory.js'
 import type { PoolRestoreOptions } from '../../api/api.js'
 import type { BackupHeader } from '../../backup/backup-file.js'
@@ -47,8 +48,8 @@ export async function findSource (namespace: string, { from, backup, clusterId, 
     if (value === undefined || (typeof value === 'string' && value !== '')) continue
     throw new InvalidArgumentError(`${option} must be a text that is not empty, got ${describe(value)}`)
   }
-  const file = typeof from === 'string' ? await stat(from).catch(() => undefined) : undefined
-  if (typeof from === 'string' && file?.isFile() !== true) {
+  const file = typeof from === 'string' ? await stat(filePath(from)).catch(() => undefined) : undefined
+  if (typeof from === 'string' && (file === undefined || file.isDirectory())) {
     const store = openBackupStore(from)
     const all = await store.list({ namespace, signal })
     const listed = chooseBackup(all, { clusterId, name: backup })
@@ -60,7 +61,9 @@ export async function findSource (namespace: string, { from, backup, clusterId, 
   if (backup !== undefined || clusterId !== undefined) {
     throw new InvalidArgumentError('A backup or a cluster id can only be chosen in a directory or bucket of backups: leave it out')
   }
-  if (typeof from === 'string') return { bytes: file?.size, read: () => createReadStream(from) }
+  // A pipe has no size.
+  const bytes = file?.isFile() === true ? file.size : undefined
+  if (typeof from === 'string') return { bytes, read: () => createReadStream(filePath(from)) }
   if (typeof from?.[Symbol.asyncIterator] === 'function') return { read: () => from }
   throw new InvalidArgumentError(`from must be a file, a directory, s3://bucket/prefix or a stream, got ${describe(from)}`)
 }

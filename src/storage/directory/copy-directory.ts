@@ -1,9 +1,10 @@
 import { constants } from 'node:fs'
-import { cp, realpath } from 'node:fs/promises'
+import { cp, readdir, realpath } from 'node:fs/promises'
 import { join } from 'node:path'
 import { assertLevelUnlocked, lockDirectory } from './directory-lock.js'
 import { diskError } from './disk-errors.js'
 import { LOST_AND_FOUND, storeDirectory } from './store-directory.js'
+import { giveToOwnerOf } from './folder-owner.js'
 
 /**
  * Copies the data directory of a stopped node to the new directory `to`. No node can start on it meanwhile. Where the file system can, the
@@ -20,9 +21,20 @@ export async function copyDataDirectory (dataDir: string, to: string): Promise<v
     const from = await realpath(path)
     const filter = (file: string): boolean => !file.endsWith('.sock') && file !== join(from, LOST_AND_FOUND)
     await cp(from, to, { recursive: true, mode: constants.COPYFILE_FICLONE, filter })
+    await giveToOwnerOf(from, async () => [...await entriesOf(to), to])
   } catch (error) {
     throw diskError(to, error)
   } finally {
     await lock.release()
   }
+}
+
+/** Returns the paths of everything in a directory. Unlike a recursive `readdir`, it follows no link. */
+async function entriesOf (directory: string): Promise<string[]> {
+  const paths: string[] = []
+  for (const entry of await readdir(directory, { withFileTypes: true })) {
+    const path = join(directory, entry.name)
+    paths.push(...entry.isDirectory() ? await entriesOf(path) : [], path)
+  }
+  return paths
 }

@@ -1,15 +1,18 @@
 import { readdirSync } from 'node:fs'
-import { homedir } from 'node:os'
-import { join, resolve, sep } from 'node:path'
+import { resolve } from 'node:path'
 import { describe } from '../../base/arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { warnOnce } from '../../base/warn.js'
+import { expandPath } from '../../base/typed-path.js'
+
+/** Name of the data directory of a command that names none. */
+export const DEFAULT_DATA_NAME = 'raftmesh-data'
 
 /** Files that only a store has. A damaged store may lack some of them. */
 const STORE_FILE = /^(CURRENT|MANIFEST-\d+|journal-\d+)$/
 
 /**
- * Returns the path that a user means by `dataDir`: a leading `~` stands for the home directory. If the literal path already holds a store,
+ * Returns the path that a user means by `dataDir`, as {@link expandPath} reads it. If the literal path already holds a store,
  * it stays in use, because the node would otherwise start without its identity and its votes.
  *
  * @throws InvalidArgumentError if it is empty or no string
@@ -17,7 +20,7 @@ const STORE_FILE = /^(CURRENT|MANIFEST-\d+|journal-\d+)$/
 export function dataPath (dataDir: unknown): string {
   if (typeof dataDir !== 'string') throw new InvalidArgumentError(`dataDir must be a path, got ${describe(dataDir)}`)
   const isEmpty = dataDir.trim() === ''
-  const meant = isEmpty ? undefined : expandHome(dataDir)
+  const meant = isEmpty ? undefined : expandPath(dataDir)
   if (meant === dataDir) return dataDir
   const literal = resolve(dataDir)
   if (literal !== meant && holdsStore(literal)) {
@@ -27,11 +30,6 @@ export function dataPath (dataDir: unknown): string {
   }
   if (meant !== undefined) return meant
   throw new InvalidArgumentError('The path of the data directory is empty, perhaps because a variable is not set: name one, such as ./data')
-}
-
-/** Replaces a leading `~` by the home directory. */
-export function expandHome (path: string): string {
-  return path === '~' || path.startsWith('~/') || path.startsWith(`~${sep}`) ? join(homedir(), path.slice(1)) : path
 }
 
 function holdsStore (path: string): boolean {

@@ -6,11 +6,12 @@ import { Level } from 'level'
 import { StoreInUseError } from '../../errors.js'
 import { directoryName } from './directory-name.js'
 import { diskError, levelCode } from './disk-errors.js'
+import { keepOwnerOfDatabase } from './folder-owner.js'
 import type { FileHandle } from 'node:fs/promises'
 
 /** The exclusive right to use a data directory. The operating system ends it with its process or thread, also after `kill -9`. */
 export interface DirectoryLock extends AsyncDisposable {
-  /** Further calls do nothing. */
+  /** Leaves the database to the owner of the directory. Further calls do nothing. */
   release: () => Promise<void>
   /** Returns whether the directory was deleted since. False where the operating system does not tell. */
   isDeleted: () => Promise<boolean>
@@ -49,7 +50,7 @@ export async function lockDirectory (path: string): Promise<DirectoryLock> {
   }
   const { unlock, directory } = locked
   let released: Promise<void> | undefined
-  const release = async (): Promise<void> => { await (released ??= unlock()) }
+  const release = async (): Promise<void> => { await (released ??= keepOwnerOfDatabase(path).then(unlock)) }
   const isDeleted = async (): Promise<boolean> => (await directory?.stat())?.nlink === 0
   return { release, isDeleted, [Symbol.asyncDispose]: release }
 }

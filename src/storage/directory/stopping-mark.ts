@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { StoreInUseError } from '../../errors.js'
 import { lockDirectory } from './directory-lock.js'
+import { keepOwner } from './folder-owner.js'
 import type { DirectoryLock } from './directory-lock.js'
 
 /** The file by which the owner of a data directory says that it shuts down. It has the time that this may take, in ms. */
@@ -13,6 +14,7 @@ const RELEASE_MS = 1_000
 
 export async function writeStoppingMark (path: string, withinMs: number): Promise<void> {
   await writeFile(join(path, NAME), String(withinMs), { mode: 0o600 })
+  await keepOwner(join(path, NAME))
 }
 
 export async function removeStoppingMark (path: string): Promise<void> { await rm(join(path, NAME), { force: true }) }

@@ -1,11 +1,11 @@
-import { mkdir, readdir } from 'node:fs/promises'
-import { dirname, resolve } from 'node:path'
+import { readdir } from 'node:fs/promises'
+import { basename, resolve } from 'node:path'
 import { Level } from 'level'
 import { InvalidArgumentError, StoreIdentityError, StorePoisonedError } from '../../errors.js'
 import { utf8Bytes } from '../../base/bytes.js'
 import { openToOthers } from '../../base/owner-only.js'
 import { encodeOps } from './journal/record.js'
-import { dataPath } from '../directory/data-path.js'
+import { dataPath, DEFAULT_DATA_NAME } from '../directory/data-path.js'
 import { firstKey } from '../delete-range.js'
 import { inUseError } from '../directory/directory-lock.js'
 import { lockAfterOwner, removeStoppingMark, writeStoppingMark } from '../directory/stopping-mark.js'
@@ -17,8 +17,8 @@ import { DamagedRows } from './level-files/damaged-rows.js'
 import { writeStopMark } from './level-files/stop-mark.js'
 import { LevelOrderedStore } from './level-store.js'
 import { LossCheck } from './loss-check.js'
-import { isVolumeEntry, prepareStoreDirectory, PRIVATE_MODE } from '../directory/store-directory.js'
-import { syncDirectory } from '../directory/sync-directory.js'
+import { isVolumeEntry, prepareStoreDirectory } from '../directory/store-directory.js'
+import { keepOwnerOfDatabase, makeFolder } from '../directory/folder-owner.js'
 import { OrderedDatastore } from './ordered-datastore.js'
 import type { DirectoryLock } from '../directory/directory-lock.js'
 import type { RootLevel } from './level-store.js'
@@ -105,6 +105,7 @@ export class NodeStore implements AsyncDisposable {
       await checkContents(path)
       const damage = await DamagedRows.open(path)
       level = await openLevel(path)
+      await keepOwnerOfDatabase(path)
       const inLevel = new LevelOrderedStore(level, damage)
       // Before the journal is opened, because a directory that is refused must stay as its own version left it.
       await checkFormat(inLevel, path, keepFormat)
@@ -252,8 +253,8 @@ async function finishConversion (level: LevelOrderedStore, journal: Journal): Pr
 
 async function createDirectory (path: string): Promise<void> {
   try {
-    const created = await mkdir(path, { recursive: true, mode: PRIVATE_MODE })
-    if (created !== undefined) await syncDirectory(dirname(created))
+    // Commands refuse a default directory that belongs to another user.
+    await makeFolder(path, { isOwn: basename(path) === DEFAULT_DATA_NAME })
   } catch (error) {
     if (!BAD_PATH.includes((error as NodeJS.ErrnoException).code ?? '')) throw diskError(path, error)
     throw new InvalidArgumentError(

@@ -4,6 +4,7 @@ import { open } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
 import { readU32, readU64, writeU32, writeU64 } from '../../../base/codec.js'
 import { CRC_32, differInOneBit, hasFlippedBit } from '../../flipped-bit.js'
+import { keepOwner } from '../../directory/folder-owner.js'
 import type { FileHandle } from 'node:fs/promises'
 import type { Arena } from '../../../base/memory/arena.js'
 
@@ -49,6 +50,7 @@ export class JournalFile {
   /** @param buffers - memory for the record that is being written. Files can share it, if only one of them is written at a time */
   static async open (path: string, number: number, buffers: Arena): Promise<JournalFile> {
     const handle = await open(path, constants.O_RDWR | constants.O_CREAT | (WRITES_SYNC ? constants.O_DSYNC : 0), 0o600)
+    await keepOwner(path)
     const file = new JournalFile(number, handle, buffers)
     file.#size = (await handle.stat()).size
     const header = new Uint8Array(FILE_HEADER)
