@@ -111,6 +111,7 @@ declare module 'raftmesh' {
       readonly peer: string;
       readonly message: string;
     } | undefined;
+    readonly rivalry?: string | undefined;
   }
   export class BackupStoreError extends RaftMeshError {
     static readonly name: string;
@@ -1124,6 +1125,7 @@ declare module 'raftmesh' {
   }
   export interface ListedBackup extends StoredBackup {
     readonly standing: BackupStanding;
+    readonly history?: string;
   }
   class Listening implements AsyncIterableIterator<LogMessage> {
     get missed(): number;

@@ -17,7 +17,8 @@ export interface BackupStats {
   /**
    * - `current`: the last backup has everything that this member has applied, however old it is.
    * - `pending`: there are changes that the next backup will have.
-   * - `failing`: the same, but an attempt has failed since the last backup. Also if this member cannot delete old backups.
+   * - `failing`: the same, but an attempt has failed since the last backup. Also while old backups cannot be deleted, during a
+   *   `rivalry`, and for one `every` after a backup was found to be gone.
    * - `overdue`: changes have had no backup for twice `every` and another 30 s.
    * - `unknown`: this member has just started, or has no leader.
    */
@@ -35,6 +36,8 @@ export interface BackupStats {
   } | undefined
   /** The last failure that this member has had or heard of since it started. It stays after a good backup. */
   readonly lastFailure?: { readonly at: number, readonly peer: string, readonly message: string } | undefined
+  /** Why a restore would not take this group's backups by itself, with the command that ends that. Absent if it would. */
+  readonly rivalry?: string | undefined
 }
 
 export interface BackupOperations {

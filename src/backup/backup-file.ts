@@ -1,6 +1,7 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { describe } from '../base/arguments.js'
 import { COMMAND_SET, commandSetOf } from '../base/command-set.js'
+import { isGroupOrigin } from '../base/group-origin.js'
 import { BackupError, EncryptionKeyError, messageOf } from '../errors.js'
 import { concat, copyOf, equalBytes, hex } from '../base/bytes.js'
 import { openAt, sealAt, SealError } from '../crypto/index.js'
@@ -8,6 +9,7 @@ import { StreamReader } from '../machine/stream-reader.js'
 import { MAX_POLICY_LENGTH } from '../raft/configuration.js'
 import { decompress, MAX_CHUNKS, MAX_STORED_CHUNK } from '../storage/group/chunks.js'
 import { u32 } from '../base/codec.js'
+import type { GroupOrigin } from '../base/group-origin.js'
 import type { KeyRing } from '../crypto/index.js'
 
 /**
@@ -48,6 +50,8 @@ export interface BackupManifest {
   readonly policy?: string
   /** The command set of the group, which decides what the snapshot may contain. Absent: 1. */
   readonly commandSet?: number
+  /** Absent unless the group was restored or recovered. */
+  readonly origin?: GroupOrigin | undefined
 }
 
 export interface OpenedBackup {
@@ -184,6 +188,7 @@ function parseManifest (bytes: Uint8Array): BackupManifest {
     throw new BackupError(`The backup is of a group with command set ${commandSetOf(manifest)}, and this version of raftmesh knows ` +
       `${COMMAND_SET}: restore it with the version that made it`)
   }
+  if (manifest.origin !== undefined && !isGroupOrigin(manifest.origin)) throw invalidBackup('its manifest has an invalid origin')
   return manifest
 }
 

@@ -33,9 +33,9 @@ export interface Backups {
    * @throws BackupError if it is damaged or missing; EncryptionKeyError if its key is missing
    */
   verify: (backup: StoredBackup, options?: BackupProgressOptions) => Promise<BackupHeader>
-  /** Stores the stream of `cluster.backup()`, and reads it back. Only then is it listed. */
+  /** Stores the stream of `cluster.backup()`, and reads it back. Only then is it listed. Scheduled retention leaves it alone. */
   add: (backup: AsyncIterable<Uint8Array>, options?: BackupProgressOptions) => Promise<StoredBackup>
-  /** Deletes the backups of one group that `keep` does not keep, and returns them. The newest good one always stays. */
+  /** Deletes and returns the backups of one group that `keep` does not keep, also those made by hand. The newest good one stays. */
   prune: (group: Pick<StoredBackup, 'namespace' | 'clusterId'>, keep: BackupKeep, options?: AbortOptions) => Promise<StoredBackup[]>
 }
 
@@ -54,7 +54,7 @@ export function openBackups (place: string, options: OpenBackupsOptions = {}): B
     newest: async (namespace, choice) => await store.newest(namespace, checked(choice, ['clusterId'], 'newest')),
     read: (backup, given) => store.read(backup, checked(given, ['onProgress'], 'read')),
     verify: async (backup, given) => await store.verify(backup, keys, checked(given, ['onProgress'], 'verify')),
-    add: async (backup, given) => await store.add(backup, { ...checked(given, ['onProgress'], 'add'), keys }),
+    add: async (backup, given) => await store.add(backup, { ...checked(given, ['onProgress'], 'add'), keys, isManual: true }),
     prune: async (group, keep, given) => {
       return await store.prune(group?.namespace, group?.clusterId, keep, { ...checked(given, [], 'prune'), keys })
     }

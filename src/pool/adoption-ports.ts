@@ -19,6 +19,8 @@ export interface NewGroup {
   /** The last revision of the old group. */
   readonly revision: number
   readonly from: 'backup' | 'copy'
+  /** Cluster ids of the name's earlier groups in this pool. */
+  readonly ended?: readonly string[] | undefined
 }
 
 /** Everything that adoptions need from a node. `options` are those with which the namespace is joined. */

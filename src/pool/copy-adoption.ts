@@ -153,7 +153,7 @@ export class CopyAdoption {
       if (adoptionOf(placement)?.id === group.id) continue
       if (placement?.id === group.id) {
         await this.copy.suspend()
-        await ports.adoption.found(this.#namespace, group, options(), signal)
+        await ports.adoption.found(this.#namespace, { ...group, ended: placement.adopted?.replaced }, options(), signal)
         logInfo(ports.log, '%s goes on as cluster %s', this.#namespace, group.id)
       }
       await ports.adoption.discard(group.id)

@@ -67,7 +67,8 @@ export class HostBackups {
     if (this.#lastProbe !== undefined && clock.now() - this.#lastProbe.at < pauseMs) return this.#lastProbe.presence
     const troubled = copies().flatMap(({ name, cluster }) => {
       const stats = scheduleOf(cluster)?.stats()
-      return stats?.state === 'overdue' || stats?.state === 'failing' ? [{ name, failure: stats.lastFailure?.message }] : []
+      const isBehind = stats?.state === 'overdue' || stats?.state === 'failing'
+      return isBehind ? [{ name, failure: stats.rivalry ?? stats.lastFailure?.message }] : []
     })
     const names = troubled.slice(0, MAX_NAMES).map(({ name }) => name)
     const presence = { names, count: troubled.length, failure: troubled.find(({ failure }) => failure !== undefined)?.failure }

@@ -1,19 +1,26 @@
 import { describe } from '../../base/arguments.js'
 import { copyOf } from '../../base/bytes.js'
-import { BackupError, ConflictError, EncryptionKeyError, InvalidArgumentError } from '../../errors.js'
+import { warnOnce } from '../../base/warn.js'
+import { BackupError, EncryptionKeyError, InvalidArgumentError, messageOf } from '../../errors.js'
 import { openBackup } from '../backup-file.js'
-import { backupOf, catalogOf, newestFirst } from './catalog.js'
-import { folderOf, groupPrefixOf, markerPathOf, newPathOf, parsePath, prefixOf } from './layout.js'
+import { catalogOf, newestFirst } from './catalog.js'
+import { chooseGroup } from './choice.js'
+import { folderOf, groupPrefixOf, newPathOf, parsePath, prefixOf } from './layout.js'
+import { manualMarkerOf } from './markers.js'
 import { isKept, resolveKeep } from './retention.js'
 import { hasCode } from './s3-client.js'
+import { decisionMarkers, deletionMarkers, groupIn, pruningMarkers, signsOfLife, successionMarkers } from './succession.js'
+import { missingFile } from './target.js'
 import { matchingName, verifyBackup } from './verify.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { KeyRing } from '../../crypto/index.js'
-import type { BackupHeader } from '../backup-file.js'
-import type { ListedBackup, NamespaceBackups, StoredBackup } from './catalog.js'
-import type { BackupName } from './layout.js'
+import type { BackupHeader, BackupManifest } from '../backup-file.js'
+import type { ListedBackup, NamespaceBackups } from './catalog.js'
+import type { BackupName, StoredBackup } from './layout.js'
+import type { Marker } from './markers.js'
 import type { BackupKeep } from './retention.js'
-import type { Target, TargetOptions } from './target.js'
+import type { JudgedGroup } from './standing.js'
+import type { Target, TargetFile, TargetOptions } from './target.js'
 
 /** Progress of the work on one backup. */
 export interface BackupProgress {
@@ -26,6 +33,16 @@ export interface BackupProgress {
 
 export interface BackupProgressOptions extends AbortOptions { readonly onProgress?: ((progress: BackupProgress) => void) | undefined }
 export interface KeyOptions extends BackupProgressOptions, TargetOptions { readonly keys?: KeyRing | undefined }
+
+export interface AddOptions extends KeyOptions {
+  /** Whether a person or a program has asked for this backup, and not the schedule. */
+  readonly isManual?: boolean
+}
+
+export interface PruneOptions extends KeyOptions {
+  /** Whether backups that were made by hand are neither counted nor deleted. */
+  readonly sparesManual?: boolean
+}
 
 /** One namespace, or the namespaces of a pool without the pool's own. Neither: all. */
 export interface BackupSelection extends AbortOptions { readonly namespace?: string | undefined, readonly pool?: string | undefined }
@@ -53,12 +70,22 @@ export class BackupStore {
   locate ({ path }: Pick<StoredBackup, 'path'>): string { return this.#target.locate(path) }
 
   /** Writes a backup and reads it back. Only then is it listed. The stream is closed in any case. */
-  async add (stream: AsyncIterable<Uint8Array>, { keys, signal, onProgress, onActivity }: KeyOptions = {}): Promise<StoredBackup> {
+  async add (stream: AsyncIterable<Uint8Array>, options: AddOptions = {}): Promise<StoredBackup> {
+    const { keys, signal, onProgress, onActivity, isManual = false } = options
     const source = stream[Symbol.asyncIterator]()
     try {
       signal?.throwIfAborted()
-      const { name, storedBytes, pieces } = await peek(source, keys)
+      const calledAt = new Date().toISOString()
+      const { name, manifest: { storedBytes, origin }, pieces } = await peek(source, keys)
+      const { namespace, clusterId, createdAt } = name
       const path = newPathOf(name)
+      // The stream of a handle takes its snapshot now, and dates it by this clock. Any other stream is a file of unknown age.
+      const isRunning = !isManual || (calledAt <= createdAt && createdAt <= new Date().toISOString())
+      if (isManual || origin !== undefined) {
+        const groups = await this.groupsIfAllowed(namespace, { signal, onActivity })
+        const claims = origin === undefined ? [] : successionMarkers(groups, clusterId, origin, isRunning)
+        await this.#mark(namespace, [...claims, ...isManual && isRunning ? signsOfLife(groups, clusterId) : []], { signal, onActivity })
+      }
       let bytes = 0
       const written = counted(pieces, sum => {
         bytes = sum
@@ -66,6 +93,7 @@ export class BackupStore {
       })
       const check = async (file: AsyncIterable<Uint8Array>): Promise<void> => {
         await verifyBackup(counted(file, sum => onProgress?.({ step: 'read', bytes: sum, total: bytes })), keys)
+        if (isManual) await this.#writeMarker(manualMarkerOf(path), {}, { signal, onActivity })
       }
       await this.#target.write(path, written, { signal, onActivity, check, expectedBytes: storedBytes })
       this.#forgetAdded()
@@ -80,7 +108,7 @@ export class BackupStore {
   async namespaces ({ namespace, pool, signal }: BackupSelection = {}): Promise<NamespaceBackups[]> {
     if (namespace !== undefined && pool !== undefined) throw new InvalidArgumentError('Name a namespace or a pool, not both')
     const prefix = namespace === undefined ? `${pool === undefined ? 'raft' : folderOf(pool)}/` : prefixOf(namespace)
-    const all = catalogOf(await this.#target.list(prefix, { signal }))
+    const all = catalogOf(await this.#target.list(prefix, { signal })).filter(({ backups }) => backups.length > 0)
     return pool === undefined ? all : all.filter(found => found.namespace.startsWith(`${pool}/`))
   }
 
@@ -101,12 +129,7 @@ export class BackupStore {
 
   /** Returns whether a backup of a namespace is still listed at this full path or URL, with this size. */
   async has (namespace: string, { path, bytes }: Pick<StoredBackup, 'path' | 'bytes'>, options: TargetOptions = {}): Promise<boolean> {
-    try {
-      return (await this.#target.list(prefixOf(namespace), options)).some(file => file.bytes === bytes && this.locate(file) === path)
-    } catch (error) {
-      if (hasCode(error, 'NoSuchBucket')) return false
-      throw error
-    }
+    return (await this.#files(namespace, options)).some(file => file.bytes === bytes && this.locate(file) === path)
   }
 
   /** Returns the file as it is stored. Reading it throws BackupError if it is missing, or is another backup than its path says. */
@@ -131,12 +154,14 @@ export class BackupStore {
    *
    * @throws BackupError or EncryptionKeyError if no backup of the group is good. Nothing was deleted
    */
-  async prune (namespace: string, clusterId: string, keep: BackupKeep, { keys, ...options }: KeyOptions = {}): Promise<StoredBackup[]> {
-    const { signal, onActivity } = options
+  async prune (namespace: string, clusterId: string, keep: BackupKeep, options: PruneOptions = {}): Promise<StoredBackup[]> {
+    const { keys, signal, onActivity, sparesManual = false } = options
     const retention = resolveKeep(keep)
-    const files = await this.#target.list(groupPrefixOf(namespace, clusterId), { signal, onActivity })
+    const folder = groupPrefixOf(namespace, clusterId)
+    const all = await this.#target.list(prefixOf(namespace), { signal, onActivity })
+    const [groups, files] = [groupsOf(all), all.filter(({ path }) => path.startsWith(folder))]
     const modified = new Map(files.map(file => [file.path, file.modifiedAt]))
-    const backups = files.flatMap(file => backupOf(file) ?? []).sort(newestFirst)
+    const backups = groupIn(groups, clusterId).backups.filter(({ path }) => !sparesManual || !modified.has(manualMarkerOf(path)))
     this.#forgetAdded()
     // A backup is old only if the nodes' clocks and the target's agree on that. A file that was just added shows the target's time.
     const targetNow = files.findLast(file => this.#added.has(file.path))?.modifiedAt ?? Infinity
@@ -150,9 +175,11 @@ export class BackupStore {
       const good = await this.#firstGood(backups, { keys, signal, onProgress: onActivity })
       // Only the clock orders backups of one index. If it was set back, the one that was just added, maybe with a new key, seems older.
       expired = expired.filter(backup => newestFirst(good, backup) < 0 && (backup.index < good.index || backup.path !== justAdded))
+      await this.#mark(namespace, pruningMarkers(groups, clusterId), { signal, onActivity })
     }
     for (const { path } of expired.toReversed()) {
       await this.#target.remove(path, { signal })
+      if (modified.has(manualMarkerOf(path))) await this.#target.remove(manualMarkerOf(path), { signal })
       onActivity?.()
     }
     await this.#target.removeLeftovers(prefixOf(namespace), { signal, onActivity })
@@ -161,8 +188,58 @@ export class BackupStore {
 
   /** Records that a group was deleted on purpose. Its backups stay. */
   async markDeleted (namespace: string, clusterId: string, { signal }: AbortOptions = {}): Promise<void> {
-    const text = `${JSON.stringify({ raftmesh: 'deleted', namespace, clusterId, deletedAt: new Date().toISOString() })}\n`
-    await this.#target.write(markerPathOf(namespace, clusterId), [new TextEncoder().encode(text)], { signal })
+    await this.#mark(namespace, deletionMarkers(await this.groupsIfAllowed(namespace, { signal }), clusterId), { signal })
+  }
+
+  /** Returns the groups that have files of a namespace. */
+  async groups (namespace: string, options: TargetOptions = {}): Promise<readonly JudgedGroup[]> {
+    return groupsOf(await this.#files(namespace, options))
+  }
+
+  /** The same, but only warns if the credentials may not list. They must still be able to store a backup or a deletion. */
+  async groupsIfAllowed (namespace: string, options: TargetOptions): Promise<readonly JudgedGroup[]> {
+    try {
+      return await this.groups(namespace, options)
+    } catch (error) {
+      if (!hasCode(error, 'AccessDenied')) throw error
+      warnOnce('RAFTMESH_BACKUP_RIVAL', `Backups of other groups in ${this.location} cannot be noticed: ${messageOf(error)}`)
+      return []
+    }
+  }
+
+  /** Answers the claims against a group. A majority of it must have confirmed that it works, after `groups` were read. */
+  async markAlive (namespace: string, groups: readonly JudgedGroup[], clusterId: string, options: TargetOptions = {}): Promise<void> {
+    await this.#mark(namespace, signsOfLife(groups, clusterId), options)
+  }
+
+  /** Stores an operator's decision for one of the listed groups, and against all others. Returns its newest backup. */
+  async markChosen ({ namespace, groups }: NamespaceBackups, clusterId: string, { signal }: AbortOptions = {}): Promise<ListedBackup> {
+    await this.#mark(namespace, decisionMarkers(groups, groupIn(groups, clusterId)), { signal })
+    const newest = await this.newest(namespace, { clusterId, signal })
+    if (newest === undefined) throw missingFile(this.#target.locate(groupPrefixOf(namespace, clusterId)))
+    return newest
+  }
+
+  /** Some servers create a bucket at its first write. */
+  async #files (namespace: string, options: TargetOptions): Promise<TargetFile[]> {
+    try {
+      return await this.#target.list(prefixOf(namespace), options)
+    } catch (error) {
+      if (hasCode(error, 'NoSuchBucket')) return []
+      throw error
+    }
+  }
+
+  async #mark (namespace: string, markers: readonly Marker[], options: TargetOptions): Promise<void> {
+    for (const { clusterId, name, details } of markers) {
+      await this.#writeMarker(groupPrefixOf(namespace, clusterId) + name, { namespace, clusterId, ...details }, options)
+    }
+  }
+
+  async #writeMarker (path: string, details: object, options: TargetOptions): Promise<void> {
+    const text = `${JSON.stringify({ raftmesh: 'marker', ...details, writtenAt: new Date().toISOString() })}\n`
+    await this.#target.write(path, [new TextEncoder().encode(text)], options)
+    options.onActivity?.()
   }
 
   async #firstGood (backups: readonly StoredBackup[], { keys, ...options }: KeyOptions): Promise<StoredBackup> {
@@ -187,40 +264,7 @@ export class BackupStore {
   }
 }
 
-/**
- * Returns the backups that a restore may use, the newest first, out of those of one namespace. They are of the group with that cluster id,
- * or else of the current group. If the namespace was deleted, they are of the deleted group.
- *
- * @throws ConflictError if several groups are possible
- */
-export function chooseGroup (backups: readonly ListedBackup[], clusterId?: string): ListedBackup[] {
-  if (clusterId !== undefined && (typeof clusterId !== 'string' || !/^[0-9a-f]+$/.test(clusterId))) {
-    throw new InvalidArgumentError(`A cluster id must be in lowercase hex, got ${describe(clusterId)}`)
-  }
-  const living = backups.filter(({ standing }) => standing === 'current' || standing === 'rival')
-  const usual = living.length > 0 ? living : backups.filter(({ standing }) => standing === 'deleted')
-  const chosen = clusterId === undefined ? usual : backups.filter(backup => backup.clusterId.startsWith(clusterId))
-  const newest = chosen.filter((backup, at) => backup.clusterId !== chosen[at - 1]?.clusterId)
-  if (newest.length <= 1) return chosen
-  const groups = newest.map(backup => `cluster ${backup.clusterId} (${backup.createdAt}, ${backup.bytes} bytes)`)
-  throw new ConflictError(`${newest.length} groups have backups of ${chosen[0].namespace}: ${groups.join(', ')}. ` +
-    'Choose one by its cluster id')
-}
-
-/** An operator's choice among the backups of a namespace. The beginning of a cluster id or of a file name is enough. */
-export interface BackupFilter { readonly clusterId?: string | undefined, readonly name?: string | undefined }
-
-export function matchingBackups (backups: readonly ListedBackup[], { clusterId = '', name = '' }: BackupFilter): ListedBackup[] {
-  return backups.filter(({ clusterId: id, path }) => {
-    return id.startsWith(clusterId) && (path === name || path.startsWith(name, path.lastIndexOf('/') + 1))
-  })
-}
-
-/** Returns the newest backup that matches. A choice is not narrowed by the standing of the groups. See {@link chooseGroup}. */
-export function chooseBackup (backups: readonly ListedBackup[], filter: BackupFilter): ListedBackup | undefined {
-  if (filter.clusterId === undefined && filter.name === undefined) return chooseGroup(backups).at(0)
-  return chooseGroup(matchingBackups(backups, filter).map(match => ({ ...match, standing: 'rival' }))).at(0)
-}
+const groupsOf = (files: readonly TargetFile[]): readonly JudgedGroup[] => catalogOf(files).at(0)?.groups ?? []
 
 /** Checking the path also keeps a caller from reading outside the store. */
 function nameOf (backup: StoredBackup): BackupName {
@@ -232,7 +276,7 @@ function nameOf (backup: StoredBackup): BackupName {
 /** Reads the beginning of a backup. `pieces` is the whole backup again. */
 async function peek (
   source: AsyncIterator<Uint8Array>, keys: KeyRing | undefined
-): Promise<{ name: BackupName, storedBytes: number, pieces: AsyncIterable<Uint8Array> }> {
+): Promise<{ name: BackupName, manifest: BackupManifest, pieces: AsyncIterable<Uint8Array> }> {
   const rest = { [Symbol.asyncIterator]: () => ({ next: async () => await source.next() }) }
   const seen: Uint8Array[] = []
   const recorded = async function * (): AsyncGenerator<Uint8Array> {
@@ -241,12 +285,13 @@ async function peek (
       yield piece
     }
   }
-  const { header: { namespace, clusterId, createdAt, revision }, manifest: { index, storedBytes } } = await openBackup(recorded(), keys)
+  const { header: { namespace, clusterId, createdAt, revision }, manifest } = await openBackup(recorded(), keys)
+  const { index } = manifest
   const pieces = async function * (): AsyncGenerator<Uint8Array> {
     yield * seen.splice(0)
     yield * rest
   }
-  return { name: { namespace, clusterId, createdAt, index, ...revision === undefined ? {} : { revision } }, storedBytes, pieces: pieces() }
+  return { name: { namespace, clusterId, createdAt, index, ...revision === undefined ? {} : { revision } }, manifest, pieces: pieces() }
 }
 
 async function * counted (pieces: AsyncIterable<Uint8Array>, onBytes: (sum: number) => void): AsyncGenerator<Uint8Array> {

@@ -6,11 +6,15 @@ import { DirectoryTarget } from './directory-target.js'
 import { parseBucketUrl } from './s3-address.js'
 import { S3Target } from './s3-target.js'
 
-export { BackupStore, chooseBackup, chooseGroup, matchingBackups } from './backup-store.js'
+export { BackupStore } from './backup-store.js'
+export { chooseBackup, chooseGroup, matchingBackups } from './choice.js'
 export { withEarlierBackup } from './catalog.js'
 export { resolveKeep } from './retention.js'
-export type { BackupChoice, BackupFilter, BackupProgress, BackupProgressOptions, BackupSelection } from './backup-store.js'
-export type { BackupStanding, ListedBackup, NamespaceBackups, StoredBackup } from './catalog.js'
+export type { BackupChoice, BackupProgress, BackupProgressOptions, BackupSelection } from './backup-store.js'
+export type { ListedBackup, NamespaceBackups } from './catalog.js'
+export type { BackupFilter } from './choice.js'
+export type { StoredBackup } from './layout.js'
+export type { BackupStanding } from './standing.js'
 export type { BackupKeep, Retention } from './retention.js'
 
 export interface BackupStoreOptions {

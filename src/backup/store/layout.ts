@@ -2,13 +2,14 @@
  * The paths in a backup store:
  *
  *     raft/tenants/acme/@<cluster id>/20261226T210000.000Z-i812-r790-5f3a9c1e.backup
- *     raft/tenants/acme/@<cluster id>/deleted
+ *     raft/tenants/acme/@<cluster id>/<marker>
  *
  * A file's name has the time of the backup, its log index, its revision if it has one, and a random part. So a listing needs to open no
  * file, and two writers never use the same name. No namespace contains "@", so a group's folder never collides with a longer namespace.
  */
 import { randomBytes } from 'node:crypto'
 import { describe } from '../../base/arguments.js'
+import { isClusterId } from '../../base/group-origin.js'
 import { checkNamespace, isNamespace } from '../../base/namespace.js'
 import { InvalidArgumentError } from '../../errors.js'
 
@@ -25,11 +26,17 @@ export interface BackupName {
   readonly revision?: number | undefined
 }
 
-/** A file of a group. Without `backup`, it is the marker of the group's deletion. */
+/** A complete backup in a store, which was read back after it was written. */
+export interface StoredBackup extends BackupName {
+  /** Size of the file. */
+  readonly bytes: number
+  /** Path of the file, relative to the store. */
+  readonly path: string
+}
+
+/** A file in the folder of a group. Without `backup`, it is a marker or a foreign file. */
 export interface ParsedPath { readonly namespace: string, readonly clusterId: string, readonly backup?: BackupName }
 
-const MARKER = 'deleted'
-const CLUSTER_ID = /^[0-9a-f]{1,128}$/
 const PATH = /^([^@]+)\/@([0-9a-f]{1,128})\/([^/]+)$/
 const FILE = /^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\d\.\d{3}Z)-i(\d{1,16})(?:-r(\d{1,16}))?-[0-9a-f]{8}\.backup$/
 /** Names that a file system or a URL treats specially. */
@@ -55,13 +62,11 @@ export const prefixOf = (namespace: string): string => `${folderOf(namespace)}/@
 
 /** Returns the beginning of the paths of one group. */
 export function groupPrefixOf (namespace: string, clusterId: string): string {
-  if (typeof clusterId !== 'string' || !CLUSTER_ID.test(clusterId)) {
+  if (!isClusterId(clusterId)) {
     throw new InvalidArgumentError(`A cluster id must be in lowercase hex, got ${describe(clusterId)}`)
   }
   return `${prefixOf(namespace)}${clusterId}/`
 }
-
-export const markerPathOf = (namespace: string, clusterId: string): string => groupPrefixOf(namespace, clusterId) + MARKER
 
 /** Returns a path for a new backup. It differs at each call. */
 export function newPathOf ({ namespace, clusterId, createdAt, index, revision }: BackupName): string {
@@ -71,16 +76,15 @@ export function newPathOf ({ namespace, clusterId, createdAt, index, revision }:
   return groupPrefixOf(namespace, clusterId) + file
 }
 
-/** Returns undefined for a file that is not of a backup store. */
+/** Returns undefined for a file that is not in the folder of a group. */
 export function parsePath (path: string): ParsedPath | undefined {
   const [, folder, clusterId, file] = PATH.exec(path) ?? []
   if (folder === undefined) return undefined
   const namespace = `/${folder.replace(/\/,|[~=]/g, '')}`
   if (!isNamespace(namespace) || folderOf(namespace) !== folder) return undefined
-  if (file === MARKER) return { namespace, clusterId }
   const [, year, month, dayAndHour, minute, second, index, revision] = FILE.exec(file) ?? []
   const createdAt = `${year}-${month}-${dayAndHour}:${minute}:${second}`
-  if (year === undefined || Number.isNaN(Date.parse(createdAt))) return undefined
+  if (year === undefined || Number.isNaN(Date.parse(createdAt))) return { namespace, clusterId }
   const last = revision === undefined ? {} : { revision: Number(revision) }
   return { namespace, clusterId, backup: { namespace, clusterId, createdAt, index: Number(index), ...last } }
 }

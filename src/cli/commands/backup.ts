@@ -1,8 +1,9 @@
 import { BackupError } from '../../errors.js'
+import { rivalryOf } from '../../backup/store/rivalry.js'
 import { backupProgress, backupStoreOf, fileOrPlace } from '../backup-place.js'
 import { keyRing } from '../key-file.js'
 import { isStandardOutput, writeNewFile } from '../new-file.js'
-import { printPieces, toJson } from '../output.js'
+import { printPieces, toJson, warningLine } from '../output.js'
 import { reach, rights } from '../shared-options.js'
 import { UsageError } from '../usage-error.js'
 import { withClient } from '../with-client.js'
@@ -38,9 +39,12 @@ const takeBackup: Handler = async (client, { positionals: [, path = ''] }, { sig
 /** Adds a backup to a directory or bucket. */
 const storeBackup = (store: BackupStore): Handler => async (client, parsed, { signal, output, json }) => {
   const onProgress = backupProgress(output, json, client.namespace)
-  const backup = await store.add(client.backup({ signal }), { keys: await keyRing(parsed), signal, onProgress })
+  const backup = await store.add(client.backup({ signal }), { keys: await keyRing(parsed), signal, onProgress, isManual: true })
   const { namespace, revision, bytes } = backup
   output.out(json ? toJson(backup) : `wrote ${namespace}${asOf(revision)} to ${store.locate(backup)} (${bytes} bytes), and read it back`)
+  const groups = await store.groupsIfAllowed(namespace, { signal })
+  const rivalry = rivalryOf(groups, backup.clusterId, { namespace, from: parsed.text('to') ?? '', isInPool: false })
+  if (rivalry !== undefined) output.err(warningLine(rivalry, json))
   return 0
 }
 

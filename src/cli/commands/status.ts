@@ -56,11 +56,12 @@ const BACKUP_STATES: Readonly<Record<BackupStats['state'], string>> = {
 
 function backupRows (backups: BackupStats | undefined): string[][] {
   if (backups === undefined) return []
-  const { state, last, lastFailure } = backups
+  const { state, last, lastFailure, rivalry } = backups
   const age = last === undefined ? 'none is known' : `the last one is ${Math.round(last.ageMs / 1_000)} s old`
   return [
     ['backups', `${BACKUP_STATES[state]}; ${age}`],
     ...last === undefined ? [] : [['last backup', `${last.path} (${last.bytes} bytes, by ${last.peer})`]],
+    ...rivalry === undefined ? [] : [['backup rivalry', rivalry]],
     ...lastFailure === undefined
       ? []
       : [['backup failure', `${new Date(lastFailure.at).toISOString()} on ${lastFailure.peer}: ${fitAdvice(lastFailure.message, 'cli')}`]]

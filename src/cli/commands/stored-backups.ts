@@ -1,14 +1,13 @@
 import { BackupError, EncryptionKeyError } from '../../errors.js'
 import { nameOf } from '../../backup/store/catalog.js'
+import { isReplacedUnheard, rivalOn, SHORT_ID } from '../../backup/store/rivalry.js'
 import { backupChoice, backupFilter, backupProgress, backupStoreOf, fileOrPlace, noBackup, readBackupFile } from '../backup-place.js'
 import { keyRing } from '../key-file.js'
 import { errorText, printLines, table, toJson, warningLine } from '../output.js'
 import { keyFile, reach } from '../shared-options.js'
+import { UsageError } from '../usage-error.js'
 import type { BackupStore, ListedBackup } from '../../backup/store/index.js'
 import type { Command, OptionSpec, Parsed, RunContext } from '../command.js'
-
-/** Number of digits of a cluster id in a table. */
-const SHORT_ID = 12
 
 async function selected (parsed: Parsed, store: BackupStore, signal: AbortSignal): Promise<ListedBackup[]> {
   const { matchingBackups } = await import('../../backup/store/index.js')
@@ -36,7 +35,10 @@ async function runList (parsed: Parsed, { signal, output }: RunContext): Promise
     printLines(output, table([['NAMESPACE', 'CLUSTER', 'STANDING', 'CREATED', 'REVISION', 'BYTES', 'NAME'], ...rows]))
   }
   for (const namespace of new Set(backups.filter(({ standing }) => standing === 'rival').map(backup => backup.namespace))) {
-    output.err(warningLine(`Several groups have backups of ${namespace}: a restore needs --cluster with one of their ids`, json))
+    const rivals = newestOfEachGroup(backups.filter(backup => backup.namespace === namespace))
+    const histories = rivals.map(({ clusterId, history }) => history === undefined ? '' : `. ${clusterId.slice(0, SHORT_ID)}: ${history}`)
+    output.err(warningLine(`Several groups have backups of ${namespace}, or its deletion is disputed: a restore needs --cluster, ` +
+      `until you run "raftmesh backup choose"${histories.join('')}`, json))
   }
   return 0
 }
@@ -73,6 +75,36 @@ async function verifyFile (file: string, parsed: Parsed, context: RunContext): P
   return 0
 }
 
+async function runChoose (parsed: Parsed, { signal, output }: RunContext): Promise<number> {
+  const [namespace, pool, json, { clusterId }] = [parsed.text('namespace'), parsed.text('pool'), parsed.flag('json'), backupFilter(parsed)]
+  const sides = (['original', 'restored'] as const).filter(side => parsed.flag(side))
+  if (clusterId === undefined ? sides.length !== 1 || subjectOf(parsed) === undefined : sides.length > 0 || namespace === undefined) {
+    throw new UsageError('backup choose needs --namespace with --cluster, or else --namespace or --pool with one of --original and ' +
+      '--restored', parsed.command)
+  }
+  const { chooseGroup } = await import('../../backup/store/index.js')
+  const store = await backupStoreOf(parsed, 'from')
+  const all = await store.namespaces({ namespace, pool, signal })
+  const named = clusterId === undefined ? undefined : chooseGroup(all.at(0)?.backups ?? [], clusterId).at(0)
+  if (all.length === 0 || (clusterId !== undefined && named === undefined)) throw noBackup(parsed, store, subjectOf(parsed))
+  let code = 0
+  for (const stored of all) {
+    const warn = (text: string): void => { output.err(warningLine(`${stored.namespace}: ${text}`, json)) }
+    const chosen = named ?? rivalOn(sides[0], stored.groups)
+    if (chosen !== undefined) {
+      const newest = await store.markChosen(stored, chosen.clusterId, { signal })
+      const text = `cluster ${chosen.clusterId.slice(0, SHORT_ID)} is ${newest.standing}, and its newest backup is of ${newest.createdAt}`
+      output.out(json ? toJson(newest) : `${stored.namespace}: ${text}`)
+    } else if (stored.groups.some(({ standing }) => standing === 'rival')) {
+      warn(`the place does not show which group is the ${sides[0]} one. Find it with "raftmesh backup ls", and choose it with --cluster`)
+      code = 1
+    } else if (sides[0] === 'original' && stored.groups.some(isReplacedUnheard)) {
+      warn('a restored group has replaced another one, which has not objected. If that was a drill, choose the other one with --cluster')
+    }
+  }
+  return code
+}
+
 const selection = {
   ...backupChoice,
   namespace: { type: 'string', short: 'n', value: 'NS', help: 'only backups of this namespace' },
@@ -86,6 +118,20 @@ export const storedBackupCommands = {
     summary: 'list the backups in a directory or bucket',
     options: { ...selection, newest: { type: 'boolean', help: 'only the newest backup of each group' } },
     run: runList
+  },
+  'backup choose': {
+    positionals: [],
+    summary: 'store which of several groups with backups of one name a restore takes',
+    options: {
+      from: selection.from,
+      namespace: { ...selection.namespace, help: 'decide for this namespace' },
+      pool: { ...selection.pool, help: 'decide for all namespaces of this pool that have rivals' },
+      cluster: { ...selection.cluster, help: 'the group with this cluster id, or its beginning' },
+      original: { type: 'boolean', help: 'the group that has worked on after a drill or a copy' },
+      restored: { type: 'boolean', help: 'the group that the last restore has made' },
+      json: selection.json
+    },
+    run: runChoose
   },
   'backup verify': {
     positionals: ['[FILE]'],

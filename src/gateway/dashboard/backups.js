@@ -11,13 +11,14 @@ const STATES = {
 
 export const isBehind = backups => backups?.state === 'failing' || backups?.state === 'overdue'
 
-export function drawBackups ({ state, last, lastFailure }) {
+export function drawBackups ({ state, last, lastFailure, rivalry }) {
   const [level, text] = STATES[state]
   return el('section', { class: 'card' },
     el('h2', null, 'Backups', el('span', { class: `pill ${level}` }, text)),
     last === undefined
       ? el('p', { class: 'empty' }, 'This node knows no backup')
       : el('p', { title: last.path }, `The last one is ${duration(last.ageMs)} old: ${bytes(last.bytes)}, made by ${shortPeer(last.peer)}`),
+    rivalry !== undefined && el('p', null, rivalry),
     lastFailure !== undefined &&
       el('p', { class: 'note' }, `Last failure, at ${timeOfDay(lastFailure.at)} on ${shortPeer(lastFailure.peer)}: ${lastFailure.message}`))
 }

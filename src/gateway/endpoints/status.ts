@@ -31,7 +31,8 @@ const stats = z.looseObject({
     last: z.object({
       at: z.number(), ageMs: z.number(), peer: z.string(), path: z.string(), bytes: z.int(), revision: z.int().optional()
     }).optional(),
-    lastFailure: z.object({ at: z.number(), peer: z.string(), message: z.string() }).optional()
+    lastFailure: z.object({ at: z.number(), peer: z.string(), message: z.string() }).optional(),
+    rivalry: z.string().optional().describe('Why a restore would not take the backups of this group by itself')
   }).optional().describe('Scheduled backups, as this node knows them'),
   members: z.array(z.object({ peer: z.string(), voter: z.boolean(), leader: z.boolean() }))
 })

@@ -3,7 +3,9 @@ import { toString as bytesToString } from 'uint8arrays/to-string'
 import { fromString } from 'uint8arrays/from-string'
 import { InvalidArgumentError } from '../../errors.js'
 import { prefixEnd } from '../../base/bytes.js'
+import { isGroupOrigin } from '../../base/group-origin.js'
 import { decodeRecord, encodeRecord } from './group-records.js'
+import type { GroupOrigin } from '../../base/group-origin.js'
 import type { GroupRecord, MergeFacts } from '../../formation/index.js'
 import type { KeySpan } from '../../machine/types.js'
 
@@ -57,6 +59,8 @@ export interface Policy {
   readonly roles: readonly RoleRule[]
   /** Whether the program's own state machine is wrapped in `ExactlyOnce`. Absent for the built-in one, and before command set 8. */
   readonly machine?: OwnMachineKind
+  /** Absent unless the group was restored or recovered, and before command set 9. */
+  readonly origin?: GroupOrigin | undefined
   /** The group's notes on its members, such as removals. Absent if there are none. */
   readonly record?: GroupRecord
 }
@@ -95,7 +99,7 @@ export function digestOfRules ({ admission, roles }: Policy): string {
 }
 
 /** Encodes a policy. Equal policies result in the same text, so texts can be compared. */
-export function encodePolicy ({ deleted, provisional, merge, admission, authorized, roles, machine, record }: Policy): string {
+export function encodePolicy ({ deleted, provisional, merge, admission, authorized, roles, machine, origin, record }: Policy): string {
   return JSON.stringify({
     ...(deleted === undefined ? {} : { deleted }),
     ...(provisional === undefined ? {} : { provisional }),
@@ -104,12 +108,13 @@ export function encodePolicy ({ deleted, provisional, merge, admission, authoriz
     authorized,
     roles: roles.map(({ peer, prefix, role }) => [peer, prefix, role]),
     ...(machine === undefined ? {} : { machine }),
+    ...(origin === undefined ? {} : { origin }),
     ...encodeRecord(record)
   })
 }
 
 /** Returns the policy without the facts that no client needs, and that an old one cannot decode. */
-export function policyForClients ({ deleted: _deleted, machine: _machine, ...policy }: Policy): Policy {
+export function policyForClients ({ deleted: _deleted, machine: _machine, origin: _origin, ...policy }: Policy): Policy {
   if (policy.record === undefined) return policy
   const { removed, learners, absent } = policy.record
   return { ...policy, record: { removed, learners, absent } }
@@ -126,7 +131,8 @@ export function decodePolicy (text: string): Policy {
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
     throw new InvalidArgumentError('The policy is not a JSON object')
   }
-  const { deleted, provisional, merge, admission, authorized, roles, machine, members, ...rest } = parsed as Record<string, unknown>
+  const { deleted, provisional, merge, admission, authorized, roles, machine, origin, members, ...rest } =
+    parsed as Record<string, unknown>
   const unknown = Object.keys(rest)
   if (unknown.length > 0) {
     const names = unknown.join(', ').slice(0, 100)
@@ -144,6 +150,9 @@ export function decodePolicy (text: string): Policy {
   if (machine !== undefined && machine !== 'plain' && machine !== 'exactly-once') {
     throw new InvalidArgumentError('The policy has a kind of state machine that this version does not know: upgrade this node')
   }
+  if (origin !== undefined && !isGroupOrigin(origin)) {
+    throw new InvalidArgumentError('The policy has an origin that this version does not know: upgrade this node')
+  }
   if (!Array.isArray(authorized) || !Array.isArray(roles)) {
     throw new InvalidArgumentError('The policy must have the lists authorized and roles')
   }
@@ -155,6 +164,7 @@ export function decodePolicy (text: string): Policy {
     authorized: authorized.map(checkedPeer),
     roles: roles.map(readRule),
     ...(machine === undefined ? {} : { machine }),
+    ...(origin === undefined ? {} : { origin }),
     ...decodeRecord(members)
   }
   checkPolicy(policy)

@@ -4,6 +4,7 @@ import { Repeater } from '../../base/async/repeater.js'
 import { messageOf } from '../../errors.js'
 import { peerOf } from '../../wire/index.js'
 import { contains, hashOf, isNewer } from './backup-record.js'
+import { PlaceAlarms } from './place-alarms.js'
 import type { BackupRecord, BackupReport, DatedRecord, StateVersion } from './backup-record.js'
 import type { BackupStats } from '../../api/api.js'
 import type { BackupOutcome, ScheduledBackups } from '../../api/backup-options.js'
@@ -40,6 +41,8 @@ export interface BackupMaker {
   readonly make: (signal: AbortSignal) => Promise<MadeBackup>
   readonly prune: (signal: AbortSignal) => Promise<void>
   readonly exists: (file: Pick<BackupRecord, 'path' | 'bytes'>, signal: AbortSignal) => Promise<boolean>
+  /** Answers the claims against the group in its place. Resolves with the reason if a restore would not take its backups. */
+  readonly checkStanding?: (signal: AbortSignal) => Promise<string | undefined>
   readonly load: () => Promise<DatedRecord | undefined>
   readonly save: (record: DatedRecord) => Promise<void>
   readonly warn: (message: string) => void
@@ -71,6 +74,7 @@ export interface BackupScheduleInit {
  */
 export class BackupSchedule implements ScheduledBackups {
   readonly #turns: Repeater
+  readonly #alarms: PlaceAlarms
   readonly #peer: string
   #startTimer: Timer | undefined
   #record: DatedRecord | undefined
@@ -90,14 +94,13 @@ export class BackupSchedule implements ScheduledBackups {
   #currentAt: number | undefined
   readonly #startedAt: number
   #auditAt = -Infinity
-  /** Whether this member's last attempt to delete old backups has failed. */
-  #isUnpruned = false
   readonly #endListening: (() => void) | undefined
 
   constructor (private readonly init: BackupScheduleInit) {
     const { clock, random, log, self } = init
     this.#peer = peerOf(self)
     this.#startedAt = clock.now()
+    this.#alarms = new PlaceAlarms(clock)
     this.#turns = new Repeater(clock, async ({ signal }) => await this.#turn(signal), error => {
       log.error('the schedule of backups has failed, and is tried again: %e', error)
     }, WAIT_MS)
@@ -127,7 +130,9 @@ export class BackupSchedule implements ScheduledBackups {
   /** Takes the report of another member, and returns this one's. */
   answer (peer: string, report: BackupReport): BackupReport {
     const wasFailing = this.#failingPeers.includes(peer)
+    const wasAlarmed = this.#alarms.isRaised
     this.#hear(peer, report)
+    if (!wasAlarmed && this.#alarms.isRaised) this.#kick()
     if (this.init.maker !== undefined) {
       // Only a later member wakes an earlier one, or two would wake each other for ever.
       const isAsked = report.isDue && this.#precedes(this.#peer, peer) && !this.#isBusy && this.#dueInMs() === 0
@@ -142,7 +147,8 @@ export class BackupSchedule implements ScheduledBackups {
     const now = this.init.clock.wall()
     const isCurrent = this.#checkCurrent()
     const lagMs = isCurrent ? 0 : this.#lagMs()
-    const stats = { state: this.#stateOf(isCurrent, lagMs), lagMs, lastFailure: this.#lastFailure }
+    const { rivalry } = this.#alarms
+    const stats = { state: this.#stateOf(isCurrent, lagMs), lagMs, lastFailure: this.#lastFailure, rivalry }
     if (record === undefined || record.isWithdrawn) return stats
     const { at, maker, path, bytes, revision } = record
     return { ...stats, last: { at, ageMs: Math.max(0, now - at), peer: peerOf(maker), path, bytes, revision } }
@@ -157,9 +163,9 @@ export class BackupSchedule implements ScheduledBackups {
 
   #stateOf (isCurrent: boolean, lagMs: number): BackupStats['state'] {
     if (!this.#isInformed || !this.init.hasLeader()) return 'unknown'
-    if (isCurrent) return this.#isUnpruned ? 'failing' : 'current'
+    if (isCurrent) return this.#alarms.isRaised ? 'failing' : 'current'
     if (lagMs > 2 * this.#everyMs + GRACE_MS) return 'overdue'
-    return this.#failure !== undefined || this.#isUnpruned || this.#failingPeers.length > 0 ? 'failing' : 'pending'
+    return this.#failure !== undefined || this.#alarms.isRaised || this.#failingPeers.length > 0 ? 'failing' : 'pending'
   }
 
   get #everyMs (): number { return this.init.maker?.everyMs ?? Math.max(START.minMs, this.#record?.everyMs ?? WAIT_MS) }
@@ -208,7 +214,7 @@ export class BackupSchedule implements ScheduledBackups {
   }
 
   async #turn (signal: AbortSignal): Promise<number> {
-    const { maker, hasLeader, clock } = this.init
+    const { maker, hasLeader } = this.init
     this.#needsLeader = !hasLeader()
     // An operator's request gets the error of the barrier.
     if (this.#needsLeader && !this.#isRequested) return Infinity
@@ -218,15 +224,31 @@ export class BackupSchedule implements ScheduledBackups {
       await this.#exchange(false, signal)
       this.#isInformed = true
     }
-    if (maker === undefined) return await this.#observe(signal)
-    if (!this.#mayMake) return START.minMs
+    if (maker !== undefined && !this.#mayMake) return START.minMs
+    if (this.#alarms.dueInMs(this.#everyMs) === 0) await this.#look(signal)
+    const pauseMs = await (maker === undefined ? this.#observe(signal) : this.#work(maker, signal))
+    if (this.#alarms.needsExchange) await this.#exchange(false, signal)
+    return Math.min(pauseMs, this.#alarms.dueInMs(this.#everyMs))
+  }
+
+  /** Each member looks at the standing, because the maker of the last backup may be down. A failure does not hold up a backup. */
+  async #look (signal: AbortSignal): Promise<void> {
+    const { maker } = this.init
+    await this.#alarms.look(async () => await maker?.checkStanding?.(signal)).catch((error: unknown) => {
+      signal.throwIfAborted()
+      this.#warn(maker as BackupMaker, messageOf(error))
+    })
+  }
+
+  /** The turn of a member with the option. */
+  async #work (maker: BackupMaker, signal: AbortSignal): Promise<number> {
     await this.#save(maker)
-    const retryMs = (this.#failure?.retryAt ?? 0) - clock.now()
+    const retryMs = (this.#failure?.retryAt ?? 0) - this.init.clock.now()
     if (this.#failure !== undefined && retryMs > 0) return retryMs
     const request = this.#request
     try {
       await this.#audit(maker, signal)
-      if (this.#isUnpruned && this.#idleMs() > 0) await this.#prune(maker, signal)
+      if (this.#alarms.unpruned !== undefined && this.#idleMs() > 0) await this.#prune(maker, signal)
       if (this.#idleMs() > 0) return this.#idleMs()
       const reports = await this.#exchange(true, signal)
       if (this.#idleMs() > 0) return 0
@@ -259,7 +281,11 @@ export class BackupSchedule implements ScheduledBackups {
     if (isSame && clock.now() < this.#auditAt) return
     const exists = isSame && await maker.exists(record, signal)
     this.#auditAt = clock.now() + this.#auditMs
-    if (isSame && !exists) this.#warn(maker, `its last backup, ${record.path}, is gone, and is made again. Check the place and its mount`)
+    if (isSame && !exists) {
+      const message = `its last backup, ${record.path}, is gone, and is made again. Check the place and its mount`
+      this.#alarms.loss = { message, until: clock.now() + this.#everyMs }
+      this.#warn(maker, message)
+    }
     const newest = this.#record ?? record
     if (!exists && newest.path === record.path) this.#record = { ...newest, serial: newest.serial + 1, isWithdrawn: true }
     else if (this.#checkCurrent()) this.#failure = undefined
@@ -278,6 +304,8 @@ export class BackupSchedule implements ScheduledBackups {
       const isKept = old !== undefined && contains(old, state) &&
         (!isRequested || (old.maker === self && old.basis === basis && await maker.exists(old, signal)))
       made = isKept ? undefined : await maker.make(signal)
+      // A backup counts only once the claims against its group are answered.
+      await this.#look(signal)
       const next = { serial: (this.#record?.serial ?? 0) + 1, request: Math.max(request, this.#record?.request ?? 0) }
       if (made !== undefined) {
         this.#accept({ ...made, ...next, maker: self, basis, everyMs: maker.everyMs, isWithdrawn: false })
@@ -292,10 +320,11 @@ export class BackupSchedule implements ScheduledBackups {
   }
 
   async #prune (maker: BackupMaker, signal: AbortSignal): Promise<void> {
-    this.#isUnpruned = await maker.prune(signal).then(() => false, (error: unknown) => {
+    this.#alarms.unpruned = await maker.prune(signal).then(() => undefined, (error: unknown) => {
       signal.throwIfAborted()
-      this.#warn(maker, `old backups were not deleted: ${messageOf(error)}`)
-      return true
+      const message = `old backups were not deleted: ${messageOf(error)}`
+      this.#warn(maker, message)
+      return message
     })
   }
 
@@ -337,8 +366,10 @@ export class BackupSchedule implements ScheduledBackups {
     this.#kick()
   }
 
-  #hear (peer: string, { record, ageMs, failure, request }: BackupReport): void {
+  #hear (peer: string, { record, ageMs, failure, request, rivalry, placeFault }: BackupReport): void {
     const now = this.init.clock.wall()
+    this.#alarms.hear(peer, { rivalry, placeFault })
+    if (placeFault !== undefined) this.#lastFailure = { at: now, peer, message: placeFault.slice(0, MAX_MESSAGE) }
     if (record !== undefined && isNewer(record, this.#record)) {
       const isSameFile = record.path === this.#record?.path && record.maker === this.#record.maker
       this.#accept({ ...record, at: isSameFile ? (this.#record as DatedRecord).at : now - ageMs })
@@ -362,21 +393,24 @@ export class BackupSchedule implements ScheduledBackups {
   #report (isDue: boolean): BackupReport {
     const record: BackupRecord | undefined = this.#record
     const ageMs = Math.max(0, Math.round(this.init.clock.wall() - (this.#record?.at ?? Infinity)))
-    return { record, ageMs, isDue, failure: this.#failure?.message, isAble: this.#isAble, isBusy: this.#isBusy, request: this.#request }
+    const troubles = { failure: this.#failure?.message, ...this.#alarms.own }
+    return { record, ageMs, isDue, ...troubles, isAble: this.#isAble, isBusy: this.#isBusy, request: this.#request }
   }
 
   /** Returns the reports of the members that respond. Those of older versions refuse the request. */
   async #exchange (isDue: boolean, signal: AbortSignal): Promise<Map<string, BackupReport>> {
     const { members, exchange, log } = this.init
     const reports = new Map<string, BackupReport>()
+    const own = this.#report(isDue)
     const peers = new Set(members().map(peerOf).filter(peer => peer !== this.#peer))
     await raceSignal(Promise.all([...peers].map(async peer => {
       try {
-        reports.set(peer, await exchange(peer, this.#report(isDue), signal))
+        reports.set(peer, await exchange(peer, own, signal))
       } catch (error) {
         log('%s has sent no report on backups: %s', peer, messageOf(error))
       }
     })), signal)
+    this.#alarms.onExchange(own)
     for (const [peer, report] of reports) this.#hear(peer, report)
     return reports
   }

@@ -25,7 +25,7 @@ export interface BackupTargetsInit {
   readonly clock: Clock
   readonly random: () => number
   readonly log: Log
-  readonly warn: (message: string) => void
+  readonly warn: (message: string, kind: 'backup' | 'rival') => void
   /** Opens the place that the option `backups.to` names. */
   readonly openPlace: (to: string) => BackupStore
 }
@@ -82,7 +82,14 @@ export class BackupTargets {
     this.init.log('the backup of %s has failed: %s', namespace, message)
     const held = this.#warnings.pass(to)
     if (held === undefined) return
-    this.init.warn(`The backup of ${namespace} has failed${held === 0 ? '' : ` (and ${held} more since the last warning)`}: ${message}`)
+    const more = held === 0 ? '' : ` (and ${held} more since the last warning)`
+    this.init.warn(`The backup of ${namespace} has failed${more}: ${message}`, 'backup')
+  }
+
+  /** The same for groups whose backups a restore would not take. */
+  warnOfRivalry (to: string, rivalry: string): void {
+    this.init.log('%s', rivalry)
+    if (this.#warnings.pass(`rival ${to}`) !== undefined) this.init.warn(rivalry, 'rival')
   }
 
   /** Resolves once this node's disk has the marker. It reaches the target in the background. */

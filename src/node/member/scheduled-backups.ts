@@ -1,6 +1,8 @@
 import { backupStream } from '../../backup/backup.js'
+import { rivalryOf } from '../../backup/store/rivalry.js'
+import { signsOfLife } from '../../backup/store/succession.js'
 import { hex } from '../../base/bytes.js'
-import { DiskFullError } from '../../errors.js'
+import { DiskFullError, messageOf } from '../../errors.js'
 import { KvMachine } from '../../machine/index.js'
 import { peerIdOf } from '../../wire/index.js'
 import { hashOf } from '../backups/backup-record.js'
@@ -82,15 +84,35 @@ function makerOf (parts: MemberParts, open: OpenGroup, options: ResolvedBackupOp
       snapshot.close?.()
     }
   }
+  const isWanted = (): boolean => pool?.isNamed(clusterId) !== false
+  const barrier: BackupMaker['barrier'] = async signal => await operations.barrier({ timeoutMs: requestMs, signal })
+  const checkStanding = async (caller: AbortSignal): Promise<string | undefined> => {
+    let groups = await use(async (signal, onActivity) => await store.groups(namespace, { signal, onActivity }), caller)
+    if (signsOfLife(groups, clusterId).length > 0) {
+      await barrier(caller)
+      if (open.group.closed || !isWanted()) return undefined
+      await use(async (signal, onActivity) => {
+        await store.markAlive(namespace, groups, clusterId, { signal, onActivity })
+        groups = await store.groups(namespace, { signal, onActivity })
+      }, caller).catch((error: unknown) => {
+        caller.throwIfAborted()
+        // Without the sign, the alarm below matters even more.
+        targets.warn(to, namespace, `its sign of life was not stored: ${messageOf(error)}`)
+      })
+    }
+    const rivalry = rivalryOf(groups, clusterId, { namespace, from: to, isInPool: pool !== undefined })
+    if (rivalry !== undefined) targets.warnOfRivalry(to, rivalry)
+    return rivalry
+  }
   return {
-    everyMs,
-    isWanted: () => pool?.isNamed(clusterId) !== false,
+    everyMs, isWanted, barrier, checkStanding,
     basis: () => hashOf(to, keys?.current.id),
     onBasis: keys && (listener => keys.onChange(listener)),
-    barrier: async signal => await operations.barrier({ timeoutMs: requestMs, signal }),
     make: async signal => await queue.run(make, signal),
     prune: async caller => {
-      await use(async (signal, onActivity) => await store.prune(namespace, clusterId, keep, { keys, signal, onActivity }), caller)
+      await use(async (signal, onActivity) => {
+        await store.prune(namespace, clusterId, keep, { keys, signal, onActivity, sparesManual: true })
+      }, caller)
     },
     exists: async (file, caller) => {
       return await use(async (signal, onActivity) => await store.has(namespace, file, { signal, onActivity }), caller)

@@ -82,10 +82,10 @@ export class NodeAdoptionPorts implements AdoptionPorts {
     })
   }
 
-  async found (namespace: string, { id, revision, from }: NewGroup, options: JoinOptions, signal: AbortSignal): Promise<void> {
+  async found (namespace: string, { id, revision, from, ended }: NewGroup, options: JoinOptions, signal: AbortSignal): Promise<void> {
     const { self, clock } = this.parts().node
     const identity = { clusterId: fromString(id, 'base16'), incarnation: this.newId() }
-    const founding = { store: this.#store, self: self.toString(), identity, now: clock.wall(), revision }
+    const founding = { store: this.#store, self: self.toString(), identity, now: clock.wall(), revision, ended }
     if (from === 'backup') await this.setAside(namespace, id, options)
     await this.#withStorage(namespace, options, async storage => {
       if (storage.identity !== undefined && hex(storage.identity.clusterId) === id) return

@@ -111,7 +111,7 @@ export class AssembledNode {
     stops.add(async () => { await network.closeRequests() })
     stops.add(() => { deadlines.close() })
     const deletions = stops.of(store && new Deletions(store, log))
-    const backups = stops.of(storage && new BackupTargets({ ...storage, clock, random, log, warn: text => { warn(text, 'backup') } }))
+    const backups = stops.of(storage && new BackupTargets({ ...storage, clock, random, log, warn }))
     const addressBook = stops.of(store && new AddressBook({ store, peerStore, notes: addresses, events, clock, self, log }))
     const names = new NodeNames({
       name, components, addressBook, clock, log,

@@ -51,7 +51,7 @@ const ofNamespace: Readonly<Record<string, readonly [help: string, read: Read]>>
     ({ backups }) => backups?.last === undefined ? undefined : backups.last.ageMs / 1_000
   ],
   raft_backup_overdue: ['1 if changes have had no backup for more than two periods, otherwise 0', stats => backupIs(stats, 'overdue')],
-  raft_backup_failing: ['1 if a backup has failed and is not overdue yet, otherwise 0', stats => backupIs(stats, 'failing')],
+  raft_backup_failing: ['1 if backups fail or have a rival, and are not overdue, otherwise 0', stats => backupIs(stats, 'failing')],
   raft_elections_total: ['Number of times that this node stood for election', stats => stats.elections],
   raft_leadership_changes_total: ['Number of times that this node got a new leader', stats => stats.leaderChanges],
   // The name that other Raft systems use.

@@ -17,6 +17,7 @@ const CODES = {
   directory: 'RAFTMESH_DATA_DIRECTORY',
   space: 'RAFTMESH_DISK_SPACE',
   backup: 'RAFTMESH_BACKUP_FAILED',
+  rival: 'RAFTMESH_BACKUP_RIVAL',
   relay: 'RAFTMESH_RELAY',
   openRelay: 'RAFTMESH_OPEN_RELAY',
   stop: 'RAFTMESH_SLOW_STOP',

@@ -4,6 +4,7 @@ import { isKvSnapshot } from '../../backup/backup.js'
 import { decompressChunk, invalidBackup } from '../../backup/backup-file.js'
 import { KvMachine } from '../../machine/index.js'
 import { sha256 } from '../../storage/group/chunks.js'
+import { isClusterId, newOrigin } from '../../base/group-origin.js'
 import { CodecError } from '../../base/codec.js'
 import { firstConfiguration, POSITIONS, raiseEntry, startAbove } from './successor.js'
 import type { Founding } from './successor.js'
@@ -13,11 +14,15 @@ import type { GroupStorage, SnapshotManifest, StoreOp } from '../../storage/inde
 
 /** Fills an empty storage with a new group that has the state of a backup. This node is its only member. */
 export async function foundFromBackup (
-  { store, self, identity, now, revision: reached = 0 }: Founding, storage: GroupStorage, backup: OpenedBackup, signal?: AbortSignal
+  founding: Founding, storage: GroupStorage, backup: OpenedBackup, signal?: AbortSignal
 ): Promise<void> {
+  const { store, self, identity, now, ended, revision: reached = 0 } = founding
   const { term, time, policy } = backup.manifest
   const index = startAbove(backup.manifest.index, time, POSITIONS, now)
-  const configuration = firstConfiguration(self, identity, policy)
+  const { clusterId, namespace: source } = backup.header
+  if (!isClusterId(clusterId)) throw invalidBackup('its cluster id is not in hex')
+  const origin = newOrigin(source === storage.namespace ? 'restore' : 'copy', { ...backup.manifest, clusterId }, now, ended)
+  const configuration = firstConfiguration(self, identity, policy, undefined, origin)
   const meta: SnapshotMeta = { index, term, time, configuration, configurationIndex: index }
   const manifest = await stage(storage, backup, meta, signal)
   const { namespace, vault, slot } = storage

@@ -1,4 +1,7 @@
 import { UnavailableError } from '../../errors.js'
+import { hex } from '../../base/bytes.js'
+import { newOrigin } from '../../base/group-origin.js'
+import { decodePolicy, emptyPolicy } from '../access/policy.js'
 import { highestRevision, storedEntries } from './stored-group.js'
 import { configurationEntry, firstConfiguration, POSITIONS, raiseEntry, startAbove, TERMS } from './successor.js'
 import type { StoredGroup } from './stored-group.js'
@@ -11,7 +14,7 @@ import type { StoreOp } from '../../storage/index.js'
  * whose members and clients move to the new one by themselves.
  */
 export async function foundFromCopy (
-  { store, self, identity, now, revision = 0 }: Founding, group: StoredGroup, replaces?: Uint8Array
+  { store, self, identity, now, ended, revision = 0 }: Founding, group: StoredGroup, replaces?: Uint8Array
 ): Promise<void> {
   const { storage, initial, isKv } = group
   const last = await lastEntry(group)
@@ -25,7 +28,9 @@ export async function foundFromCopy (
     entries.push(raiseEntry(next(), startAbove(reached, last.time, POSITIONS, now)))
   }
   const { policy } = initial.configurations.at(-1)?.configuration ?? {}
-  const configuration = firstConfiguration(self, identity, policy, replaces)
+  const { origin } = policy === undefined ? emptyPolicy : decodePolicy(policy)
+  const source = { clusterId: hex(storage.identity?.clusterId as Uint8Array), index: last.index, origin }
+  const configuration = firstConfiguration(self, identity, policy, replaces, newOrigin('recovery', source, now, ended))
   entries.push(configurationEntry(next(), configuration))
   const ops: StoreOp[] = []
   // This node is the only member, so the whole log is committed by decision of the operator.

@@ -4,9 +4,10 @@ import { COMMAND_SET } from '../../base/command-set.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { factsOfSuccessor } from '../../formation/index.js'
 import { encodeKvCommand } from '../../machine/index.js'
-import { encodeConfiguration, makeConfiguration } from '../../raft/configuration.js'
+import { encodeConfiguration, makeConfiguration, MAX_POLICY_LENGTH } from '../../raft/configuration.js'
 import { decodePolicy, emptyPolicy, encodePolicy } from '../access/policy.js'
 import { memberId } from '../../wire/index.js'
+import type { GroupOrigin } from '../../base/group-origin.js'
 import type { Configuration, Entry } from '../../raft/types.js'
 import type { GroupIdentity, OrderedStore } from '../../storage/index.js'
 
@@ -55,6 +56,8 @@ export interface Founding {
   readonly now: number
   /** A revision that the old group has reached elsewhere. The successor begins above it. Default 0. */
   readonly revision?: number
+  /** Cluster ids of the groups of this name that a pool has ended, the most recent one last. */
+  readonly ended?: readonly string[] | undefined
 }
 
 /** Identity of a new group, and of this node in it. */
@@ -68,11 +71,11 @@ export function newIdentity (): GroupIdentity {
  * everything that the state may contain.
  */
 export function firstConfiguration (
-  peer: string, { incarnation }: GroupIdentity, policy: string | undefined, replaces?: Uint8Array
+  peer: string, { incarnation }: GroupIdentity, policy: string | undefined, replaces?: Uint8Array, origin?: GroupOrigin
 ): Configuration {
   const { admission, authorized, roles, machine, merge, record } = policy === undefined ? emptyPolicy : decodePolicy(policy)
   const { removed = [] } = record ?? {}
-  const next = encodePolicy({
+  const rules = {
     // The others drop the messages of a member that is not on the allow-list.
     authorized: admission === undefined || authorized.includes(peer) ? authorized : [...authorized, peer].sort(),
     roles,
@@ -80,7 +83,10 @@ export function firstConfiguration (
     ...(removed.length === 0 ? {} : { record: { removed, learners: [], absent: {} } }),
     ...(admission === undefined ? {} : { admission }),
     ...(replaces === undefined ? {} : { merge: factsOfSuccessor(merge, hex(replaces)) })
-  })
+  }
+  // The data must come back also if the rules leave no room for the origin.
+  const whole = encodePolicy({ ...rules, origin })
+  const next = whole.length <= MAX_POLICY_LENGTH ? whole : encodePolicy(rules)
   return { ...makeConfiguration([memberId(peer, incarnation)]), policy: next, commandSet: COMMAND_SET }
 }
 

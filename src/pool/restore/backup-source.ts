@@ -2,6 +2,7 @@ import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { InvalidArgumentError, NotFoundError } from '../../errors.js'
 import { encodeBackup, MAX_HEADER, openBackup, readHeader } from '../../backup/backup-file.js'
+import { listingOf } from '../../backup/store/catalog.js'
 import { chooseBackup, openBackupStore, withEarlierBackup } from '../../backup/store/index.js'
 import { describe } from '../../base/arguments.js'
 import { copyOf } from '../../base/bytes.js'
@@ -9,7 +10,7 @@ import { filePath } from '../../base/typed-path.js'
 import type { Placement } from '../directory.js'
 import type { PoolRestoreOptions } from '../../api/api.js'
 import type { BackupHeader } from '../../backup/backup-file.js'
-import type { BackupStore, ListedBackup } from '../../backup/store/index.js'
+import type { BackupStore, ListedBackup, NamespaceBackups } from '../../backup/store/index.js'
 import type { KeyRing } from '../../crypto/index.js'
 
 /** Least size of the pieces in which a backup is sent, and half of the largest. */
@@ -34,12 +35,15 @@ export function storedSource (store: BackupStore, listed: ListedBackup, all: rea
  * Leaves out the backups of the name's present group, if that was created after a rival's last backup. A program has then opened the name
  * before the restore, and the rival has the data.
  */
-export function withoutNewcomer (backups: readonly ListedBackup[], present: Placement | undefined): readonly ListedBackup[] {
-  const rivals = backups.filter(({ standing }) => standing === 'rival')
-  const own = rivals.filter(({ clusterId }) => clusterId === present?.id)
-  const others = rivals.filter(({ clusterId }) => clusterId !== present?.id)
-  const isNewcomer = present?.adopted === undefined && own.every(({ createdAt }) => others.every(other => other.createdAt < createdAt))
-  return isNewcomer ? backups.filter(backup => !own.includes(backup)) : backups
+export function withoutNewcomer ({ namespace, backups, groups }: NamespaceBackups, present?: Placement): readonly ListedBackup[] {
+  const own = groups.find(({ clusterId, standing }) => clusterId === present?.id && standing === 'rival')
+  const others = backups.filter(({ clusterId, standing }) => clusterId !== present?.id && standing === 'rival')
+  // A group with markers was there before its rival, although retention may have left only later backups.
+  if (own === undefined || present?.adopted !== undefined || own.claims.some(claim => claim.state !== 'outlived' || 'index' in claim)) {
+    return backups
+  }
+  const isNewcomer = own.backups.every(({ createdAt }) => others.every(other => other.createdAt < createdAt))
+  return isNewcomer ? listingOf(namespace, groups.filter(group => group !== own)).backups : backups
 }
 
 /** Finds the backup that the options of `restore` name. */

@@ -137,7 +137,7 @@ export class PoolRestorer {
     if (stored.deleted && !isNamed) return { name, outcome: 'deleted' }
     const skip = async (): Promise<PoolRestoreResult> => ({ ...await this.#awaitEarlier(adopter, name, options), outcome: 'skipped' })
     const hasRivals = stored.backups.some(({ standing }) => standing === 'rival')
-    const backups = hasRivals ? withoutNewcomer(stored.backups, (await adopter.placement(name))?.value) : stored.backups
+    const backups = hasRivals ? withoutNewcomer(stored, (await adopter.placement(name))?.value) : stored.backups
     let source: BackupSource
     try {
       source = storedSource(store, chooseGroup(backups)[0], backups, options.signal)

@@ -110,6 +110,25 @@ describe('the newest backup of a namespace', () => {
     await expect(store.newest(NS)).rejects.toThrow(ConflictError)
   })
 
+  it('must still be chosen after a restored group without an origin has pruned its first backup', async () => {
+    await add({ clusterId: B, index: RESTORED, createdAt: daysAgo(3) })
+    await add({ index: 100, createdAt: daysAgo(2) })
+    await add({ clusterId: B, index: RESTORED + 1 })
+    await store.prune(NS, B, 1)
+    await expect(store.newest(NS)).rejects.toThrow(ConflictError)
+    await store.markChosen((await store.namespaces())[0], A)
+    await store.markDeleted(NS, A)
+    const created = await add({ clusterId: C })
+    expect(await store.newest(NS)).toEqual({ ...created, standing: 'current' })
+  })
+
+  it('is not of an earlier successor whose old file is added by hand', async () => {
+    const origin = { kind: 'restore', from: A, at: 0, predecessors: [{ clusterId: A, index: 1 }] } as const
+    await add({ clusterId: C, index: RESTORED + 1, origin })
+    await store.add(sampleBackup({ clusterId: B, index: RESTORED, createdAt: daysAgo(1), origin }), { isManual: true })
+    await expect(store.newest(NS)).rejects.toThrow(ConflictError)
+  })
+
   it('is of a recovered group, whose index has not jumped', async () => {
     await add({ index: 100, createdAt: daysAgo(1) })
     const recovered = await add({ clusterId: B, index: 90, revision: RESTORED })

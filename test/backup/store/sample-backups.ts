@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { encodeBackup } from '../../../src/backup/backup-file.js'
 import { hex } from '../../../src/base/bytes.js'
 import { CHUNK_BYTES, ChunkTally, compress, sha256 } from '../../../src/storage/group/chunks.js'
+import type { GroupOrigin } from '../../../src/base/group-origin.js'
 import type { KeyRing } from '../../../src/crypto/index.js'
 
 export const [A, B, C] = ['a', 'b', 'c'].map(digit => digit.repeat(64))
@@ -16,6 +17,7 @@ export interface Sample {
   /** Number of full chunks of random data. Default: one small chunk. */
   readonly chunks?: number
   readonly keys?: KeyRing
+  readonly origin?: GroupOrigin | undefined
 }
 
 /** Returns a backup file of a state machine with random content. */
@@ -29,5 +31,5 @@ export async function * sampleBackup (sample: Sample = {}): AsyncGenerator<Uint8
   for (let i = 0; i < count; i++) tally.add({ hash, data: chunk })
   const sizes = { chunks: count, bytes: count * raw.length, storedBytes: count * chunk.length }
   const fields = { namespace, clusterId, revision: sample.revision ?? index, createdAt: new Date(createdAt).toISOString() }
-  yield * encodeBackup(fields, { id: 'sample', ...sizes, digest: hex(tally.digest()), index, term: 1, time: createdAt }, chunks(), keys)
+  yield * encodeBackup(fields, { id: 'sample', ...sizes, digest: hex(tally.digest()), index, term: 1, time: createdAt, origin: sample.origin }, chunks(), keys)
 }

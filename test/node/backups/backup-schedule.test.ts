@@ -28,6 +28,8 @@ class Group {
   messages = 0
   prunes = 0
   canPrune = true
+  /** The members whose place has a rival. */
+  readonly rivalled = new Set<string>()
   readonly keyListeners = new Set<() => void>()
 
   static async start (makers = ['a', 'b', 'c']): Promise<Group> {
@@ -94,6 +96,7 @@ class Group {
         this.prunes++
       },
       exists: async ({ path }) => !this.lostFiles.has(path),
+      checkStanding: async () => this.rivalled.has(peer) ? 'a drill has backups too' : undefined,
       load: async () => this.#disks.get(peer),
       save: async record => { this.#disks.set(peer, record) },
       warn: message => { this.warnings.push(message) }
@@ -284,5 +287,37 @@ describe('the schedule of backups', () => {
     for (const schedule of group.running.values()) schedule.request(7)
     await group.clock.advance(1_000)
     for (const schedule of group.running.values()) expect(schedule.request(7)).toEqual({ isDone: false, failure: 'the bucket is gone' })
+  })
+})
+
+describe('the alarms of a place', () => {
+  it('show a rivalry on all members of an unchanged group whose maker is down, until a minute after its end', async () => {
+    const group = await Group.start(['a', 'b'])
+    group.stop(group.maker)
+    group.rivalled.add('a').add('b')
+    await group.clock.advance(EVERY)
+    expect([group.states, group.running.get('c')?.stats().rivalry]).toEqual([['failing'], 'a drill has backups too'])
+    group.rivalled.clear()
+    await group.clock.advance(MINUTE)
+    expect([group.states, group.made.length]).toEqual([['current'], 1])
+  })
+
+  it('end when the only member that has seen the rival is gone', async () => {
+    const group = await Group.start()
+    group.rivalled.add('a')
+    await group.clock.advance(EVERY)
+    expect(group.states).toEqual(['failing'])
+    group.stop('a')
+    await group.clock.advance(MINUTE)
+    expect(group.states).toEqual(['current'])
+  })
+
+  it('show a lost backup on all members for a period, although a new one was made', async () => {
+    const group = await Group.start()
+    group.lostFiles.add(group.made[0].path)
+    await group.clock.advance(1.5 * EVERY)
+    expect([group.states, group.made.length]).toEqual([['failing'], 2])
+    await group.clock.advance(EVERY)
+    expect(group.states).toEqual(['current'])
   })
 })

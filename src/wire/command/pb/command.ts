@@ -8242,6 +8242,8 @@ export interface BackupReport {
   isBusy: boolean
   isDue: boolean
   request: number
+  rivalry?: string
+  placeFault?: string
 }
 
 export namespace BackupReport {
@@ -8287,6 +8289,16 @@ export namespace BackupReport {
         if ((obj.request != null && obj.request !== 0)) {
           w.uint32(56)
           w.uint64Number(obj.request)
+        }
+
+        if (obj.rivalry != null) {
+          w.uint32(66)
+          w.string(obj.rivalry)
+        }
+
+        if (obj.placeFault != null) {
+          w.uint32(74)
+          w.string(obj.placeFault)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -8335,6 +8347,14 @@ export namespace BackupReport {
             }
             case 7: {
               obj.request = reader.uint64Number()
+              break
+            }
+            case 8: {
+              obj.rivalry = reader.string()
+              break
+            }
+            case 9: {
+              obj.placeFault = reader.string()
               break
             }
             default: {

@@ -1,0 +1,45 @@
+/** An earlier group of the same name. */
+export interface Predecessor {
+  /** In hex. */
+  readonly clusterId: string
+  /** Its last log index that the successor knows. Absent if a pool has ended the group, so that it cannot have gone on. */
+  readonly index?: number | undefined
+}
+
+/** Says where a restored or recovered group came from. It is in the group's policy, and in the manifest of its backups. */
+export interface GroupOrigin {
+  /** `copy`: a restore under another name. */
+  readonly kind: 'restore' | 'recovery' | 'copy'
+  /** Cluster id of the group whose data it got. */
+  readonly from: string
+  /** Time of the restore or recovery in ms since 1970. It is for people, and decides nothing. */
+  readonly at: number
+  /** The most recent one first. */
+  readonly predecessors: readonly Predecessor[]
+}
+
+const MAX_PREDECESSORS = 8
+
+/** The data from which a successor is made: its group, its last log index, and that group's own origin. */
+export interface OriginSource { readonly clusterId: string, readonly index: number, readonly origin?: GroupOrigin | undefined }
+
+/** Returns the origin of a new group. `ended`: the groups that its pool has ended, the most recent one last. */
+export function newOrigin (kind: GroupOrigin['kind'], source: OriginSource, at: number, ended: readonly string[] = []): GroupOrigin {
+  const { clusterId: from, index, origin } = source
+  const ancestors = kind === 'copy' ? [] : [{ clusterId: from, index }, ...origin?.predecessors ?? []]
+  const all = [...ended.toReversed().map(clusterId => ({ clusterId })), ...ancestors.filter(({ clusterId }) => !ended.includes(clusterId))]
+  return { kind, from, at, predecessors: all.slice(0, MAX_PREDECESSORS) }
+}
+
+export function isGroupOrigin (value: unknown): value is GroupOrigin {
+  const { kind, from, at, predecessors } = Object(value) as Record<string, unknown>
+  return (kind === 'restore' || kind === 'recovery' || kind === 'copy') && isClusterId(from) && Number.isFinite(at) &&
+    Array.isArray(predecessors) && predecessors.length <= MAX_PREDECESSORS && predecessors.every(isPredecessor)
+}
+
+export const isClusterId = (value: unknown): value is string => typeof value === 'string' && /^[0-9a-f]{1,128}$/.test(value)
+
+function isPredecessor (value: unknown): boolean {
+  const { clusterId, index = 0 } = Object(value) as Record<string, unknown>
+  return isClusterId(clusterId) && Number.isSafeInteger(index) && (index as number) >= 0
+}
