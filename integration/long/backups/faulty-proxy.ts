@@ -4,10 +4,11 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 
 /**
- * The fate of a request. `hang` reads nothing of it. `reset` breaks the connection. `busy` responds with 503. The others pass it on, and
- * spoil the response after its first piece: `cut` breaks the connection, `stall` sends no more, and `flip` changes a bit.
+ * The fate of a request. `hang` reads nothing of it. `reset` breaks the connection. `busy` responds with 503. `lose` passes it on, and
+ * drops the response. The others spoil the response after its first piece: `cut` breaks the connection, `stall` sends no more, and `flip`
+ * changes a bit.
  */
-export type Fault = 'hang' | 'reset' | 'busy' | 'cut' | 'stall' | 'flip'
+export type Fault = 'hang' | 'reset' | 'busy' | 'lose' | 'cut' | 'stall' | 'flip'
 
 /** An HTTP proxy on the loopback interface, in front of a server there. */
 export class FaultyProxy implements AsyncDisposable {
@@ -42,6 +43,7 @@ export class FaultyProxy implements AsyncDisposable {
       response.writeHead(answer.statusCode ?? 500, answer.headers)
       answer.on('error', () => response.destroy())
       if (fault === undefined) answer.pipe(response)
+      else if (fault === 'lose') answer.resume().on('end', () => response.destroy())
       else {
         answer.once('data', (piece: Buffer) => {
           if (fault === 'flip') piece[piece.length - 1] ^= 1

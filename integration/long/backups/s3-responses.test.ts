@@ -1,69 +1,11 @@
-import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { createServer } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
-import { buffer } from 'node:stream/consumers'
-import { describe, expect, it, onTestFinished } from 'vitest'
-import { openBackupStore } from '../../../src/backup/store/index.js'
-import { element } from '../../../src/backup/store/s3-xml.js'
+import { describe, expect, it } from 'vitest'
 import { A, sampleBackup } from '../../../test/backup/store/sample-backups.js'
-import type { IncomingMessage, Server, ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
-import type { BackupStore } from '../../../src/backup/store/index.js'
+import { Bucket, objectsOf, refuse, TWO_PARTS } from './bucket.js'
+import type { ServerResponse } from 'node:http'
 
 const NS = '/raft/app'
-/** Chunks of a backup that needs two parts. */
-const TWO_PARTS = 40
-const env = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' }
-
-const refuse = (response: ServerResponse, status: number, code: string): true => {
-  response.writeHead(status).end(`<Error>${element('Code', code)}</Error>`)
-  return true
-}
-
-/** A bucket in memory, for the responses that AWS and other servers give and SeaweedFS does not. */
-class Bucket {
-  readonly objects = new Map<string, { data: Buffer, at: number }>()
-  /** Sees each request first, as "METHOD url". Returns true if it has responded. */
-  intercept = (_request: string, _response: ServerResponse): boolean => false
-  #parts: Buffer[] | undefined
-
-  async open (server: Server = createServer(), scheme = 'http'): Promise<BackupStore> {
-    server.on('request', (request, response) => { void this.#serve(request, response) })
-    await once(server.listen(0, '127.0.0.1'), 'listening')
-    onTestFinished(() => { server.close().closeAllConnections() })
-    return openBackupStore(`s3://bucket?endpoint=${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`, { env })
-  }
-
-  async #serve (request: IncomingMessage, response: ServerResponse): Promise<unknown> {
-    const { method, url = '' } = request
-    const data = await buffer(request)
-    if (this.intercept(`${method} ${url}`, response)) return
-    const { pathname, searchParams: query } = new URL(url, 'http://127.0.0.1')
-    const key = decodeURIComponent(pathname.slice('/bucket/'.length))
-    if (key === '') return response.end(this.#listing())
-    if (query.has('uploads')) {
-      this.#parts = []
-      return response.end(element('UploadId', 'upload'))
-    }
-    if (query.has('uploadId')) {
-      if (this.#parts === undefined) return refuse(response, 404, 'NoSuchUpload')
-      if (method === 'POST') this.objects.set(key, { data: Buffer.concat(this.#parts), at: Date.now() })
-      if (method === 'PUT') this.#parts.push(data)
-      else this.#parts = undefined
-    } else if (method === 'PUT') this.objects.set(key, { data, at: Date.now() })
-    else if (method === 'DELETE') this.objects.delete(key)
-    else return this.objects.has(key) ? response.end(this.objects.get(key)?.data) : refuse(response, 404, 'NoSuchKey')
-    return response.end()
-  }
-
-  #listing (): string {
-    const entries = [...this.objects].map(([key, { data, at }]) => {
-      return element('Key', key) + element('Size', String(data.length)) + element('LastModified', new Date(at).toISOString())
-    })
-    return `<ListBucketResult>${entries.map(entry => `<Contents>${entry}</Contents>`).join('')}</ListBucketResult>`
-  }
-}
 
 const isCompletion = (request: string): boolean => /^POST .*uploadId/.test(request)
 
@@ -76,10 +18,10 @@ describe('a backup store in a bucket', () => {
     expect(await store.list()).toMatchObject([first])
 
     bucket.intercept = () => false
-    for (const object of bucket.objects.values()) object.at -= 2 * 86_400_000
+    bucket.age()
     const second = await store.add(sampleBackup({ index: 2 }))
     await store.prune(NS, A, 5)
-    expect([...bucket.objects.keys()]).toEqual([first.path, second.path])
+    expect([...bucket.objects.keys()].sort()).toEqual([first.path, second.path].flatMap(objectsOf))
   })
 
   it('keeps an upload whose completion has lost its response', async () => {

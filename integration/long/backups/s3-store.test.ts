@@ -12,6 +12,7 @@ import { KeyRing } from '../../../src/crypto/index.js'
 import { BackupError, BackupStoreError } from '../../../src/errors.js'
 import { A, B, sampleBackup } from '../../../test/backup/store/sample-backups.js'
 import { missingSeaweed, Seaweed } from '../../support/seaweed.js'
+import { objectsOf } from './bucket.js'
 import { FaultyProxy } from './faulty-proxy.js'
 import type { BackupStore } from '../../../src/backup/store/index.js'
 
@@ -76,7 +77,26 @@ describe.skipIf(missing !== undefined)(`a backup store in S3${missing === undefi
     expect(seen(/partNumber/)).toBe(26)
     expect(mostAhead).toBeLessThan(9 * MIB)
     expect(await store.list()).toMatchObject([backup])
-    expect([await objects(), await uploads()]).toEqual([[`${prefix}/${backup.path}`], []])
+    const path = `${prefix}/${backup.path}`
+    expect([await objects(), await uploads()]).toEqual([[...objectsOf(path), `${path}.progress-1`].sort(), []])
+  })
+
+  it.each([1, THREE_PARTS])('keeps a backup of %i chunks if each object loses its first response', async chunks => {
+    proxy.faultOf = request => {
+      return /^PUT [^?]*$|^POST .*uploadId/.test(request) && proxy.requests.indexOf(request) === proxy.requests.length - 1 ? 'lose' : undefined
+    }
+    const backup = await store.add(sampleBackup({ chunks }))
+    expect([await store.list(), await uploads(), seen(/^PUT .*checked$/)]).toMatchObject([[backup], [], 2])
+  })
+
+  it('keeps the first of two small files that are written under one name at once', async () => {
+    const target = new S3Target(parseBucketUrl(server.url(prefix), {}), server.env)
+    const overtaken = async function * (): AsyncGenerator<Uint8Array> {
+      await target.write('a/deleted', [Buffer.from('first')], {})
+      yield Buffer.from('second')
+    }
+    await target.write('a/deleted', overtaken(), {})
+    expect(await server.client(prefix).call({ method: 'GET', path: 'a/deleted' })).toMatchObject({ text: 'first' })
   })
 
   it('lists more backups than one page holds', async () => {
@@ -153,13 +173,13 @@ describe.skipIf(missing !== undefined)(`a backup store in S3${missing === undefi
   })
 
   it('removes a backup that reads back wrong', async () => {
-    proxy.faultOf = request => request.startsWith('GET') ? 'flip' : undefined
+    proxy.faultOf = request => /^GET .*backup$/.test(request) ? 'flip' : undefined
     await expect(store.add(sampleBackup())).rejects.toThrow(BackupError)
     expect(await objects()).toEqual([])
   })
 
   it('hides what a dying server was left with, and removes it after a day', async () => {
-    for (const [lastWords, chunks] of [[/partNumber=2/, THREE_PARTS], [/^GET/, 1]] as const) {
+    for (const [lastWords, chunks] of [[/partNumber=2/, THREE_PARTS], [/^GET .*backup$/, 1]] as const) {
       proxy.requests.length = 0
       proxy.faultOf = () => seen(lastWords) > 0 ? 'reset' : undefined
       await expect(store.add(sampleBackup({ clusterId: B, chunks }))).rejects.toThrow(BackupStoreError)
@@ -168,7 +188,7 @@ describe.skipIf(missing !== undefined)(`a backup store in S3${missing === undefi
     expect(await store.list()).toEqual([])
     const good = await store.add(sampleBackup())
     await store.prune(NS, A, 1)
-    expect([(await objects()).length, (await uploads()).length]).toEqual([4, 1])
+    expect([(await objects()).length, (await uploads()).length]).toEqual([7, 1])
 
     // The server's clock cannot be set, so the listing is read as if the leftovers were two days older.
     const parse = Date.parse
@@ -177,7 +197,7 @@ describe.skipIf(missing !== undefined)(`a backup store in S3${missing === undefi
     const spy = vi.spyOn(Date, 'parse').mockImplementation(text => parse(text) - (ages.shift() ?? 0))
     onTestFinished(() => { spy.mockRestore() })
     await new S3Target(parseBucketUrl(server.url(prefix), {}), server.env).removeLeftovers('raft/app/@', {})
-    expect([await objects(), await uploads()]).toEqual([[`${prefix}/${good.path}`], []])
+    expect([await objects(), await uploads()]).toEqual([objectsOf(`${prefix}/${good.path}`), []])
   })
 
   it('does not take a backup for damaged because the server dies while it is read', async () => {

@@ -16,6 +16,7 @@ export interface S3Request extends TargetOptions {
   /** Path of an object, without the prefix. Absent: the bucket. */
   readonly path?: string
   readonly query?: Readonly<Record<string, string>>
+  readonly headers?: Readonly<Record<string, string>>
   readonly body?: readonly Uint8Array[]
 }
 
@@ -23,6 +24,8 @@ export interface S3Request extends TargetOptions {
 export class S3Failure extends BackupStoreError {
   /** Set if the server asks for fewer requests: the pause that it names, in ms, or 0. */
   throttledMs: number | undefined
+  /** Set if the server has responded with an error. */
+  status: number | undefined
 
   constructor (message: string, readonly code: string | undefined, readonly isTransient: boolean) { super(message) }
 }
@@ -36,7 +39,7 @@ const BACKOFF = { minMs: 250, maxMs: 2_000 }
 /** Most bytes of a response that is no file. A page of a listing has far fewer. */
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024
 const ACTIONS = { GET: 'read', PUT: 'write', POST: 'write', DELETE: 'delete' }
-const TRANSIENT_CODES = ['InternalError', 'OperationAborted', 'RequestTimeout', 'ServiceUnavailable']
+const TRANSIENT_CODES = ['ConditionalRequestConflict', 'InternalError', 'OperationAborted', 'RequestTimeout', 'ServiceUnavailable']
 /** The codes with which providers ask for fewer requests, whatever the status. */
 const THROTTLING_CODE = /^(SlowDown|TooManyRequests|Throttl|RequestLimitExceeded|RequestThrottled|RequestRateLimitExceeded)/
 /** Longest pause that a server can ask for, in ms. A scheduled backup gives up after a minute without a response. */
@@ -81,7 +84,7 @@ export class S3Client {
     for (let failures = 0; ; failures++) {
       try {
         const credentials = await loadCredentials(this.#env, this.#address.profile)
-        using response = await this.#send(request, credentials, offset === 0 ? {} : { range: `bytes=${offset}-` })
+        using response = await this.#send({ ...request, headers: offset === 0 ? {} : { range: `bytes=${offset}-` } }, credentials)
         if (response.status >= 300) throw this.#refusal(request, response, await readText(response), credentials)
         if (offset > 0 && response.status !== 206) throw this.failure(request, 'cannot continue a broken download. Try again')
         for await (const piece of response.body) {
@@ -104,14 +107,14 @@ export class S3Client {
     return failure
   }
 
-  async #send (request: S3Request, { keys }: Credentials, more: Record<string, string> = {}): Promise<HttpResponse> {
+  async #send (request: S3Request, { keys }: Credentials): Promise<HttpResponse> {
     const { AwsV4Signer } = await import('aws4fetch')
     const { method, path, query = {}, body = [], signal, onActivity } = request
     const { region, prefix, timeoutMs } = this.#address
     const key = path === undefined ? '' : (prefix + path).split('/').map(encode).join('/')
     const search = Object.entries(query).map(([name, value]) => `${name}=${encode(value)}`).join('&')
     const url = `${this.#address.url}/${key}${search === '' ? '' : `?${search}`}`
-    const headers: Record<string, string> = { ...more, 'x-amz-content-sha256': digest('sha256', body).toString('hex') }
+    const headers: Record<string, string> = { ...request.headers, 'x-amz-content-sha256': digest('sha256', body).toString('hex') }
     if (method === 'PUT' || method === 'POST') headers['content-length'] = String(body.reduce((sum, piece) => sum + piece.length, 0))
     // A bucket with Object Lock requires it.
     if (method === 'PUT' && getFips() === 0) headers['content-md5'] = digest('md5', body).toString('base64')
@@ -144,7 +147,7 @@ export class S3Client {
     const askedMs = retryAfterMs(headers['retry-after'])
     const isThrottled = status === 429 || THROTTLING_CODE.test(code ?? '') || (status === 503 && askedMs !== undefined)
     const region = /^[a-z0-9-]{1,32}$/.exec(String(headers['x-amz-bucket-region'] ?? textOf(text, 'Region') ?? ''))?.[0]
-    const isTransient = status >= 500 || isThrottled || TRANSIENT_CODES.includes(code ?? '')
+    const isTransient = (status >= 500 && status !== 501) || isThrottled || TRANSIENT_CODES.includes(code ?? '')
     const advice = (): string => {
       if (region !== undefined && region !== this.#address.region) return `The bucket is in another region: set ?region=${region}`
       if (code === 'NoSuchBucket') return 'Create the bucket, or correct its name'
@@ -152,11 +155,15 @@ export class S3Client {
       if (code === 'RequestTimeTooSkewed') return 'Correct the clock of this machine'
       if (/Token/.test(code ?? '')) return `Renew the session token in ${source}`
       if (code === 'InvalidAccessKeyId' || code === 'SignatureDoesNotMatch') return `Check the credentials in ${source}`
+      if (request.method === 'DELETE' && (status === 403 || status === 409)) {
+        return `Check that the credentials in ${source} may delete. If the bucket locks objects, keep backups for longer than the lock`
+      }
       if (status === 401 || status === 403) return `Check the credentials in ${source}, and their rights to list, read, write and delete`
       if (isThrottled) return 'It takes fewer requests: back up less often, or raise the limits of the bucket'
       return isTransient ? 'Check the server and its free space, and try again' : 'Check the endpoint, the region and the bucket'
     }
     const failure = this.failure(request, `responds with ${status}${code === undefined ? '' : ` ${code}`}. ${advice()}`, code, isTransient)
+    failure.status = status
     if (isThrottled) failure.throttledMs = Math.min(MAX_THROTTLED_MS, askedMs ?? 0)
     return failure
   }

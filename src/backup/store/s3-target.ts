@@ -1,18 +1,18 @@
 import { copyOf, utf8Bytes } from '../../base/bytes.js'
-import { hasCode, S3Client } from './s3-client.js'
+import { BackupError } from '../../errors.js'
+import { hasCode, S3Client, S3Failure } from './s3-client.js'
+import { countedFiles, isBackup, markerOf, parentOf, uploadMarkerOf, writesOf } from './s3-markers.js'
 import { element, elementsOf, textOf } from './s3-xml.js'
 import { missingFile, unchangedForLong } from './target.js'
 import type { BucketAddress, Variables } from './s3-address.js'
-import type { S3Failure, S3Request } from './s3-client.js'
+import type { S3Request } from './s3-client.js'
+import type { MarkerKind } from './s3-markers.js'
 import type { Target, TargetFile, TargetOptions, WriteOptions } from './target.js'
 
-const PENDING = '.pending'
-/** Content of the marker of a file that has passed its check. A listing knows it by its size, because no upload has so short an id. */
-const CHECKED = '+'
 const PART_BYTES = 8 * 1024 * 1024
 /** S3 allows 10,000 parts. The rest is a margin, because a file's size is only estimated. */
 const PLANNED_PARTS = 9_000
-/** A running write renews its marker this often, so that it never looks abandoned. */
+/** A running write adds a marker this often, so that it never looks abandoned. */
 const RENEW_MS = 60 * 60 * 1_000
 /** Time for cleaning up after a failed write. It is short, because the server may be dead and a node may wait to stop. */
 const CLEANUP_MS = 5_000
@@ -21,20 +21,18 @@ const CLEANUP_MS = 5_000
 interface Upload {
   readonly path: string
   readonly options: TargetOptions
+  readonly markers: MarkerKind[]
   id?: string
-  /** A request that makes the object appear has no response yet. */
-  mayAppear?: boolean
+  /** The request that makes the object appear was sent. The server may carry it out even without a response. */
+  mayExist?: boolean
 }
 
-/**
- * Objects in a bucket. S3 cannot rename an object. So an empty object `<path>.pending` exists while a file is written and checked, and
- * hides it from listings. For an upload in parts it has the upload's id, with which anybody can abort the upload of a dead writer.
- *
- * The marker is overwritten before it is deleted, because a replica of a bucket gets no deletions by default.
- */
+/** Objects in a bucket. It overwrites none, and a write needs no deletion. Markers hide a file until it is checked. */
 export class S3Target implements Target {
   readonly #client: S3Client
   readonly #prefix: string
+  /** Whether the last object was created with `If-None-Match`. The policy of a bucket may require that, while some servers refuse it. */
+  #isConditional = true
 
   constructor (address: BucketAddress, env: Variables) {
     this.#client = new S3Client(address, env)
@@ -44,9 +42,7 @@ export class S3Target implements Target {
   locate (path: string): string { return this.#client.locate(path) }
 
   async list (prefix: string, options: TargetOptions): Promise<TargetFile[]> {
-    const files = await this.#listAll(prefix, options)
-    const hiding = new Set(files.flatMap(({ path, bytes }) => path.endsWith(PENDING) && bytes !== CHECKED.length ? path : []))
-    return files.filter(({ path }) => !path.endsWith(PENDING) && !hiding.has(path + PENDING))
+    return countedFiles(writesOf(await this.#listAll(prefix, options)), prefix)
   }
 
   async * read (path: string, options: TargetOptions): AsyncGenerator<Uint8Array> {
@@ -59,53 +55,60 @@ export class S3Target implements Target {
 
   async write (path: string, pieces: AsyncIterable<Uint8Array> | Iterable<Uint8Array>, how: WriteOptions): Promise<void> {
     const { check, expectedBytes = 0, ...options } = how
-    const upload: Upload = { path, options }
+    const upload: Upload = { path, options, markers: [] }
     const partBytes = Math.max(PART_BYTES, Math.ceil(expectedBytes / PLANNED_PARTS))
     if (check === undefined) {
-      await this.#upload(upload, partsOf(pieces, Infinity))
+      // Some servers ignore the condition of a write.
+      if (!await this.#exists(path, options)) await this.#upload(upload, partsOf(pieces, Infinity))
       return
     }
-    await this.#mark(upload)
+    const others = await this.list(parentOf(path), options).catch(ignoringRefusal) ?? []
+    await this.#mark(upload, 'started', others.some(isBackup) ? '+' : '')
     try {
       await this.#upload(upload, this.#renewing(upload, partsOf(pieces, partBytes)))
       await check(this.#renewing(upload, this.read(path, options)))
     } catch (error) {
-      await this.#discard({ ...upload, options: { signal: AbortSignal.timeout(CLEANUP_MS) } }).catch(() => {
-        // The first error says more. The marker stays, so `removeLeftovers` tries again.
+      await this.#cleanUp({ ...upload, options: { signal: AbortSignal.timeout(CLEANUP_MS) } }, error).catch(() => {
+        // The first error says more. The markers stay, so `removeLeftovers` tries again.
       })
       throw error
     }
-    await this.#mark(upload, CHECKED)
-    await this.remove(path + PENDING, options).catch(() => {
-      // The file counts already. `removeLeftovers` tries again, and reports a failure.
-    })
+    await this.#mark(upload, 'checked')
   }
 
   async remove (path: string, options: TargetOptions): Promise<void> {
-    await this.#client.call({ method: 'DELETE', path, ...options }).catch(ignoring('NoSuchKey'))
+    const written = writesOf(await this.#listAll(path, options)).find(found => found.path === path)
+    await this.#discard(path, written?.markers.keys() ?? [], options)
   }
 
   async removeLeftovers (prefix: string, options: TargetOptions): Promise<void> {
-    for (const { path } of unchangedForLong(await this.#listAll(prefix, options))) {
-      if (!path.endsWith(`.backup${PENDING}`)) continue
-      const marker = await this.#client.call({ method: 'GET', path, ...options }).catch(ignoring('NoSuchKey'))
-      if (marker === undefined) continue
-      if (marker.text === CHECKED) await this.remove(path, options)
-      else await this.#discard({ path: path.slice(0, -PENDING.length), options, ...marker.text === '' ? {} : { id: marker.text } })
+    const objects = await this.#listAll(prefix, options)
+    const old = new Set(unchangedForLong(objects))
+    const writes = writesOf(objects).filter(isBackup)
+    const counted = new Set(countedFiles(writes, prefix).map(({ path }) => path))
+    for (const written of writes) {
+      const { path, file, markers } = written
+      if (counted.has(path) || ![file ?? [], ...markers.values()].flat().every(object => old.has(object))) continue
+      const marker = file === undefined && !markers.has('checked') ? uploadMarkerOf(written) : undefined
+      if (marker !== undefined) {
+        const id = await this.#client.call({ method: 'GET', path: marker.path, ...options }).catch(ignoring('NoSuchKey'))
+        if (id !== undefined) await this.#abort(path, id.text, options)
+      }
+      // A locked leftover goes when its lock ends. If the right to delete is missing, the pruning of backups reports that.
+      await this.#discard(path, markers.keys(), options).catch(ignoringRefusal)
     }
   }
 
   async #upload (upload: Upload, parts: AsyncIterable<Part>): Promise<void> {
     const { path, options } = upload
-    const finish = async (request: S3Request): Promise<void> => {
-      upload.mayAppear = true
-      await this.#client.call(request)
-      upload.mayAppear = false
+    const finish = async (request: Creation): Promise<void> => {
+      upload.mayExist = true
+      await this.#create(path, request, options)
     }
     const tags: string[] = []
     for await (const { body, isLast } of parts) {
       if (isLast && upload.id === undefined) {
-        await finish({ method: 'PUT', path, body, ...options })
+        await finish({ method: 'PUT', body })
         return
       }
       const uploadId = upload.id ?? await this.#begin(upload)
@@ -114,8 +117,7 @@ export class S3Target implements Target {
       tags.push(`<Part>${element('PartNumber', partNumber)}${element('ETag', headers.etag ?? '')}</Part>`)
       if (!isLast) continue
       const list = utf8Bytes(`<CompleteMultipartUpload>${tags.join('')}</CompleteMultipartUpload>`)
-      // If the response to a completion is lost, the repeated request may find no upload. The check then shows whether the object exists.
-      await finish({ method: 'POST', path, query: { uploadId }, body: [list], ...options }).catch(ignoring('NoSuchUpload'))
+      await finish({ method: 'POST', query: { uploadId }, body: [list] })
       delete upload.id
     }
   }
@@ -125,32 +127,75 @@ export class S3Target implements Target {
     const id = textOf((await this.#client.call(request)).text, 'UploadId')
     if (id === undefined) throw this.#notS3(request)
     upload.id = id
-    await this.#mark(upload)
+    await this.#markProgress(upload)
     return id
   }
 
-  async #mark ({ path, id = '', options }: Upload, text = id): Promise<void> {
-    await this.#client.call({ method: 'PUT', path: path + PENDING, body: [utf8Bytes(text)], ...options })
+  /** Creates an object, unless another node has done so, or an attempt whose response was lost. */
+  async #create (path: string, request: Creation, options: TargetOptions): Promise<void> {
+    const refusals: S3Failure[] = []
+    for (const isConditional of [this.#isConditional, !this.#isConditional]) {
+      try {
+        await this.#client.call({ ...request, path, headers: isConditional ? { 'if-none-match': '*' } : {}, ...options })
+        this.#isConditional = isConditional
+        return
+      } catch (error) {
+        if (!(error instanceof S3Failure) || error.status === undefined) throw error
+        // Each provider refuses an overwrite in its own way, and some as they refuse a missing right. Only a listing can tell.
+        if (await this.#exists(path, options)) return
+        if (error.isTransient) throw error
+        refusals.push(error)
+      }
+    }
+    throw refusals.find(({ status }) => status !== 501) ?? refusals[0]
   }
+
+  /** False also if the listing is refused, because a write needs no right to list. */
+  async #exists (path: string, options: TargetOptions): Promise<boolean> {
+    return (await this.#listAll(path, options).catch(ignoringRefusal) ?? []).some(file => file.path === path)
+  }
+
+  async #mark ({ path, markers, options }: Upload, kind: MarkerKind, text = ''): Promise<void> {
+    markers.push(kind)
+    await this.#create(markerOf(path, kind), { method: 'PUT', body: [utf8Bytes(text)] }, options)
+  }
+
+  async #markProgress (upload: Upload): Promise<void> { await this.#mark(upload, `progress-${upload.markers.length}`, upload.id) }
 
   async * #renewing<T> (upload: Upload, items: AsyncIterable<T>): AsyncGenerator<T> {
     let markedAt = performance.now()
     for await (const item of items) {
       if (performance.now() - markedAt > RENEW_MS) {
-        await this.#mark(upload)
+        await this.#markProgress(upload)
         markedAt = performance.now()
       }
       yield item
     }
   }
 
-  async #discard ({ path, id, mayAppear = false, options }: Upload): Promise<void> {
-    if (id !== undefined) {
-      await this.#client.call({ method: 'DELETE', path, query: { uploadId: id }, ...options }).catch(ignoring('NoSuchUpload'))
+  async #cleanUp (upload: Upload, cause: unknown): Promise<void> {
+    const { path, id, markers, mayExist = false, options } = upload
+    if (id !== undefined) await this.#abort(path, id, options)
+    const isDamaged = mayExist && cause instanceof BackupError
+    // The file may be good, and a node of 264c26f may be pruning the others for it. But a missing right would leave a file at each try.
+    if (mayExist && !isDamaged && !hasCode(cause, 'AccessDenied')) return
+    try {
+      // A locked bucket and a replica keep the file.
+      if (isDamaged) await this.#mark(upload, 'pending')
+    } finally {
+      await this.#discard(path, markers, options)
     }
-    await this.remove(path, options)
-    // The server may still carry out a request without a response. Its object was not checked, and must stay hidden.
-    if (!mayAppear) await this.remove(path + PENDING, options)
+  }
+
+  async #abort (path: string, uploadId: string, options: TargetOptions): Promise<void> {
+    await this.#client.call({ method: 'DELETE', path, query: { uploadId }, ...options }).catch(ignoring('NoSuchUpload'))
+  }
+
+  /** The file goes first, because it would count without its markers. */
+  async #discard (file: string, markers: Iterable<MarkerKind>, options: TargetOptions): Promise<void> {
+    for (const path of [file, ...[...markers].map(kind => markerOf(file, kind))]) {
+      await this.#client.call({ method: 'DELETE', path, ...options }).catch(ignoring('NoSuchKey'))
+    }
   }
 
   async #listAll (prefix: string, options: TargetOptions): Promise<TargetFile[]> {
@@ -179,6 +224,13 @@ export class S3Target implements Target {
 }
 
 const ignoring = (code: string) => (error: unknown): undefined => { if (!hasCode(error, code)) throw error }
+
+function ignoringRefusal (error: unknown): undefined {
+  if (!(error instanceof S3Failure) || error.status === undefined || error.isTransient) throw error
+}
+
+/** A request that makes an object appear. */
+type Creation = Pick<S3Request, 'method' | 'query' | 'body'>
 
 interface Part { readonly body: readonly Uint8Array[], readonly isLast: boolean }
 

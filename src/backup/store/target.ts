@@ -18,7 +18,7 @@ export interface TargetOptions extends AbortOptions {
 export interface WriteOptions extends TargetOptions {
   /** The size that the file will roughly have. */
   readonly expectedBytes?: number
-  /** Reads the written file. If it throws, the file is removed and was never listed. */
+  /** Reads the written file. If it throws, the file is not listed, and is removed at once or as a leftover. */
   readonly check?: (written: AsyncIterable<Uint8Array>) => Promise<void>
 }
 
@@ -30,7 +30,7 @@ export interface Target {
   list: (prefix: string, options: TargetOptions) => Promise<TargetFile[]>
   /** @throws BackupError if the file does not exist */
   read: (path: string, options: TargetOptions) => AsyncIterable<Uint8Array>
-  /** Writes a file, which is listed only when it is complete, durable and checked. */
+  /** Writes a file, which is listed only when it is complete, durable and checked. A bucket keeps a file that it has already. */
   write: (path: string, pieces: AsyncIterable<Uint8Array> | Iterable<Uint8Array>, options: WriteOptions) => Promise<void>
   /** Removes a file. A missing one is no error. */
   remove: (path: string, options: TargetOptions) => Promise<void>
