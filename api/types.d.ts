@@ -1125,7 +1125,7 @@ declare module 'raftmesh' {
   }
   export interface ListedBackup extends StoredBackup {
     readonly standing: BackupStanding;
-    readonly history?: string;
+    readonly history?: string | undefined;
   }
   class Listening implements AsyncIterableIterator<LogMessage> {
     get missed(): number;

@@ -120,6 +120,17 @@ describe('the restore of a name with one backup', () => {
     expect(markersIn(written)).toEqual(how === 'damaged' ? [A] : [A, B])
   })
 
+  it('waits for the nodes of a new pool', async () => {
+    const [directory, clock] = [directoryWith(undefined), new ManualClock()]
+    vi.spyOn(directory, 'nodes').mockResolvedValueOnce({ settings: { replicas: 1 }, records: new Map(), presence: new Map() })
+    const restoring = restorerOf(directory, clock).restoreAll({ from })
+    await vi.waitFor(async () => {
+      await clock.advance(100)
+      expect(directory.nodes).toHaveBeenCalledTimes(2)
+    })
+    expect(await restoring).toMatchObject([{ outcome: 'restored' }])
+  })
+
   it('leaves no marker if it is cancelled', async () => {
     await truncate(path, 10)
     const written: TxnOperation[] = []

@@ -10,7 +10,7 @@ import type { TargetFile } from './target.js'
 export interface ListedBackup extends StoredBackup {
   readonly standing: BackupStanding
   /** For a rival: a few words that tell its group from the others, if the place knows any. */
-  readonly history?: string
+  readonly history?: string | undefined
 }
 
 /** The backups of one namespace. */

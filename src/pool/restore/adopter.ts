@@ -32,6 +32,8 @@ export interface AdopterOptions {
   readonly missingStayOff: boolean
   readonly maxLeaseWaitMs: number | undefined
   readonly signal: AbortSignal | undefined
+  /** Whether the call waits until enough nodes for a group are up. */
+  readonly needsNodes?: boolean
 }
 
 /** An adoption that the directory has recorded. */
@@ -62,6 +64,9 @@ export class Adopter {
       })
       const nodes = await directory.nodes({ signal })
       if (nodes.settings === undefined) throw new UnavailableError(`The pool ${directory.pool} has no nodes yet: start them`)
+      // A restore is often the first call of a new pool, whose nodes are still announcing themselves.
+      const needed = majority(nodes.settings.replicas)
+      if (options.needsNodes === true && nodes.presence.size < needed) throw tooFewNodes(directory.pool, needed, nodes.presence.size)
       return new Adopter(init, options, nodes)
     })
   }
@@ -225,10 +230,7 @@ export class Adopter {
     const staying = all.filter(node => before?.nodes.includes(node.peer) === true && takesCopies(node)).slice(0, replicas)
     const added = place({ nodes: all.filter(node => !staying.includes(node)), replicas: replicas - staying.length, random })
     const nodes = [...staying.map(({ peer }) => peer), ...added]
-    if (nodes.length < majority(replicas)) {
-      throw new UnavailableError(`A namespace of ${directory.pool} needs ${majority(replicas)} nodes that take copies, ` +
-        `and the pool has ${nodes.length}: start more nodes`)
-    }
+    if (nodes.length < majority(replicas)) throw tooFewNodes(directory.pool, majority(replicas), nodes.length)
     for (const node of all) if (added.includes(node.peer)) node.copies++
     return nodes
   }
@@ -256,6 +258,10 @@ export class Adopter {
 function reserved (before: Placement | undefined, groups: readonly string[]): Placement {
   const reservedFor = [...new Set([...before?.reservedFor ?? [], ...groups])]
   return { state: 'restoring', nodes: [], arriving: [], leaving: before?.leaving ?? [], reservedFor }
+}
+
+function tooFewNodes (pool: string, needed: number, count: number): UnavailableError {
+  return new UnavailableError(`A namespace of ${pool} needs ${needed} nodes that take copies, and the pool has ${count}: start more nodes`)
 }
 
 function noCopyError (namespace: string): NotFoundError {

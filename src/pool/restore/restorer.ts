@@ -122,6 +122,7 @@ export class PoolRestorer {
     const adopter = await Adopter.create(this.init, {
       missingStayOff: checkBoolean(missingStayOff, false, 'missingStayOff'),
       maxLeaseWaitMs: maxLeaseWait === undefined ? undefined : checkDuration(maxLeaseWait, 0, 'maxLeaseWait', { min: 0, max: DAY_MS }),
+      needsNodes: true,
       signal
     })
     adopter.checkVersions()
