@@ -42,11 +42,14 @@ export class FollowedWork implements Work {
       const results = await Promise.all(items.map(async ({ id }) => await queue.result(id, { signal: AbortSignal.timeout(90_000) })))
       expect(results).toEqual(items.map(({ value }) => `${consumer} ${value}`))
     })))
+    // Members of two versions would differ if one of them raised the floor of sequences too early.
+    for (const client of this.clients.values()) await untilKnown(async () => await pushAndDelete(client))
     expect(this.faults).toEqual([])
   }
 
   async finish (): Promise<void> {
     for (const check of this.finalChecks) await check()
+    for (const client of this.clients.values()) expect(await pushAndDelete(client)).toBeLessThan(await pushAndDelete(client))
     expect(this.faults).toEqual([])
   }
 
@@ -80,6 +83,14 @@ export class FollowedWork implements Work {
   private track (task: Promise<unknown>): void {
     this.running.push(task.catch((error: unknown) => { if (!this.stop.signal.aborted) this.faults.push(error) }))
   }
+}
+
+/** Returns the sequence of an item whose queue it has deleted. */
+async function pushAndDelete (client: Client): Promise<number> {
+  const queue = client.queue('deleted')
+  const { sequence } = await queue.push('job', { id: 'only' })
+  await queue.delete()
+  return sequence
 }
 
 /** Repeats a push that the death of a member has interrupted. The ids of its items make that safe. */

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { RemoteNode } from '../../../src/cli/remote-node.js'
+import { serveHttp } from '../../../src/gateway/index.js'
 import { createNode, ForeignClusterError, restoreGroup } from '../../../src/index.js'
 import { recoverGroup } from '../../../src/offline/recover.js'
 import type { Parsed } from '../../../src/cli/command.js'
@@ -60,6 +61,42 @@ it('restores the order of each key and the pending ids of a queue', async () => 
     const items = await queue.pop({ limit: 10, wait: 60_000 })
     expect(items.map(item => [Buffer.from(item.value).toString(), item.key])).toEqual([[value, 'k']])
     await items[0].ack()
+  }
+}, 120_000)
+
+it.each(['restore', 'recovery'])('gives the sequence of a job that a %s has lost to no other job', async kind => {
+  const { members, cluster } = await startGroup('old', 2)
+  await cluster.queue('jobs').configure({ keep: { count: 10 } })
+  const kept = await cluster.queue('jobs').push('kept')
+  await save(cluster, 'backup')
+  await stop(...members)
+  const lost: number[] = []
+  // Both successors have the same data, so the second one lacks the job of the first.
+  for (const name of ['a', 'b']) {
+    if (kind === 'restore') await restore('backup', name)
+    else {
+      await cp(join(directory, 'old0'), join(directory, name), { recursive: true })
+      await recoverGroup({ dataDir: join(directory, name), namespace: NS, confirm: async () => true })
+    }
+    const first = await start(name)
+    await (await first.join(NS, alone)).set('the floor', 'outlasts a restart')
+    await stop(first)
+    const node = await start(name)
+    const queue = (await node.join(NS, alone)).queue('jobs')
+    const { sequence } = await queue.push(name)
+    for (const item of await queue.pop({ limit: 2 })) await item.ack({ result: item.value })
+    expect(Buffer.from(await queue.result(kept.sequence) ?? []).toString()).toBe('kept')
+    for (const skipped of [kept.sequence + 1, ...lost]) await expect(queue.result(skipped)).rejects.toMatchObject({ reason: 'gone' })
+    lost.push(sequence)
+    {
+      const secret = 'the secret of the gateway in this test'
+      await using server = await serveHttp(node, { secret })
+      const response = await fetch(new URL(`/v1/queues/jobs/item?sequence=${sequence}`, server.url), { headers: { authorization: `Bearer ${secret}` } })
+      expect(await response.json()).toMatchObject({ sequence, result: name })
+    }
+    await queue.delete()
+    expect(await queue.push('next')).toMatchObject({ sequence: sequence + 1 })
+    await stop(node)
   }
 }, 120_000)
 

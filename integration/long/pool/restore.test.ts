@@ -36,6 +36,7 @@ it('sets one tenant back, and touches it only for a good backup and an administr
   await anna.set('plan', 'free')
   for (const key of ['x', 'y', 'z']) await anna.set(key, randomBytes(700_000))
   const from = await backupFile(anna, 'anna')
+  const lost = await anna.queue('jobs').push('lost')
   await anna.set('plan', 'pro')
   const [elsewhere, { revision }] = [await other.open('anna'), await anna.read('plan')]
 
@@ -70,6 +71,7 @@ it('sets one tenant back, and touches it only for a good backup and an administr
   expect(restored.clusterId).toBe(adopted.clusterId)
   expect(await text(restored, 'plan')).toBe('free')
   expect((await restored.read('plan')).revision).toBeGreaterThan(revision)
+  expect((await restored.queue('jobs').push('new')).sequence).toBeGreaterThan(lost.sequence)
   expect((await restored.quota()).limits).toMatchObject({ keys: 50 })
   await expect(elsewhere.set('plan', 'late')).rejects.toMatchObject({ name: 'NamespaceDeletedError' })
   expect((await other.open('anna')).clusterId).toBe(adopted.clusterId)

@@ -34,7 +34,7 @@ export async function foundFromBackup (
     const next = { index: index + 1, term, time: Math.max(time, now) }
     const prepared = await prepareKv(machine, storage, manifest)
     const revision = startAbove(Math.max(reached, backup.header.revision ?? backup.manifest.index), time, POSITIONS, now)
-    const entries = prepared === undefined ? [] : [raiseEntry(next, revision)]
+    const entries = prepared === undefined ? [] : [raiseEntry(next, revision, { sequences: true })]
     storage.refound(ops, identity, { snapshot: meta, entries, hardState: { term, commit: index + entries.length } })
     // Everything or nothing: until this batch is durable, the node has no such group.
     await store.batch([...ops, ...prepared?.ops ?? []], { sync: true })

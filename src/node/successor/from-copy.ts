@@ -23,15 +23,16 @@ export async function foundFromCopy (
   const time = Math.max(last.time, now)
   const entries: Entry[] = []
   const next = (): { index: number, term: number, time: number } => ({ index: last.index + entries.length + 1, term, time })
-  if (isKv) {
-    const reached = Math.max(revision, await highestRevision(store, group))
-    entries.push(raiseEntry(next(), startAbove(reached, last.time, POSITIONS, now)))
-  }
   const { policy } = initial.configurations.at(-1)?.configuration ?? {}
   const { origin } = policy === undefined ? emptyPolicy : decodePolicy(policy)
   const source = { clusterId: hex(storage.identity?.clusterId as Uint8Array), index: last.index, origin }
   const configuration = firstConfiguration(self, identity, policy, replaces, newOrigin('recovery', source, now, ended))
   entries.push(configurationEntry(next(), configuration))
+  // After the configuration, which names the command set that this entry needs.
+  if (isKv) {
+    const reached = Math.max(revision, await highestRevision(store, group))
+    entries.push(raiseEntry(next(), startAbove(reached, last.time, POSITIONS, now), { sequences: true }))
+  }
   const ops: StoreOp[] = []
   // This node is the only member, so the whole log is committed by decision of the operator.
   storage.refound(ops, identity, { entries, hardState: { term, commit: last.index + entries.length } })

@@ -19,7 +19,7 @@ interface Counter {
   readonly jump: number
 }
 
-/** Revisions, and log indexes. At this rate they have at most 15 digits until 2056, and stay below {@link MAX_START} until 2151. */
+/** Revisions, sequences and log indexes. They have at most 15 digits until 2056, and stay below {@link MAX_START} until 2151. */
 export const POSITIONS: Counter = { perMs: 1_000, jump: 1_000_000_000 }
 export const TERMS: Counter = { perMs: 1, jump: 1_000_000 }
 
@@ -96,7 +96,7 @@ export function configurationEntry (at: Position, configuration: Configuration):
   return { ...at, kind: 'config', data: encodeConfiguration(configuration) }
 }
 
-/** Returns the command that makes revisions jump, and marks the history before as compacted. */
-export function raiseEntry (at: Position, revision: number): Entry {
-  return { ...at, kind: 'command', data: encodeKvCommand({ type: 'raise', revision }) }
+/** Returns the command that makes revisions jump, and marks the history before as compacted. With `sequences`, those of queues jump too. */
+export function raiseEntry (at: Position, revision: number, also: { sequences?: true } = {}): Entry {
+  return { ...at, kind: 'command', data: encodeKvCommand({ type: 'raise', revision, ...also }) }
 }

@@ -49,7 +49,7 @@ const WHY_DROPPED: Record<DropReason, string> = {
 
 /** Says why an item was not found. If its name is unknown, the item itself may still be there. */
 function whyGone (item: ItemName, target: Target | undefined): string {
-  if (target !== undefined) return 'does not exist: it was removed, pruned or never pushed'
+  if (target !== undefined) return 'does not exist: it was removed, pruned or never pushed, or a restore or recovery has lost it'
   const why = typeof item === 'string'
     ? 'it was never pushed, the queue has forgotten the id (see dedupe), or an item with the same pending id took its place'
     : 'it was never pushed, or it was taken, which frees its pending id'
@@ -109,8 +109,8 @@ export class Lookup {
   }
 
   /**
-   * Watches the row that the item has now, because every change of its state deletes that row. After the deletion of the queue, the
-   * sequence can name another item. The awaited one then counts as gone.
+   * Watches the row that the item has now, because every change of its state deletes that row. Before command set 9, the sequence can
+   * name another item after the deletion of the queue. The awaited one then counts as gone.
    */
   async #untilEnded (target: Target, signal: AbortSignal): Promise<QueueItemStatus | undefined> {
     const { context } = this

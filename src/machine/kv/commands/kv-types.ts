@@ -98,9 +98,10 @@ export type KvCommand = KvOp
   | { readonly type: 'compact', readonly revision: number }
   /**
    * Raises the revision of the group to `revision`, and compacts the history up to there. It never lowers either. This is for a group that
-   * takes over the state of another one, whose revisions must not be used twice.
+   * takes over the state of another one, whose revisions must not be used twice. With `sequences`, all queues also skip the sequences
+   * below `revision`.
    */
-  | { readonly type: 'raise', readonly revision: number }
+  | { readonly type: 'raise', readonly revision: number, readonly sequences?: true }
   /**
    * Says that the commands after it need at least this version of the command set. A member with an older one stops at it, because it would
    * refuse commands that the others carry out.
@@ -233,7 +234,7 @@ export type QueueCommand =
   | { readonly type: 'queue-purge', readonly queue: string, readonly table: ItemTable, readonly from: number, readonly to: number }
   /**
    * Forgets the first ids of items below the sequence `to`, and counts them. If there are none, deletes the settings and limits, and the
-   * counters of an empty queue.
+   * counters of an empty queue. From set 9 on, its next sequence then raises the floor.
    */
   | { readonly type: 'queue-delete', readonly queue: string, readonly to: number }
   /** Deletes items that are ready or delayed, and forgets their ids. */
@@ -357,7 +358,7 @@ export { MAX_KEY_TTL } from '../../../base/size-limits.js'
 
 /**
  * Tables other than the rows. Their keys are: the id of a lease; lease and key of an attached row; lease and sequence of a session's
- * result. They sort as bytes. The table `answer` also has the quota: see rules/quota-record.ts.
+ * result. They sort as bytes. The table `answer` also has the records of rules/quota-record.ts and rules/sequence-floor.ts.
  */
 export type RecordTable = 'lease' | 'attached' | 'answer'
 

@@ -6,6 +6,7 @@ import { grant } from '../rules/leases.js'
 import { cancelTicket, joinLine } from '../rules/line.js'
 import { countForQuota, setQuota } from '../rules/quota.js'
 import { revoke } from '../rules/revoke.js'
+import { raiseFloor } from '../rules/sequence-floor.js'
 import { runDateTick, runTick } from '../rules/tick.js'
 import { written } from '../rules/write-row.js'
 import { noLeases } from './definition.js'
@@ -78,10 +79,14 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
     run: (view, { revision }, context) => compact(view, revision, context)
   },
   raise: {
-    ...UPKEEP, set: 1, checksFirst: true, uses: importsState,
-    write: (out, { revision }) => out.byte(13).number(revision),
-    read: { 13: input => ({ type: 'raise', revision: input.number() }) },
-    run: (view, { revision }, context) => {
+    ...UPKEEP, set: ({ sequences }) => sequences === true ? NEEDED_SETS.sequenceFloor : 1, checksFirst: true, uses: importsState,
+    write: (out, { revision, sequences }) => out.byte(sequences === true ? 98 : 13).number(revision),
+    read: {
+      13: input => ({ type: 'raise', revision: input.number() }),
+      98: input => ({ type: 'raise', revision: input.number(), sequences: true })
+    },
+    run: (view, { revision, sequences }, context) => {
+      if (sequences === true) raiseFloor(view, revision, revision)
       view.revision = Math.max(view.revision, revision)
       return compact(view, revision, context)
     }

@@ -8,9 +8,9 @@ import { dateOf, decodeExtras, decodeNotes, encodeExtras, encodeNotes, NO_NOTES 
 import { FinishedItems } from './queue-finished.js'
 import { QueueLinks } from './queue-links.js'
 import {
-  decodeCounters, decodeItem, decodeSequence, decodeSettings, encodeCounters, encodeItem, MAX_QUEUE_ITEMS, MAX_TAKE_BYTES, sequenceOf,
-  withoutRowsOfSet4
+  decodeItem, decodeSequence, decodeSettings, encodeCounters, encodeItem, MAX_QUEUE_ITEMS, MAX_TAKE_BYTES, sequenceOf, withoutRowsOfSet4
 } from './queue-rows.js'
+import { countersAt } from './sequence-floor.js'
 import { deleteKey, putKey } from './write-row.js'
 import type { CommandContext, ItemTable, KvRow, View } from '../commands/kv-types.js'
 import type { DueEntry } from './clock.js'
@@ -42,7 +42,7 @@ export class QueueState {
   ) {
     // Before set 4, only a program can have written its rows. Older members ignore them, so this one must too.
     this.keys = hasSet(context, NEEDED_SETS.kvCommands) ? keys : withoutRowsOfSet4(keys)
-    this.counters = { ...decodeCounters(view.row(keys.counters)?.value) }
+    this.counters = { ...countersAt(view, keys) }
     this.settings = decodeSettings(view.row(keys.settings)?.value)
     const extras = view.row(this.keys.extras)?.value
     this.extras = decodeExtras(extras, hasSet(context, NEEDED_SETS.followedJobs))

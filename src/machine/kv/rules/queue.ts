@@ -14,6 +14,7 @@ import {
 } from './queue-rows.js'
 import { QueueState } from './queue-state.js'
 import { refundRate } from './queue-take.js'
+import { raiseFloor } from './sequence-floor.js'
 import { deleteKey } from './write-row.js'
 import type {
   CommandContext, CommandOf, ItemResult, KvResult, KvRow, OpOf, OutcomeOf, QueueId, TxnOp, UsedSequences, View
@@ -332,6 +333,7 @@ export class Queue extends QueueState {
     const isEmpty = this.length + this.counters.ids === 0
     for (const key of isEmpty ? [settings, limits, extras, counters] : [settings, limits]) deleteKey(this.view, key)
     if (isEmpty && hasSet(this.context, NEEDED_SETS.keyedJobs)) deleteKey(this.view, this.keys.ambiguous)
+    if (isEmpty && hasSet(this.context, NEEDED_SETS.sequenceFloor)) raiseFloor(this.view, this.counters.next)
     this.extras.takes = []
     if (!isEmpty) this.save()
     return this.#counted(0)
