@@ -50,7 +50,6 @@ describe('a queue over HTTP', () => {
     expect(await http.json('/v1/queues/keyed?state=delayed')).toMatchObject({
       ready: 1, delayed: 2, blocked: 2, items: [{ key: 'k', pendingId: 'p', behind: 1 }, { key: 'k', behind: 2 }]
     })
-    expect(await http.json('/v1/queues/keyed', { method: 'DELETE' })).toEqual({ deleted: 3 })
   })
 
   it('keeps results, and shows the progress and the end of an item', async () => {
@@ -86,7 +85,7 @@ describe('a queue over HTTP', () => {
   it('takes a batch with more JSON values than other requests may have', async () => {
     const items = Array.from({ length: BODY_SHAPE.values / 2 }, (_, i) => ({ value: 'v', id: `${i}`, priority: 1, delay: '1h' }))
     expect(await post('queues/large/batch', { items })).toHaveProperty('items.length', items.length)
-    expect(await http.json('/v1/queues/large', { method: 'DELETE' })).toEqual({ deleted: items.length })
+    expect(await post('queues/large/purge')).toEqual({ deleted: items.length })
   })
 
   it('keeps errors, and retries an item after its delay or by hand', async () => {
@@ -143,5 +142,12 @@ describe('a queue over HTTP', () => {
     expect(await statusOf('txn', { then: [{ type: 'set', key: 'sent', value: 'once' }, ack] })).toBe(200)
     expect(await statusOf('txn', { then: [{ type: 'set', key: 'sent', value: 'twice' }, ack] })).toBe(409)
     expect(await cluster.getText('sent')).toBe('once')
+  })
+
+  // Last, because new queues no longer begin at 1 afterwards.
+  it('is deleted with its blocked items, and its sequences go on', async () => {
+    await post('queues/deleted/batch', { items: ['a', 'b', 'c'].map(value => ({ value, key: 'k' })) })
+    expect(await http.json('/v1/queues/deleted', { method: 'DELETE' })).toEqual({ deleted: 3 })
+    expect(await post('queues/deleted', 'd')).toEqual({ sequence: 4, fresh: true })
   })
 })

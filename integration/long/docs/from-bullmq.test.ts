@@ -357,13 +357,13 @@ describe('lookup and progress', () => {
 
   onOurs('finds an item by its number only as a number, and deletes its progress at the end', async ({ queue, take }) => {
     await queue.configure({ keep: { count: 10 } })
-    await queue.push('job')
-    expect([(await queue.get(1))?.state, await queue.get('1')]).toEqual(['ready', undefined])
+    const { sequence } = await queue.push('job')
+    expect([(await queue.get(sequence))?.state, await queue.get(String(sequence))]).toEqual(['ready', undefined])
     const item = await take()
     item.progress({ percent: 50 })
-    await expect.poll(async () => await queue.get(1), PATIENT).toMatchObject({ state: 'taken', progress: { percent: 50 } })
+    await expect.poll(async () => await queue.get(sequence), PATIENT).toMatchObject({ state: 'taken', progress: { percent: 50 } })
     await item.ack()
-    const done = await queue.get(1)
+    const done = await queue.get(sequence)
     expect([done?.state, done?.progress]).toEqual(['done', undefined])
   })
 })

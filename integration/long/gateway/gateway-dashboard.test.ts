@@ -141,16 +141,17 @@ describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
     await page.getByRole('button', { name: `${count} waiting` }).click()
     const shown = page.locator('.items .facts strong')
     const next = page.getByRole('button', { name: 'Next' })
+    const [{ sequence: first }] = await queue.peek()
     const pages: string[][] = []
     const firstOfPage = async (name: string): Promise<void> => { await shown.first().and(page.getByText(name, { exact: true })).waitFor() }
     for (;;) {
-      await firstOfPage(`#${pages.flat().length + 1}`)
+      await firstOfPage(`#${pages.flat().length + first}`)
       pages.push(await shown.allTextContents())
       expect(await next.count()).toBe(pages.flat().length < count ? 1 : 0)
       if (pages.flat().length >= count) break
       await next.click()
     }
-    expect(pages.flat()).toEqual(Array.from({ length: count }, (_, i) => `#${i + 1}`))
+    expect(pages.flat()).toEqual(Array.from({ length: count }, (_, i) => `#${i + first}`))
     await page.getByRole('button', { name: 'Previous' }).click()
     await firstOfPage(pages[pages.length - 2][0])
     await queue.delete()

@@ -39,6 +39,21 @@ const excludedInBoth: Release['excluded'] = {
   'integration/long/upgrade.test.ts': OTHER_COMMIT
 }
 
+const FLOOR = 'after the deletion of a queue, new queues do not begin at the sequence 1'
+
+const purgeInstead = (queue: string): Release['edits'][number] => ({
+  file: 'integration/gateway/gateway-queues.test.ts',
+  from: `http.json('/v1/queues/${queue}', { method: 'DELETE' })`,
+  to: `post('queues/${queue}/purge')`,
+  reason: FLOOR
+})
+
+const pagesFromFloor = (file: string): Release['edits'] => [
+  { file, from: 'const pages:', to: 'const [{ sequence: first }] = await queue.peek()\nconst pages:', reason: FLOOR },
+  { file, from: 'pages.flat().length + 1}', to: 'pages.flat().length + first}', reason: FLOOR },
+  { file, from: '{i + 1}`))', to: '{i + first}`))', reason: FLOOR }
+]
+
 const emptyParameter: Release['edits'][number] = {
   file: 'integration/api/values.test.ts', from: ", 'consistency=bounded&maxAge='", to: '', reason: 'an empty parameter of a read is absent, as in 078fb78'
 }
@@ -76,6 +91,8 @@ const set5: Release = {
       reason: 'the counts have new fields'
     },
     emptyParameter,
+    purgeInstead('large'),
+    ...pagesFromFloor('integration/gateway/gateway-dashboard.test.ts'),
     skip('integration/api/values.test.ts', 'refuses options for a recipe', 'they only cause a warning, because 078fb78 accepted them'),
     skip('integration/long/membership/ill-node.test.ts', 'an embedded node emits', 'a node outlives its deleted directory, so that a backup can be taken'),
     skip('integration/gateway/gateway-roles.test.ts', 'are tested for every endpoint', 'there are new endpoints'),
@@ -104,6 +121,15 @@ const set7: Release = {
   },
   edits: [
     emptyParameter,
+    ...['keyed', 'large'].map(purgeInstead),
+    ...pagesFromFloor('integration/long/gateway/gateway-dashboard.test.ts'),
+    {
+      file: 'integration/long/docs/from-bullmq.test.ts',
+      from: "await queue.push('job')\n    expect([(await queue.get(1))",
+      to: "const { sequence } = await queue.push('job')\n    expect([(await queue.get(1))",
+      reason: FLOOR
+    },
+    { file: 'integration/long/docs/from-bullmq.test.ts', from: 'queue.get(1)', to: 'queue.get(sequence)', reason: FLOOR },
     skip('integration/long/api/durations.test.ts', 'and this test has all of them', 'it searches the sources of its own repository'),
     {
       file: 'integration/long/cli/pool.test.ts',
