@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { tryDecodeText } from '../../base/text-file.js'
+import { filePath } from '../../base/typed-path.js'
 import { BackupStoreError } from '../../errors.js'
 import { firstSet } from './s3-address.js'
 import type { Variables } from './s3-address.js'
@@ -25,7 +26,7 @@ export async function loadCredentials (env: Variables, profile: string | undefin
     return credentialsOf(name => env[name], 'the environment')
   }
   const file = firstSet(env, 'AWS_SHARED_CREDENTIALS_FILE') ?? join(firstSet(env, 'HOME') ?? homedir(), '.aws', 'credentials')
-  const bytes = await readFile(file).catch((error: unknown) => {
+  const bytes = await readFile(filePath(file)).catch((error: unknown) => {
     throw new BackupStoreError(`No credentials for S3: cannot read ${file} (${(error as NodeJS.ErrnoException).code}). ${ADVICE}`)
   })
   const name = profile ?? firstSet(env, 'AWS_PROFILE') ?? 'default'
