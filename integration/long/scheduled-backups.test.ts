@@ -186,6 +186,11 @@ describe('scheduled backups of a pool', { timeout: 180_000 }, () => {
     expect([(await store.list()).length, await countOf(POOL)]).toEqual([count, 0])
     expect((await pool.status()).backups).toEqual({ behind: [], behindCount: 0 })
 
+    const damaged = join(to, newest[5]?.path ?? '')
+    await writeFile(damaged, (await readFile(damaged)).fill(0, 400, 420))
+    await pool.backup()
+    expect((await store.newest(`${POOL}/tenant-5`))?.path).not.toBe(newest[5]?.path)
+
     await pool.delete('tenant-0')
     await pool.delete('tenant-1', { force: true })
     for (const name of names.slice(0, 2)) await until(async () => { expect(await store.isDeleted(`${POOL}/${name}`)).toBe(true) })

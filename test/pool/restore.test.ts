@@ -131,6 +131,22 @@ describe('the restore of a name with one backup', () => {
     expect(await restoring).toMatchObject([{ outcome: 'restored' }])
   })
 
+  it('does not set a living group back to a drill that it has not seen yet', async () => {
+    const origin = { kind: 'restore', from: A, at: 0, predecessors: [{ clusterId: A, index: 100 }] } as const
+    await openBackupStore(from).add(sampleBackup({ namespace, clusterId: B, index: 6e13, origin }))
+    const restorer = restorerOf(directoryWith({ ...ready, id: A }))
+    await expect(restorer.restore('anna', { from, replace: true })).rejects.toThrow(/2 groups/)
+    expect(await restorer.restoreAll({ from, replace: true })).toMatchObject([{ outcome: 'failed' }])
+  })
+
+  it('sets a name back that was restored before, once it has a later backup than its first', async () => {
+    const origin = { namespace, clusterId: C, createdAt: new Date(0).toISOString() }
+    const restorer = restorerOf(directoryWith({ ...ready, id: A, adopted: { at: Date.now(), origin, replaced: [] } }))
+    expect(await restorer.restoreAll({ from, replace: true })).toMatchObject([{ outcome: 'skipped' }])
+    await openBackupStore(from).add(sampleBackup({ namespace, clusterId: A, index: 200 }))
+    expect(await restorer.restoreAll({ from, replace: true })).toMatchObject([{ outcome: 'restored' }])
+  })
+
   it('leaves no marker if it is cancelled', async () => {
     await truncate(path, 10)
     const written: TxnOperation[] = []

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { pause } from '../../src/base/async/signals.js'
-import { NotAuthorizedError, UnavailableError } from '../../src/errors.js'
+import { NamespaceDeletedError, NotAuthorizedError, UnavailableError } from '../../src/errors.js'
 import { World } from './support/world.js'
 import type { AskOptions } from '../../src/node/handle/handle.js'
 import type { Query } from '../../src/node/protocol/queries.js'
@@ -55,6 +55,12 @@ describe.each<[string, (client: SimClient) => Promise<{ signal: AbortSignal }>]>
     const held = await world.run(hold(slowClient(() => delayAt(world.clock.now() - start))))
     await world.advance(4 * TTL)
     expect(held.signal.reason).toBeUndefined()
+  })
+
+  it('is lost at its first renewal after the deletion of its namespace', async () => {
+    const held = await world.run(hold(slowClient(() => { throw new NamespaceDeletedError('deleted') })))
+    await world.advance(TTL / 2)
+    expect(held.signal.aborted).toBe(true)
   })
 
   it('counts its ttl from the sending of a request whose response is late', async () => {

@@ -132,6 +132,17 @@ export class BackupStore {
     return (await this.#files(namespace, options)).some(file => file.bytes === bytes && this.locate(file) === path)
   }
 
+  /** Like {@link has}, but reads and checks the whole backup. */
+  async hasIntact (namespace: string, { path }: Pick<StoredBackup, 'path'>, { keys, signal, onActivity }: KeyOptions): Promise<boolean> {
+    const groups = await this.groups(namespace, { signal, onActivity })
+    const backup = groups.flatMap(({ backups }) => backups).find(each => this.locate(each) === path)
+    if (backup === undefined) return false
+    return await this.verify(backup, keys, { signal, onProgress: onActivity }).then(() => true, (error: unknown) => {
+      if (!isUnusable(error)) throw error
+      return false
+    })
+  }
+
   /** Returns the file as it is stored. Reading it throws BackupError if it is missing, or is another backup than its path says. */
   read (backup: StoredBackup, { signal, onProgress }: BackupProgressOptions = {}): AsyncIterable<Uint8Array> {
     const name = nameOf(backup)
@@ -249,7 +260,7 @@ export class BackupStore {
         if (!this.#added.delete(backup.path)) await this.verify(backup, keys, options)
         return backup
       } catch (error) {
-        if (!(error instanceof BackupError || error instanceof EncryptionKeyError)) throw error
+        if (!isUnusable(error)) throw error
         failures.push(error)
       }
     }
@@ -263,6 +274,8 @@ export class BackupStore {
     }
   }
 }
+
+const isUnusable = (error: unknown): error is Error => error instanceof BackupError || error instanceof EncryptionKeyError
 
 const groupsOf = (files: readonly TargetFile[]): readonly JudgedGroup[] => catalogOf(files).at(0)?.groups ?? []
 

@@ -18,6 +18,8 @@ export function rivalOn (side: RivalSide, groups: readonly JudgedGroup[]): Judge
   const rivals = groups.filter(({ standing }) => standing === 'rival')
   const undecided = groups.filter(group => !hasClaim(group, 'dismissed', 'holds')).flatMap(({ claims }) => claims.filter(isContested))
   const isOriginal = ({ clusterId, claims }: JudgedGroup): boolean => {
+    // A successor that the group has never seen may be the real restore after its loss.
+    if (claims.some(({ kind, state }) => kind === 'replaced' && state === 'holds')) return false
     return claims.some(isContested) && !undecided.some(({ by }) => by === clusterId)
   }
   const isRestored = ({ clusterId }: JudgedGroup): boolean => {

@@ -70,6 +70,9 @@ function printResults (parsed: Parsed, context: RunContext, results: readonly Po
     for (const result of results) if (result.outcome === 'failed') output.out(`FAILED ${result.name}: ${errorText(result.error)}`)
     output.out(`${parsed.positionals[0]}: ${count('restored')} restored, ${count('skipped')} there already, ` +
       `${count('deleted')} left deleted, ${count('failed')} failed`)
+    if (parsed.flag('replace') && count('skipped') > 0) {
+      output.err('raftmesh: names that were just restored keep the writes since then. To set one back again, give its --name')
+    }
   }
   return count('failed') === 0 ? 0 : 1
 }

@@ -6,7 +6,7 @@ import { keyRing } from '../key-file.js'
 import { errorText, printLines, table, toJson, warningLine } from '../output.js'
 import { keyFile, reach } from '../shared-options.js'
 import { UsageError } from '../usage-error.js'
-import type { BackupStore, ListedBackup } from '../../backup/store/index.js'
+import type { BackupStore, ListedBackup, NamespaceBackups } from '../../backup/store/index.js'
 import type { Command, OptionSpec, Parsed, RunContext } from '../command.js'
 
 async function selected (parsed: Parsed, store: BackupStore, signal: AbortSignal): Promise<ListedBackup[]> {
@@ -75,6 +75,8 @@ async function verifyFile (file: string, parsed: Parsed, context: RunContext): P
   return 0
 }
 
+const hasRivals = ({ groups }: NamespaceBackups): boolean => groups.some(({ standing }) => standing === 'rival')
+
 async function runChoose (parsed: Parsed, { signal, output }: RunContext): Promise<number> {
   const [namespace, pool, json, { clusterId }] = [parsed.text('namespace'), parsed.text('pool'), parsed.flag('json'), backupFilter(parsed)]
   const sides = (['original', 'restored'] as const).filter(side => parsed.flag(side))
@@ -87,6 +89,7 @@ async function runChoose (parsed: Parsed, { signal, output }: RunContext): Promi
   const all = await store.namespaces({ namespace, pool, signal })
   const named = clusterId === undefined ? undefined : chooseGroup(all.at(0)?.backups ?? [], clusterId).at(0)
   if (all.length === 0 || (clusterId !== undefined && named === undefined)) throw noBackup(parsed, store, subjectOf(parsed))
+  if (named === undefined && !all.some(hasRivals)) output.err(warningLine(`${subjectOf(parsed)} has no rivals: nothing was stored`, json))
   let code = 0
   for (const stored of all) {
     const warn = (text: string): void => { output.err(warningLine(`${stored.namespace}: ${text}`, json)) }
@@ -95,7 +98,7 @@ async function runChoose (parsed: Parsed, { signal, output }: RunContext): Promi
       const newest = await store.markChosen(stored, chosen.clusterId, { signal })
       const text = `cluster ${chosen.clusterId.slice(0, SHORT_ID)} is ${newest.standing}, and its newest backup is of ${newest.createdAt}`
       output.out(json ? toJson(newest) : `${stored.namespace}: ${text}`)
-    } else if (stored.groups.some(({ standing }) => standing === 'rival')) {
+    } else if (hasRivals(stored)) {
       warn(`the place does not show which group is the ${sides[0]} one. Find it with "raftmesh backup ls", and choose it with --cluster`)
       code = 1
     } else if (sides[0] === 'original' && stored.groups.some(isReplacedUnheard)) {

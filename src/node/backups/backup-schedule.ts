@@ -40,7 +40,8 @@ export interface BackupMaker {
   readonly barrier: (signal: AbortSignal) => Promise<unknown>
   readonly make: (signal: AbortSignal) => Promise<MadeBackup>
   readonly prune: (signal: AbortSignal) => Promise<void>
-  readonly exists: (file: Pick<BackupRecord, 'path' | 'bytes'>, signal: AbortSignal) => Promise<boolean>
+  /** `isThorough`: the file is also read and checked. */
+  readonly exists: (file: Pick<BackupRecord, 'path' | 'bytes'>, signal: AbortSignal, isThorough?: boolean) => Promise<boolean>
   /** Answers the claims against the group in its place. Resolves with the reason if a restore would not take its backups. */
   readonly checkStanding?: (signal: AbortSignal) => Promise<string | undefined>
   readonly load: () => Promise<DatedRecord | undefined>
@@ -279,7 +280,11 @@ export class BackupSchedule implements ScheduledBackups {
     if (record?.maker !== self) return
     const isSame = record.basis === maker.basis()
     if (isSame && clock.now() < this.#auditAt) return
-    const exists = isSame && await maker.exists(record, signal)
+    const exists = isSame && await maker.exists(record, signal).catch((error: unknown) => {
+      this.#alarms.unreachable = messageOf(error)
+      throw error
+    })
+    this.#alarms.unreachable = undefined
     this.#auditAt = clock.now() + this.#auditMs
     if (isSame && !exists) {
       const message = `its last backup, ${record.path}, is gone, and is made again. Check the place and its mount`
@@ -302,7 +307,7 @@ export class BackupSchedule implements ScheduledBackups {
       const old = this.#validRecord
       // Only the maker of a backup can promise an operator that the file is still there.
       const isKept = old !== undefined && contains(old, state) &&
-        (!isRequested || (old.maker === self && old.basis === basis && await maker.exists(old, signal)))
+        (!isRequested || (old.maker === self && old.basis === basis && await maker.exists(old, signal, true)))
       made = isKept ? undefined : await maker.make(signal)
       // A backup counts only once the claims against its group are answered.
       await this.#look(signal)
@@ -355,6 +360,7 @@ export class BackupSchedule implements ScheduledBackups {
     this.#record = record
     if (record.isWithdrawn) return
     this.#failure = undefined
+    this.#alarms.unreachable = undefined
     this.#failingPeers = []
     this.#isAsked = false
   }

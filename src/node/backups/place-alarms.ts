@@ -15,6 +15,8 @@ const isAlarming = ({ rivalry, placeFault }: Findings): boolean => (rivalry ?? p
 export class PlaceAlarms {
   /** Why this member's last attempt to delete old backups has failed. */
   unpruned: string | undefined
+  /** Why this member could not look for its last backup. */
+  unreachable: string | undefined
   /** A backup that was gone. The new one may be on a bare mount point, so the alarm lasts until this monotonic time. */
   loss: { readonly message: string, readonly until: number } | undefined
   #rivalry: string | undefined
@@ -29,7 +31,7 @@ export class PlaceAlarms {
 
   get own (): Findings {
     const loss = this.loss !== undefined && this.clock.now() < this.loss.until ? this.loss.message : undefined
-    return { rivalry: this.#rivalry, placeFault: this.unpruned ?? loss }
+    return { rivalry: this.#rivalry, placeFault: this.unreachable ?? this.unpruned ?? loss }
   }
 
   get rivalry (): string | undefined { return [this.own, ...this.#heard.values()].find(({ rivalry }) => rivalry !== undefined)?.rivalry }

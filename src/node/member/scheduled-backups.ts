@@ -114,9 +114,10 @@ function makerOf (parts: MemberParts, open: OpenGroup, options: ResolvedBackupOp
         await store.prune(namespace, clusterId, keep, { keys, signal, onActivity, sparesManual: true })
       }, caller)
     },
-    exists: async (file, caller) => {
-      return await use(async (signal, onActivity) => await store.has(namespace, file, { signal, onActivity }), caller)
-    },
+    exists: async (file, caller, isThorough) => await use(async (signal, onActivity) => {
+      const how = { signal, onActivity }
+      return await (isThorough === true ? store.hasIntact(namespace, file, { ...how, keys }) : store.has(namespace, file, how))
+    }, caller),
     load: async () => {
       const stored = await open.storage.getStable(RECORD)
       if (stored === undefined) return undefined

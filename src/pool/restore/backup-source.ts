@@ -4,6 +4,7 @@ import { InvalidArgumentError, NotFoundError } from '../../errors.js'
 import { encodeBackup, MAX_HEADER, openBackup, readHeader } from '../../backup/backup-file.js'
 import { listingOf } from '../../backup/store/catalog.js'
 import { chooseBackup, openBackupStore, withEarlierBackup } from '../../backup/store/index.js'
+import { signsOfLife } from '../../backup/store/succession.js'
 import { describe } from '../../base/arguments.js'
 import { copyOf } from '../../base/bytes.js'
 import { filePath } from '../../base/typed-path.js'
@@ -46,8 +47,18 @@ export function withoutNewcomer ({ namespace, backups, groups }: NamespaceBackup
   return isNewcomer ? listingOf(namespace, groups.filter(group => group !== own)).backups : backups
 }
 
+/** Returns the standings as they will be once the name's present group has answered the claims of a drill. */
+export function withSignsOf (present: Placement | undefined, stored: NamespaceBackups): NamespaceBackups {
+  if (present?.id === undefined || present.state !== 'ready') return stored
+  const signs = signsOfLife(stored.groups, present.id).map(({ name }) => name)
+  return listingOf(stored.namespace, stored.groups.map(group => {
+    return group.clusterId === present.id ? { ...group, markers: new Set([...group.markers, ...signs]) } : group
+  }))
+}
+
 /** Finds the backup that the options of `restore` name. */
-export async function findSource (namespace: string, { from, backup, clusterId, signal }: PoolRestoreOptions): Promise<BackupSource> {
+export async function findSource (namespace: string, options: PoolRestoreOptions, present?: Placement): Promise<BackupSource> {
+  const { from, backup, clusterId, signal } = options
   for (const [option, value] of Object.entries({ backup, clusterId })) {
     if (value === undefined || (typeof value === 'string' && value !== '')) continue
     throw new InvalidArgumentError(`${option} must be a text that is not empty, got ${describe(value)}`)
@@ -55,7 +66,7 @@ export async function findSource (namespace: string, { from, backup, clusterId, 
   const file = typeof from === 'string' ? await stat(filePath(from)).catch(() => undefined) : undefined
   if (typeof from === 'string' && (file === undefined || file.isDirectory())) {
     const store = openBackupStore(from)
-    const all = await store.list({ namespace, signal })
+    const all = (await store.namespaces({ namespace, signal })).flatMap(stored => withSignsOf(present, stored).backups)
     const listed = chooseBackup(all, { clusterId, name: backup })
     if (listed !== undefined) return storedSource(store, listed, all, signal)
     const which = backup ?? clusterId

@@ -6,7 +6,7 @@ import { LinkedSignal } from '../../base/async/signals.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { checkSettings } from '../options.js'
 import { Adopter } from './adopter.js'
-import { findSource, openSource, storedSource, withoutNewcomer } from './backup-source.js'
+import { findSource, openSource, storedSource, withoutNewcomer, withSignsOf } from './backup-source.js'
 import type { AdopterInit, Begun } from './adopter.js'
 import type { BackupSource, OpenedSource } from './backup-source.js'
 import type { Placement } from '../directory.js'
@@ -20,6 +20,8 @@ import type { KeyRing } from '../../crypto/index.js'
 const ADOPT_OPTIONS = ['missingStayOff', 'maxLeaseWait', 'onProgress', 'signal']
 /** Maximum number of names that are restored at a time. */
 const AT_A_TIME = 24
+/** A restored group makes its first backup within this time after the operator's call, in ms. */
+const FIRST_BACKUP_MS = 30 * 60_000
 const DAY_MS = 24 * 60 * 60_000
 
 export interface RestorerInit extends AdopterInit {
@@ -29,7 +31,13 @@ export interface RestorerInit extends AdopterInit {
 }
 
 /** The caller's choices for a name that has a group already. */
-interface Wish { readonly origin: PoolBackupOrigin, readonly replace: boolean, readonly call: 'one' | 'named' | 'all' }
+interface Wish {
+  readonly origin: PoolBackupOrigin
+  /** Whether the place has no other backup of that group. */
+  readonly isOnly?: boolean
+  readonly replace: boolean
+  readonly call: 'one' | 'named' | 'all'
+}
 
 /** Restores and recovers the namespaces of a running pool. See the same methods of `Pool`. */
 export class PoolRestorer {
@@ -40,7 +48,7 @@ export class PoolRestorer {
     const namespace = this.init.directory.namespaceOf(name)
     const replace = checkBoolean(options?.replace, false, 'replace')
     const adopter = await this.#adopter(options ?? {})
-    const source = await findSource(namespace, options ?? {})
+    const source = await findSource(namespace, options ?? {}, (await adopter.placement(name))?.value)
     await using opened = await openSource(source, this.init.keysOf(name))
     const wish = { origin: originOf(opened.header), replace, call: 'one' } as const
     const begun = await this.#begin(adopter, name, wish, options)
@@ -131,24 +139,27 @@ export class PoolRestorer {
 
   /** Records the restore of one name of a pool. Returns its result, or the work that is left. */
   async #record (
-    adopter: Adopter, store: BackupStore, name: string, stored: NamespaceBackups | undefined, options: PoolRestoreAllOptions
+    adopter: Adopter, store: BackupStore, name: string, listed: NamespaceBackups | undefined, options: PoolRestoreAllOptions
   ): Promise<PoolRestoreResult | (() => Promise<PoolRestoreResult>)> {
     const isNamed = options.names !== undefined
-    if (stored === undefined) throw new NotFoundError(`${store.location} has no backup of ${this.init.directory.namespaceOf(name)}`)
+    if (listed === undefined) throw new NotFoundError(`${store.location} has no backup of ${this.init.directory.namespaceOf(name)}`)
+    const present = (await adopter.placement(name))?.value
+    const stored = withSignsOf(present, listed)
     if (stored.deleted && !isNamed) return { name, outcome: 'deleted' }
     const skip = async (): Promise<PoolRestoreResult> => ({ ...await this.#awaitEarlier(adopter, name, options), outcome: 'skipped' })
-    const hasRivals = stored.backups.some(({ standing }) => standing === 'rival')
-    const backups = hasRivals ? withoutNewcomer(stored, (await adopter.placement(name))?.value) : stored.backups
+    const backups = withoutNewcomer(stored, present)
     let source: BackupSource
     try {
       source = storedSource(store, chooseGroup(backups)[0], backups, options.signal)
     } catch (error) {
-      if (!isNamed && (await adopter.placement(name))?.value.adopted?.origin !== undefined) return skip
+      if (!isNamed && options.replace !== true && present?.adopted?.origin !== undefined) return skip
       await adopter.reserve(name, [...new Set(backups.map(({ clusterId }) => clusterId))])
       throw error
     }
     const origin = originOf(source.listed as PoolBackupOrigin)
-    const begun = await this.#begin(adopter, name, { origin, replace: options.replace === true, call: isNamed ? 'named' : 'all' }, options)
+    const isOnly = backups.filter(({ clusterId }) => clusterId === origin.clusterId).length === 1
+    const wish = { origin, isOnly, replace: options.replace === true, call: isNamed ? 'named' : 'all' } as const
+    const begun = await this.#begin(adopter, name, wish, options)
     if (begun === undefined) return skip
     return async () => {
       await using opened = await this.#orAbandon(adopter, begun, options, async () => await openSource(source, this.init.keysOf(name)))
@@ -228,9 +239,12 @@ export class PoolRestorer {
 }
 
 /** Returns whether a restore has nothing to do for a name that has a group. */
-function isDone ({ id, state, adopted, adoption }: Placement, { origin, replace, call }: Wish): boolean {
+function isDone ({ id, state, adopted, adoption }: Placement, { origin, isOnly, replace, call }: Wish): boolean {
   const isSame = adopted?.origin?.clusterId === origin.clusterId && adopted.origin.createdAt === origin.createdAt
-  if (replace) return call === 'all' && adoption === undefined && (isSame || (adopted?.origin !== undefined && id === origin.clusterId))
+  // The first backup of a restored group only repeats the restore.
+  const isFirst = adopted?.origin !== undefined && id === origin.clusterId && isOnly === true &&
+    Date.parse(origin.createdAt) < adopted.at + FIRST_BACKUP_MS
+  if (replace) return call === 'all' && adoption === undefined && (isSame || isFirst)
   // `restore` cannot say that it has skipped a name, and the namespace may have changed since.
   if (call === 'one') return isSame && state === 'restoring'
   return call === 'named' ? isSame : adopted?.origin !== undefined || id === origin.clusterId

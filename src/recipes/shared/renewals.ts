@@ -1,4 +1,4 @@
-import { messageOf, NotAuthorizedError, TooLargeError } from '../../errors.js'
+import { messageOf, NamespaceDeletedError, NotAuthorizedError, TooLargeError } from '../../errors.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Log } from '../../base/log.js'
 
@@ -131,7 +131,8 @@ export class Renewals {
       const ends = await this.init.send(leases.map(({ lease }) => lease.id), limits)
       leases.forEach((kept, i) => { this.#answered(kept, sentAt, ends[i]) })
     } catch (error) {
-      if (!limits.signal.aborted) this.#failed(request, error, sentAt + partOf(ttl, RETRY))
+      if (error instanceof NamespaceDeletedError) for (const kept of leases) this.#answered(kept, sentAt, error)
+      else if (!limits.signal.aborted) this.#failed(request, error, sentAt + partOf(ttl, RETRY))
     } finally {
       for (const { requests } of leases) requests.splice(requests.indexOf(request), 1)
     }

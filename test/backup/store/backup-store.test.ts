@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { openBackupStore, resolveKeep } from '../../../src/backup/store/index.js'
+import { rivalOn } from '../../../src/backup/store/rivalry.js'
 import { KeyRing } from '../../../src/crypto/index.js'
 import { BackupError, BackupStoreError, ConflictError, EncryptionKeyError, InvalidArgumentError } from '../../../src/errors.js'
 import { A, B, C, sampleBackup } from './sample-backups.js'
@@ -127,6 +128,20 @@ describe('the newest backup of a namespace', () => {
     await add({ clusterId: C, index: RESTORED + 1, origin })
     await store.add(sampleBackup({ clusterId: B, index: RESTORED, createdAt: daysAgo(1), origin }), { isManual: true })
     await expect(store.newest(NS)).rejects.toThrow(ConflictError)
+  })
+
+  it('is not of the original group by that word, once a restore has followed its loss', async () => {
+    const origin = { kind: 'restore', from: A, at: 0, predecessors: [{ clusterId: A, index: 1 }] } as const
+    const sides = async (): Promise<unknown[]> => {
+      const groups = await store.groups(NS)
+      return [rivalOn('original', groups)?.clusterId, rivalOn('restored', groups)?.clusterId]
+    }
+    await add()
+    await add({ clusterId: B, index: RESTORED, origin })
+    await store.markAlive(NS, await store.groups(NS), A)
+    expect(await sides()).toEqual([A, B])
+    await add({ clusterId: C, index: RESTORED, origin })
+    expect(await sides()).toEqual([undefined, C])
   })
 
   it('is of a recovered group, whose index has not jumped', async () => {

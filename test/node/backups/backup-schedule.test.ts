@@ -28,6 +28,7 @@ class Group {
   messages = 0
   prunes = 0
   canPrune = true
+  canList = true
   /** The members whose place has a rival. */
   readonly rivalled = new Set<string>()
   readonly keyListeners = new Set<() => void>()
@@ -95,7 +96,10 @@ class Group {
         if (!this.canPrune) throw new Error('no right to delete')
         this.prunes++
       },
-      exists: async ({ path }) => !this.lostFiles.has(path),
+      exists: async ({ path }) => {
+        if (!this.canList) throw new Error('no response')
+        return !this.lostFiles.has(path)
+      },
       checkStanding: async () => this.rivalled.has(peer) ? 'a drill has backups too' : undefined,
       load: async () => this.#disks.get(peer),
       save: async record => { this.#disks.set(peer, record) },
@@ -300,6 +304,16 @@ describe('the alarms of a place', () => {
     group.rivalled.clear()
     await group.clock.advance(MINUTE)
     expect([group.states, group.made.length]).toEqual([['current'], 1])
+  })
+
+  it('show on all members of an unchanged group that the place is out of reach', async () => {
+    const group = await Group.start()
+    group.canList = false
+    await group.clock.advance(EVERY)
+    expect(group.states).toEqual(['failing'])
+    group.canList = true
+    await group.clock.advance(EVERY)
+    expect(group.states).toEqual(['current'])
   })
 
   it('end when the only member that has seen the rival is gone', async () => {
