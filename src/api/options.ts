@@ -68,6 +68,8 @@ export interface ResolvedJoinOptions {
   readonly keepsOtherGroup?: boolean
   /** See {@link KEEP_VOTES}. */
   readonly keepsVotes?: boolean
+  /** See {@link IS_TENTATIVE}. */
+  readonly isTentative?: () => boolean
   /** See {@link POOL_RIGHTS}. */
   readonly poolRights?: PoolRights
   /** See {@link POOL_SETTINGS}. */
@@ -116,6 +118,8 @@ export const defaultLimits: InNumbers<LimitOptions> = {
 export const KEEP_FAILED = Symbol('keep failed')
 /** Key of an internal option of `join`: a stop of the node moves no vote, because a pool decides who votes. */
 export const KEEP_VOTES = Symbol('keep votes')
+/** Key of an internal option of `join`: returns whether a pool may still discard the group. Its leader refuses writes meanwhile. */
+export const IS_TENTATIVE = Symbol('is tentative')
 /** Key of an internal option of `join` for the directory of a pool. Its value selects the rows that may use the reserve of the disks. */
 export const BOOKKEEPING = Symbol('bookkeeping')
 export type BookkeepingTest = (key: Uint8Array, value: Uint8Array) => boolean
@@ -181,6 +185,7 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
     ...(KEEP_FAILED in options ? { keepsFailed: true } : {}),
     ...(KEEP_OTHER_GROUP in options ? { keepsOtherGroup: true } : {}),
     ...(KEEP_VOTES in options ? { keepsVotes: true } : {}),
+    ...(IS_TENTATIVE in options ? { isTentative: options[IS_TENTATIVE] as () => boolean } : {}),
     ...(POOL_RIGHTS in options ? { poolRights: options[POOL_RIGHTS] as PoolRights } : {}),
     ...(POOL_SETTINGS in options ? { poolSettings: options[POOL_SETTINGS] as () => object } : {}),
     ...(BOOKKEEPING in options ? { isBookkeeping: options[BOOKKEEPING] as BookkeepingTest } : {}),

@@ -1,6 +1,6 @@
 import { NotAuthorizedError, StoreCorruptError, UnavailableError } from '../errors.js'
 import { TaskLimit } from '../base/async/task-limit.js'
-import { logInfo } from '../base/log.js'
+import { logFailure, logInfo } from '../base/log.js'
 import { adoptionOf, without } from './directory.js'
 import { founderOf, hasEnded, hashOfTicket, isUnderWay, leaseWaitOf } from './adoption.js'
 import type { BackupPiece, NewGroup } from './adoption-ports.js'
@@ -79,6 +79,7 @@ export class CopyAdoption {
     if (adoption !== undefined && isUnderWay(adoption)) {
       if (adoption.survivors !== undefined) await this.#stopCopy(assigned, adoption, signal)
       const isFounder = hasEnded(adoption, placement.id) && founderOf(adoption, placement.id) === self
+      if (isFounder && await this.#cancelForOldNodes(assigned, adoption, signal)) return true
       if (isFounder && this.#haveLeasesEnded(adoption)) return await this.#takeName(assigned, adoption, signal)
       if (adoption.survivors !== undefined) return true
     }
@@ -183,6 +184,17 @@ export class CopyAdoption {
       log.error('the copy of %s on this node cannot be used: %s', this.#namespace, error.message)
     }
     return { revision: 0, leaseMs: 0 }
+  }
+
+  /** A caller of an older release does not compare command sets, and a node may have been rolled back since the call. */
+  async #cancelForOldNodes (assigned: Versioned<Placement>, { nodes }: Adoption, signal: AbortSignal): Promise<boolean> {
+    const { ports: { self, log }, directory } = this.copy
+    const old = await directory.oldNodes(without(nodes, [self]), { signal })
+    if (old.length === 0) return false
+    const error = `some of its nodes are too old: upgrade ${old.join(', ')}`
+    logFailure(log, { kind: 'group', source: this.#namespace, message: `the adoption of ${this.#namespace} is cancelled`, error })
+    await this.copy.change(assigned, { ...assigned.value, adoption: undefined }, signal)
+    return true
   }
 
   /** Counts from the moment when this process has learned of the end of the old group, so a restart only makes the wait longer. */

@@ -6,7 +6,7 @@ import { expel } from './expel.js'
 import { backupsOfCopy } from './host-backups.js'
 import { loop } from './loop.js'
 import { nextStep } from './reconcile.js'
-import { KEEP_OTHER_GROUP, KEEP_VOTES } from '../api/options.js'
+import { IS_TENTATIVE, KEEP_OTHER_GROUP, KEEP_VOTES } from '../api/options.js'
 import { POOL_SETTINGS } from '../api/backup-options.js'
 import { POOL_RIGHTS } from '../api/pool-rights.js'
 import { isTransient } from '../recipes/shared/waiting.js'
@@ -32,6 +32,9 @@ const ALL_VOTES_MS = 3_000
 /** A copy without progress is given up after this time, in ms. A node that is only busy must not lose its moves. */
 const PATIENCE_MS = 60_000
 
+/** A placement in a node's memory. `tentative`: the node has not seen the group ready. */
+interface Remembered extends Placement { readonly tentative?: true | undefined }
+
 export interface CopyInit {
   readonly ports: PoolPorts
   readonly memory: PoolMemory
@@ -56,6 +59,8 @@ export class Copy {
   #assigned: Versioned<Placement> | undefined
   #remembered: string | undefined
   #cluster: Cluster | undefined
+  /** Cluster id of the last group that was seen ready. The pool may discard any other. */
+  #readyId: string | undefined
   #joinedAt = 0
   #reachedAt = -Infinity
 
@@ -97,13 +102,14 @@ export class Copy {
   /** Continues as before a restart, without the directory. */
   restore (remembered: string): void {
     this.#remembered = remembered
-    this.assign({ value: JSON.parse(remembered) as Placement, revision: 0 })
+    this.assign({ value: JSON.parse(remembered) as Remembered, revision: 0 })
   }
 
-  assign (assigned: Versioned<Placement> | undefined): void {
+  assign (assigned: Versioned<Remembered> | undefined): void {
     // This copy's own changes are ahead of the watch.
     if (assigned !== undefined && this.#assigned !== undefined && assigned.revision <= this.#assigned.revision) return
     this.#assigned = assigned
+    if (assigned?.value.state === 'ready' && assigned.value.tentative !== true) this.#readyId = assigned.value.id
     this.#steps.kick()
   }
 
@@ -161,7 +167,7 @@ export class Copy {
 
   async #found (assigned: Versioned<Placement>, signal: AbortSignal): Promise<number> {
     const { value: placement } = assigned
-    // A group begins with the command set of its founder, and would refuse an older node.
+    // The oldest node founds the group, so that all can join.
     const [older] = await this.init.directory.oldNodes(placement.nodes.slice(1), { signal })
     if (older !== undefined) {
       return await this.#change(assigned, { ...placement, nodes: [older, ...without(placement.nodes, [older])] }, signal)
@@ -201,6 +207,7 @@ export class Copy {
       preset: settings?.preset ?? own.preset,
       maxVoters: replicas(),
       ...{ [KEEP_VOTES]: true, [POOL_RIGHTS]: this.init.rights, [POOL_SETTINGS]: () => this.#assigned?.value.settings ?? {} },
+      ...{ [IS_TENTATIVE]: () => this.#readyId === undefined || this.#readyId !== (id ?? this.#cluster?.clusterId) },
       backups: backupsOfCopy(options.backups, () => this.#assigned?.value),
       // Only the planner decides that a node is lost.
       removeAfter: Infinity,
@@ -303,7 +310,8 @@ export class Copy {
   /** Stores what a restart needs to join the group without the directory. In the state `restoring`, it waits for the directory. */
   async #remember (placement: Placement | undefined, state: Placement['state'] = 'ready'): Promise<void> {
     const { self } = this.init.ports
-    const least = { state, id: placement?.id, nodes: [self], arriving: [], leaving: [], settings: placement?.settings }
+    const tentative = placement?.id !== this.#readyId || undefined
+    const least = { state, id: placement?.id, nodes: [self], arriving: [], leaving: [], settings: placement?.settings, tentative }
     const text = placement === undefined ? undefined : JSON.stringify(least)
     if (text === this.#remembered) return
     await this.init.memory.set(HOSTED + this.name, text)

@@ -1,5 +1,6 @@
 import { InvalidArgumentError, InvalidNamespaceError, InvalidValueError } from '../errors.js'
 import { describe } from '../base/arguments.js'
+import { COMMAND_SET } from '../base/command-set.js'
 import { checkNamespace } from '../api/validate.js'
 import { deletionTasks } from './backup-rows.js'
 import type { BackupPresence } from './backup-rows.js'
@@ -19,6 +20,8 @@ export const WORK = 'work/'
 export const PLANNER = 'pool-planner'
 /** Version of the directory's rows that this node knows. A node that names none has version 1. */
 export const POOL_VERSION = 2
+/** What this node records of its release. */
+export const OWN_RELEASE: Release = { version: POOL_VERSION, commandSet: COMMAND_SET }
 
 /** Returns the prefix of a node's assignments: a copy of each placement that names it. The key of the prefix itself has its seat. */
 export const assignmentsOf = (peer: string): string => `at/${peer}/`
@@ -73,7 +76,11 @@ export interface NodeRecord {
   readonly backups?: true | undefined
   /** The node's {@link POOL_VERSION} at its last start. */
   readonly version?: number
+  /** Its command set at that start. Releases up to set 7 name none, and drop the field after a rollback. */
+  readonly commandSet?: number
 }
+
+type Release = Pick<NodeRecord, 'version' | 'commandSet'>
 
 /** A row that lasts as long as its node keeps a lease alive. */
 export interface Presence {
@@ -93,8 +100,9 @@ export interface Presence {
   readonly version?: number
 }
 
-/** Whether the node of a record or a presence is too old to know the states and fields of {@link POOL_VERSION}. */
-export const isOldNode = ({ version = 1 }: NodeRecord | Presence): boolean => version < POOL_VERSION
+/** Sorts older releases first. A group begins with the command set of its founder, and refuses older nodes. */
+export const compareReleases = (a: Release, b: Release): number =>
+  (a.version ?? 1) - (b.version ?? 1) || (a.commandSet ?? 0) - (b.commandSet ?? 0)
 
 export interface Settings { readonly replicas: number }
 /** How a node takes part in the directory. */
@@ -165,10 +173,11 @@ export class Directory {
     return { settings: settings?.value, records, presence }
   }
 
-  /** Returns those of the peers that run an older version. */
+  /** Returns those of the peers that run an older release than this node, the oldest first. */
   async oldNodes (peers: readonly string[], options: AbortOptions): Promise<string[]> {
     const records = await Promise.all(peers.map(async peer => await this.read<NodeRecord>(NODES + peer, options)))
-    return peers.filter((_, i) => records[i] !== undefined && isOldNode(records[i].value))
+    return peers.map((peer, i) => ({ peer, ...records[i]?.value ?? OWN_RELEASE }))
+      .filter(node => compareReleases(node, OWN_RELEASE) < 0).sort(compareReleases).map(({ peer }) => peer)
   }
 
   async placement (name: string, options: AbortOptions): Promise<Versioned<Placement> | undefined> {

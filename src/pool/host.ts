@@ -6,7 +6,7 @@ import { revokeSoon } from '../recipes/lock/ticket.js'
 import { isTransient } from '../recipes/shared/waiting.js'
 import { FOUNDING, unexpectedPiece } from './copy-adoption.js'
 import { Copy, HOSTED } from './copy.js'
-import { assignmentsOf, POOL_VERSION, PRESENCE, SETTINGS, unchanged } from './directory.js'
+import { assignmentsOf, OWN_RELEASE, PRESENCE, SETTINGS, unchanged } from './directory.js'
 import { follow } from './follow.js'
 import { Guard } from './guard.js'
 import { HostBackups } from './host-backups.js'
@@ -153,7 +153,7 @@ export class Host {
   #record (before: NodeRecord | undefined): NodeRecord {
     const { ports: { nodeName: name, addresses }, options: { zone } } = this.init
     const backups = this.#backups !== undefined || undefined
-    return { name, zone, backups, addresses: addresses(), draining: before?.draining, version: POOL_VERSION }
+    return { name, zone, backups, addresses: addresses(), draining: before?.draining, ...OWN_RELEASE }
   }
 
   /** Without a presence, the node counts as down and then as lost, also for a planner of an older version. */

@@ -32,7 +32,9 @@ export function nextStep (
   const voting = nodes.filter(peer => voters.includes(peer))
   const waiting = without(nodes, voters)
   const others = without([...voters, ...learners], nodes)
-  if ((state === 'creating' || state === 'restoring') && voting.length >= majority(replicas) && (waiting.length === 0 || isLate)) {
+  // A repeated restore is about to replace this group, with all that it would take.
+  const mayOpen = state === 'creating' || (state === 'restoring' && placement.adoption === undefined)
+  if (mayOpen && voting.length >= majority(replicas) && (waiting.length === 0 || isLate)) {
     return { type: 'confirm', placement: { ...placement, state: 'ready', arriving: others.length === 0 ? waiting : arriving } }
   }
   const awaited = waiting.filter(peer => arriving.includes(peer))

@@ -111,7 +111,7 @@ describe('a node in an adoption', () => {
       makesBackups,
       ports: { self: 'a', adoption: { setAside: nothing } },
       memory: { set: nothing },
-      directory: { namespaceOf: String },
+      directory: { namespaceOf: String, oldNodes: async () => [] },
       options: () => ({}),
       assigned: () => assigned,
       hostedId: () => 'old',

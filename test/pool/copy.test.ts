@@ -1,7 +1,12 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { IS_TENTATIVE } from '../../src/api/options.js'
+import { COMMAND_SET } from '../../src/base/command-set.js'
 import { silentLog } from '../../src/base/log.js'
 import { Copy } from '../../src/pool/copy.js'
+import { Directory, NODES, OWN_RELEASE } from '../../src/pool/directory.js'
+import { nextStep } from '../../src/pool/reconcile.js'
 import { ManualClock } from '../node/support/manual-clock.js'
+import type { KeyValue } from '../../src/api/api.js'
 import type { CopyInit } from '../../src/pool/copy.js'
 import type { Placement } from '../../src/pool/directory.js'
 
@@ -44,5 +49,60 @@ describe('the target of a move', () => {
     expect(await dialsIn(1)).toBe(0)
     copy.assign({ value: MOVE, revision: 1 })
     expect(await dialsIn(10)).toBeGreaterThan(0)
+  })
+})
+
+describe('a new group', () => {
+  const nodes = ['self', 'older', 'oldest']
+  const creating: Placement = { state: 'creating', nodes, arriving: nodes, leaving: [] }
+  const adoption = { id: 'new', nodes, at: 0, ticket: 'ticket' }
+
+  function founder () {
+    const clock = new ManualClock()
+    const cluster = { clusterId: 'id', state: () => 'follower', members: () => [], isLeader: () => false, addEventListener: () => {} }
+    const join = vi.fn(async (_namespace: string, _options: { [IS_TENTATIVE]: () => boolean }) => cluster)
+    const set = vi.fn(async (_key: string, _text: string) => {})
+    const change = vi.fn<Directory['change']>()
+    const read = async (key: string) => ({ value: { ...OWN_RELEASE, commandSet: key === `${NODES}older` ? COMMAND_SET - 1 : undefined } })
+    const copy = new Copy({
+      ports: { self: 'self', clock, random: () => 0.5, log: silentLog, reach: async () => true, raft: { join } },
+      memory: { set },
+      directory: Object.assign(new Directory({ namespace: '/raft/pool' } as KeyValue), { read, change }),
+      options: { optionsOf: () => ({ join: {} }) },
+      replicas: () => 3
+    } as unknown as CopyInit, 'a')
+    onTestFinished(async () => { await copy.stop() })
+    const assign = async (value: Placement, revision: number): Promise<void> => {
+      copy.assign({ value, revision })
+      await clock.advance(1_000)
+    }
+    return { assign, change, remembered: () => JSON.parse(set.mock.lastCall?.[1] ?? '') as Placement, isTentative: () => join.mock.lastCall?.[1][IS_TENTATIVE]() }
+  }
+
+  it('is founded by the node with the oldest command set', async () => {
+    const { assign, change } = founder()
+    await assign(creating, 1)
+    expect(change.mock.lastCall?.[2].nodes).toEqual(['oldest', 'self', 'older'])
+  })
+
+  it('does not replace a group if its nodes could not join', async () => {
+    const { assign, change } = founder()
+    await assign({ ...MOVE, adoption: { ...adoption, backup: {} as never, ends: { other: { revision: 1, leaseMs: 0 } } } }, 1)
+    expect(change.mock.lastCall?.[2]).toEqual(MOVE)
+  })
+
+  it.each(['creating', 'restoring'] as const)('is tentative from %s until ready, also after a restart', async first => {
+    const node = founder()
+    for (const [i, state] of ([first, 'ready'] as const).entries()) {
+      await node.assign({ ...creating, id: 'id', state }, i + 1)
+      const restarted = founder()
+      await restarted.assign(node.remembered(), 0)
+      expect([node.isTentative(), restarted.isTentative()]).toEqual([state === first, state === first])
+    }
+  })
+
+  it('does not become ready while its restore is repeated', () => {
+    const members = { leader: 'self', voters: nodes, learners: [], removed: [] }
+    expect(nextStep({ ...creating, state: 'restoring', id: 'id', adoption }, members, 3)).toEqual({ type: 'wait' })
   })
 })

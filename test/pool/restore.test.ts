@@ -4,7 +4,7 @@ import { basename, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { openBackupStore } from '../../src/backup/store/index.js'
 import { PoolAdmin } from '../../src/pool/admin.js'
-import { deleted, Directory, NODES, PRESENCE } from '../../src/pool/directory.js'
+import { deleted, Directory, NODES, OWN_RELEASE, PRESENCE } from '../../src/pool/directory.js'
 import { PoolRestorer } from '../../src/pool/restore/restorer.js'
 import { ManualClock } from '../node/support/manual-clock.js'
 import { A, B, C, sampleBackup } from '../backup/store/sample-backups.js'
@@ -184,6 +184,16 @@ describe('the restore of a name with one backup', () => {
       await expect(restorer.restoreAll({ from, replace: true })).rejects.toMatchObject(refusal)
       await expect(restorer.recover('anna', { force: true })).rejects.toMatchObject(refusal)
       expect(written).toEqual([])
+    })
+
+    it.each([undefined, 8])('is refused if only the command set is older: %s', async commandSet => {
+      const records = new Map([
+        ['a', { value: { addresses: [], ...OWN_RELEASE }, revision: 1 }],
+        ['b', { value: { ...old, ...OWN_RELEASE, commandSet }, revision: 1 }]
+      ])
+      const directory = directoryWith(ready)
+      vi.spyOn(directory, 'nodes').mockResolvedValue({ ...await directory.nodes({}), records })
+      await expect(restorerOf(directory).restore('anna', { from, replace: true })).rejects.toThrow(/too old.*upgrade north$/)
     })
 
     it('can be cancelled', async () => {

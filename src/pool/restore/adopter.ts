@@ -2,7 +2,7 @@ import { ConflictError, NotAuthorizedError, NotFoundError, ProtocolVersionError,
 import { pause } from '../../base/async/signals.js'
 import { majority } from '../../raft/quorum.js'
 import { despiteOutage } from '../wait.js'
-import { adoptionOf, deleted, isOldNode, without } from '../directory.js'
+import { adoptionOf, compareReleases, deleted, POOL_VERSION, without } from '../directory.js'
 import { DEFAULT_REPLICAS } from '../options.js'
 import { takesCopies } from '../planned-load.js'
 import { place } from '../planner.js'
@@ -71,9 +71,11 @@ export class Adopter {
     })
   }
 
-  /** @throws ProtocolVersionError if the pool has nodes of an older version */
+  /** @throws ProtocolVersionError if a node does not know adoptions, or could not join a group that another one founds */
   checkVersions (): void {
-    const old = [...this.nodes.records].filter(([, { value }]) => isOldNode(value) && value.lost !== true)
+    const nodes = [...this.nodes.records].filter(([, { value }]) => value.lost !== true)
+    const [newest] = [{ version: POOL_VERSION }, ...nodes.map(([, { value }]) => value)].sort(compareReleases).reverse()
+    const old = nodes.filter(([, { value }]) => compareReleases(value, newest) < 0)
     if (old.length === 0) return
     throw new ProtocolVersionError(`Some nodes of ${this.init.directory.pool} are too old to restore or recover a namespace: ` +
       `upgrade ${old.map(([peer, { value }]) => value.name ?? peer).join(', ')}`)

@@ -7,7 +7,7 @@ import { peerOf, PolicyOp } from '../../../wire/index.js'
 import { bounded } from '../../../base/async/deadlines.js'
 import { timeLimit } from '../../../base/async/signals.js'
 import { NEEDED_SETS } from '../../../base/command-set.js'
-import { takesSpace } from '../../../machine/index.js'
+import { decodeKvCommand, takesSpace } from '../../../machine/index.js'
 import { withoutResults } from '../../../machine/kv/definitions/dropped-results.js'
 import { Admission } from './admission.js'
 import { ArrivalOrder } from './arrival-order.js'
@@ -45,6 +45,7 @@ import type { PendingWrite } from '../../protocol/pending-write.js'
 import type { Proposed } from '../../protocol/proposed.js'
 import type { LeaderCall, RequestOptions } from '../../protocol/leader-call.js'
 import type { GroupHandle } from '../../../engine/index.js'
+import type { KvCommand } from '../../../machine/index.js'
 import type { ManualChange, Readiness } from '../../../formation/index.js'
 import type { MemberChange, MemberId } from '../../../raft/types.js'
 import type { Join, Joined } from '../../../wire/index.js'
@@ -59,7 +60,7 @@ export interface MemberOperationsInit {
   readonly node: Pick<
     NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'engine' | 'health' | 'pools' | 'random' | 'space'
   >
-  readonly options: Pick<ResolvedJoinOptions, 'isBookkeeping' | 'leaseReads' | 'limits'>
+  readonly options: Pick<ResolvedJoinOptions, 'isBookkeeping' | 'isTentative' | 'leaseReads' | 'limits'>
   /** Returns a client of the members, for use while this node is not one. */
   readonly guest: () => GuestClient
   /** Returns the scrubber of the open group. */
@@ -183,7 +184,12 @@ export class MemberOperations {
   async #proposeAtLeader (
     group: GroupHandle, write: PendingWrite, kv: boolean, { origin, leaseOwner }: RequestOptions, waitMs: number
   ): Promise<Proposed> {
-    const { member, membership: { commandSets }, node } = this.init
+    const { member, membership: { commandSets }, node, options } = this.init
+    // The founder sets the quota before the group is ready.
+    if (options.isTentative?.() === true && !(kv && origin === undefined && write.commands.every(({ decoded }) => setsQuota(decoded)))) {
+      throw new UnavailableError(`${member.namespace} takes no writes until its pool has created or restored it: try again. ` +
+        'If this lasts, see "raftmesh pool status"')
+    }
     const noSpace = node.space?.reports.refusal(group)
     if (!kv && noSpace !== undefined) throw noSpace
     const admission = this.#admissionOf(group, kv)
@@ -537,6 +543,10 @@ export class MemberOperations {
     const { member } = this.init
     if (elsewhere === true && member.isGuest) throw new NotMemberError(`This node is not a member of ${member.namespace} now: ask another`)
   }
+}
+
+function setsQuota (command: KvCommand): boolean {
+  return command.type === 'session' ? setsQuota(decodeKvCommand(command.command)) : command.type === 'quota-set'
 }
 
 function notLeader (namespace: string, leader: PeerId | undefined): NotLeaderError {
