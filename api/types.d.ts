@@ -646,7 +646,7 @@ declare module 'raftmesh' {
     readonly name: string;
   }
   export interface FinishedItems {
-    list: (options?: PeekOptions) => Promise<QueueItemStatus[]>;
+    list: (options?: ListFinishedOptions) => Promise<QueueItemStatus[]>;
     purge: (options?: WriteOptions) => Promise<number>;
     remove: (item: ItemName, options?: WriteOptions) => Promise<boolean>;
   }
@@ -865,7 +865,7 @@ declare module 'raftmesh' {
       ack: (token: number, sequences: readonly number[], options?: AckOptions<Result> & WriteOptions) => Promise<number>;
     };
     readonly finished: Omit<FinishedItems, 'list'> & {
-      list: (options?: PeekOptions) => Promise<Array<JsonQueueItemStatus<T, Result>>>;
+      list: (options?: ListFinishedOptions) => Promise<Array<JsonQueueItemStatus<T, Result>>>;
     };
     list: (state: QueueState, options?: PeekOptions) => Promise<Array<JsonQueueEntryDetails<T>>>;
     peek: (options?: PeekOptions) => Promise<Array<JsonQueueEntry<T>>>;
@@ -1122,6 +1122,10 @@ declare module 'raftmesh' {
     readonly links: number;
     readonly up: number;
     readonly queuedBytes: number;
+  }
+  export interface ListFinishedOptions extends PeekOptions {
+    newest?: boolean | undefined;
+    before?: number | undefined;
   }
   export interface ListedBackup extends StoredBackup {
     readonly standing: BackupStanding;
@@ -1612,6 +1616,10 @@ declare module 'raftmesh' {
     readonly holder?: string | undefined;
     readonly age?: number | undefined;
     readonly progress?: unknown;
+    readonly pushedAt?: number | undefined;
+    readonly readyAt?: number | undefined;
+    readonly startedAt?: number | undefined;
+    readonly diedAt?: number | undefined;
   }
   export interface QueueFailure {
     readonly attempt: number;
@@ -1619,6 +1627,7 @@ declare module 'raftmesh' {
     readonly time: number | undefined;
     readonly worker: string | undefined;
     readonly expired: boolean;
+    readonly stack?: string | undefined;
   }
   export interface QueueItem extends QueueEntry {
     readonly queue: string;
@@ -1637,6 +1646,7 @@ declare module 'raftmesh' {
     readonly result?: Uint8Array | undefined;
     readonly dropped?: DropReason | undefined;
     readonly finishedAt?: number | undefined;
+    readonly place?: number | undefined;
   }
   export interface QueueLength {
     readonly ready: number;

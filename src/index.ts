@@ -38,7 +38,9 @@ export type {
   ReleaseOptions, TakenItems, FailOptions, ItemOptions, NewItem, PurgeOptions, QueueCounts, QueueEntryDetails, QueueFailure, QueueLimits,
   QueueState, RetryOptions
 } from './recipes/queue/queue.js'
-export type { AckOptions, FinishedItems, GetItemOptions, ItemName, KeepSetting, QueueItemStatus } from './recipes/queue/queue.js'
+export type {
+  AckOptions, FinishedItems, GetItemOptions, ItemName, KeepSetting, ListFinishedOptions, QueueItemStatus
+} from './recipes/queue/queue.js'
 export type { DropReason } from './machine/kv/commands/kv-types.js'
 export { FinalError } from './recipes/queue/queue.js'
 export type { QueueOperation } from './recipes/key-value.js'

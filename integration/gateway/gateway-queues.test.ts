@@ -42,6 +42,23 @@ describe('a queue over HTTP', () => {
     })
   })
 
+  it('lists finished items newest first, with their times and errors', async () => {
+    await statusOf('queues/ended/keep', { count: 5 })
+    await post('queues/ended/batch', { items: [{ value: 'retried' }, { value: 'plain' }] })
+    const { token, items: [retried, plain] } = await take('ended', { limit: 2 })
+    await statusOf('queues/ended/fail', { token, item: retried.sequence, error: 'no', stack: 'File "work.py", line 3' })
+    await post('queues/ended/ack', { token, items: [plain.sequence] })
+    await post('queues/ended/ack', { token: (await take('ended')).token, items: [retried.sequence] })
+    const [list, time] = ['/v1/queues/ended?state=done&newest=true&limit=1', expect.stringMatching(/^\d{4}-.*Z$/)]
+    expect(await http.json(list)).toMatchObject({
+      more: true,
+      items: [{ value: 'retried', place: 1, pushedAt: time, readyAt: time, startedAt: time, errors: [{ message: 'no', stack: 'File "work.py", line 3' }] }]
+    })
+    expect(await http.json(`${list}&before=1`)).toMatchObject({ more: false, items: [{ value: 'plain' }] })
+    expect(await http.status('/v1/queues/ended?newest=true')).toBe(400)
+    await cluster.queue('ended').delete()
+  })
+
   it('takes items with a key and a pending id', async () => {
     await post('queues/keyed?key=k', 'first')
     await post('queues/keyed/batch', { items: [{ value: 'second', key: 'k', pendingId: 'p' }] })

@@ -4,6 +4,8 @@ import { inspect } from 'node:util'
 const MAX_ERRORS = 16
 /** Maximum number of the `errors` of one error that are shown. */
 const MAX_LISTED = 5
+/** Maximum number of characters before the first frame of a stack. */
+const MAX_STACK_TITLE = 200
 const UNREADABLE = 'an error without a readable message'
 
 /**
@@ -11,6 +13,14 @@ const UNREADABLE = 'an error without a readable message'
  * reason only there, as in `fetch failed: connect ECONNREFUSED 127.0.0.1:80`. It takes any thrown value, and never throws.
  */
 export function failureText (thrown: unknown): string { return textOf(thrown, new Set()) || UNREADABLE }
+
+/** Returns the stack of any thrown value, or an empty text. It shortens a long message, so that the frames survive a cut at the end. */
+export function failureStack (thrown: unknown): string {
+  const stack = attempt(() => (thrown as { stack?: unknown } | undefined)?.stack)
+  if (typeof stack !== 'string') return ''
+  const frames = stack.indexOf('\n    at ')
+  return frames > MAX_STACK_TITLE ? `${stack.slice(0, MAX_STACK_TITLE)}…${stack.slice(frames)}` : stack
+}
 
 /** Returns an empty text for an error that is already shown, or for which there is no room. */
 function textOf (thrown: unknown, seen: Set<unknown>): string {

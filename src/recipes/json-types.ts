@@ -5,7 +5,7 @@ import type {
 } from './cron/types.js'
 import type {
   ConsumeOptions, DeadLetters, ItemOptions, PeekOptions, PopOptions, Pushed, PushOptions, Queue, QueueEntry, QueueEntryDetails, QueueItem,
-  QueueState, AckOptions, FinishedItems, GetItemOptions, ItemName, QueueItemStatus, TakenItems
+  QueueState, AckOptions, FinishedItems, ListFinishedOptions, GetItemOptions, ItemName, QueueItemStatus, TakenItems
 } from './queue/queue.js'
 import type {
   Changes, Comparison, Key, KeyRange, KeyValue, LiveEvent, Page, ReadOptions, ReadResult, Row, ScanOptions, SetOptions, TxnOperation,
@@ -204,7 +204,9 @@ export interface JsonQueue<T = unknown, Input = T, Result = unknown> extends Pic
   readonly taken: Omit<TakenItems, 'ack'> & {
     ack: (token: number, sequences: readonly number[], options?: AckOptions<Result> & WriteOptions) => Promise<number>
   }
-  readonly finished: Omit<FinishedItems, 'list'> & { list: (options?: PeekOptions) => Promise<Array<JsonQueueItemStatus<T, Result>>> }
+  readonly finished: Omit<FinishedItems, 'list'> & {
+    list: (options?: ListFinishedOptions) => Promise<Array<JsonQueueItemStatus<T, Result>>>
+  }
   list: (state: QueueState, options?: PeekOptions) => Promise<Array<JsonQueueEntryDetails<T>>>
   peek: (options?: PeekOptions) => Promise<Array<JsonQueueEntry<T>>>
   readonly deadLetters: Omit<DeadLetters, 'list'> & { list: (options?: PeekOptions) => Promise<Array<JsonQueueEntry<T>>> }

@@ -164,7 +164,7 @@ export const recipes = [
     {
       name: 'taken-items-go-with-their-lease',
       bug: 'A queue item is deleted when the lease of its consumer ends',
-      find: 'if (row !== undefined && !queueLeaseEnded(view, row, context, unblocked, worker)) view.deleteRow(row.key)',
+      find: 'if (row !== undefined && !queueLeaseEnded(view, row, context, unblocked, take)) view.deleteRow(row.key)',
       replace: 'if (row !== undefined) view.deleteRow(row.key)',
       caughtBy: 'nodes',
       seeds: 60

@@ -159,6 +159,40 @@ describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
     await page.getByRole('link', { name: 'Overview' }).click()
   })
 
+  it('shows finished items newest first, finds one, and opens its link', async () => {
+    const queue = cluster.queue('a?b&c #d')
+    await queue.configure({ keep: { count: 5 } })
+    await queue.pushMany([{ value: 'a', id: 'first' }, { value: 'b' }, { value: 'c' }])
+    const [a, b, c] = await queue.pop({ limit: 3 })
+    await a.fail(new Error('jammed'))
+    for (const item of [b, c, ...await queue.pop()]) await item.ack()
+    // A page of its own, because the browser logs each 404 of a search.
+    const tab = await browser.newPage({ storageState: await page.context().storageState() })
+    const shows = async (...items: Array<{ sequence: number }>): Promise<void> => {
+      await expect.poll(async () => await tab.locator('.items strong').allTextContents(), wait).toEqual(items.map(item => `#${item.sequence}`))
+    }
+    const find = async (text: string): Promise<void> => {
+      await tab.getByRole('searchbox').fill(text)
+      await tab.getByRole('button', { name: 'Find' }).click()
+    }
+    await tab.goto(new URL('#queues', server.url).href)
+    await tab.getByRole('button', { name: '3 done' }).click()
+    await shows(a, c, b)
+    await find(String(b.sequence))
+    await shows(b)
+    await find('unknown')
+    await tab.getByText('No item unknown').waitFor()
+    await find('first')
+    await tab.getByRole('link', { name: `#${a.sequence}` }).click()
+    await tab.reload()
+    await shows(a)
+    await tab.getByText(/pushed .* waited .* started .* ran/).waitFor()
+    await tab.getByText('Stack', { exact: true }).click()
+    await tab.getByText('gateway-dashboard.test.ts').waitFor()
+    await tab.close()
+    await queue.delete()
+  })
+
   it('returns dead letters to their queue, and pauses jobs', async () => {
     const queue = cluster.queue('letters')
     await queue.configure({ maxAttempts: 1 })

@@ -55,6 +55,17 @@ export function resultText ({ result, dropped }: QueueItemStatus): string {
   return dropped === undefined ? Buffer.from(result ?? []).toString().trimEnd() : `(dropped: ${dropped})`
 }
 
+/** Returns what has happened to an item in the order of time, and then the stack of its last error. */
+function timelineLines ({ pushedAt, readyAt, startedAt, diedAt, finishedAt, errors }: QueueItemStatus): string[] {
+  const events: Array<readonly [number | undefined, string]> = [
+    [pushedAt, 'pushed'], ...errors.map(({ time, attempt, message }) => [time, `attempt ${attempt} failed: ${message}`] as const),
+    [readyAt === pushedAt ? undefined : readyAt, 'ready'], [startedAt, 'started'], [diedAt, 'dead'], [finishedAt, 'done']
+  ]
+  const known = events.flatMap(([time, what]) => time === undefined ? [] : { time, what }).sort((a, b) => a.time - b.time)
+  const blocks = [table(known.map(({ time, what }) => [new Date(time).toISOString(), what])), errors.at(-1)?.stack?.split('\n') ?? []]
+  return blocks.flatMap(lines => lines.length === 0 ? [] : ['', ...lines])
+}
+
 export const getItem: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
   const item = namedItem(parsed)
   const status = await client.queue(name).get(item, { signal })
@@ -69,6 +80,7 @@ export const getItem: RecipeHandler = async (client, { positionals: [, name = ''
       ['ITEM', 'STATE', 'ATTEMPTS', 'HOLDER', 'PROGRESS', 'LAST ERROR', 'RESULT'],
       [String(sequence), state, String(attempts), holder, JSON.stringify(progress) ?? '', errors.at(-1)?.message ?? '', resultText(status)]
     ]))
+    printLines(output, timelineLines(status))
   }
   return 0
 }
@@ -130,7 +142,7 @@ export const resultCommands = {
   },
   'queue get': {
     positionals: ['NS', 'NAME'],
-    summary: 'print the state, progress and result of an item (exit code 1 if there is none)',
+    summary: 'print the state, progress, result, times and errors of an item (exit code 1 if there is none)',
     options: { ...ITEM_FLAGS, ...reach },
     run: withClient(getItem)
   },

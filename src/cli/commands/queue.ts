@@ -70,8 +70,12 @@ export async function listItems (
 ): Promise<number> {
   const page = { limit: parsed.number('limit'), after: parsed.number('after'), signal }
   const wanted = toState(state, parsed.command)
+  const newest = parsed.flag('newest')
+  if (newest && (wanted !== 'done' || page.after !== undefined)) {
+    throw new UsageError('--newest works only with the state done, and without --after', parsed.command)
+  }
   if (wanted === 'done') {
-    const done = await client.queue(name).finished.list(page)
+    const done = await client.queue(name).finished.list({ ...page, newest })
     const ifKeyed = (cell: string): string[] => done.some(({ key }) => key !== undefined) ? [cell] : []
     const rows = done.map(item =>
       [String(item.sequence), item.id ?? '', ...ifKeyed(item.key ?? ''), String(item.attempts), item.holder ?? '', resultText(item)])
@@ -322,6 +326,7 @@ export const queueCommands = {
     options: {
       limit: { type: 'string', value: 'N', least: 1, help: 'at most N items (default 10)' },
       after: { type: 'string', value: 'N', help: 'only items with a higher number' },
+      newest: { type: 'boolean', help: 'for done: begin with the item that has finished last' },
       ...reach
     },
     run: withClient(listItems)

@@ -3,6 +3,8 @@
 /** The session has ended, or there is none yet. */
 export class LoginNeeded extends Error {}
 
+export class NotFound extends Error {}
+
 /** Paths with a key or a name. Encode it with `inPath`. */
 const NAMED = /^(kv|queues|locks|cron)\//
 
@@ -18,7 +20,8 @@ export async function request (path, { method = 'GET', query = {}, body, headers
   if (response.status === 401) throw new LoginNeeded('Log in first')
   if (response.status === 204) return undefined
   const result = await response.json()
-  if (!response.ok) throw new Error(result.error?.message ?? `The request failed with status ${response.status}`)
+  const Failure = response.status === 404 ? NotFound : Error
+  if (!response.ok) throw new Failure(result.error?.message ?? `The request failed with status ${response.status}`)
   return result
 }
 

@@ -1,6 +1,6 @@
 import { LoginNeeded, request } from './api.js'
 import { cron } from './cron.js'
-import { act, el, render } from './dom.js'
+import { act, el, render, say } from './dom.js'
 import { plural, setNames } from './format.js'
 import { keys } from './keys.js'
 import { locks } from './locks.js'
@@ -39,6 +39,8 @@ const app = {
   mayChange: false,
   isAdmin: false,
   page: undefined,
+  /** The parameters in an address such as `#queues?ns=…`. */
+  get link () { return Object.fromEntries(new URLSearchParams(location.hash.split('?')[1])) },
   draw,
   refresh: () => {},
   select (namespace) {
@@ -98,10 +100,13 @@ function onMesh (mesh) {
 /** Shows the page that the address names after its `#`. */
 function openPage () {
   const offered = Object.entries(pages).filter(([id]) => id !== 'pool' || app.pools.length > 0)
-  const name = offered.find(([id]) => id === location.hash.slice(1))?.[0] ?? (app.pools.length > 0 ? 'pool' : 'overview')
+  const name = offered.find(([id]) => id === location.hash.slice(1).split('?')[0])?.[0] ?? (app.pools.length > 0 ? 'pool' : 'overview')
   render(byId('pages'), offered.map(([id, { title }]) => el('a', { href: `#${id}`, 'aria-current': id === name ? 'page' : undefined }, title)))
   app.page?.leave?.()
   app.page = pages[name]
+  const { ns } = app.link
+  app.group = app.mesh?.namespaces.find(({ namespace }) => namespace === ns) ?? app.group
+  if (ns !== undefined && app.group !== undefined && ns !== app.group.namespace) say(`This node does not show the namespace ${ns}`, 'bad')
   document.title = `${app.page.title} · raftmesh`
   if (app.group !== undefined || app.page.isForNode) app.page.enter?.(app)
   draw()

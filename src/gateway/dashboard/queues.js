@@ -1,43 +1,35 @@
 import { inPath, request } from './api.js'
 import { act, confirmed, el, say } from './dom.js'
-import { count, duration, plural, shortPeer } from './format.js'
-import { sinceText } from './overview.js'
+import { count, duration } from './format.js'
+import { drawList, forgetLink, linkedItem, loadList, showLinked, STATES } from './queue-items.js'
 import { refreshing } from './refresh.js'
 
 /**
- * `open` is the list that the user looks at: the name of a queue, a state, and `starts`, the sequences after which its further pages begin.
- * `page` is the last response for that list.
+ * `open` is the list that the user looks at: the name of a queue, a state, and `starts`, where its further pages begin. A search has
+ * `wanted` instead of a state: the queries for single items. `page` is the last response for that list.
  */
 const state = { ns: undefined, queues: [], open: undefined, page: undefined }
 const REFRESH_MS = 2_000
-const PAGE_ITEMS = 20
-/** Number of characters of a value that are shown before the user unfolds it. */
-const SHORT_VALUE = 200
-
-const STATES = {
-  ready: { label: 'waiting', one: 'waiting item', none: 'Nothing is waiting' },
-  delayed: { label: 'delayed', one: 'delayed item', none: 'Nothing is delayed' },
-  taken: { label: 'in work', none: 'Nothing is in work' },
-  dead: { label: 'dead letters', one: 'dead letter', none: 'No dead letters' },
-  done: { label: 'done', one: 'finished item', none: 'No finished items' }
-}
 
 async function load (app) {
   const { ns, open } = state
   const [{ queues }, page] = await Promise.all([
     request('queues', { query: { ns } }),
-    open && request(`queues/${inPath(open.name)}`, { query: { ns, state: open.state, after: open.starts.at(-1), limit: PAGE_ITEMS } })
+    open && loadList(ns, open)
   ])
   // The user may have moved on in the meantime.
   if (ns !== state.ns) return
+  const isNew = open === state.open && state.page === undefined
   Object.assign(state, { queues, ...(open === state.open ? { page } : {}) })
   app.draw()
+  if (isNew && open?.isLinked) showLinked(open)
 }
 
 const refresh = refreshing(REFRESH_MS, load)
 
 const show = (app, open) => act(async () => {
   Object.assign(state, { open, page: undefined })
+  forgetLink()
   await load(app)
 })
 
@@ -72,7 +64,9 @@ function drawQueue (app, queue) {
         app.mayChange && drawQueueMenu(app, queue)),
       el('div', { class: 'parts' }, Object.entries(STATES).filter(([which]) => queue[which] !== undefined).map(part))),
     open && state.page && drawKeep(app, name, state.page.keep),
-    open && state.page && drawList(app, open, state.page))
+    open && state.page && drawList({
+      app, show: next => show(app, next), changeButton: button => changeButton(app, name, button)
+    }, open, state.page))
 }
 
 /** Returns a duration in the largest unit that is exact, as the gateway reads it. */
@@ -123,83 +117,9 @@ function drawQueueMenu (app, { name, paused }) {
     }))
 }
 
-function drawList (app, open, page) {
-  const { name, starts } = open
-  const { items, more } = page
-  const { one, none } = STATES[open.state]
-  const turn = (label, to) => el('button', { type: 'button', class: 'small', onclick: show(app, { ...open, starts: to }) }, label)
-  return el('div', { class: 'list' },
-    app.mayChange && items.length > 0 && open.state !== 'taken' && el('menu', null,
-      open.state === 'dead' && changeButton(app, name, {
-        label: 'Retry all', kind: 'primary', path: '/redrive', body: {}, done: ({ redriven }) => `Returned ${plural(redriven, 'item')}`,
-        ask: [`Return all dead letters to ${name}?`, 'They keep their places in the queue, and their attempts count anew.', 'Return']
-      }),
-      changeButton(app, name, {
-        label: 'Delete all', kind: 'danger', path: '/purge', body: { states: [open.state] },
-        ask: [`Delete all ${one}s of ${name}?`, 'Their values are lost.', 'Delete'], done: ({ deleted }) => `Deleted ${plural(deleted, one)}`
-      })),
-    items.length === 0
-      ? el('p', { class: 'empty' }, starts.length === 0 ? none : 'No further items')
-      : el('ul', { class: 'items' }, items.map(item => drawItem(app, name, item))),
-    (starts.length > 0 || more) && el('menu', null,
-      starts.length > 0 && turn('Previous', starts.slice(0, -1)),
-      more && turn('Next', [...starts, items.at(-1).sequence])))
-}
-
-function drawItem (app, name, item) {
-  const { sequence, id, attempts, priority, key, pendingId, behind, dueIn, holder, age, errors, progress, dropped, finishedAt } = item
-  const result = item.resultBase64 === undefined ? item.result : `base64:${item.resultBase64}`
-  const value = item.value ?? `base64:${item.valueBase64}`
-  const earlier = errors.slice(0, -1).reverse()
-  return el('li', { 'data-key': sequence },
-    el('div', { class: 'facts' },
-      el('strong', null, `#${sequence}`),
-      id !== undefined && el('span', { class: 'note' }, id),
-      pendingId !== undefined && el('span', { class: 'note' }, `pending id ${pendingId}`),
-      key !== undefined && el('span', { class: 'note' }, `key ${key}`),
-      behind !== undefined && el('span', { class: 'pill warn' }, `behind #${behind}`),
-      priority > 0 && el('span', { class: 'pill' }, `priority ${priority}`),
-      attempts > 0 && el('span', { class: 'pill' }, plural(attempts, 'attempt')),
-      dueIn !== undefined && el('span', { class: 'pill warn' }, `due in ${duration(dueIn)}`),
-      age !== undefined && el('span', { class: 'pill' }, `in work for ${duration(age)}`),
-      progress !== undefined && el('span', { class: 'note' }, `progress ${JSON.stringify(progress)}`),
-      finishedAt !== undefined && el('span', { class: 'pill', title: finishedAt }, `done ${sinceText(Date.parse(finishedAt), app.mesh.at)}`),
-      dropped !== undefined && el('span', { class: 'pill warn' }, `result dropped: ${dropped}`),
-      holder !== undefined && el('span', { class: 'note', title: holder }, `${item.state === 'done' ? 'by' : 'held by'} ${workerText(holder)}`),
-      app.mayChange && item.state !== 'taken' && drawItemMenu(app, name, item)),
-    drawValue(value),
-    result !== undefined && drawValue(`result: ${result}`),
-    errors.length > 0 && drawFailure(app, errors.at(-1)),
-    earlier.length > 0 && el('details', null,
-      el('summary', { class: 'note' }, plural(earlier.length, 'earlier error')), earlier.map(failure => drawFailure(app, failure))))
-}
-
-function drawValue (value) {
-  if (value.length <= SHORT_VALUE) return el('code', null, value)
-  return el('details', null, el('summary', null, el('code', { class: 'short' }, `${value.slice(0, SHORT_VALUE)}…`)), el('code', null, value))
-}
-
-function drawItemMenu (app, name, { sequence, state: which }) {
-  return el('menu', null,
-    which === 'dead' && changeButton(app, name, { label: 'Retry', path: `/dead/${sequence}/retry`, done: () => `Returned item ${sequence}` }),
-    changeButton(app, name, {
-      label: 'Delete', kind: 'danger', done: () => `Deleted item ${sequence}`,
-      ask: [`Delete item ${sequence}?`, which === 'done' ? 'Its value and its result are lost.' : 'Its value is lost.', 'Delete'],
-      ...(which === 'dead' || which === 'done' ? { method: 'DELETE', path: `/${which}/${sequence}` } : { path: '/remove', body: { item: sequence } })
-    }))
-}
-
-function drawFailure (app, { attempt, message, time, worker }) {
-  const facts = [`attempt ${attempt}`, time && sinceText(Date.parse(time), app.mesh.at), worker && workerText(worker)]
-  return el('p', { class: 'failure' }, el('code', null, message), el('span', { class: 'note', title: time }, facts.filter(Boolean).join(' · ')))
-}
-
-/** A worker without a name of its own is named by its peer id. */
-const workerText = worker => /^12D3Koo\w{45}$/.test(worker) ? shortPeer(worker) : worker
-
 export const queues = {
   enter (app) {
-    Object.assign(state, { ns: app.group.namespace, queues: [], open: undefined, page: undefined })
+    Object.assign(state, { ns: app.group.namespace, queues: [], open: linkedItem(app), page: undefined })
     refresh.start(app)
   },
   leave () { refresh.stop() },

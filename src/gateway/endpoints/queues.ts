@@ -15,7 +15,7 @@ import { describeItem } from '../../recipes/queue/queue-operations.js'
 import { purgeStates } from '../../recipes/queue/queue-purging.js'
 import { noContent } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
-import type { PeekOptions, Queue, QueueEntry, QueueFailure, QueueItemStatus } from '../../index.js'
+import type { ListFinishedOptions, Queue, QueueEntry, QueueFailure, QueueItemStatus } from '../../index.js'
 
 const tag = 'Queues'
 
@@ -40,6 +40,7 @@ const limits = z.object(CONSUMER_LIMITS.map(({ min, isDuration }, name) => {
 const failure = z.object({
   attempt: z.int(),
   message: z.string(),
+  stack: z.string().optional().describe('Only for the last failure, and not in a take'),
   time: z.iso.datetime().optional(),
   worker: z.string().optional(),
   expired: z.boolean().describe('The visibility ended before the consumer reported anything')
@@ -64,23 +65,30 @@ const details = item.extend({
   progress: z.unknown().optional().describe('The last progress that the holder has reported'),
   ...bytesSchema('result', 'The result of a finished item'),
   dropped: z.enum(DROP_REASONS).optional().describe('Why the result was not stored'),
-  finishedAt: z.iso.datetime().optional()
+  pushedAt: z.iso.datetime().optional(),
+  readyAt: z.iso.datetime().optional().describe('When it last became ready'),
+  startedAt: z.iso.datetime().optional().describe('When its last attempt began'),
+  diedAt: z.iso.datetime().optional().describe('When it became a dead letter'),
+  finishedAt: z.iso.datetime().optional(),
+  place: z.int().optional().describe('With newest: position in the order in which the items have finished')
 })
 const keep = z.object({ count: z.int().optional(), age: z.int().optional().describe('In ms') })
 const held = z.strictObject({ token: z.int().min(1), items: z.array(z.int().min(0)).min(1).max(100).describe('Sequences of the items') })
 
+const toIso = (time: number | undefined): string | undefined => time === undefined ? undefined : new Date(time).toISOString()
 const toItemJson = ({ sequence, id, attempts, value }: QueueEntry): z.output<typeof item> => {
   return { sequence, ...(id === undefined ? {} : { id }), attempts, ...toBytesFields('value', value) }
 }
 const toFailureJson = ({ time, ...rest }: QueueFailure): z.output<typeof failure> => {
-  return { ...rest, time: time === undefined ? undefined : new Date(time).toISOString() }
+  return { ...rest, time: toIso(time) }
 }
 const toDetailsJson = (entry: QueueItemStatus): z.output<typeof details> => {
-  const { state, priority, key, pendingId, behind, dueIn, holder, age, progress, result, dropped, finishedAt } = entry
+  const { state, priority, key, pendingId, behind, dueIn, holder, age, progress, result, dropped, place } = entry
   return {
     ...toItemJson(entry), state, priority, key, pendingId, behind, errors: entry.errors.map(toFailureJson), dueIn, holder, age,
     progress, dropped, ...result === undefined ? {} : toBytesFields('result', result),
-    finishedAt: finishedAt === undefined ? undefined : new Date(finishedAt).toISOString()
+    pushedAt: toIso(entry.pushedAt), readyAt: toIso(entry.readyAt), startedAt: toIso(entry.startedAt), diedAt: toIso(entry.diedAt),
+    finishedAt: toIso(entry.finishedAt), place
   }
 }
 
@@ -121,6 +129,8 @@ export const queueEndpoints: readonly Endpoint[] = [
       state: state.optional().describe('List the items in this state instead, with their errors, in the order of their sequences'),
       dead: queryFlag.default(false).describe('The same as state=dead'),
       after: queryNumber(0).optional().describe('Only items after this sequence'),
+      newest: queryFlag.optional().describe('With state=done: begin with the item that has finished last'),
+      before: queryNumber(0).optional().describe('With newest, instead of after: only items before this place'),
       limit: queryNumber(1, 1_000).prefault(20)
     }),
     answers: {
@@ -136,14 +146,18 @@ export const queueEndpoints: readonly Endpoint[] = [
     },
     handle: async ({ client, params, query: { dead, state = dead ? 'dead' : undefined, ...page }, signal }) => {
       if (dead && state !== 'dead') throw new InvalidArgumentError('Give either state or dead, not both')
+      if (state !== 'done' && (page.newest ?? page.before) !== undefined) {
+        throw new InvalidArgumentError('Only finished items can be listed with newest and before: add state=done')
+      }
       const queue = client.queue(params.text('name'))
-      const list = async (options: PeekOptions): Promise<QueueItemStatus[]> =>
+      const list = async (options: ListFinishedOptions): Promise<QueueItemStatus[]> =>
         await (state === 'done' ? queue.finished.list(options) : queue.list(state ?? 'ready', options))
-      const items = state === undefined
+      const items: Array<z.output<typeof item> & { place?: number }> = state === undefined
         ? (await queue.peek({ ...page, signal })).map(toItemJson)
         : (await list({ ...page, signal })).map(toDetailsJson)
-      const after = items.at(-1)?.sequence
-      const more = after !== undefined && (await list({ after, limit: 1, signal })).length > 0
+      const last = items.at(-1)
+      const rest = page.newest === true ? { newest: true, before: last?.place } : { after: last?.sequence }
+      const more = last !== undefined && (await list({ ...rest, limit: 1, signal })).length > 0
       const { keep } = await queue.settings({ signal })
       return { ...await queue.counts({ signal }), limits: await queue.limits({ signal }), keep, items, more }
     }
@@ -297,12 +311,14 @@ export const queueEndpoints: readonly Endpoint[] = [
       token: held.shape.token,
       item: z.int().min(0).describe('Sequence of the item'),
       error: z.string().describe('What went wrong'),
+      stack: z.string().optional().describe('Where it went wrong. The first 2,048 bytes are kept'),
       final: z.boolean().optional().describe('The item becomes a dead letter at once'),
       delay: durationSchema().optional().describe('Time in ms until the next attempt'),
       worker: z.string().optional().describe('Name of the consumer, which is kept with the error')
     }),
     answers: { 204: { description: 'Done' }, 409: { description: 'The item is not held any more: another consumer may have it' } },
-    handle: async ({ client, params, body: { token, item, error, ...options }, signal }) => {
+    handle: async ({ client, params, body: { token, item, error: message, stack, ...options }, signal }) => {
+      const error = stack === undefined ? message : { message, stack }
       await client.queue(params.text('name')).taken.fail(token, item, error, { ...options, signal })
       return noContent()
     }

@@ -3,12 +3,14 @@ import { decodeNotes } from '../../machine/kv/rules/queue-extras.js'
 import { decodeKeep, keepsItems } from '../../machine/kv/rules/queue-finished-rows.js'
 import { encodeLink } from '../../machine/kv/rules/queue-link-rows.js'
 import { decodeItem, QUEUE_ROWS, queueKeys, queueOfRow, sequenceOf } from '../../machine/kv/rules/queue-rows.js'
+import { decodeTimeline, NO_TIMELINE } from '../../machine/kv/rules/queue-timeline.js'
 import { ownPrefix } from '../../recipes/shared/names.js'
 import type { IdPage } from './other-ids.js'
 import type { ItemTiming } from './other-items.js'
 import type { OnSplit } from '../../api/api.js'
 import type { Compare, KvCommand, KvRow, OpOf, QueuePush, TxnOp, UsedSequences } from '../../machine/kv/commands/kv-types.js'
 import type { Ties } from '../../machine/kv/rules/queue-link-rows.js'
+import type { Timeline } from '../../machine/kv/rules/queue-timeline.js'
 
 /** A page of the other group's rows, and what is needed to import it. */
 export interface ImportPart {
@@ -143,6 +145,8 @@ function quarantinedTies (source: string, { key }: KvRow, ties: Ties | undefined
   return link === undefined ? [] : [quarantined(source, { key: link, value: encodeLink({ ...ties, before: 0, after: 0 }) })]
 }
 
+const hasErrors = ({ stack, failures }: Timeline): boolean => stack !== '' || failures.length > 0
+
 const isKeeping = ({ value }: KvRow): boolean => keepsItems(decodeKeep(value) ?? QUEUE_KEEP.defaults)
 
 const appended = ({ prefix, count }: Extract<Kind, { type: 'event' }>, { value }: KvRow): TxnOp[] => [
@@ -207,6 +211,7 @@ function queueKind (row: KvRow, queue: string, table: string, part: ImportPart):
   if (table === 'k') return { type: !isKeeping(row) ? 'ended' : keepsTies ? 'keep' : 'quarantine' }
   // The sequence of a finished item means another item in this group.
   if (table === 'f') return { type: 'quarantine' }
+  if (table === 'j' || table === 'v') return { type: hasErrors(decodeTimeline(row.value) ?? NO_TIMELINE) ? 'quarantine' : 'ended' }
   if (table === 'd' || table === 'l' || (table === 'm' && decodeNotes(row.value).failures.length > 0)) return { type: 'quarantine' }
   if (table !== 'r' && table !== 't' && table !== 'w') return { type: 'ended' }
   if (fullQueues.has(queue) || (table === 'w' && !hasClock)) return { type: 'quarantine' }

@@ -1,8 +1,8 @@
 import { checkBoolean } from '../../base/arguments.js'
-import { failureText } from '../../base/failure-text.js'
+import { failureStack, failureText } from '../../base/failure-text.js'
 import { checkDelay } from './queue-operations.js'
 import { encodeText } from '../shared/names.js'
-import { MAX_FAILURE_MESSAGE, MAX_WORKER_NAME } from '../../machine/kv/commands/queue-codec.js'
+import { MAX_FAILURE_MESSAGE, MAX_FAILURE_STACK, MAX_WORKER_NAME } from '../../machine/kv/commands/queue-codec.js'
 import type { QueueCommand } from '../../machine/kv/commands/kv-types.js'
 import type { StoredFailure } from '../../machine/kv/rules/queue-extras.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -25,6 +25,8 @@ export interface QueueFailure {
   readonly worker: string | undefined
   /** No error was reported, and the visibility ended: the consumer died, hung or was cut off. */
   readonly expired: boolean
+  /** The stack of the error, cut to 2,048 bytes. Only the last failure has it, and only in `get` and in lists. Needs command set 10. */
+  readonly stack?: string | undefined
 }
 
 export interface FailOptions extends AbortOptions {
@@ -39,7 +41,7 @@ export interface FailOptions extends AbortOptions {
 export const FAIL_OPTIONS = ['final', 'delay', 'worker', 'signal']
 const EXPIRED = 'The visibility ended before the item was acknowledged: its consumer died, hung or was cut off'
 
-type Failure = Pick<Extract<QueueCommand, { type: 'queue-fail' }>, 'type' | 'final' | 'delay' | 'worker' | 'message'>
+type Failure = Pick<Extract<QueueCommand, { type: 'queue-fail' }>, 'type' | 'final' | 'delay' | 'worker' | 'message' | 'stack'>
 
 /** Checks the options, and returns the fields of the command that reports a failure. */
 export function toFailure (context: RecipeContext, error: unknown, { final, delay, worker }: FailOptions): Failure {
@@ -48,7 +50,8 @@ export function toFailure (context: RecipeContext, error: unknown, { final, dela
     final: checkBoolean(final, error instanceof FinalError, 'final'),
     delay: checkDelay(delay, 0, 'delay'),
     worker: workerName(context, checkWorker(worker)),
-    message: cut(failureText(error), MAX_FAILURE_MESSAGE)
+    message: cut(failureText(error), MAX_FAILURE_MESSAGE),
+    stack: cut(failureStack(error), MAX_FAILURE_STACK) || undefined
   }
 }
 
@@ -63,6 +66,11 @@ export function readFailure ({ attempt, time, expired, worker, message }: Stored
   return {
     attempt, expired, message: expired ? EXPIRED : message, time: time === 0 ? undefined : time, worker: worker === '' ? undefined : worker
   }
+}
+
+/** Returns the failures of an item. The last one gets the `stack`, unless that is empty. */
+export function withStack (failures: readonly StoredFailure[], stack: string): QueueFailure[] {
+  return failures.map((failure, i) => ({ ...readFailure(failure), ...stack !== '' && i === failures.length - 1 ? { stack } : {} }))
 }
 
 /** Returns the start of a text that fits into `bytes`, without half of a character. */

@@ -4,7 +4,7 @@ import { LeaseNotFoundError, LockLostError, RaftMeshError, UnknownOutcomeError }
 import { checkDuration, checkOptions } from '../../base/arguments.js'
 import { FAIL_OPTIONS, toFailure } from './queue-failures.js'
 import { ProgressWriter } from './queue-progress.js'
-import { attemptMsAfter } from './queue-requests.js'
+import { attemptMsAfter, sendFailure } from './queue-requests.js'
 import { mayKeepResults, runAck, toProgress, toResult } from './queue-results.js'
 import { isTransient } from '../shared/waiting.js'
 import { LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
@@ -333,7 +333,7 @@ export class TakenItem implements QueueItem {
   async fail (error: unknown, options: FailOptions = {}): Promise<void> {
     checkOptions(options, FAIL_OPTIONS, 'the options of fail')
     const command = { ...toFailure(this.#context, error, options), queue: this.queue, lease: this.token, sequence: this.sequence }
-    await this.#giveUp(async () => await this.#context.run(command, { signal: options.signal }), options.signal)
+    await this.#giveUp(async () => await sendFailure(this.#context, command, { signal: options.signal }), options.signal)
   }
 
   async #giveUp (send: () => Promise<unknown>, signal: AbortSignal | undefined): Promise<void> {

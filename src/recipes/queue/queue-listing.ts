@@ -2,9 +2,12 @@ import { decodeExtras, decodeNotes } from '../../machine/kv/rules/queue-extras.j
 import { decodeHolder } from '../../machine/kv/rules/queue-holder.js'
 import { decodeLink, decodeLinkCounts } from '../../machine/kv/rules/queue-link-rows.js'
 import { decodeItem, sequenceOf } from '../../machine/kv/rules/queue-rows.js'
+import { timelineOf } from '../../machine/kv/rules/queue-timeline.js'
 import { checkInteger, checkOptions } from '../../base/arguments.js'
-import { readFailure } from './queue-failures.js'
+import { withStack } from './queue-failures.js'
+import type { KvRow } from '../../machine/kv/commands/kv-types.js'
 import type { QueueKeys } from '../../machine/kv/rules/queue-rows.js'
+import type { Timeline } from '../../machine/kv/rules/queue-timeline.js'
 import type { QueueFailure } from './queue-failures.js'
 import type { QueueEntry } from './queue-item.js'
 import type { Row } from '../key-value.js'
@@ -43,6 +46,14 @@ export interface QueueEntryDetails extends QueueEntry {
   readonly age?: number | undefined
   /** The last progress that the holder of a taken item has reported in this attempt. */
   readonly progress?: unknown
+  /** Time of the push in ms since 1970, by the leader's clock. Missing if that was before command set 10, or in a merged group. */
+  readonly pushedAt?: number | undefined
+  /** Time at which it last became ready: at its push, or after a delay, a failure or the item before it. */
+  readonly readyAt?: number | undefined
+  /** Time at which its last attempt began. */
+  readonly startedAt?: number | undefined
+  /** Time at which it became a dead letter. */
+  readonly diedAt?: number | undefined
 }
 
 /** Returns the items of a state in the order of their sequences. */
@@ -56,6 +67,8 @@ async function readRows (context: RecipeContext, keys: QueueKeys, state: QueueSt
   return await readPage(context, sequence => keys.item(state, sequence), options)
 }
 
+export const checkPageLimit = (limit: number | undefined): number => checkInteger(limit ?? 10, 1, 1_000, 'limit')
+
 /** Returns a page of the rows whose keys are `keyOf` a sequence. */
 export async function readPage (
   { kv }: RecipeContext, keyOf: (sequence: number) => Uint8Array, options: PeekOptions
@@ -64,7 +77,7 @@ export async function readPage (
   const after = options.after === undefined ? undefined : checkInteger(options.after, 0, Number.MAX_SAFE_INTEGER, 'after')
   const { rows } = await kv.scan({
     prefix: keyOf(0).slice(0, -8),
-    limit: checkInteger(options.limit ?? 10, 1, 1_000, 'limit'),
+    limit: checkPageLimit(options.limit),
     ...(after === undefined ? {} : { after: keyOf(after) }),
     signal: options.signal
   })
@@ -85,7 +98,7 @@ export async function listDetails (
 
 /** Returns the items of rows of one state, with their notes, holders and progress. */
 export async function withDetails (
-  context: RecipeContext, keys: QueueKeys, state: QueueState, rows: readonly Row[], signal: AbortSignal | undefined
+  context: RecipeContext, keys: QueueKeys, state: QueueState, rows: readonly KvRow[], signal: AbortSignal | undefined
 ): Promise<QueueEntryDetails[]> {
   if (rows.length === 0) return []
   const [extras, counts] = await Promise.all([keys.extras, keys.linkCounts].map(async key => await context.kv.get(key, { signal })))
@@ -94,7 +107,8 @@ export async function withDetails (
   const holders = new Map(await Promise.all(leases.map(async lease => [lease, await readHolder(context, keys, lease, signal)] as const)))
   return await Promise.all(rows.map(async row => {
     const entry = toEntry(row)
-    const [notes, ties] = await Promise.all([
+    const [stored, notes, ties] = await Promise.all([
+      hasNotes ? context.kv.get(keys.timeline(entry.sequence), { signal }) : undefined,
       hasNotes ? context.kv.get(keys.notes(entry.sequence), { signal }) : undefined,
       hasLinks ? readLink(context, keys, entry.sequence, signal) : undefined
     ])
@@ -102,8 +116,19 @@ export async function withDetails (
     const progress = state === 'taken' ? readProgress(await context.kv.get(keys.progress(entry.sequence), { signal })) : {}
     const waitsForTime = state === 'delayed' && (ties?.behind === undefined || dueWall > 0)
     const dueIn = waitsForTime ? Math.max(0, dueWall - context.clock.wall()) : undefined
-    return { ...entry, state, priority, errors: failures.map(readFailure), dueIn, ...ties, ...holders.get(row.lease), ...progress }
+    const { takenAt, ...holder } = holders.get(row.lease) ?? {}
+    const timeline = timelineOf({ table: state, row, takenAt }, stored)
+    const end = state === 'dead' ? { diedAt: row.modTime || undefined } : {}
+    return { ...entry, state, priority, ...timelineDetails({ ...timeline, failures }), ...end, dueIn, ...ties, ...holder, ...progress }
   }))
+}
+
+export function timelineDetails (
+  { pushedAt, readyAt, startedAt, failures, stack }: Timeline
+): Pick<QueueEntryDetails, 'errors' | 'pushedAt' | 'readyAt' | 'startedAt'> {
+  return {
+    errors: withStack(failures, stack), pushedAt: pushedAt || undefined, readyAt: readyAt || undefined, startedAt: startedAt || undefined
+  }
 }
 
 async function readLink (
@@ -127,9 +152,9 @@ function readProgress (stored: Uint8Array | undefined): Pick<QueueEntryDetails, 
 
 async function readHolder (
   { kv, clock }: RecipeContext, keys: QueueKeys, lease: number, signal: AbortSignal | undefined
-): Promise<Pick<QueueEntryDetails, 'holder' | 'age'>> {
+): Promise<Pick<QueueEntryDetails, 'holder' | 'age'> & { takenAt: number }> {
   const { worker = '', since = 0 } = decodeHolder(await kv.get(keys.holder(lease), { signal })) ?? {}
-  return { holder: worker === '' ? undefined : worker, age: since === 0 ? undefined : Math.max(0, clock.wall() - since) }
+  return { holder: worker === '' ? undefined : worker, age: since === 0 ? undefined : Math.max(0, clock.wall() - since), takenAt: since }
 }
 
 /** Searches the items that wait for the first one with this id. It reads them all, so it is only for ids that the group has forgotten. */

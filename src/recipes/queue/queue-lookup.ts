@@ -6,18 +6,19 @@ import { decodeFinished, decodeKeep, keepsItems } from '../../machine/kv/rules/q
 import { decodeItem, decodeSequence } from '../../machine/kv/rules/queue-rows.js'
 import { WaitTurns } from '../shared/wait-turns.js'
 import { retryTransient, watchUntil } from '../shared/waiting.js'
-import { idText, readPage, toEntry, withDetails } from './queue-listing.js'
+import { readFinished } from './queue-finished-listing.js'
+import { idText, withDetails } from './queue-listing.js'
 import { checkSequence, describeItem, keyOfName } from './queue-operations.js'
 import type { DropReason } from '../../machine/kv/commands/kv-types.js'
 import type { QueueKeys, StoredItem } from '../../machine/kv/rules/queue-rows.js'
-import type { PeekOptions, QueueEntryDetails, QueueState } from './queue-listing.js'
+import type { QueueEntryDetails, QueueState } from './queue-listing.js'
 import type { ItemName } from './queue-operations.js'
 import type { Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Duration } from '../../base/values.js'
 
-/** An item in any state. A finished one has the state `done`, its last `holder`, and neither priority nor errors. */
+/** An item in any state. A finished one has the state `done`, its last `holder`, and no priority. */
 export interface QueueItemStatus extends Omit<QueueEntryDetails, 'state'> {
   readonly state: QueueState | 'done'
   /** The result of a finished item. Missing if the handler returned nothing, or if the result was dropped. */
@@ -26,6 +27,8 @@ export interface QueueItemStatus extends Omit<QueueEntryDetails, 'state'> {
   readonly dropped?: DropReason | undefined
   /** Time in ms since 1970 at which the item was acknowledged, by the leader's clock. */
   readonly finishedAt?: number | undefined
+  /** Position in the order in which the items have finished. Only a list with `newest` sets it. */
+  readonly place?: number | undefined
 }
 
 export interface GetItemOptions extends AbortOptions {
@@ -102,10 +105,6 @@ export class Lookup {
     if (state === 'dead') throw new NoResultError(`${name} is a dead letter: ${errors.at(-1)?.message ?? 'no attempts are left'}`, 'dead')
     if (dropped !== undefined) throw new NoResultError(`${name} is done, but its result was dropped: ${WHY_DROPPED[dropped]}`, 'dropped')
     return result
-  }
-
-  async listFinished (options: PeekOptions = {}): Promise<QueueItemStatus[]> {
-    return (await readPage(this.context, this.keys.finished, options)).map(toFinished)
   }
 
   /**
@@ -186,7 +185,8 @@ export class Lookup {
   }
 
   async #toStatus ({ state, row }: Located, signal: AbortSignal | undefined): Promise<QueueItemStatus> {
-    return state === 'done' ? toFinished(row) : (await withDetails(this.context, this.keys, state, [row], signal))[0]
+    if (state === 'done') return await readFinished(this.context, this.keys, row, signal)
+    return (await withDetails(this.context, this.keys, state, [row], signal))[0]
   }
 }
 
@@ -195,13 +195,4 @@ const storedItem = ({ state, row }: Located): StoredItem => decodeItem(state ===
 function isSameItem (...both: [Located, Located]): boolean {
   const [a, b] = both.map(storedItem)
   return equalBytes(a.value, b.value) && equalBytes(a.id ?? NO_ID, b.id ?? NO_ID)
-}
-
-function toFinished ({ key, value }: Row): QueueItemStatus {
-  const { time, worker, result, item, itemKey } = decodeFinished(value)
-  return {
-    ...toEntry({ key, value: item }), state: 'done', priority: 0, errors: [], dueIn: undefined, holder: worker === '' ? undefined : worker,
-    finishedAt: time === 0 ? undefined : time, ...typeof result === 'string' ? { dropped: result } : { result },
-    ...itemKey === undefined ? {} : { key: idText(itemKey) }
-  }
 }

@@ -3,7 +3,7 @@ import { MembershipError, UnknownOutcomeError } from '../../errors.js'
 import { workerName } from './queue-failures.js'
 import { NewerCommand } from '../shared/newer-command.js'
 import { isTransient } from '../shared/waiting.js'
-import type { KvAnswer, QueueCommand, QueueItem } from '../../machine/kv/commands/kv-types.js'
+import type { CommandOf, KvAnswer, QueueCommand, QueueItem } from '../../machine/kv/commands/kv-types.js'
 import type { CommandOptions, RecipeContext } from '../shared/context.js'
 
 /** Number of attempts of a take whose response is lost, unless the caller insists. */
@@ -13,6 +13,7 @@ const FIRST_ATTEMPT_MS = 2_000
 const EQUAL_ATTEMPTS = 5
 
 const claimedTake = new NewerCommand()
+const failureWithStack = new NewerCommand()
 
 export interface TakeRequest {
   readonly queue: string
@@ -55,6 +56,19 @@ export function runExpecting<T extends KvAnswer['type']> (
     if (answer.type === type) return answer as Extract<KvAnswer, { type: T }>
     throw new UnknownOutcomeError(`The response to ${what} is not readable: the peer may run an incompatible version of raftmesh`)
   })
+}
+
+/** Reports a failure. A group without command set 10 gets it without its stack. */
+export async function sendFailure (context: RecipeContext, command: CommandOf<'queue-fail'>, options: CommandOptions): Promise<KvAnswer> {
+  if (command.stack !== undefined && !failureWithStack.isRefused(context)) {
+    try {
+      return await runExpecting(context, 'counted', command, options)
+    } catch (error) {
+      if (!(error instanceof MembershipError)) throw error
+      failureWithStack.noteRefusal(context)
+    }
+  }
+  return await runExpecting(context, 'counted', { ...command, stack: undefined }, options)
 }
 
 /** Takes items. If the response is lost, repeats the take with the same claim. A group without command set 6 gets one plain take. */

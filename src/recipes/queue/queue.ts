@@ -12,12 +12,13 @@ import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { checkName } from '../shared/names.js'
 import { consume } from './queue-consumer.js'
 import { checkWorker, FAIL_OPTIONS, toFailure } from './queue-failures.js'
+import { listFinished } from './queue-finished-listing.js'
 import { listDetails, listEntries, searchId } from './queue-listing.js'
 import { checkItemOptions, checkSequence, checkToken, ITEM_OPTIONS, keyOfName } from './queue-operations.js'
 import { checkVisibility } from './queue-item.js'
 import { Lookup } from './queue-lookup.js'
 import { endReports, reportByToken } from './queue-progress.js'
-import { runExpecting } from './queue-requests.js'
+import { runExpecting, sendFailure } from './queue-requests.js'
 import { keepChanges, runAck, toProgress, toResult, warnIfSeconds } from './queue-results.js'
 import { Taker } from './queue-taker.js'
 import { LinkedSignal } from '../../base/async/signals.js'
@@ -28,6 +29,7 @@ import type { OptionTable } from '../../machine/kv/commands/queue-options.js'
 import type { KeepSetting, QueueKeys, QueueSettings } from '../../machine/kv/rules/queue-rows.js'
 import type { ConsumeOptions, PopOptions, RetryOptions } from './queue-consumer.js'
 import type { FailOptions, QueueFailure } from './queue-failures.js'
+import type { ListFinishedOptions } from './queue-finished-listing.js'
 import type { GetItemOptions, QueueItemStatus } from './queue-lookup.js'
 import type { AckOptions, QueueEntry, QueueItem, ReleaseOptions } from './queue-item.js'
 import type { PeekOptions, QueueEntryDetails, QueueState } from './queue-listing.js'
@@ -40,7 +42,7 @@ import type { Duration } from '../../base/values.js'
 export { FinalError } from './queue-failures.js'
 export type {
   ConsumeOptions, FailOptions, ItemOptions, PeekOptions, PopOptions, QueueEntry, QueueEntryDetails, QueueFailure, QueueItem, QueueState,
-  ReleaseOptions, RetryOptions, AckOptions, GetItemOptions, KeepSetting, QueueItemStatus, QueueSettings, ItemName
+  ReleaseOptions, RetryOptions, AckOptions, GetItemOptions, KeepSetting, QueueItemStatus, QueueSettings, ItemName, ListFinishedOptions
 }
 
 export interface PushOptions extends ItemOptions, WriteOptions {}
@@ -95,8 +97,8 @@ export interface DeadLetters {
 
 /** The items that a queue keeps after their acknowledgement, because of its setting `keep`. They do not count towards `maxLength`. */
 export interface FinishedItems {
-  /** Returns finished items with their results, in the order of their pushes. */
-  list: (options?: PeekOptions) => Promise<QueueItemStatus[]>
+  /** Returns finished items with their results, in the order of their pushes unless `newest` is set. */
+  list: (options?: ListFinishedOptions) => Promise<QueueItemStatus[]>
   /** Deletes the items that have finished before the call, and resolves with their number. */
   purge: (options?: WriteOptions) => Promise<number>
   /** Deletes one finished item with its result, by its id or its sequence. The id stays known. Resolves with false if there is none. */
@@ -147,7 +149,7 @@ export class Queue {
     this.#taker = new Taker(context, name)
     this.#lookup = new Lookup(context, name, this.#keys)
     this.finished = {
-      list: async options => await this.#lookup.listFinished(options),
+      list: async options => await listFinished(context, this.#keys, options),
       purge: async options => await this.#purgeFinished(options),
       remove: async (item, options) => await this.#erase(item, options)
     }
@@ -183,7 +185,8 @@ export class Queue {
         checkOptions(options, [...FAIL_OPTIONS, 'forward'], 'the options of fail')
         const item = { queue: name, lease: checkToken(token), sequence: checkSequence(sequence) }
         endReports(context, { ...item, items: [sequence] })
-        await this.#run('counted', { ...toFailure(context, error, options), ...item }, { signal: options.signal, forward: options.forward })
+        const { signal, forward } = options
+        await sendFailure(context, { ...toFailure(context, error, options), ...item }, { signal, forward })
       }
     }
   }

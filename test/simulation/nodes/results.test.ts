@@ -53,7 +53,9 @@ it('keep is refused as a whole while a member is too old for it, and jobs go on'
 
 it('the oracle notices a result that is not the one of its ack', async () => {
   const { add } = FinishedItems.prototype
-  vi.spyOn(FinishedItems.prototype, 'add').mockImplementation(function (this: FinishedItems, sequence, _, key) { add.call(this, sequence, undefined, key) })
+  vi.spyOn(FinishedItems.prototype, 'add').mockImplementation(function (this: FinishedItems, sequence, taken, end, timeline) {
+    add.call(this, sequence, taken, { ...end, result: undefined }, timeline)
+  })
   await expect(inMacrotask(() => {
     const triangle = new Triangle()
     const queue = triangle.cluster.queue(REPORTS)

@@ -19,7 +19,8 @@ export interface KvRow {
   readonly lease: number
   /**
    * Time of the last write in milliseconds, by the clock of the leader at that time. Undefined if it is unknown: in results of
-   * transactions, for values that were imported from another group, and for rows that an older version wrote.
+   * transactions, for values that were imported from another group, and for rows that an older version wrote. Two rows of a queue
+   * have an earlier time: see queue-rows.ts.
    */
   readonly modTime?: number
 }
@@ -226,7 +227,7 @@ export type QueueCommand =
    */
   | {
     readonly type: 'queue-fail', readonly queue: string, readonly lease: number, readonly sequence: number, readonly final: boolean,
-    readonly delay: number, readonly worker: string, readonly message: string
+    readonly delay: number, readonly worker: string, readonly message: string, readonly stack?: string
   }
   /** Changes the limits for all consumers. Missing ones stay as they are. `paused` is 0 or 1. */
   | { readonly type: 'queue-limit', readonly queue: string } & Partial<StoredLimits>

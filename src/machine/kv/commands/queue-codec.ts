@@ -7,6 +7,7 @@ export const MAX_QUEUE_PRIORITY = 255
 export const MAX_QUEUE_DELAY = 3_653 * 24 * 60 * 60 * 1_000
 /** Maximum bytes of the texts of a failure. */
 export const MAX_FAILURE_MESSAGE = 1_024
+export const MAX_FAILURE_STACK = 2_048
 export const MAX_WORKER_NAME = 128
 /** Maximum number of queues that one transaction can push to. Members check it before they propose one. */
 export const MAX_TXN_QUEUES = 32

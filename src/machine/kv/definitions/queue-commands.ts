@@ -1,6 +1,8 @@
 import { NEEDED_SETS } from '../../../base/command-set.js'
 import { CLAIM_BYTES, MAX_LEASE_TTL, MIN_LEASE_TTL } from '../commands/kv-types.js'
-import { ITEM_TABLES, MAX_FAILURE_MESSAGE, MAX_QUEUE_DELAY, MAX_WORKER_NAME, readTable, readName } from '../commands/queue-codec.js'
+import {
+  ITEM_TABLES, MAX_FAILURE_MESSAGE, MAX_FAILURE_STACK, MAX_QUEUE_DELAY, MAX_WORKER_NAME, readTable, readName
+} from '../commands/queue-codec.js'
 import { QUEUE_KEEP, QUEUE_LIMITS, QUEUE_SETTINGS } from '../commands/queue-options.js'
 import { MAX_PROGRESS_BYTES, readResult, resultTakesSpace, writeResult } from '../commands/result-codec.js'
 import { writeClaim } from '../commands/txn-codec.js'
@@ -49,6 +51,13 @@ const isCount = (count: number): boolean => count >= 1 && count <= MAX_QUEUE_ITE
 
 function readAck (input: Input): CommandOf<'queue-ack'> {
   return { type: 'queue-ack', queue: readName(input), lease: input.number(), items: input.numbers() }
+}
+
+function readFail (input: Input): CommandOf<'queue-fail'> {
+  return {
+    type: 'queue-fail', queue: readName(input), lease: input.number(), sequence: input.number(), final: input.flag(),
+    delay: input.number(), worker: input.text(MAX_WORKER_NAME), message: input.text(MAX_FAILURE_MESSAGE)
+  }
 }
 
 /** The commands of queues. Each has the queue's name after its tag. */
@@ -162,16 +171,14 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
     run: (queue, { items }) => queue.discard(items)
   }),
   'queue-fail': ofQueue({
-    ...TIDIES, set: NEEDED_SETS.kvCommands, needsTime: ({ delay }) => delay > 0,
-    write: (out, { queue, lease, sequence, final, delay, worker, message }) => {
-      return out.byte(25).text(queue).number(lease).number(sequence).flag(final).number(delay).text(worker).text(message)
+    ...TIDIES, set: ({ stack }) => stack === undefined ? NEEDED_SETS.kvCommands : NEEDED_SETS.errorStacks,
+    needsTime: ({ delay }) => delay > 0,
+    write: (out, { queue, lease, sequence, final, delay, worker, message, stack }) => {
+      out.byte(stack === undefined ? 25 : 37).text(queue).number(lease).number(sequence).flag(final).number(delay)
+      out.text(worker).text(message)
+      return stack === undefined ? out : out.text(stack)
     },
-    read: {
-      25: input => ({
-        type: 'queue-fail', queue: readName(input), lease: input.number(), sequence: input.number(), final: input.flag(),
-        delay: input.number(), worker: input.text(MAX_WORKER_NAME), message: input.text(MAX_FAILURE_MESSAGE)
-      })
-    },
+    read: { 25: readFail, 37: input => ({ ...readFail(input), stack: input.text(MAX_FAILURE_STACK) }) },
     isValid: ({ delay }) => delay <= MAX_QUEUE_DELAY,
     run: (queue, command) => queue.settle(command.lease, [command.sequence], command)
   }),

@@ -18,7 +18,7 @@ export interface RecentTakes { readonly time: number, readonly count: number }
 /** The counters that do not fit into the row of counters, whose encoding is fixed. */
 export interface QueueExtras {
   delayed: number
-  /** Number of rows with the notes or the link of an item. If it is 0, no command has to look for them. */
+  /** Number of rows with the notes, the link or the timeline of an item. If it is 0, no command has to look for them. */
   notes: number
   /** The highest priority first. */
   levels: PriorityLevel[]
@@ -93,10 +93,20 @@ export function decodeExtras (value: Uint8Array | undefined, canBeFollowed = tru
 /** Returns undefined if there is nothing to store. */
 export function encodeNotes ({ priority, due, dueWall, failures }: ItemNotes): Uint8Array | undefined {
   if (priority + due + dueWall + failures.length === 0) return undefined
-  const out = new Output().number(priority).number(due).number(dueWall)
+  return writeFailures(new Output().number(priority).number(due).number(dueWall), failures).finish()
+}
+
+export function writeFailures (out: Output, failures: readonly StoredFailure[]): Output {
   return out.list(failures, ({ attempt, time, expired, worker, message }) => {
     out.number(attempt).number(time).byte(expired ? 1 : 0).text(worker).text(message)
-  }).finish()
+  })
+}
+
+export function readFailures (input: Input): StoredFailure[] {
+  return input.list(5, () => ({
+    attempt: input.number(), time: input.number(), expired: input.flag(), worker: input.text(MAX_WORKER_NAME),
+    message: input.text(MAX_FAILURE_MESSAGE)
+  }), MAX_KEPT_FAILURES)
 }
 
 export function decodeNotes (value: Uint8Array | undefined): ItemNotes {
@@ -104,10 +114,7 @@ export function decodeNotes (value: Uint8Array | undefined): ItemNotes {
     priority: upTo(input, MAX_QUEUE_PRIORITY),
     due: upTo(input),
     dueWall: input.number(),
-    failures: input.list(5, () => ({
-      attempt: input.number(), time: input.number(), expired: input.flag(), worker: input.text(MAX_WORKER_NAME),
-      message: input.text(MAX_FAILURE_MESSAGE)
-    }), MAX_KEPT_FAILURES)
+    failures: readFailures(input)
   })) ?? NO_NOTES
 }
 

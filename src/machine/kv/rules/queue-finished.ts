@@ -1,4 +1,5 @@
 import { u64 } from '../../../base/codec.js'
+import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { MAX_VALUE_BYTES } from '../../../base/size-limits.js'
 import { MAX_TIME } from '../commands/kv-types.js'
 import { QUEUE_KEEP } from '../commands/queue-options.js'
@@ -7,14 +8,13 @@ import { DueKind, schedule, timeOf, unschedule } from './clock.js'
 import {
   decodeFinishedCounters, decodeKeep, encodeFinished, encodeFinishedCounters, encodeKeep, keepsItems
 } from './queue-finished-rows.js'
-import { holderOf } from './queue-holder.js'
 import { decodeSequence, MAX_PURGED_ITEMS } from './queue-rows.js'
 import { quotaAt } from './quota-record.js'
 import { deleteKey, written } from './write-row.js'
 import type { CommandContext, CommandOf, ItemResult, KvResult, KvRow, View } from '../commands/kv-types.js'
 import type { StoredKeep } from '../commands/queue-options.js'
 import type { QueueExtras } from './queue-extras.js'
-import type { FinishedCounters } from './queue-finished-rows.js'
+import type { FinishedCounters, StoredFinished } from './queue-finished-rows.js'
 import type { QueueKeys } from './queue-rows.js'
 
 /** Maximum number of finished items that a tick prunes from one queue. */
@@ -45,6 +45,8 @@ interface Rows {
  * far with its time, and the age counts from that mark. So an item is never pruned early, and at most one step late.
  */
 export class FinishedItems {
+  /** Size of the timelines that {@link add} has written. */
+  timelineBytes = 0
   #keep: StoredKeep
   #loaded: FinishedCounters | undefined
 
@@ -75,23 +77,24 @@ export class FinishedItems {
     this.#save()
   }
 
-  /** Keeps a taken item with its result, if the setting says so. The caller then deletes the taken item. */
-  add (sequence: number, result: ItemResult | undefined, itemKey: Uint8Array | undefined): void {
-    if (!this.areKept) return
+  /** Keeps a taken item with its result and its encoded timeline. The caller then deletes the taken item. */
+  add (
+    sequence: number, taken: KvRow, { worker, result, itemKey }: Omit<StoredFinished, 'time' | 'item'>, timeline: Uint8Array | undefined
+  ): void {
     const { view, keys, context } = this.rows
-    const taken = view.row(keys.item('taken', sequence)) as KvRow
-    const worker = holderOf(this.rows, taken.lease)?.worker ?? ''
     const place = this.#counters.next++
-    const freed = this.#prune(this.#firstByCount, 1).bytes
+    const { bytes: freed, rows: freedRows } = this.#prune(this.#firstByCount, 1)
     const finished = { time: context.time ?? 0, worker, result: this.#fitting(result, taken.value.length, freed), item: taken.value }
     const before = this.#size(keys.finishedCounters)
     this.rows.write(keys.finished(sequence), encodeFinished({ ...finished, itemKey }))
     this.rows.write(keys.place(place), u64(sequence))
+    if (timeline !== undefined) this.rows.write(keys.finishedTimeline(sequence), timeline)
+    this.timelineBytes += timeline?.length ?? 0
     this.#save()
     if (view.excused === undefined) return
-    const added = [keys.finished(sequence), keys.place(place), keys.finishedCounters].reduce((sum, key) => sum + this.#size(key), 0)
+    const added = [...this.#keysOf(sequence), keys.place(place), keys.finishedCounters].reduce((sum, key) => sum + this.#size(key), 0)
     view.excused.bytes += Math.max(0, added - before - freed - this.#size(taken.key))
-    view.excused.keys += Number(freed === 0) + Number(before === 0)
+    view.excused.keys += Math.max(0, (timeline === undefined ? 1 : 2) - freedRows) + Number(before === 0)
   }
 
   setProgress ({ lease, sequence, value }: CommandOf<'queue-progress'>): KvResult {
@@ -122,8 +125,8 @@ export class FinishedItems {
 
   /** Deletes one finished item. Its place stays until it is pruned, because places have no gaps. */
   erase (sequence: number): KvResult {
-    const { view, keys, context } = this.rows
-    const count = Number(deleteKey(view, keys.finished(sequence)))
+    const { view, context } = this.rows
+    const [count] = this.#keysOf(sequence).map(key => Number(deleteKey(view, key)))
     if (count > 0) {
       this.#counters.erased++
       this.#save()
@@ -173,22 +176,31 @@ export class FinishedItems {
   }
 
   /** Deletes up to `limit` places below `to`, with their `count` items. It reads single rows, as a tick must. `bytes` needs a quota. */
-  #prune (to: number, limit: number): { places: number, count: number, bytes: number } {
+  #prune (to: number, limit: number): { places: number, count: number, rows: number, bytes: number } {
     const [{ view, keys }, counters] = [this.rows, this.#counters]
     const places = Math.max(0, Math.min(limit, Math.min(to, counters.next) - counters.first))
-    let [count, bytes] = [0, 0]
+    let [count, rows, bytes] = [0, 0, 0]
     for (const end = counters.first + places; counters.first < end; counters.first++) {
       const row = view.row(keys.place(counters.first))
       const sequence = row === undefined ? undefined : decodeSequence(row.value)
       bytes += this.#size(keys.place(counters.first))
-      deleteKey(view, keys.place(counters.first))
+      rows += Number(deleteKey(view, keys.place(counters.first)))
       if (sequence === undefined) continue
-      bytes += this.#size(keys.finished(sequence))
-      count += Number(deleteKey(view, keys.finished(sequence)))
+      count += Number(view.rowMetadata(keys.finished(sequence)) !== undefined)
+      for (const key of this.#keysOf(sequence)) {
+        bytes += this.#size(key)
+        rows += Number(deleteKey(view, key))
+      }
     }
     counters.erased = Math.max(0, counters.erased - (places - count))
     counters.marks = counters.marks.filter(({ until }) => until > counters.first && until <= counters.next)
-    return { places, count, bytes }
+    return { places, count, rows, bytes }
+  }
+
+  /** Returns the key of a finished item, and from set 10 on that of its timeline. */
+  #keysOf (sequence: number): Uint8Array[] {
+    const { keys, context } = this.rows
+    return hasSet(context, NEEDED_SETS.itemTimes) ? [keys.finished(sequence), keys.finishedTimeline(sequence)] : [keys.finished(sequence)]
   }
 
   /** Writes the counters, and schedules the next pruning. */

@@ -41,6 +41,13 @@ import type { ItemTable } from '../commands/kv-types.js'
  *   u<pending id>  the sequence of the item that has this pending id
  *   q              the numbers of links and of blocked items
  *
+ * Only a group with set 10 has these (see queue-timeline.ts):
+ *
+ *   j<sequence>   the timeline of an item that was delayed, blocked or returned
+ *   v<sequence>   the timeline of a finished item
+ *
+ * In such a group, the `modTime` of a taken item is that of its ready row, and the `modTime` of the counters is that of the last take.
+ *
  * Only a merge creates this one:
  *
  *   a   the next sequence of the other group's queue. A lower sequence may have named an item in either group
@@ -55,6 +62,8 @@ export interface QueueKeys {
   readonly limits: Uint8Array
   readonly extras: Uint8Array
   readonly notes: (sequence: number) => Uint8Array
+  readonly timeline: (sequence: number) => Uint8Array
+  readonly finishedTimeline: (sequence: number) => Uint8Array
   readonly holder: (lease: number) => Uint8Array
   readonly keep: Uint8Array
   readonly finishedCounters: Uint8Array
@@ -132,7 +141,7 @@ const tags = {
   keep: 0x6b, finishedCounters: 0x67, finished: 0x66, place: 0x65, progress: 0x79,
   link: 0x6e, last: 0x7a, pending: 0x75, linkCounts: 0x71, ambiguous: 0x61,
   counters: 0x63, settings: 0x73, ready: 0x72, taken: 0x74, dead: 0x64, id: 0x69, order: 0x6f, limits: 0x6c, extras: 0x78, delayed: 0x77,
-  notes: 0x6d, priority: 0x70, holder: 0x68
+  notes: 0x6d, priority: 0x70, holder: 0x68, timeline: 0x6a, finishedTimeline: 0x76
 } as const
 
 /** The keys that were asked for last. Commands come in runs for one queue, and making the keys is a large part of a push. */
@@ -193,6 +202,8 @@ function keysUnder (prefix: Uint8Array): QueueKeys {
     limits: under(tags.limits, NOTHING),
     extras: under(tags.extras, NOTHING),
     notes: sequence => numbered(tags.notes, sequence),
+    timeline: sequence => numbered(tags.timeline, sequence),
+    finishedTimeline: sequence => numbered(tags.finishedTimeline, sequence),
     holder: lease => numbered(tags.holder, lease),
     keep: under(tags.keep, NOTHING),
     finishedCounters: under(tags.finishedCounters, NOTHING),

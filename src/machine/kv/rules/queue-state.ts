@@ -10,6 +10,7 @@ import { QueueLinks } from './queue-links.js'
 import {
   decodeItem, decodeSequence, decodeSettings, encodeCounters, encodeItem, MAX_QUEUE_ITEMS, MAX_TAKE_BYTES, sequenceOf, withoutRowsOfSet4
 } from './queue-rows.js'
+import { deleteTimeline, saveTimeline, TIMED_VERSION } from './queue-timeline.js'
 import { countersAt } from './sequence-floor.js'
 import { deleteKey, putKey } from './write-row.js'
 import type { CommandContext, ItemTable, KvRow, View } from '../commands/kv-types.js'
@@ -36,6 +37,7 @@ export class QueueState {
   /** The row of the extras, if it could be read. One that a program wrote directly is left alone, as older members leave it. */
   #storedExtras: Uint8Array | undefined
   #finished: FinishedItems | undefined
+  #hasTaken = false
 
   constructor (
     readonly view: View, keys: QueueKeys, readonly context: CommandContext, private readonly unblocked: Unblocked = { bytes: 0 }
@@ -93,19 +95,26 @@ export class QueueState {
   }
 
   /** Adds an item to a table. The notes of the item must be written before. */
-  put (table: ItemTable, sequence: number, item: StoredItem, lease = 0): void {
-    this.write(this.keys.item(table, sequence), encodeItem(item), lease)
+  put (table: Exclude<ItemTable, 'taken'>, sequence: number, item: StoredItem): void {
+    this.#writeItem(table, sequence, item, this.context.time)
     this.#count(table, 1)
     const { priority } = table === 'ready' ? this.notes(sequence) : NO_NOTES
     if (priority > 0) this.#index(priority, sequence)
     if (table === 'delayed') schedule(this.view, this.#dueEntry(sequence), this.context)
-    else if (table === 'taken') this.links.taken(sequence)
     else if (table === 'dead') this.links.died(sequence)
+  }
+
+  /** Adds an item to the taken ones, under the lease that this command has granted. */
+  putTaken (sequence: number, item: StoredItem, readyAt: number | undefined): void {
+    this.#writeItem('taken', sequence, item, readyAt, this.context.revision)
+    this.#count('taken', 1)
+    this.links.taken(sequence)
+    this.#hasTaken = true
   }
 
   /** Adds an item that waits only for its key. It is among the delayed items, but has no due time. */
   block (sequence: number, item: StoredItem): void {
-    this.write(this.keys.item('delayed', sequence), encodeItem(item))
+    this.#writeItem('delayed', sequence, item, this.context.time)
     this.#count('delayed', 1)
   }
 
@@ -140,10 +149,11 @@ export class QueueState {
     this.deleteTraces(sequence)
   }
 
-  /** Deletes the notes and the link of an item that has no row any more. */
+  /** Deletes the notes, the link and the timeline of an item that has no row any more. */
   deleteTraces (sequence: number): void {
     this.setNotes(sequence, NO_NOTES)
     this.links.deleted(sequence)
+    deleteTimeline(this, sequence)
   }
 
   notes (sequence: number): ItemNotes {
@@ -216,7 +226,9 @@ export class QueueState {
     this.links.takeUnblocked()?.forEach(sequence => { this.#unblock(sequence) })
     this.links.save()
     this.saveExtras()
-    this.write(this.keys.counters, encodeCounters(this.counters))
+    const { view, keys: { counters: key }, context } = this
+    const time = this.#hasTaken || !hasSet(context, NEEDED_SETS.itemTimes) ? context.time : view.rowMetadata(key)?.modTime
+    putKey(view, { key, value: encodeCounters(this.counters), lease: 0 }, { revision: context.revision, time })
   }
 
   saveExtras (): void {
@@ -231,6 +243,14 @@ export class QueueState {
     putKey(this.view, { key, value, lease }, this.context)
   }
 
+  /** From set 10 on, the `modTime` of the row is `time`. Older clients could not read a further field in its value. */
+  #writeItem (table: ItemTable, sequence: number, item: StoredItem, time: number | undefined, lease = 0): void {
+    const { view, keys, context } = this
+    const row = { key: keys.item(table, sequence), value: encodeItem(item), lease }
+    if (hasSet(context, NEEDED_SETS.itemTimes)) putKey(view, row, { revision: context.revision, time }, TIMED_VERSION)
+    else putKey(view, row, context)
+  }
+
   /** Makes the first item of a key ready, unless it waits for a time. Beyond {@link MAX_TAKE_BYTES}, the next tick does that. */
   #unblock (sequence: number): void {
     const notes = this.notes(sequence)
@@ -240,11 +260,12 @@ export class QueueState {
       schedule(this.view, this.#dueEntry(sequence), this.context)
       return
     }
-    const { value } = this.row('delayed', sequence) as KvRow
-    this.unblocked.bytes += value.length
+    const row = this.row('delayed', sequence) as KvRow
+    this.unblocked.bytes += row.value.length
+    saveTimeline(this, sequence, { table: 'delayed', row })
     deleteKey(this.view, this.keys.item('delayed', sequence))
     this.#count('delayed', -1)
-    this.putBack(sequence, decodeItem(value), true)
+    this.putBack(sequence, decodeItem(row.value), true)
   }
 
   /** Never counts below 0, which could not be encoded. Rows that a program wrote directly were not counted. */

@@ -5,6 +5,7 @@ import { grant } from './leases.js'
 import { decodeLimits, withoutTake, withTake } from './queue-extras.js'
 import { encodeHolder, holderOf } from './queue-holder.js'
 import { decodeItem, MAX_TAKE_BYTES } from './queue-rows.js'
+import { agreedTime } from './queue-timeline.js'
 import type { KvResult, QueueCommand, QueueItem } from '../commands/kv-types.js'
 import type { StoredLimits } from '../commands/queue-options.js'
 import type { Found, QueueState } from './queue-state.js'
@@ -63,7 +64,7 @@ function takeReady (queue: QueueState, { limit, visibility }: Take, claim?: stri
     const attempts = before + 1
     const item = id === undefined ? { sequence, attempts, value } : { sequence, attempts, id, value }
     queue.remove('ready', sequence)
-    queue.put('taken', sequence, item, revision)
+    queue.putTaken(sequence, item, agreedTime(row))
     // Consumers of released versions cannot read a key, and send no claim.
     items.push(claim === undefined ? item : withKey(queue, item))
   }

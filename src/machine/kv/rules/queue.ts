@@ -14,6 +14,7 @@ import {
 } from './queue-rows.js'
 import { QueueState } from './queue-state.js'
 import { refundRate } from './queue-take.js'
+import { encodeTimeline, readTimeline, saveTimeline } from './queue-timeline.js'
 import { raiseFloor } from './sequence-floor.js'
 import { deleteKey } from './write-row.js'
 import type {
@@ -21,6 +22,7 @@ import type {
 } from '../commands/kv-types.js'
 import type { DueHandler } from './clock.js'
 import type { ItemNotes, StoredFailure } from './queue-extras.js'
+import type { StoredHolder } from './queue-holder.js'
 import type { Ties } from './queue-link-rows.js'
 import type { StoredItem } from './queue-rows.js'
 import type { Found, Unblocked } from './queue-state.js'
@@ -76,6 +78,7 @@ export class QueueOperations {
     const queue = this.#open(name)
     if (queue.finished.areKept) this.#keptBytes += this.view.valueBytes(queue.keys.item('taken', sequence)) ?? 0
     if (!queue.settle(lease, [sequence], 'done', result).ok) return 'not-held'
+    this.#keptBytes += queue.finished.timelineBytes
     return this.#keptBytes > MAX_TXN_KEPT ? 'too-large' : { type: 'ack' }
   }
 
@@ -101,23 +104,28 @@ export class QueueOperations {
   #open (name: string): Queue { return new Queue(this.view, queueKeys(name), this.context, this.#unblocked) }
 }
 
-/** Returns the name of the consumer that holds items under a lease with these keys. It is empty if it is not known. */
-export function workerOfLease (view: View, lease: number, attached: readonly Uint8Array[], context: CommandContext): string {
+/** Returns the holder of the items under a lease with these keys, if it is known. */
+export function holderOfLease (
+  view: View, lease: number, attached: readonly Uint8Array[], context: CommandContext
+): StoredHolder | undefined {
   for (const key of attached) {
     const taken = takenItem(key)
-    if (taken !== undefined) return holderOf({ view, keys: taken.keys, context }, lease)?.worker ?? ''
+    if (taken !== undefined) return holderOf({ view, keys: taken.keys, context }, lease)
   }
-  return ''
+  return undefined
 }
+
+/** The end of a take's lease. If it is `noted`, the items keep it as a failure. */
+interface EndedTake { readonly holder: StoredHolder | undefined, readonly noted: boolean }
 
 /**
  * Returns a taken item to its queue when its lease has ended. Returns false if the row is not a taken item, and must be deleted with its
- * lease. With a `worker`, the item keeps the expiry as a failure of that worker. `unblocked` is shared by all items of the command.
+ * lease. `unblocked` is shared by all items of the command.
  */
-export function queueLeaseEnded (view: View, row: KvRow, context: CommandContext, unblocked: Unblocked, worker?: string): boolean {
+export function queueLeaseEnded (view: View, row: KvRow, context: CommandContext, unblocked: Unblocked, take: EndedTake): boolean {
   const taken = takenItem(row.key)
   if (taken === undefined) return false
-  new Queue(view, taken.keys, context, unblocked).leaseEnded(row, taken.sequence, worker)
+  new Queue(view, taken.keys, context, unblocked).leaseEnded(row, taken.sequence, take)
   return true
 }
 
@@ -210,11 +218,14 @@ export class Queue extends QueueState {
     if (taken.length === 0) return { ok: false, reason: 'not-held' }
     for (const sequence of taken) {
       if (why === 'done') {
-        this.finished.add(sequence, result, this.links.keyOf(sequence))
+        if (this.finished.areKept) this.#keep(sequence, result)
         this.delete('taken', sequence)
         continue
       }
-      const item = decodeItem((this.row('taken', sequence) as KvRow).value)
+      const row = this.row('taken', sequence) as KvRow
+      const item = decodeItem(row.value)
+      const takenAt = why === 'not tried' ? undefined : holderOf(this, lease)?.since ?? 0
+      saveTimeline(this, sequence, { table: 'taken', row, takenAt }, typeof why === 'object' ? why.stack ?? '' : undefined)
       this.remove('taken', sequence)
       if (typeof why === 'object') this.#fail(sequence, item, why)
       else this.#returnItem(sequence, why === 'not tried' ? { ...item, attempts: Math.max(0, item.attempts - 1) } : item)
@@ -225,10 +236,12 @@ export class Queue extends QueueState {
   }
 
   /** Makes an item available again whose lease has ended. The caller deletes the lease. */
-  leaseEnded (row: KvRow, sequence: number, worker: string | undefined): void {
+  leaseEnded (row: KvRow, sequence: number, { holder, noted }: EndedTake): void {
+    const { worker = '', since = 0 } = holder ?? {}
+    saveTimeline(this, sequence, { table: 'taken', row, takenAt: since }, noted ? '' : undefined)
     this.remove('taken', sequence)
     const item = decodeItem(row.value)
-    if (worker !== undefined) this.#note(sequence, { attempt: item.attempts, expired: true, worker, message: '' })
+    if (noted) this.#note(sequence, { attempt: item.attempts, expired: true, worker, message: '' })
     this.#returnItem(sequence, item)
     this.save()
   }
@@ -237,6 +250,7 @@ export class Queue extends QueueState {
   promote (sequence: number, isDue: (notes: ItemNotes) => boolean): number {
     const [row, notes] = [this.row('delayed', sequence), this.notes(sequence)]
     if (row === undefined || !isDue(notes)) return 0
+    saveTimeline(this, sequence, { table: 'delayed', row })
     this.remove('delayed', sequence)
     this.setNotes(sequence, { ...notes, due: 0, dueWall: 0 })
     if (this.links.isBlocked(sequence)) this.block(sequence, decodeItem(row.value))
@@ -251,6 +265,7 @@ export class Queue extends QueueState {
     for (const { sequence, row } of dead) {
       bytes += row.value.length
       if (count > 0 && bytes > MAX_TAKE_BYTES) break
+      saveTimeline(this, sequence, { table: 'dead', row })
       this.remove('dead', sequence)
       const item = { ...decodeItem(row.value), attempts: 0 }
       if (this.links.revive(sequence)) this.block(sequence, item)
@@ -349,6 +364,16 @@ export class Queue extends QueueState {
   #takenBy (lease: number, items: readonly number[]): number[] {
     const sequences = items.length > 0 ? [...new Set(items)] : this.attached(lease)
     return sequences.filter(sequence => lease !== 0 && this.view.rowMetadata(this.keys.item('taken', sequence))?.lease === lease)
+  }
+
+  /** Copies a taken item to the finished ones. */
+  #keep (sequence: number, result: ItemResult | undefined): void {
+    const row = this.row('taken', sequence) as KvRow
+    const { worker = '', since: takenAt = 0 } = holderOf(this, row.lease) ?? {}
+    const timeline = hasSet(this.context, NEEDED_SETS.itemTimes)
+      ? encodeTimeline({ ...readTimeline(this, sequence, { table: 'taken', row, takenAt }), failures: this.notes(sequence).failures })
+      : undefined
+    this.finished.add(sequence, row, { worker, result, itemKey: this.links.keyOf(sequence) }, timeline)
   }
 
   #fail (sequence: number, item: StoredItem, { final, delay, worker, message }: CommandOf<'queue-fail'>): void {

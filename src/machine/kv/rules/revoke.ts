@@ -1,7 +1,7 @@
 import { prefixEnd } from '../../../base/bytes.js'
 import { MAX_LEASE_KEYS } from '../commands/kv-types.js'
 import { deleteLease, keyOfAttached, leaseAt, leaseKey } from './leases.js'
-import { queueLeaseEnded, workerOfLease } from './queue.js'
+import { holderOfLease, queueLeaseEnded } from './queue.js'
 import { answerCount } from './sessions.js'
 import type { CommandContext, KvResult, View } from '../commands/kv-types.js'
 import type { LeaseRecord } from './leases.js'
@@ -12,13 +12,13 @@ function endLease (view: View, id: number, context: CommandContext, noted: boole
   const lease = leaseAt(view, id)
   if (lease === undefined) return false
   const held = attachedRecords(view, id, lease)
-  const worker = noted ? workerOfLease(view, id, held.map(({ key }) => keyOfAttached(key)), context) : undefined
+  const take = { holder: holderOfLease(view, id, held.map(({ key }) => keyOfAttached(key)), context), noted }
   // The lease goes first, so that nothing that happens with its keys finds them attached to a half-deleted lease.
   deleteLease(view, id)
   for (const { key: at } of held) {
     view.deleteRecord('attached', at)
     const row = view.row(keyOfAttached(at))
-    if (row !== undefined && !queueLeaseEnded(view, row, context, unblocked, worker)) view.deleteRow(row.key)
+    if (row !== undefined && !queueLeaseEnded(view, row, context, unblocked, take)) view.deleteRow(row.key)
   }
   return true
 }

@@ -2,9 +2,9 @@ import { WrittenRow } from '../commands/applied-change.js'
 import { attach, detach } from './leases.js'
 import type { CommandContext, KvOp, KvResult, RefusalReason, View } from '../commands/kv-types.js'
 
-/** Writes a key. Returns the reason if it is refused; nothing is changed then. */
+/** Writes a key. Returns the reason if it is refused; nothing is changed then. `writes`: by how much its version rises. */
 export function putKey (
-  view: View, { key, value, lease = 0 }: Omit<Extract<KvOp, { type: 'put' }>, 'type'>, { revision, time }: CommandContext
+  view: View, { key, value, lease = 0 }: Omit<Extract<KvOp, { type: 'put' }>, 'type'>, { revision, time }: CommandContext, writes = 1
 ): RefusalReason | undefined {
   const before = view.rowMetadata(key)
   const held = before?.lease ?? 0
@@ -14,7 +14,7 @@ export function putKey (
     if (held !== 0) detach(view, held, key)
   }
   const { createRevision, version } = before ?? { createRevision: revision, version: 0 }
-  view.putRow(new WrittenRow(key, value, createRevision, revision, version + 1, lease, time))
+  view.putRow(new WrittenRow(key, value, createRevision, revision, version + writes, lease, time))
   return undefined
 }
 

@@ -7,6 +7,7 @@ import { KvMachine } from '../../../../src/machine/kv/kv-machine.js'
 import { cellName } from '../../../../src/machine/kv/rows/overlay.js'
 import { MAX_SERIES, MISSES_BEFORE_LOOKUP, MISSES_BEFORE_RENEWAL, StoredBounds } from '../../../../src/machine/kv/rows/stored-bounds.js'
 import { queueKeys } from '../../../../src/machine/kv/rules/queue-rows.js'
+import { TIMED_VERSION } from '../../../../src/machine/kv/rules/queue-timeline.js'
 import { MemoryOrderedStore } from '../../../../src/storage/node/memory-store.js'
 import { StoreCorruptError } from '../../../../src/errors.js'
 import { bytes, random } from '../../../storage/support.js'
@@ -130,7 +131,7 @@ describe('a machine with bounds', () => {
     await restore(machine, store, ahead)
     // Not a take, which scans the store when it misses an item.
     await apply(machine, { type: 'put', key: keyOf(2), value: bytes('again') })
-    expect(await machine.row(keyOf(2))).toMatchObject({ createRevision: 2, version: 2 })
+    expect(await machine.row(keyOf(2))).toMatchObject({ createRevision: 2, version: TIMED_VERSION + 1 })
   })
 
   it('reports damage if the store answers a lookup with a key of another range', async () => {

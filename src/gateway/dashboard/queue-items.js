@@ -1,0 +1,177 @@
+/** The items of a queue: their lists, the search for one, and the links to them. */
+import { inPath, NotFound, request } from './api.js'
+import { el, say } from './dom.js'
+import { duration, plural, shortPeer } from './format.js'
+import { sinceText } from './overview.js'
+
+const PAGE_ITEMS = 20
+/** Number of characters of a value that are shown before the user unfolds it. */
+const SHORT_VALUE = 200
+
+export const STATES = {
+  ready: { label: 'waiting', one: 'waiting item', none: 'Nothing is waiting' },
+  delayed: { label: 'delayed', one: 'delayed item', none: 'Nothing is delayed' },
+  taken: { label: 'in work', none: 'Nothing is in work' },
+  dead: { label: 'dead letters', one: 'dead letter', none: 'No dead letters' },
+  done: { label: 'done', one: 'finished item', none: 'No finished items' }
+}
+
+const linkTo = (app, queue, item) => `#queues?${new URLSearchParams({ ns: app.group.namespace, queue, item })}`
+
+/** Returns the search for the item that the address names, if it names one in this namespace. */
+export function linkedItem (app) {
+  const { ns, queue, item } = app.link
+  if (ns !== app.group.namespace || !queue || !isSequence(item)) return undefined
+  return { name: queue, wanted: [{ sequence: Number(item) }], text: `#${item}`, isLinked: true }
+}
+
+export function showLinked ({ name }) {
+  const card = document.querySelector('.queue:has(.list)')
+  if (card === null) say(`The queue ${name} of this link is not in the list. It may have been deleted`, 'bad')
+  else card.scrollIntoView({ block: 'nearest' })
+}
+
+/** Removes the item from the address, because the user looks at something else now. */
+export function forgetLink () { history.replaceState(null, '', '#queues') }
+
+const isSequence = text => /^\d+$/.test(text) && Number.isSafeInteger(Number(text))
+
+/** Digits can be an id as well as a sequence, so the search shows both items. */
+function queriesFor (text) {
+  const digits = text.replace(/^#/, '')
+  return [...isSequence(digits) ? [{ sequence: Number(digits) }] : [], { id: text }, { pendingId: text }]
+}
+
+export async function loadList (ns, { name, state, starts, wanted }) {
+  const path = `queues/${inPath(name)}`
+  if (wanted === undefined) {
+    const start = state === 'done' ? { newest: true, before: starts.at(-1) } : { after: starts.at(-1) }
+    return await request(path, { query: { ns, state, ...start, limit: PAGE_ITEMS } })
+  }
+  const [page, lookups] = await Promise.all([
+    request(path, { query: { ns, limit: 1 } }),
+    Promise.allSettled(wanted.map(query => request(`${path}/item`, { query: { ns, ...query } })))
+  ])
+  const found = new Map(lookups.filter(({ value }) => value !== undefined).map(({ value }) => [value.sequence, value]))
+  const problem = lookups.find(({ reason }) => reason !== undefined && !(reason instanceof NotFound))?.reason.message
+  return { ...page, items: [...found.values()], problem }
+}
+
+/** `view` has the `app`, `show`, which returns a handler that opens another list, and `changeButton` for this queue. */
+export function drawList (view, open, page) {
+  const find = event => {
+    const text = event.target.elements.item.value.trim()
+    return view.show({ name: open.name, wanted: queriesFor(text), text })(event)
+  }
+  return el('div', { class: 'list' },
+    el('form', { role: 'search', onsubmit: find },
+      el('input', {
+        name: 'item', type: 'search', value: open.text, required: true, pattern: '.*\\S.*', placeholder: 'Id or sequence',
+        'aria-label': 'Id or sequence'
+      }),
+      el('button', { type: 'submit', class: 'small' }, 'Find')),
+    (open.wanted === undefined ? drawPage : drawFound)(view, open, page))
+}
+
+const drawItems = (view, open, items) => el('ul', { class: 'items' }, items.map(item => drawItem(view, open, item)))
+
+function drawFound (view, open, { items, problem }) {
+  const none = `No item ${open.text}. It was deleted, is done and not kept, or the queue has forgotten its id`
+  return items.length > 0 ? drawItems(view, open, items) : el('p', { class: 'empty' }, problem ?? none)
+}
+
+function drawPage (view, open, page) {
+  const { app, show, changeButton } = view
+  const { name, starts } = open
+  const { items, more } = page
+  const { one, none } = STATES[open.state]
+  const turn = (label, to) => el('button', { type: 'button', class: 'small', onclick: show({ ...open, starts: to }) }, label)
+  return [
+    app.mayChange && items.length > 0 && open.state !== 'taken' && el('menu', null,
+      open.state === 'dead' && changeButton({
+        label: 'Retry all', kind: 'primary', path: '/redrive', body: {}, done: ({ redriven }) => `Returned ${plural(redriven, 'item')}`,
+        ask: [`Return all dead letters to ${name}?`, 'They keep their places in the queue, and their attempts count anew.', 'Return']
+      }),
+      changeButton({
+        label: 'Delete all', kind: 'danger', path: '/purge', body: { states: [open.state] },
+        ask: [`Delete all ${one}s of ${name}?`, 'Their values are lost.', 'Delete'], done: ({ deleted }) => `Deleted ${plural(deleted, one)}`
+      })),
+    items.length === 0
+      ? el('p', { class: 'empty' }, starts.length === 0 ? none : 'No further items')
+      : drawItems(view, open, items),
+    (starts.length > 0 || more) && el('menu', null,
+      starts.length > 0 && turn('Previous', starts.slice(0, -1)),
+      more && turn('Next', [...starts, items.at(-1).place ?? items.at(-1).sequence]))
+  ]
+}
+
+function drawItem ({ app, changeButton }, { name, wanted }, item) {
+  const isFound = wanted !== undefined
+  const { stack, message } = item.errors.at(-1) ?? {}
+  const { sequence, id, attempts, priority, key, pendingId, behind, dueIn, holder, age, errors, progress, dropped, finishedAt } = item
+  const result = item.resultBase64 === undefined ? item.result : `base64:${item.resultBase64}`
+  const value = item.value ?? `base64:${item.valueBase64}`
+  const earlier = errors.slice(0, -1).reverse()
+  return el('li', { 'data-key': sequence },
+    el('div', { class: 'facts' },
+      el('strong', null, el('a', { href: linkTo(app, name, sequence) }, `#${sequence}`)),
+      isFound && item.state !== 'done' && el('span', { class: 'pill' }, STATES[item.state].one ?? STATES[item.state].label),
+      id !== undefined && el('span', { class: 'note' }, id),
+      pendingId !== undefined && el('span', { class: 'note' }, `pending id ${pendingId}`),
+      key !== undefined && el('span', { class: 'note' }, `key ${key}`),
+      behind !== undefined && el('span', { class: 'pill warn' }, `behind #${behind}`),
+      priority > 0 && el('span', { class: 'pill' }, `priority ${priority}`),
+      attempts > 0 && el('span', { class: 'pill' }, plural(attempts, 'attempt')),
+      dueIn !== undefined && el('span', { class: 'pill warn' }, `due in ${duration(dueIn)}`),
+      age !== undefined && el('span', { class: 'pill' }, `in work for ${duration(age)}`),
+      progress !== undefined && el('span', { class: 'note' }, `progress ${JSON.stringify(progress)}`),
+      finishedAt !== undefined && el('span', { class: 'pill', title: finishedAt }, `done ${sinceText(Date.parse(finishedAt), app.mesh.at)}`),
+      dropped !== undefined && el('span', { class: 'pill warn' }, `result dropped: ${dropped}`),
+      holder !== undefined && el('span', { class: 'note', title: holder }, `${item.state === 'done' ? 'by' : 'held by'} ${workerText(holder)}`),
+      app.mayChange && item.state !== 'taken' && drawItemMenu(changeButton, item)),
+    drawTimes(item),
+    drawValue(value),
+    result !== undefined && drawValue(`result: ${result}`),
+    errors.length > 0 && drawFailure(app, errors.at(-1)),
+    // The message is already shown.
+    stack && el('details', null, el('summary', { class: 'note' }, 'Stack'), el('code', null, stack.replace(`: ${message}\n`, '\n'))),
+    earlier.length > 0 && el('details', null,
+      el('summary', { class: 'note' }, plural(earlier.length, 'earlier error')), earlier.map(failure => drawFailure(app, failure))))
+}
+
+/** Shows when an item was pushed and started, and how long its last attempt has waited and run. */
+function drawTimes ({ state, pushedAt, readyAt, startedAt, finishedAt, diedAt }) {
+  const endedAt = finishedAt ?? diedAt
+  const at = (label, time) => time && `${label} ${new Date(time).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'medium' })}`
+  const span = (label, from, to) => {
+    const ms = Math.max(0, Date.parse(to) - Date.parse(from))
+    return from && to && `${label} ${ms < 1_000 ? `${ms} ms` : duration(ms)}`
+  }
+  const parts = [
+    at('pushed', pushedAt), state !== 'ready' && span('waited', readyAt, startedAt), at('started', startedAt), span('ran', startedAt, endedAt)
+  ].filter(Boolean)
+  return parts.length > 0 && el('p', { class: 'note' }, parts.join(' · '))
+}
+
+function drawValue (value) {
+  if (value.length <= SHORT_VALUE) return el('code', null, value)
+  return el('details', null, el('summary', null, el('code', { class: 'short' }, `${value.slice(0, SHORT_VALUE)}…`)), el('code', null, value))
+}
+
+function drawItemMenu (changeButton, { sequence, state: which }) {
+  return el('menu', null,
+    which === 'dead' && changeButton({ label: 'Retry', path: `/dead/${sequence}/retry`, done: () => `Returned item ${sequence}` }),
+    changeButton({
+      label: 'Delete', kind: 'danger', done: () => `Deleted item ${sequence}`,
+      ask: [`Delete item ${sequence}?`, which === 'done' ? 'Its value and its result are lost.' : 'Its value is lost.', 'Delete'],
+      ...(which === 'dead' || which === 'done' ? { method: 'DELETE', path: `/${which}/${sequence}` } : { path: '/remove', body: { item: sequence } })
+    }))
+}
+
+function drawFailure (app, { attempt, message, time, worker }) {
+  const facts = [`attempt ${attempt}`, time && sinceText(Date.parse(time), app.mesh.at), worker && workerText(worker)]
+  return el('p', { class: 'failure' }, el('code', null, message), el('span', { class: 'note', title: time }, facts.filter(Boolean).join(' · ')))
+}
+
+/** A worker without a name of its own is named by its peer id. */
+const workerText = worker => /^12D3Koo\w{45}$/.test(worker) ? shortPeer(worker) : worker
