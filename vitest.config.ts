@@ -6,6 +6,7 @@ import { packageAlias as alias } from './integration/support/package-alias.js'
 const RISKS = [
   'api/released-api.test.ts',
   'api/sessions.test.ts',
+  'cli/job-control.test.ts',
   'gateway/gateway-roles.test.ts',
   'overload/open-loop.test.ts',
   'spawn/processes.test.ts',

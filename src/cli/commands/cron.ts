@@ -8,11 +8,12 @@ import { FORMS, parseTime } from '../../base/values.js'
 import { reach } from '../shared-options.js'
 import { unsetOptions } from '../unset-options.js'
 import { withClient } from '../with-client.js'
+import type { Client } from '../../api/api.js'
 import type {
   Delivery, Job, JobOptions, Missed, Overlap, RemovableOptions, Run, RunContext, Schedule, Skip, SkipReason
 } from '../../recipes/cron/types.js'
 import type { Changes } from '../../recipes/key-value.js'
-import type { Command, OptionSpec, Parsed, RecipeHandler } from '../command.js'
+import type { Command, Handler, OptionSpec, Parsed, RecipeHandler } from '../command.js'
 import type { Output } from '../output.js'
 
 export const addJob: RecipeHandler = async (client, parsed, { signal, output, json }) => {
@@ -124,12 +125,12 @@ export const triggerJob: RecipeHandler = async (client, { positionals: [, name =
  * Subscribes to a job and runs a command for each run. The run succeeds if the command ends with 0. After a stop signal, no more runs are
  * taken, and the current ones continue to their end.
  */
-const runJob: RecipeHandler = async (client, parsed, { signal, output }) => {
+const runJob: Handler = async (client, parsed, { signal, output }) => {
   const [, name = ''] = parsed.positionals
   // `signal` only aborts the start of the subscription. Later it must not abort current runs.
   using beginning = new LinkedSignal([signal])
   const subscription = await client.cron.run(name, async run => {
-    const code = await runFor(run, parsed.rest, output)
+    const code = await runFor(client, run, parsed.rest, output)
     output.err(`raftmesh: ${name} of ${time(run.tick)}, attempt ${run.attempt}: ended with ${code}`)
     if (code !== 0) throw new Error(`the command ended with ${code}`)
   }, { concurrency: parsed.number('concurrency'), ttl: parsed.number('ttl'), signal: beginning.signal })
@@ -144,13 +145,19 @@ const runJob: RecipeHandler = async (client, parsed, { signal, output }) => {
 
 /** Runs the command with the job's data as standard input. Ends it if the run is over for the group. */
 async function runFor (
-  { job, tick, attempt, token, data, signal }: RunContext, command: readonly string[], output: Output
+  client: Client, { job, tick, attempt, token, data, signal }: RunContext, command: readonly string[], output: Output
 ): Promise<number> {
   const env = {
     RAFTMESH_CRON_JOB: job, RAFTMESH_CRON_TICK: tick.toISOString(),
     RAFTMESH_CRON_ATTEMPT: String(attempt), RAFTMESH_CRON_TOKEN: String(token)
   }
-  return await runCommand(command, { env, input: data, until: [signal], output })
+  const renew = async (): Promise<void> => {
+    const runs = await client.cron.history(job, { limit: 10_000, signal })
+    const own = runs.find(run => run.tick.getTime() === tick.getTime() && run.attempt === attempt && run.state === 'running')
+    if (own?.worker === undefined) throw new NotFoundError(`The run of "${job}" is over`)
+    await client.leases.keepAlive(own.worker, { signal })
+  }
+  return await runCommand(command, { env, input: data, until: [signal], renew, output })
 }
 
 function scheduleOf (parsed: Parsed): Schedule {

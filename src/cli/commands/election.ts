@@ -1,5 +1,4 @@
-import { runCommand } from '../child.js'
-import { LOST } from './lock.js'
+import { runWhileHeld } from './lock.js'
 import { printData, toJson, textField } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
@@ -10,13 +9,7 @@ const runElection: Handler = async (client, parsed, { signal, output }) => {
   const [, name = '', value = ''] = parsed.positionals
   await using leadership = await client.election(name).campaign(value, { ttl: parsed.number('ttl'), signal })
   const env = { RAFTMESH_ELECTION_NAME: name, RAFTMESH_ELECTION_TOKEN: String(leadership.token) }
-  const code = await runCommand(parsed.rest, { env, until: [leadership.signal, signal], output }).catch((error: unknown) => {
-    if (!leadership.signal.aborted) throw error
-    return LOST
-  })
-  if (!leadership.signal.aborted) return code
-  output.err(`raftmesh: ${(leadership.signal.reason as Error).message}`)
-  return LOST
+  return await runWhileHeld(leadership, parsed.rest, { env, until: [signal], output })
 }
 
 const showLeader: Handler = async (client, { positionals: [, name = ''] }, { signal, output, json }) => {

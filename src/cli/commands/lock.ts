@@ -1,15 +1,18 @@
+import { HeldTicket } from '../../recipes/lock/ticket.js'
 import { WaitOverError } from '../../recipes/lock/turns.js'
 import { runCommand } from '../child.js'
 import { toJson } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
+import type { CommandOptions } from '../child.js'
 import type { Command, DataContext, Parsed } from '../command.js'
 import type { Lock } from '../../recipes/lock/lock.js'
+import type { Held } from '../../recipes/lock/ticket.js'
 import type { Recipes } from '../../recipes/recipes.js'
 
 /** Exit codes besides those of the command itself: others hold the lock; the lock was lost. */
 export const NOT_FREE = 75
-export const LOST = 76
+const LOST = 76
 
 /** Runs a command while holding a lock. Returns the command's exit code. */
 export async function runLock (client: Recipes, parsed: Parsed, context: DataContext): Promise<number> {
@@ -23,13 +26,25 @@ export async function runLock (client: Recipes, parsed: Parsed, context: DataCon
   }
   await using held = lock
   const env = { RAFTMESH_LOCK_NAME: held.name, RAFTMESH_LOCK_TOKEN: String(held.token) }
-  const code = await runCommand(parsed.rest, { env, until: [held.signal, signal], output, graceMs }).catch((error: unknown) => {
-    // The lock was lost before the command started.
+  return await runWhileHeld(held, parsed.rest, { env, until: [signal], output, graceMs })
+}
+
+/** Runs a command, and ends it if the lock or leadership is lost. Returns its exit code, or `LOST`. */
+export async function runWhileHeld (held: Held, command: readonly string[], options: CommandOptions): Promise<number> {
+  let isUnconfirmed = false
+  const renew = async (signal: AbortSignal): Promise<void> => {
+    await HeldTicket.renew(held, signal).catch((error: unknown) => {
+      isUnconfirmed = !signal.aborted
+      throw error
+    })
+  }
+  const code = await runCommand(command, { ...options, until: [held.signal, ...options.until], renew }).catch((error: unknown) => {
+    // It was lost before the command started.
     if (!held.signal.aborted) throw error
     return LOST
   })
-  if (!held.signal.aborted) return code
-  output.err(`raftmesh: ${(held.signal.reason as Error).message}`)
+  if (!held.signal.aborted) return isUnconfirmed ? LOST : code
+  options.output.err(`raftmesh: ${(held.signal.reason as Error).message}`)
   return LOST
 }
 

@@ -244,7 +244,8 @@ async function runFor (queue: string, item: QueueItem, { command, ...options }: 
     RAFTMESH_QUEUE_ATTEMPTS: String(item.attempts),
     RAFTMESH_QUEUE_TOKEN: String(item.token)
   }
-  return await runCommand(command, { env, input: item.value, until: [item.signal], ...options })
+  const renew = async (signal: AbortSignal): Promise<void> => { await item.extend({ signal }) }
+  return await runCommand(command, { env, input: item.value, until: [item.signal], renew, ...options })
 }
 
 export const queueCommands = {

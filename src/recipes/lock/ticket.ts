@@ -142,6 +142,14 @@ export class HeldTicket implements Held {
     ticket.isSection = true
   }
 
+  /** Renews the lease now. Rejects if it may be lost. */
+  static async renew (held: Held, signal: AbortSignal): Promise<void> {
+    const { context, ticket } = held as HeldTicket
+    ticket.throwIfEnded()
+    await context.kv.leases.keepAlive(ticket.lease.id, { signal })
+    ticket.throwIfEnded()
+  }
+
   get key (): Uint8Array { return copyOf(this.ticket.key) }
   get token (): number { return this.ticket.token }
   get signal (): AbortSignal { return this.ticket.signal }
