@@ -1,10 +1,11 @@
 // @ts-check
 // Writes the API reference from the doc comments: `node scripts/api-reference.js DIRECTORY`. It replaces the contents of the directory.
-import { resolve } from 'node:path'
+import { resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Application, Converter, DeclarationReflection, PackageJsonReader, ReflectionKind, TSConfigReader } from 'typedoc'
 
-const root = fileURLToPath(new URL('..', import.meta.url))
+// Entry points are globs, in which a backslash is an escape.
+const root = fileURLToPath(new URL('..', import.meta.url)).replaceAll(sep, '/')
 const [directory] = process.argv.slice(2)
 if (directory === undefined) throw new Error('Name the directory for the reference, or use "npm run docs:api"')
 

@@ -1,7 +1,7 @@
 // Bundles the command line into dist/src/cli/main.js and chunks beside it, in place of what the compiler wrote there. Node then loads a few
 // files and not eight hundred, which takes a quarter of the CPU time.
 import { readdirSync, readFileSync, rmSync } from 'node:fs'
-import { join, relative, resolve } from 'node:path'
+import { join, relative, resolve, sep } from 'node:path'
 import { build } from 'rolldown'
 
 const output = resolve('dist/src/cli')
@@ -15,7 +15,7 @@ await build({
   external: ['classic-level'],
   // Drops all modules of which nothing is used, such as most of libp2p from commands that need no network. Only this one is imported for its
   // effect.
-  treeshake: { moduleSideEffects: id => id.endsWith('/src/base/polyfill.ts') },
+  treeshake: { moduleSideEffects: id => resolve(id) === resolve('src/base/polyfill.ts') },
   plugins: [{
     name: 'embedded-files',
     // The package lacks the sources of the dashboard. scripts/embed-files.js has put them into this module.
@@ -24,9 +24,9 @@ await build({
     name: 'keep-urls',
     // A module that reads a file beside it must still find it from here.
     transform: {
-      filter: { id: /\/src\/.*\.ts$/, code: 'import.meta.url' },
+      filter: { id: /[\\/]src[\\/].*\.ts$/, code: 'import.meta.url' },
       handler: (code, id) => {
-        const compiled = relative(output, resolve('dist', relative('.', id))).replace(/ts$/, 'js')
+        const compiled = relative(output, resolve('dist', relative('.', id))).replaceAll(sep, '/').replace(/ts$/, 'js')
         return code.replaceAll('import.meta.url', `new URL(${JSON.stringify(compiled)}, import.meta.url).href`)
       }
     }

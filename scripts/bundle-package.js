@@ -3,7 +3,7 @@
 //
 // Only the package is built in this way. Tests and benchmarks import single compiled files, and would get a second copy of each class.
 import { mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, isAbsolute, join, posix, relative, resolve } from 'node:path'
+import { dirname, isAbsolute, join, posix, relative, resolve, sep } from 'node:path'
 import { rolldown } from 'rolldown'
 
 const OUTPUT = resolve('dist/src')
@@ -14,7 +14,7 @@ const programs = [...entries.map(entry => entry.default), ...Object.values(impor
 /** Bundles all entry points in one run, so that each module is in exactly one chunk. */
 async function bundleEntries () {
   const bundle = await rolldown({
-    input: Object.fromEntries(programs.map(path => [relative(OUTPUT, path).replace(/\.js$/, ''), path])),
+    input: Object.fromEntries(programs.map(path => [relative(OUTPUT, path).replaceAll(sep, '/').replace(/\.js$/, ''), path])),
     platform: 'node',
     // Programs share classes and state with the dependencies, such as libp2p's errors and prom-client's registry.
     external: id => !id.startsWith('.') && !isAbsolute(id),

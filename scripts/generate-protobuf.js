@@ -6,6 +6,9 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { rewrite } from './rewrite-protobuf.js'
 
+// Not through npx, which is a .cmd program on Windows.
+const PROTONS = join('node_modules/protons', JSON.parse(readFileSync('node_modules/protons/package.json', 'utf8')).bin.protons)
+
 const named = process.argv.slice(2)
 const protos = named.length > 0 ? named : readdirSync('src', { recursive: true, encoding: 'utf8' }).filter(f => f.endsWith('.proto')).map(f => join('src', f))
 // Written elsewhere first, so that the tree never holds a half-written file.
@@ -14,7 +17,7 @@ const scratch = mkdtempSync(join(tmpdir(), 'raftmesh-protobuf-'))
 try {
   for (const proto of protos) {
     const name = basename(proto, '.proto') + '.ts'
-    execFileSync('npx', ['protons', '--output', scratch, proto], { stdio: 'inherit' })
+    execFileSync(process.execPath, [PROTONS, '--output', scratch, proto], { stdio: 'inherit' })
     const code = rewrite(readFileSync(join(scratch, name), 'utf8'), { path: proto, text: readFileSync(proto, 'utf8') })
     const out = join(dirname(proto), 'pb')
     mkdirSync(out, { recursive: true })
