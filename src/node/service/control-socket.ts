@@ -39,9 +39,9 @@ export class ControlSocket implements AsyncDisposable {
   /** Opens the socket. The node must already have locked the data directory, because a socket that is there is replaced. */
   static async open (init: ControlSocketInit): Promise<ControlSocket> {
     const path = await controlPath(init.dataDir)
+    const control = new ControlSocket(init, path)
     try {
       if (path.isFile) await rm(path.path, { force: true })
-      const control = new ControlSocket(init, path)
       // Without `exclusive`, the primary of Node's cluster module would bind the path, which may be valid only in this process.
       control.#server.listen({ path: path.path, exclusive: true })
       await once(control.#server, 'listening')
@@ -49,7 +49,8 @@ export class ControlSocket implements AsyncDisposable {
       if (path.isFile) await chmod(path.path, 0o600)
       return control
     } catch (error) {
-      await path[Symbol.asyncDispose]()
+      // Some mounts refuse `chmod` of a socket. A server that still listened would keep the process alive.
+      await (control.#server.listening ? control.close() : path[Symbol.asyncDispose]())
       throw error
     }
   }
