@@ -1,3 +1,5 @@
+import { once } from 'node:events'
+import { request as httpRequest } from 'node:http'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { endpoints } from '../../src/gateway/endpoints/index.js'
@@ -46,6 +48,34 @@ const routes = [
   return { name, method, url: path.replace(/\{.+?\}/g, '1') + (queries[name] ?? '') }
 })
 const writes = routes.filter(({ method }) => method !== 'GET')
+
+it.each([
+  ['no login', {}, [401]],
+  ['too large a body', { authorization: `Bearer ${SECRET}`, 'content-length': 2 ** 30 }, [413]],
+  ['a login', { authorization: `Bearer ${SECRET}` }, [100, 200]]
+])('asks for a body only if it will read it: %s', async (_, headers, expected) => {
+  await using server = await serveHttp(node, { secret: SECRET })
+  const sent = httpRequest(`${server.url}/v1/kv/1`, { method: 'PUT', headers: { expect: '100-continue', 'content-length': 1, ...headers } })
+  const statuses: number[] = []
+  sent.on('continue', () => {
+    statuses.push(100)
+    sent.end('1')
+  })
+  const [{ statusCode }] = await once(sent, 'response') as [{ statusCode: number }]
+  sent.destroy()
+  expect([...statuses, statusCode]).toEqual(expected)
+})
+
+it('accepts a time with a space and a short offset', async () => {
+  await using server = await serveHttp(node, { secret: SECRET })
+  const year = new Date().getFullYear() + 2
+  const at = `${year}-01-01 09:30:00+0100`
+  const headers = { authorization: `Bearer ${SECRET}`, 'content-type': 'application/json' }
+  await fetch(`${server.url}/v1/cron/timed`, { method: 'PUT', headers, body: JSON.stringify({ schedule: { at }, delivery: 'at-most-once' }) })
+  expect((await cluster.cron.get('timed'))?.schedule).toEqual({ at: new Date(`${year}-01-01T08:30:00Z`) })
+  await fetch(`${server.url}/v1/queues/timed?at=${encodeURIComponent(at)}`, { method: 'POST', headers, body: '1' })
+  expect(await cluster.queue('timed').counts()).toMatchObject({ delayed: 1 })
+})
 
 it('does not claim that a push cannot create its queue', async () => {
   await using server = await serveHttp(node)

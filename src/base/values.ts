@@ -81,10 +81,11 @@ const SWITCHES = byName([true, 'true yes y on 1 enabled'], [false, 'false no n o
 /** Parses a switch such as `true`, `YES`, `on` or `0`. */
 export function parseSwitch (text: string): boolean | undefined { return SWITCHES.get(text.trim().toLowerCase()) }
 
-/** Parses a time of ISO 8601. It needs a zone, because local time may differ between this machine and the nodes. */
+/** Parses a time of ISO 8601, also with spaces as SQL and git print it. It needs a zone, because the nodes may have another local time. */
 export function parseTime (text: string): Date | undefined {
-  const [, day] = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:\d\d)$/i.exec(text) ?? []
-  const time = new Date(text)
+  const [, day, clock, hours = '+00', minutes = '00'] =
+    /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:[.,]\d+)?)?) ?(?:Z|UTC|([+-]\d\d)(?::?(\d\d))?)$/i.exec(text.trim()) ?? []
+  const time = new Date(`${day}T${clock}${hours}:${minutes}`.replace(',', '.'))
   if (day === undefined || Number.isNaN(time.getTime())) return undefined
   // Date reads 31 February as 3 March.
   return new Date(day).toISOString().startsWith(day) ? time : undefined

@@ -1,5 +1,6 @@
 import { z } from 'zod'
-import { bytesSchema, durationSchema, queryDuration, queryNumber, requiredBytes } from './schemas.js'
+import { parseTime } from '../base/values.js'
+import { bytesSchema, durationSchema, queryDuration, queryNumber, requiredBytes, timeSchema } from './schemas.js'
 import type { NewItem } from '../index.js'
 
 /** Schemas for new items of a queue, which the endpoints of queues and of transactions share. */
@@ -7,7 +8,7 @@ import type { NewItem } from '../index.js'
 const id = z.string().optional().describe('Adding the same id again adds nothing')
 const pendingId = z.string().optional().describe('Adding the same pending id again adds nothing until the item is taken')
 const key = z.string().optional().describe('Items with the same key are handled one at a time, in the order in which they were added')
-const at = z.iso.datetime({ offset: true }).transform(text => new Date(text)).optional().describe('The item is not taken before this time')
+const at = timeSchema.transform(parseTime).optional().describe('The item is not taken before this time')
 const PRIORITY = 'From 0, the default, to 255. Items with a higher priority are taken first'
 const DELAY = 'The item is not taken for this many ms, or for a duration such as 10s'
 

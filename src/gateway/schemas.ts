@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer'
 import { z } from 'zod'
 import { InvalidArgumentError } from '../errors.js'
 import { describe } from '../base/arguments.js'
-import { FORMS, parseDuration, parseNumber, parseSwitch } from '../base/values.js'
+import { FORMS, parseDuration, parseNumber, parseSwitch, parseTime } from '../base/values.js'
 import type { Row } from '../api/api.js'
 
 /**
@@ -13,6 +13,9 @@ type BytesFields<N extends string> = { [K in N | `${N}Base64`]?: string | undefi
 
 /** UTF-8 cannot encode half of a surrogate pair, so two different texts would become the same key. */
 const unicode = z.string().refine(text => text.isWellFormed(), 'must be valid Unicode: it contains half of a surrogate pair')
+
+/** A time in a request, in every form that the command line accepts. */
+export const timeSchema = z.string().refine(text => parseTime(text) !== undefined, `must be ${FORMS.time}`).meta({ format: 'date-time' })
 
 export function bytesSchema<N extends string> (name: N, what: string): { [K in N | `${N}Base64`]: z.ZodOptional<z.ZodString> } {
   return {

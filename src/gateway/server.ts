@@ -61,6 +61,11 @@ export async function serveHttp (
   server.maxConnections = MAX_CONNECTIONS
   server.timeout = STALLED_MS
   handleClientErrors(server)
+  // Node would send "100 Continue" at once. Ask for the body only when the request has passed its checks, and the gateway begins to read.
+  server.on('checkContinue', (request, response) => {
+    request.once('resume', () => { if (!response.headersSent) response.writeContinue() })
+    server.emit('request', request, response)
+  })
   try {
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject)

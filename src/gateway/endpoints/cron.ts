@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { ConflictError, NotFoundError } from '../../errors.js'
 import { checkMayWrite } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
-import { bytesSchema, durationSchema, optionalBytes, queryNumber, toBytesFields } from '../schemas.js'
+import { bytesSchema, durationSchema, optionalBytes, queryNumber, timeSchema, toBytesFields } from '../schemas.js'
 import { jobKey } from '../../recipes/cron/rows.js'
 import { checkExistence, failedExistence } from '../preconditions.js'
 import { json, noContent } from '../reply.js'
@@ -15,7 +15,7 @@ const time = z.iso.datetime({ offset: true })
 const schedule = z.union([
   z.string().describe('A cron expression, such as "0 3 * * *"'),
   z.strictObject({ every: durationSchema(z.int().min(1_000)).describe('An interval in ms') }),
-  z.strictObject({ at: time.describe('A single time') })
+  z.strictObject({ at: timeSchema.describe('A single time') })
 ], 'must be a cron expression, {"every": a duration from 1s} or {"at": a time with a zone}')
 
 const retries = z.strictObject({ max: z.int(), backoff: durationSchema(), maxBackoff: durationSchema() }).partial()
