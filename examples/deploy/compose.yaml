@@ -4,7 +4,8 @@
 #   podman compose -f examples/deploy/compose.yaml exec node1 raftmesh status /raft/orders
 x-node: &node
   image: raftmesh:0.2.0
-  build: { context: ../.., dockerfile: examples/deploy/Containerfile }
+  # The service "key" builds the image. Several builds of one tag would race.
+  pull_policy: never
   restart: unless-stopped
   depends_on: { key: { condition: service_completed_successfully } }
   # A node hands over its leadership when it is stopped, and leaves nothing unfinished.

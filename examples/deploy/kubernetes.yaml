@@ -37,6 +37,17 @@ spec:
     metadata: { labels: { app: raftmesh } }
     spec:
       terminationGracePeriodSeconds: 30
+      # A machine with two pods would take the majority with it. Remove this to try the group on fewer than three machines.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector: { matchLabels: { app: raftmesh } }
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector: { matchLabels: { app: raftmesh } }
       securityContext:
         runAsUser: 1000
         runAsGroup: 1000

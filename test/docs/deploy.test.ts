@@ -44,6 +44,14 @@ describe('the files for deployments', () => {
     expect(manifest).toMatch(/^ {2}updateStrategy: \{ type: OnDelete \}$/m)
   })
 
+  it('keep the pods on different machines', async () => {
+    expect(await readFile(`${root}examples/deploy/kubernetes.yaml`, 'utf8')).toMatch(/podAntiAffinity:\s+required\w+:\s+- topologyKey: kubernetes.io\/hostname/)
+  })
+
+  it('let only one service of Compose build the image', async () => {
+    expect((await readFile(`${root}examples/deploy/compose.yaml`, 'utf8')).match(/^ +build:/gm)).toEqual(['    build:'])
+  })
+
   it('have settings that a node accepts', async () => {
     const page = await readFile(`${root}docs/operations.md`, 'utf8')
     const lines = /^```ini\n(RAFTMESH_[^]*?)^```$/m.exec(page)?.[1]?.trim().split('\n') ?? []
