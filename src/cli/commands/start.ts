@@ -51,6 +51,7 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   const { parseBootstrap } = await import('../../node/service/bootstrap-dialer.js')
   const bootstrap = parseBootstrap(parsed.list('join'), ({ message }) => { output.err(warningLine(message, parsed.flag('json'))) })
   await checkListen(bootstrap, listen)
+  for (const message of await listenWarnings(listen)) output.err(warningLine(message, parsed.flag('json')))
   const names = await import('../../node/peers/describe-node.js')
   const { createNode } = await import('../../node/service/create-node.js')
   await using node = await createNode({
@@ -148,6 +149,15 @@ async function checkListen (join: readonly Multiaddr[], listen: readonly string[
   if (elsewhere === undefined) return
   throw new UsageError(`${elsewhere.toString()} is on another machine, whose nodes cannot reach this one, ` +
     'because it listens only on loopback: add --listen, such as --listen /ip4/0.0.0.0/tcp/4001', 'start')
+}
+
+/** Many servers accept IPv4 on `[::]` too, but libp2p does not. */
+export async function listenWarnings (listen: readonly string[]): Promise<string[]> {
+  const { checkAddresses } = await import('../../api/address.js')
+  const addresses = checkAddresses(listen, 'listen')
+  if (addresses.some(address => address.startsWith('/ip4/'))) return []
+  return addresses.flatMap(address => /^\/ip6\/::\/tcp\/(\d+)/.exec(address)?.[1] ?? [])
+    .map(port => `--listen [::]:${port} accepts only IPv6. If other nodes use IPv4, add --listen 0.0.0.0:${port}`)
 }
 
 export function joinOptions (parsed: Parsed): JoinOptions {
@@ -267,7 +277,7 @@ const startOptions = withEnvironment({
   ...startBackupOptions,
   listen: {
     type: 'string', multiple: true, short: 'l', value: 'MULTIADDR',
-    help: 'listen on this address, such as 0.0.0.0:4001 (repeatable; default 127.0.0.1:0, this machine only)'
+    help: 'listen on this address, such as 0.0.0.0:4001, or [::]:4001 for IPv6 only (repeatable; default 127.0.0.1:0, this machine only)'
   },
   announce: {
     type: 'string', multiple: true, value: 'MULTIADDR',
