@@ -13,6 +13,7 @@ const utf8 = new TextDecoder('utf-8', { fatal: true })
 const LONG_INTEGER = /\d{16}/
 /** A pattern for a whole string would overflow the stack at a few million escapes. */
 const ESCAPE_QUOTE_OR_NUMBER = /\\.|"|\d[\d.eE+-]*/g
+const BUILT_IN = /^function [^{]*\{\s*\[native code\]/
 
 /** Parses JSON in UTF-8. `what` begins the message of the error. */
 export function parseJson (bytes: Uint8Array, what: string, mode: JsonMode): unknown {
@@ -44,11 +45,11 @@ export function formatJson (value: unknown, what: string, mode: JsonMode): strin
 }
 
 /** Like `formatJson` in the mode `exact`, but a value with `toJSON`, such as a date, is converted by it. Calls `onConverted` then. */
-export function formatConverted (value: unknown, what: string, onConverted: () => void): string {
+export function formatConverted (value: unknown, what: string, onConverted?: () => void): string {
   return stringify(value, what, 'exact', function (key, converted) {
     // An invalid date would become null.
     if (Object.is(converted, this[key]) || converted === null) return refuseChange.call(this, key)
-    onConverted()
+    onConverted?.()
     return refuseChange.call({ [key]: converted }, key)
   })
 }
@@ -76,7 +77,8 @@ function refuseChange (this: Record<string, unknown>, key: string): unknown {
   const found = describeNonJson(value)
   if (found === undefined) return value
   const where = key === '' ? 'it' : Array.isArray(this) ? `element ${key}` : `the property ${JSON.stringify(key)}`
-  throw new TypeError(`${where} is ${found}. Use only null, booleans, finite numbers, strings, arrays and plain objects`)
+  throw new TypeError(`${where} is ${found}. Use only null, booleans, finite numbers, strings, arrays and plain objects, ` +
+    'or instances of your own classes without getters, hidden properties and toJSON')
 }
 
 /** Describes a value that JSON has no form for. Returns undefined for other values, without a look at their parts. */
@@ -88,5 +90,24 @@ function describeNonJson (value: unknown): string | undefined {
   // Not compared with Object.prototype, because a test runner may have made the object in another realm.
   const prototype = Object.getPrototypeOf(value) as object | null
   if (prototype === null || Object.getPrototypeOf(prototype) === null) return undefined
+  if (isDataClass(prototype) && Reflect.ownKeys(value).every(key => isField(value, key))) return undefined
   return `an instance of ${prototype.constructor?.name || 'a class'}`
+}
+
+/** Returns whether an own property holds data that JSON writes. */
+function isField (instance: object, key: string | symbol): boolean {
+  const property = Object.getOwnPropertyDescriptor(instance, key)
+  return typeof key === 'string' && property?.enumerable === true && 'value' in property
+}
+
+/** Returns whether a class and its bases show no sign of state outside the properties of an instance. Private fields cannot be seen. */
+function isDataClass (prototype: object): boolean {
+  const base = Object.getPrototypeOf(prototype) as object | null
+  if (base === null) return true
+  const members = new Map(Reflect.ownKeys(prototype).map(key => [key, Object.getOwnPropertyDescriptor(prototype, key)]))
+  const constructor: unknown = members.get('constructor')?.value
+  if (typeof constructor !== 'function' || BUILT_IN.test(Function.prototype.toString.call(constructor))) return false
+  // Node writes some built-in classes in JavaScript, such as Headers. They have a tag.
+  if (members.has('toJSON') || members.has(Symbol.toStringTag)) return false
+  return [...members.values()].every(member => member?.get === undefined) && isDataClass(base)
 }

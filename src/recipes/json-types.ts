@@ -126,6 +126,7 @@ export interface JsonUpdateOptions extends WriteOptions {
  *
  * A write throws InvalidValueError and writes nothing if the value does not match the schema, or if JSON would change it, as it does with
  * NaN, a bigint, a Date or a Map. A property whose value is undefined is left out. Anywhere else, undefined is refused.
+ * An instance of a class with only data, such as a DTO, is stored as its properties, and read as a plain object without methods.
  */
 export interface JsonKeyValue<T = unknown, Input = T> extends Pick<KeyValue, 'delete' | 'deleteRange' | 'increment' | 'keys'> {
   set: (key: Key, value: Input, options?: SetOptions) => Promise<Written>
@@ -178,7 +179,7 @@ export interface JsonQueueItemStatus<T, Result = unknown> extends Omit<QueueItem
 export interface JsonNewItem<T> extends ItemOptions { value: T }
 
 export interface JsonConsumeOptions<T> extends Omit<ConsumeOptions, 'onError'> {
-  /** Called for each failure of the handler, with the item that the handler got. */
+  /** Called for each failure of the handler, and for each invalid item. Such an item has an `error`, which its `value` throws. */
   onError?: ((error: unknown, item: JsonQueueItem<T>) => unknown) | undefined
 }
 
@@ -192,8 +193,8 @@ export interface JsonQueue<T = unknown, Input = T, Result = unknown> extends Pic
   pushMany: (items: ReadonlyArray<JsonNewItem<Input>>, options?: WriteOptions) => Promise<Pushed[]>
   pop: (options?: PopOptions) => Promise<Array<JsonQueueItem<T, Result>>>
   /**
-   * Handles the valid items. An invalid item is reported as a warning and does not hold up the others. It returns to the queue when its
-   * visibility ends, and becomes a dead letter after `maxAttempts`.
+   * Handles the valid items. An invalid item fails its attempt with InvalidValueError, and waits in the group for the next one. It
+   * becomes a dead letter after `maxAttempts`.
    */
   consume: (
     handler: (item: JsonQueueItem<T, Result>) => Result | void | PromiseLike<Result | void>, options?: JsonConsumeOptions<T>

@@ -1,7 +1,6 @@
-import { formatConverted, formatJson, parseJson } from '../../base/json.js'
+import { formatConverted, parseJson } from '../../base/json.js'
 import { describe } from '../../base/arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
-import { logFailure } from '../../base/log.js'
 import { warnOnce } from '../../base/warn.js'
 import { consume } from '../../recipes/queue/queue-consumer.js'
 import { describeItem } from '../../recipes/queue/queue-operations.js'
@@ -12,24 +11,25 @@ import type { JsonNewItem, JsonQueue, JsonQueueEntry, JsonQueueItem, JsonQueueIt
 import type { AckOptions, ItemName, NewItem, Queue, QueueEntry, QueueItem, QueueItemStatus } from '../../recipes/queue/queue.js'
 import type { RecipeContext } from '../../recipes/shared/context.js'
 
-/** Returns the result of an item as JSON text. No schema applies to it. */
-export function encodeResult (result: unknown): string | undefined {
-  return result === undefined ? undefined : formatJson(result, 'The result', 'exact')
-}
-
-/** Returns the return value of a handler as JSON text. Its work is already done, so a date must not cost the whole result. */
-function encodeReturned (queue: string, result: unknown): string {
-  let isConverted = false
-  const text = formatConverted(result, 'The result', () => { isConverted = true })
-  if (isConverted) {
-    warnOnce('RAFTMESH_RESULT_CONVERTED', `A handler of queue ${queue} has returned a Date or another value with toJSON. ` +
-      'It is stored as JSON.stringify writes it, so readers get a date as a string. Convert it in the handler')
+/** Returns a result as JSON text, or the error for which `toResult` drops it. The work is done, so a date must not cost the result. */
+function encodeResult (queue: string, result: unknown): unknown {
+  try {
+    let isConverted = false
+    const text = formatConverted(result, 'The result', () => { isConverted = true })
+    if (isConverted) {
+      warnOnce('RAFTMESH_RESULT_CONVERTED', `A handler of queue ${queue} has returned a Date or another value with toJSON. ` +
+        'It is stored as JSON.stringify writes it, so readers get a date as a string. Convert it in the handler')
+    }
+    return text
+  } catch (error) {
+    return error
   }
-  return text
 }
 
-const encodeAck = (options: AckOptions<unknown> | undefined): AckOptions | undefined =>
-  options?.result === undefined ? options as AckOptions | undefined : { ...options, result: encodeResult(options.result) }
+/** Encodes the `result` of an acknowledgement. No schema applies to it. */
+export function encodeAck (queue: string, ack: AckOptions<unknown> | undefined): AckOptions | undefined {
+  return (ack?.result === undefined ? ack : { ...ack, result: encodeResult(queue, ack.result) }) as AckOptions | undefined
+}
 
 /** Returns the view of a queue in which items are JSON. */
 export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: JsonCodec<T>, queue: Queue): JsonQueue<T, Input, Result> {
@@ -56,7 +56,7 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
   const toItem = async (item: QueueItem): Promise<JsonQueueItem<T>> => {
     const methods = {
       queue: name, token: item.token, errors: item.errors, progress: item.progress.bind(item), extend: item.extend.bind(item),
-      ack: async (options?: AckOptions<unknown>) => { await item.ack(encodeAck(options)) },
+      ack: async (options?: AckOptions<unknown>) => { await item.ack(encodeAck(name, options)) },
       release: item.release.bind(item), fail: item.fail.bind(item), ...item.key === undefined ? {} : { key: item.key }
     }
     // A getter, because the item checks the clock whenever its signal is read.
@@ -76,7 +76,7 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
 
   return {
     name,
-    taken: { ...queue.taken, ack: async (token, sequences, options) => await queue.taken.ack(token, sequences, encodeAck(options)) },
+    taken: { ...queue.taken, ack: async (token, sequences, options) => await queue.taken.ack(token, sequences, encodeAck(name, options)) },
     deadLetters: { ...queue.deadLetters, list: async options => await Promise.all((await queue.deadLetters.list(options)).map(toEntry)) },
     finished: { ...queue.finished, list: async options => await Promise.all((await queue.finished.list(options)).map(toStatus)) },
     get: async (item, options) => {
@@ -109,19 +109,14 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
     consume: async (handler, { onError, ...options } = {}) => {
       checkFunction(handler, 'The handler of consume')
       if (onError !== undefined) checkFunction(onError, 'onError')
-      const source = `queue ${name}`
       const parsed = new WeakMap<QueueItem, JsonQueueItem<T>>()
-      // An invalid item stays taken until its visibility ends. If it were released, it would be the first in the queue again.
-      const select = async <Item extends QueueItem>(taken: Item[]): Promise<Item[]> => {
-        for (const [i, item] of (await Promise.all(taken.map(toItem))).entries()) {
-          const { error, attempts } = item
-          if (error === undefined) parsed.set(taken[i], item)
-          else logFailure(context.log, { kind: 'handler', source, message: `an item was skipped on attempt ${attempts}`, error })
-        }
-        return taken.filter(item => parsed.has(item))
+      const validate = async (item: QueueItem): Promise<Error | undefined> => {
+        const view = await toItem(item)
+        parsed.set(item, view)
+        return view.error
       }
       const viewOf = (item: QueueItem): JsonQueueItem<T> => parsed.get(item) as JsonQueueItem<T>
-      await consume({ name, select, encodeResult: result => encodeReturned(name, result) }, context, item => handler(viewOf(item)), {
+      await consume({ name, validate, encodeResult: result => encodeResult(name, result) }, context, item => handler(viewOf(item)), {
         ...options, onError: onError === undefined ? undefined : (error, item) => onError(error, viewOf(item))
       })
     }

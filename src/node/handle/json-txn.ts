@@ -3,7 +3,7 @@ import { InvalidArgumentError } from '../../errors.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { allReady, encodeList, whenReady } from './json-codec.js'
 import { originOf } from './json-origins.js'
-import { encodeResult } from './json-queue.js'
+import { encodeAck } from './json-queue.js'
 import { checkScan, encodeOperation, toRow } from './json-rows.js'
 import type { JsonCodec } from './json-codec.js'
 import type { JsonComparison, JsonTxnOperation, JsonTxnOperationResult, JsonTxnResult } from '../../recipes/json-types.js'
@@ -47,7 +47,7 @@ function encodeTxnOperation (
     case 'set': return encodeOperation(codec, operation)
     case 'append': return encodeValue(codec, operation, `The value of ${what}`)
     case 'scan': return checkScan(operation)
-    case 'ack': return operation.result === undefined ? operation : { ...operation, result: encodeResult(operation.result) }
+    case 'ack': return encodeAck(operation.item?.queue, operation) as object
     case 'push': {
       const { queue } = operation
       const target = typeof queue === 'string' ? { name: queue, codec } : originOf(queue, kv.namespace, `The queue of ${what}`)

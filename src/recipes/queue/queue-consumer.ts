@@ -67,8 +67,8 @@ type Handler = (item: QueueItem) => unknown
 
 interface Source extends Pick<HandlingInit, 'encodeResult'> {
   readonly name: string
-  /** Returns those of the taken items that are to be handled. The others stay taken until their visibility ends. */
-  readonly select?: (items: TakenItem[]) => Promise<TakenItem[]>
+  /** Resolves with an error if the value of an item is invalid. Its attempt then fails without a call of the handler. */
+  readonly validate?: (item: QueueItem) => Promise<Error | undefined>
 }
 
 export async function consume (queue: Source, context: RecipeContext, handler: Handler, options: ConsumeOptions): Promise<void> {
@@ -86,19 +86,27 @@ async function takeAndHandle (queue: Source, context: RecipeContext, handler: Ha
   setMaxListeners(0, signal)
   const taker = new Taker(context, queue.name)
   const giveBack = async (items: readonly QueueItem[]): Promise<void> => { await taker.giveBack(items) }
-  const { encodeResult } = queue
+  const { encodeResult, validate } = queue
   const work = new Work(new Handling({ ...checked, queue: queue.name, context, handler, encodeResult, giveBack, ending: signal }))
   const { visibility, worker } = checked
   const pop = async (limit: number): Promise<TakenItem[]> => {
     const items = await retryTransient(context, signal, async () => await taker.pop({ limit, visibility, worker, wait: Infinity }, signal))
-    return queue.select === undefined ? items : await queue.select(items)
+    if (validate === undefined) return items
+    const errors = await Promise.all(items.map(validate))
+    for (const [i, error] of errors.entries()) if (error !== undefined) work.start(items[i], error)
+    return items.filter((_, i) => errors[i] === undefined)
+  }
+  const findSuspect = async (items: readonly TakenItem[]): Promise<TakenItem | undefined> => {
+    // If the setting is unknown, any attempt may be the last.
+    const maxAttempts = await taker.maxAttempts(visibility / 4, signal) ?? 1
+    return items.find(item => isSuspect(item, maxAttempts))
   }
   try {
     // Suspects come in a row, because their worker died with all of them. After one, a larger take would mostly be given back.
     for (let isCautious = false; !signal.aborted;) {
       while (work.handlers >= concurrency) await work.untilHandlerEnds()
       const items = await pop(isCautious ? 1 : concurrency - work.handlers)
-      const suspect = concurrency > 1 ? items.find(isSuspect) : undefined
+      const suspect = concurrency > 1 && items.some(item => expiriesOf(item) > 0) ? await findSuspect(items) : undefined
       isCautious = suspect !== undefined
       if (suspect === undefined) for (const item of items) work.start(item)
       else {
@@ -115,13 +123,16 @@ async function takeAndHandle (queue: Source, context: RecipeContext, handler: Ha
   if (options.signal?.aborted !== true && context.work?.stopping.aborted !== true) throw context.signal.reason
 }
 
+const expiriesOf = ({ errors }: QueueItem): number => errors.filter(({ expired }) => expired).length
+
 /**
- * Returns whether the last holder of an item vanished with it. The item may have killed that process, so it runs alone: otherwise it would
- * use up the attempts of its neighbours together with its own.
+ * Returns whether an item must run alone, so that one which kills its process does not use up the attempts of its neighbours. One expiry
+ * proves little, because every item of a killed worker has one. It is enough only if another would make the item a dead letter.
  */
-function isSuspect ({ errors, attempts }: QueueItem): boolean {
-  const last = errors.at(-1)
-  return last !== undefined && last.expired && last.attempt === attempts - 1
+function isSuspect (item: QueueItem, maxAttempts: number): boolean {
+  if (maxAttempts > 0 && item.attempts >= maxAttempts) return expiriesOf(item) > 0
+  const last = item.errors.at(-1)
+  return last !== undefined && last.expired && last.attempt === item.attempts - 1 && expiriesOf(item) > 1
 }
 
 /** The items that a consumer holds. */
@@ -133,7 +144,8 @@ class Work {
 
   constructor (private readonly handling: Handling) {}
 
-  start (item: TakenItem): void {
+  /** Handles an item, or fails its attempt with the error `invalid`. */
+  start (item: TakenItem, invalid?: Error): void {
     let counts = true
     const free = (): void => {
       if (counts) this.handlers--
@@ -141,7 +153,7 @@ class Work {
       this.#wake?.()
     }
     this.handlers++
-    const held = this.handling.handle(item, free).finally(() => {
+    const held = (invalid === undefined ? this.handling.handle(item, free) : this.handling.refuse(item, invalid)).finally(() => {
       this.#held.delete(held)
       free()
     })
@@ -162,8 +174,7 @@ class Work {
   async untilIdle (): Promise<void> { await Promise.all(this.#held) }
 }
 
-type Checked = Pick<HandlingInit, 'timeout' | 'backoff' | 'retry' | 'onError' | 'worker'> &
-  { readonly concurrency: number, readonly visibility: number }
+type Checked = Pick<HandlingInit, 'timeout' | 'backoff' | 'retry' | 'onError' | 'worker' | 'visibility'> & { readonly concurrency: number }
 
 const CONSUME_OPTIONS = ['concurrency', 'visibility', 'timeout', 'backoff', 'retry', 'onError', 'worker', 'signal']
 

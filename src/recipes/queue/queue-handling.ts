@@ -16,6 +16,8 @@ import type { RecipeContext } from '../shared/context.js'
 export const MAX_BACKOFF_MS = 60_000
 /** Longest time that a handler gets to end after its timeout. */
 const MAX_WIND_DOWN_MS = 10_000
+/** First wait of an invalid item. Only a worker with another schema can handle it, and a deploy takes a while. */
+const INVALID_DELAY_MS = 5_000
 
 /** The error or the return value of a handler. */
 type Outcome = { readonly error: unknown } | { readonly result: unknown }
@@ -25,6 +27,7 @@ export interface HandlingInit {
   readonly queue: string
   readonly context: RecipeContext
   readonly timeout: number | undefined
+  readonly visibility: number
   readonly backoff: number
   readonly retry: { readonly minMs: number, readonly maxMs: number, readonly jitter: number } | undefined
   readonly worker: string | undefined
@@ -33,7 +36,7 @@ export interface HandlingInit {
   /** Returns items to the queue without an attempt. Never rejects. */
   readonly giveBack: (items: readonly QueueItem[]) => Promise<void>
   readonly handler: (item: QueueItem) => unknown
-  /** Turns the return value of a handler into bytes or text. It may throw. */
+  /** Turns the return value of a handler into an argument of `toResult`. */
   readonly encodeResult?: ((result: unknown) => unknown) | undefined
   readonly onError: ((error: unknown, item: QueueItem) => unknown) | undefined
 }
@@ -76,6 +79,17 @@ export class Handling {
     }
   }
 
+  /** Fails the attempt of an invalid item. It always waits in the group, because it is no sign of an outage. Never rejects. */
+  async refuse (item: TakenItem, error: Error): Promise<void> {
+    const { context, visibility, worker } = this.init
+    this.#report(item, error, `${this.#nameOf(item)} was skipped on attempt ${item.attempts}`)
+    const delay = Math.max(backoffMs(item.attempts - 1, { minMs: INVALID_DELAY_MS, maxMs: visibility }), this.#retryDelay(item) ?? 0)
+    // No release follows a refusal by older members, because the item would be the first in the queue again.
+    await this.#giveUp(item, async () => { await item.fail(error, { worker, delay }) }, () => {}).catch((refusal: unknown) => {
+      context.log('%s returns after its visibility: %s', this.#nameOf(item), messageOf(refusal))
+    })
+  }
+
   /** Holds an item until `turn` resolves, the item is lost, or the consumer ends. */
   async keepUntil (item: TakenItem, turn: Promise<void>): Promise<void> {
     const stopExtending = TakenItem.keepExtending(item)
@@ -104,12 +118,8 @@ export class Handling {
 
   /** Never throws: the work is done, whatever the handler has returned. */
   #encode (item: QueueItem, result: unknown): ItemResult | undefined {
-    try {
-      return toResult(this.init.encodeResult?.(result) ?? result)
-    } catch (error) {
-      this.#warn(`the result of ${this.#nameOf(item)} is dropped`, error)
-      return 'invalid'
-    }
+    const onInvalid = (error: unknown): void => { this.#warn(`the result of ${this.#nameOf(item)} is dropped`, error) }
+    return toResult(this.init.encodeResult?.(result) ?? result, onInvalid)
   }
 
   #onAckFailed (item: QueueItem, error: unknown): void {
@@ -123,14 +133,12 @@ export class Handling {
   async #onFailure (item: QueueItem, error: unknown, stopExtending: () => void): Promise<void> {
     // A transaction has found that the item belongs to another consumer by now. The handler did nothing wrong.
     if (error instanceof LockLostError && hasEnded(item)) throw error
-    const { backoff, retry, worker, context: { random, signal: closed } } = this.init
-    this.#report(item, error)
+    const { backoff, retry, worker, context: { signal: closed } } = this.init
+    this.#report(item, error, `the handler failed for ${this.#nameOf(item)}, on attempt ${item.attempts}`)
     if (hasEnded(item) || closed.aborted) return
     const final = error instanceof FinalError
     const waitsHere = retry === undefined && !final
-    const wait = retry === undefined
-      ? backoffMs(item.attempts - 1, { minMs: backoff, maxMs: MAX_BACKOFF_MS })
-      : backoffMs(item.attempts - 1, retry) * (1 - retry.jitter * random())
+    const wait = this.#retryDelay(item) ?? backoffMs(item.attempts - 1, { minMs: backoff, maxMs: MAX_BACKOFF_MS })
     if (waitsHere) await this.#hold(item, wait)
     try {
       await this.#giveUp(item, async () => { await item.fail(error, { final, worker, delay: waitsHere ? 0 : wait }) }, stopExtending)
@@ -145,10 +153,15 @@ export class Handling {
     }
   }
 
-  /** Passes the error of a handler to `onError`, or else to the log. */
-  #report (item: QueueItem, error: unknown): void {
+  /** Returns the wait in ms that the option `retry` sets after this attempt. */
+  #retryDelay ({ attempts }: QueueItem): number | undefined {
+    const { retry, context: { random } } = this.init
+    return retry === undefined ? undefined : backoffMs(attempts - 1, retry) * (1 - retry.jitter * random())
+  }
+
+  /** Passes the error of an attempt to `onError`, or else to the log. */
+  #report (item: QueueItem, error: unknown, message: string): void {
     const { onError, context: { signal: closed } } = this.init
-    const message = `the handler failed for ${this.#nameOf(item)}, on attempt ${item.attempts}`
     if (onError !== undefined) {
       Promise.resolve().then(() => onError(error, item)).catch((thrown: unknown) => {
         this.#warn(`${message} (${messageOf(error)}), and onError failed too`, thrown)

@@ -5,7 +5,7 @@ import { checkDuration, checkOptions } from '../../base/arguments.js'
 import { FAIL_OPTIONS, toFailure } from './queue-failures.js'
 import { ProgressWriter } from './queue-progress.js'
 import { attemptMsAfter, sendFailure } from './queue-requests.js'
-import { mayKeepResults, runAck, toProgress, toResult } from './queue-results.js'
+import { mayKeepResults, runAck, toAckResult } from './queue-results.js'
 import { isTransient } from '../shared/waiting.js'
 import { LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
 import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../../machine/kv/commands/kv-types.js'
@@ -63,7 +63,7 @@ export interface QueueItem extends QueueEntry {
   ack: (options?: AckOptions) => Promise<void>
   /**
    * Reports how far the work is, as any JSON value of at most 1,024 bytes. It returns at once. The newest value is written at most twice a
-   * second, and only while the item is held. If the group refuses it, that is a warning.
+   * second, and only while the item is held. It never throws: a value that cannot be stored is a warning.
    */
   progress: (progress: unknown) => void
   /** Holds the item, and those that were taken with it, for another `visibility` ms. */
@@ -297,16 +297,15 @@ export class TakenItem implements QueueItem {
     options?.signal?.throwIfAborted()
     if (this.#end === 'acked') return
     this.#checkNotEnded()
-    if (options?.result !== undefined) this.#result = toResult(options.result)
+    if (options?.result !== undefined) this.#result = toAckResult(this.queue, options.result)
     // Concurrent calls share one request. A second one would not find the item, and would conclude that it was lost.
     await raceSignal(this.#acking ?? this.#startAck([this]), options?.signal)
   }
 
   progress (progress: unknown): void {
-    const value = toProgress(progress)
     const isHeld = (): boolean => this.#end === undefined && this.#visibility.isSurelyHeld
     this.#progress ??= new ProgressWriter(this.#context, { queue: this.queue, lease: this.token, sequence: this.sequence, isHeld })
-    this.#progress.report(value)
+    this.#progress.offer(progress)
   }
 
   async extend (options?: AbortOptions): Promise<void> {

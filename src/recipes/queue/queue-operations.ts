@@ -3,7 +3,7 @@ import { checkDuration, checkInteger, checkOptions, describe, viewBytes } from '
 import { checkName, encodeText } from '../shared/names.js'
 import { MAX_QUEUE_DELAY, MAX_QUEUE_PRIORITY } from '../../machine/kv/commands/queue-codec.js'
 import { MAX_QUEUE_ID } from '../../machine/kv/rules/queue-rows.js'
-import { toResult } from './queue-results.js'
+import { toAckResult } from './queue-results.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { QueueOp } from '../../machine/kv/commands/kv-types.js'
 import type { QueueKeys } from '../../machine/kv/rules/queue-rows.js'
@@ -24,7 +24,7 @@ export function toQueueOp (op: QueueOperation, what: string, clock: Pick<Clock, 
   }
   const { queue, token, sequence } = op.item
   checkName(queue, `The queue of the item of ${what}`)
-  const result = op.result === undefined ? {} : { result: toResult(op.result) }
+  const result = op.result === undefined ? {} : { result: toAckResult(queue, op.result) }
   return { type: 'ack', queue, lease: checkToken(token), sequence: checkSequence(sequence), ...result }
 }
 

@@ -2,6 +2,7 @@ import { raceSignal } from 'race-signal'
 import { logFailure } from '../../base/log.js'
 import { pause } from '../../base/async/signals.js'
 import { LockLostError } from '../../errors.js'
+import { toProgress } from './queue-results.js'
 import { isTransient, lacksRoom } from '../shared/waiting.js'
 import type { WriteOptions } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -25,6 +26,15 @@ export class ProgressWriter {
   #hasWarned = false
 
   constructor (private readonly context: RecipeContext, private readonly target: Target) {}
+
+  /** Reports a value of a handler. An invalid one is only a warning, because a report must not fail its job. */
+  offer (progress: unknown): void {
+    try {
+      this.report(toProgress(progress))
+    } catch (error) {
+      this.#warn(error)
+    }
+  }
 
   report (value: Uint8Array): void {
     this.#unsent = value

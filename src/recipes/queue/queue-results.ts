@@ -1,8 +1,8 @@
-import { formatJson } from '../../base/json.js'
+import { formatConverted } from '../../base/json.js'
 import { checkOptions, describe, toBytes } from '../../base/arguments.js'
 import { utf8Bytes } from '../../base/bytes.js'
 import { warnOnce } from '../../base/warn.js'
-import { InvalidArgumentError, MembershipError, TooLargeError } from '../../errors.js'
+import { InvalidArgumentError, InvalidValueError, MembershipError, messageOf, TooLargeError } from '../../errors.js'
 import { QUEUE_KEEP } from '../../machine/kv/commands/queue-options.js'
 import { MAX_PROGRESS_BYTES, MAX_RESULT_BYTES } from '../../machine/kv/commands/result-codec.js'
 import { queueKeys } from '../../machine/kv/rules/queue-rows.js'
@@ -35,16 +35,32 @@ export function warnIfSeconds (age: Duration | undefined): void {
     `Write '${age}s' if you mean seconds, or '${age}ms' to confirm it`)
 }
 
-/** Returns a result as it is in the log. @throws InvalidArgumentError if it is neither bytes nor text */
-export function toResult (result: unknown): ItemResult | undefined {
+/**
+ * Returns a result as it is in the log. The work is done, so a result that is neither bytes nor text is only dropped. A JSON view passes
+ * the InvalidValueError in place of a result that it could not encode.
+ */
+export function toResult (result: unknown, onInvalid: (error: unknown) => void): ItemResult | undefined {
   if (result === undefined) return undefined
-  const bytes = toBytes(result as Value, 'The result')
-  return bytes.length > MAX_RESULT_BYTES ? 'too-large' : bytes
+  try {
+    if (result instanceof InvalidValueError) throw result
+    const bytes = toBytes(result as Value, 'The result')
+    return bytes.length > MAX_RESULT_BYTES ? 'too-large' : bytes
+  } catch (error) {
+    onInvalid(error)
+    return 'invalid'
+  }
 }
 
-/** Returns a progress as it is stored. @throws InvalidArgumentError if it is no JSON value, or too large */
+/** Like {@link toResult}, for the option `result` of an acknowledgement. */
+export function toAckResult (queue: string, result: unknown): ItemResult | undefined {
+  return toResult(result, error => {
+    warnOnce('RAFTMESH_RESULT_DROPPED', `An item of queue ${queue} is acknowledged without its result. ${messageOf(error)}`)
+  })
+}
+
+/** Returns a progress as it is stored. Throws if it is no JSON value, or too large. */
 export function toProgress (progress: unknown): Uint8Array {
-  const bytes = utf8Bytes(formatJson(progress, 'The progress', 'exact'))
+  const bytes = utf8Bytes(formatConverted(progress, 'The progress'))
   if (bytes.length <= MAX_PROGRESS_BYTES) return bytes
   throw new TooLargeError(`The progress has ${bytes.length} bytes as JSON, and at most ${MAX_PROGRESS_BYTES} are allowed: report less`)
 }

@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events'
 import { copyOf } from '../../base/bytes.js'
 import { LockLostError, messageOf } from '../../errors.js'
 import { decodeNotes } from '../../machine/kv/rules/queue-extras.js'
-import { queueKeys } from '../../machine/kv/rules/queue-rows.js'
+import { decodeSettings, queueKeys } from '../../machine/kv/rules/queue-rows.js'
 import { readFailure } from './queue-failures.js'
 import { TakenItem, VisibilityLease } from './queue-item.js'
 import { idText } from './queue-listing.js'
@@ -53,6 +53,17 @@ export class Taker {
     await Promise.all(items.map(async item => {
       await this.#release(linked.signal, async options => { await TakenItem.giveBack(item, options) })
     }))
+  }
+
+  /** Reads the setting `maxAttempts`. Returns undefined if that fails or takes longer than `timeout` ms. */
+  async maxAttempts (timeout: number, signal: AbortSignal): Promise<number | undefined> {
+    using linked = this.#limit(signal, timeout)
+    try {
+      return decodeSettings(await this.context.kv.get(this.#keys.settings, { signal: linked.signal })).maxAttempts
+    } catch (error) {
+      this.context.log('the settings of queue %s were not read: %s', this.queue, messageOf(error))
+      return undefined
+    }
   }
 
   async #waitAndTake (wanted: Wanted, after: number, signal: AbortSignal): Promise<TakenItem[]> {

@@ -19,7 +19,7 @@ import { checkVisibility } from './queue-item.js'
 import { Lookup } from './queue-lookup.js'
 import { endReports, reportByToken } from './queue-progress.js'
 import { runExpecting, sendFailure } from './queue-requests.js'
-import { keepChanges, runAck, toProgress, toResult, warnIfSeconds } from './queue-results.js'
+import { keepChanges, runAck, toAckResult, toProgress, warnIfSeconds } from './queue-results.js'
 import { Taker } from './queue-taker.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { inSteps } from '../shared/steps.js'
@@ -167,7 +167,7 @@ export class Queue {
         endReports(context, ack)
         if (result === undefined) return (await this.#run('counted', ack, write)).count
         if (ack.items.length > 1) throw new InvalidArgumentError('A result belongs to one item: acknowledge each item by itself')
-        await runAck(context, { ...ack, result: toResult(result) }, write)
+        await runAck(context, { ...ack, result: toAckResult(name, result) }, write)
         return 1
       },
       progress: async (token, sequence, progress, options) => {
@@ -410,8 +410,9 @@ export class Queue {
   /** Resolves with the first sequence that it has spared. */
   async #purge (tally: Tally, states: readonly QueueState[], options: WriteOptions, before?: number): Promise<number> {
     const to = before ?? decodeCounters(await this.#context.kv.get(this.#keys.counters, { signal: options.signal })).next
-    // In the order in which items move without a take.
-    for (const table of (['taken', 'delayed', 'ready', 'dead'] as const).filter(table => states.includes(table))) {
+    // In the order in which items move without a take. Blocked items go before that, or they would start beside a purged item's handler.
+    const blocked = states.includes('taken') ? ['delayed'] as const : []
+    for (const table of ([...blocked, 'taken', 'delayed', 'ready', 'dead'] as const).filter(table => states.includes(table))) {
       for (let from = 0; from < to;) {
         const purged = await this.#run('purged', { type: 'queue-purge', queue: this.name, table, from, to }, options)
         tally.count += purged.count
@@ -489,7 +490,8 @@ export class Queue {
     if (!Array.isArray(sequences as unknown)) throw new InvalidArgumentError(`The sequences must be an array, got ${describe(sequences)}`)
     return await inSteps(`The retry of dead letters of queue ${this.name}`, async tally => {
       // One at a time. A command ends at 1 MiB, and repeating it could retry an item twice that has failed again meanwhile.
-      for (const sequence of new Set(sequences.map(checkSequence))) {
+      // Sorted, because each item goes to the end of its key.
+      for (const sequence of new Set(sequences.map(checkSequence).sort((a, b) => a - b))) {
         tally.count += (await this.#run('counted', { type: 'queue-retry', queue: this.name, items: [sequence] }, options)).count
       }
     })

@@ -1,9 +1,10 @@
+import { EventEmitter } from 'node:events'
 import { inspect } from 'node:util'
 import { runInNewContext } from 'node:vm'
 import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from 'vitest'
 import { z } from 'zod'
 import { defer } from '../../../src/base/async/deferred.js'
-import { ConflictError, InvalidArgumentError, InvalidValueError, UnknownOutcomeError } from '../../../src/errors.js'
+import { ConflictError, InvalidArgumentError, InvalidValueError, MembershipError, UnknownOutcomeError } from '../../../src/errors.js'
 import { openSession } from '../../../src/node/handle/session.js'
 import { job, led } from '../../recipes/cron/support.js'
 import { silentLog } from '../../../src/base/log.js'
@@ -22,6 +23,14 @@ afterEach(async () => {
 })
 
 const User = z.object({ name: z.string(), age: z.number().default(0) })
+class Address { city = 'Oslo' }
+class Order extends Address {
+  readonly #secret = 1
+  stops = [new Address()]
+  note?: string
+  secret (): number { return this.#secret }
+}
+class Computed { get total (): number { return Math.PI } }
 const increment = (n = 0): number => n + 1
 
 describe('keys of a JSON view', () => {
@@ -37,7 +46,12 @@ describe('keys of a JSON view', () => {
   it.each<[string, unknown]>([
     ['it is undefined', undefined], ['it is NaN', NaN], ['it is a bigint', 1n], ['element 1 is undefined', { a: [1, undefined] }],
     ['element 1 is Infinity', { a: [1, Infinity] }], ['element 0 is undefined', new Array(1)], ['"at" is an instance of Date', { at: new Date(0) }],
-    ['instance of Map', new Map([[1, 2]])], ['instance of Buffer', Buffer.of(1)], ['"toJSON" is a function', { toJSON: () => 1 }], ['circular', cycle]
+    ['instance of Map', new Map([[1, 2]])], ['instance of Buffer', Buffer.of(1)], ['"toJSON" is a function', { toJSON: () => 1 }], ['circular', cycle],
+    ['instance of Child', new class Child extends Computed {}()], ['instance of Tags', new class Tags extends Set {}()],
+    ['instance of Money', new class Money { toJSON (): number { return 1 } }()], ['instance of Date', runInNewContext('new Date()')],
+    ['instance of Address', Object.defineProperty(new Address(), 'hidden', { value: 1 })], ['instance of Object', Object.create({ a: 1 })],
+    ['instance of Address', Object.defineProperty(new Address(), 'lazy', { enumerable: true, get: () => 1 })], ['instance of Error', new Error('no')],
+    ['instance of Headers', new Headers()], ['instance of EventEmitter', new EventEmitter()], ['"city" is NaN', Object.assign(new Address(), { city: NaN })]
   ])('refuse a value that JSON would change: %s', async (message, value) => {
     const json = other.json()
     const writes = [json.set('k', value), json.batch([{ type: 'set', key: 'k', value }]), json.queue('q').push(value), json.publish('t', value), json.cron.add({ ...job(), data: value })]
@@ -278,6 +292,46 @@ describe('a queue of a JSON view', () => {
     expect(failed).toEqual([7])
     expect(await world.run(kv.getText('result'))).toMatch(/^7 after .*not yet/)
     expect(await world.run(queue.counts())).toEqual({ ready: 0, delayed: 0, taken: 0, dead: 0, paused: false })
+  })
+
+  it('takes instances of data classes as values, progress and results', async () => {
+    const [queue, stop] = [kv.json<Order>().queue<Order>('q'), new AbortController()]
+    const plain = { city: 'Oslo', stops: [{ city: 'Oslo' }] }
+    await world.run(queue.configure({ keep: { count: 1 } }))
+    await world.run(queue.push(new Order()))
+    const [item] = await world.run(queue.pop())
+    item.progress(new Order())
+    await world.advance(100)
+    expect([item.value, (await world.run(queue.get(1)))?.progress]).toStrictEqual([plain, plain])
+    await world.run(item.release())
+    await world.run(queue.consume(() => { stop.abort(); return new Order() }, { signal: stop.signal }))
+    expect(await world.run(queue.result(1))).toStrictEqual(plain)
+    expectTypeOf(kv.json<Omit<Order, 'secret'>>().queue('q').push).toBeCallableWith(new Order())
+  })
+
+  it.each([{}, { backoff: 0 }, { retry: { delay: 0 } }])('stores and reports why an item is invalid, and leaves it to a newer worker: %j', async options => {
+    await world.run(kv.json().queue('q').pushMany([{ value: 'one', key: 'k' }, { value: 2, key: 'k' }, { value: 3 }]))
+    const [old, newer, onError, seen] = [new AbortController(), new AbortController(), vi.fn(), [] as unknown[]]
+    const working = other.json(z.number()).queue('q').consume(({ value }) => seen.push(value), { ...options, onError, signal: old.signal })
+    await world.advance(20_000)
+    old.abort()
+    await world.run(working)
+    const failure = { expired: false, message: expect.stringMatching(/^Item 1 of queue q does not match the schema: .*expected number/) }
+    expect(await world.run(kv.queue('q').get(1))).toMatchObject({ state: 'delayed', errors: [failure, failure, failure] })
+    expect(onError.mock.calls.map(([error, item]) => [error.name, item.attempts])).toEqual([1, 2, 3].map(attempt => ['InvalidValueError', attempt]))
+    await world.run(kv.json().queue('q').consume(({ value }) => { if (seen.push(value) === 3) newer.abort() }, { signal: newer.signal }))
+    expect(seen).toEqual([3, 'one', 2])
+  })
+
+  it('goes on after an invalid item in a group that cannot store failures', async () => {
+    for (const value of ['oops', '2']) await world.run(kv.queue('q').push(value))
+    other.fate = what => {
+      if (what === 'queue-fail') throw new MembershipError('too old')
+      return 'done'
+    }
+    const stop = new AbortController()
+    await world.run(other.json().queue('q').consume(() => { stop.abort() }, { signal: stop.signal }))
+    expect(await world.run(kv.queue('q').length())).toEqual({ ready: 0, taken: 1, dead: 0 })
   })
 
   it.each([[2, 1], [0, 0]])('is not held up by an invalid item, with maxAttempts %d', async (maxAttempts, dead) => {

@@ -92,18 +92,31 @@ describe('a result', () => {
     expect([await world.run(q.finished.purge()), await world.run(q.push('b'))]).toMatchObject([1, { fresh: true }])
   })
 
-  it('with a date is stored as JSON writes it, with a warning, if a handler has returned it', async () => {
+  it('with a date is stored as JSON writes it, with a warning', async () => {
     const warned = warnings()
     const reports = world.client().json<number>().queue('q')
     const returned = [{ at: [new Date(0)] }, { at: new Date(NaN) }, { at: new Map() }]
     await world.run(reports.pushMany([3, 4, 0, 1, 2].map(value => ({ value }))))
     const [a, b] = await world.run(reports.pop({ limit: 2 }))
-    await expect(world.run(a.ack({ result: new Date(0) }))).rejects.toThrow(/instance of Date/)
+    await world.run(a.ack({ result: new Date(0) }))
+    expect(await world.run(reports.result(1))).toBe('1970-01-01T00:00:00.000Z')
     await world.run(reports.taken.ack(b.token, [b.sequence], { result: { by: 'token' } }))
     reports.consume(({ value }) => returned[value]).catch(closed)
     expect(await world.run(Promise.all([2, 3, 4, 5].map(async sequence => await reasonOf(reports.result(sequence))))))
       .toEqual([{ by: 'token' }, { at: ['1970-01-01T00:00:00.000Z'] }, 'dropped', 'dropped'])
     expect(warned).toEqual([expect.stringMatching(/handler of queue q has returned a Date/)])
+  })
+
+  it('that is invalid is dropped by each kind of acknowledgement, with a warning', async () => {
+    const [warned, json, result] = [warnings(), world.client().json(), new Map()]
+    await world.run(q.pushMany([...'1234'].map(value => ({ value }))))
+    const [a, b, item, d] = await world.run(json.queue('q').pop({ limit: 4 }))
+    await world.run(Promise.all([
+      a.ack({ result }), json.queue('q').taken.ack(b.token, [2], { result }), json.txn({ then: [{ type: 'ack', item, result }] }),
+      q.taken.ack(d.token, [4], { result: result as never })
+    ]))
+    expect((await world.run(q.finished.list())).map(({ dropped }) => dropped)).toEqual(Array(4).fill('invalid'))
+    expect(warned[0]).toMatch(/queue q is acknowledged without its result.*instance of Map/)
   })
 
   it('reaches another client after a failed attempt and a lost response', async () => {
@@ -220,7 +233,7 @@ it('progress is written at a limited rate, and only while the item is held', asy
   for (let percent = 1; percent <= 100; percent++) item.progress({ percent })
   await world.run(sleep(2_000))
   expect([client.sent.get('queue-progress'), await world.run(q.get(1))]).toMatchObject([2, { state: 'taken', holder: 'w', progress: { percent: 100 } }])
-  expect(() => { item.progress('x'.repeat(2_000)) }).toThrow(TooLargeError)
+  await expect(q.taken.progress(item.token, 1, 'x'.repeat(2_000))).rejects.toThrow(TooLargeError)
   await world.run(item.release())
   item.progress(1)
   await expect(world.run(q.taken.progress(item.token, 1, 1))).rejects.toBeInstanceOf(LockLostError)
@@ -274,4 +287,14 @@ describe('a lookup', () => {
     })
     expect([await world.run(client.queue('q').get(999)), reads.mock.calls.length < 10]).toEqual([undefined, true])
   })
+})
+
+it('a progress that cannot be stored fails no job, and later ones are stored', async () => {
+  await world.run(q.push('a'))
+  start(async item => {
+    for (const progress of [NaN, undefined, new Map(), 'x'.repeat(2_000), { at: new Date(0) }]) item.progress(progress)
+    await sleep(2_000)
+  })
+  await world.advance(1_000)
+  expect(await world.run(q.get(1))).toMatchObject({ attempts: 1, progress: { at: '1970-01-01T00:00:00.000Z' } })
 })

@@ -80,7 +80,34 @@ describe('a worker that stops', () => {
 })
 
 describe('an item whose worker has died', () => {
-  it('holds up one worker, while the others go on', async () => {
+  it.each([0, 3, 5])('runs beside others after one expiry, with maxAttempts %d', async maxAttempts => {
+    await world.run(q.configure({ maxAttempts }))
+    await pushAll(...'abcdef')
+    await world.run(q.pop({ limit: 6, visibility: 1_000 }))
+    let running = 0
+    start(async () => { running++; await never() }, { concurrency: 6 })
+    await world.advance(5_000)
+    expect(running).toBe(6)
+  })
+
+  it.each([[2, 1], [3, 2], [5, 2], [0, 2]])('takes no neighbour along if it kills each worker: of %d attempts, they lose %d', async (maxAttempts, lost) => {
+    await world.run(q.configure({ maxAttempts, keep: { count: 10 } }))
+    await pushAll('a', 'poison', 'b', 'c')
+    const spawn = (client = world.client()): void => {
+      start(async item => {
+        await sleep(text(item) === 'poison' ? 100 : 500)
+        if (text(item) !== 'poison') return
+        client.close()
+        spawn()
+      }, { concurrency: 4, visibility: 1_000 }, client)
+    }
+    spawn()
+    await world.advance(30_000)
+    expect((await world.run(q.finished.list())).map(item => [text(item), item.attempts])).toEqual([...'abc'].map(value => [value, lost + 1]))
+  })
+
+  it('holds up one worker in its last attempt, while the others go on', async () => {
+    await world.run(q.configure({ maxAttempts: 2 }))
     await pushAll('suspect')
     await world.run(q.pop({ visibility: 2_000 }))
     const starts: Array<{ value: string, worker: number, at: number, beside: number, attempts: number }> = []
@@ -103,6 +130,7 @@ describe('an item whose worker has died', () => {
   })
 
   it('is given back untried by a worker that stops before its turn', async () => {
+    await world.run(q.configure({ maxAttempts: 2 }))
     await pushAll('suspect', 'long')
     await world.run(q.pop({ visibility: 1_000 }))
     const stop = new AbortController()
