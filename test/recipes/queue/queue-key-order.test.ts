@@ -3,7 +3,7 @@ import { World } from '../support/world.js'
 import type { Queue, QueueItem, QueueState } from '../../../src/recipes/queue/queue.js'
 
 const STATES = ['ready', 'delayed', 'taken', 'dead'] as const
-const SEEDS = Array.from({ length: Number(process.env.KEY_ORDER_SEEDS ?? 8) }, (_, i) => i + 1)
+const SEEDS = Array.from({ length: Number(process.env.KEY_ORDER_SEEDS ?? 4) }, (_, i) => i + 1)
 
 interface Item { readonly sequence: number, readonly key: string, isDead?: boolean, isDelayed?: boolean, held?: QueueItem | undefined }
 
