@@ -56,7 +56,6 @@ describe('a queue over HTTP', () => {
     })
     expect(await http.json(`${list}&before=1`)).toMatchObject({ more: false, items: [{ value: 'plain' }] })
     expect(await http.status('/v1/queues/ended?newest=true')).toBe(400)
-    await cluster.queue('ended').delete()
   })
 
   it('takes items with a key and a pending id', async () => {
