@@ -114,7 +114,7 @@ function drawItem ({ app, changeButton }, { name, wanted }, item) {
   const earlier = errors.slice(0, -1).reverse()
   return el('li', { 'data-key': sequence },
     el('div', { class: 'facts' },
-      el('strong', null, el('a', { href: linkTo(app, name, sequence) }, `#${sequence}`)),
+      el('a', { href: linkTo(app, name, sequence) }, el('strong', null, `#${sequence}`)),
       isFound && item.state !== 'done' && el('span', { class: 'pill' }, STATES[item.state].one ?? STATES[item.state].label),
       id !== undefined && el('span', { class: 'note' }, id),
       pendingId !== undefined && el('span', { class: 'note' }, `pending id ${pendingId}`),
