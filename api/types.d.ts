@@ -2289,6 +2289,7 @@ declare module 'raftmesh/keyv' {
 declare module 'raftmesh/nestjs' {
   import type { DynamicModule } from '@nestjs/common';
   import type { FactoryProvider } from '@nestjs/common';
+  import type { ModulesContainer } from '@nestjs/core';
   import { ClientOptions } from 'raftmesh';
   import { CreateNodeOptions } from 'raftmesh';
   import { DrainOptions } from 'raftmesh';
@@ -2296,6 +2297,7 @@ declare module 'raftmesh/nestjs' {
   import { JobOptions } from 'raftmesh';
   import { JoinOptions } from 'raftmesh';
   import { JsonConsumeOptions } from 'raftmesh';
+  import { Queue } from 'raftmesh';
   import { RunOptions } from 'raftmesh';
   import { StandardSchema } from 'raftmesh';
   import { StopOptions } from 'raftmesh';
@@ -2313,6 +2315,8 @@ declare module 'raftmesh/nestjs' {
   export interface QueueHandlerOptions<T = unknown> extends Omit<JsonConsumeOptions<T>, 'signal'> {
     schema?: StandardSchema<unknown, T> | undefined;
     bytes?: boolean | undefined;
+    settings?: Parameters<Queue['configure']>[0] | undefined;
+    limits?: Parameters<Queue['setLimits']>[0] | undefined;
   }
   export const RAFTMESH_HANDLE = "raftmesh:handle";
   export const RAFTMESH_NODE = "raftmesh:node";
@@ -2321,7 +2325,7 @@ declare module 'raftmesh/nestjs' {
     message?: string | undefined;
   }>;
   export class RaftmeshHealthIndicator {
-    constructor(running: RunningNode);
+    constructor(running: RunningNode, modules?: ModulesContainer);
     isHealthy<Key extends string>(key: Key, options?: HealthOptions): Promise<RaftmeshHealth<Key>>;
   }
   export class RaftmeshModule {

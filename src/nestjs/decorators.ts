@@ -2,7 +2,7 @@ import { Inject } from '@nestjs/common'
 import { checkOptions } from '../base/arguments.js'
 import { InvalidArgumentError } from '../errors.js'
 import { checkName } from '../recipes/shared/names.js'
-import type { JobOptions, JsonConsumeOptions, RunOptions, StandardSchema } from '../index.js'
+import type { JobOptions, JsonConsumeOptions, Queue, RunOptions, StandardSchema } from '../index.js'
 
 /** Injection token of the handle: a `Cluster`, or a `Client` if the module has the option `client`. */
 export const RAFTMESH_HANDLE = 'raftmesh:handle'
@@ -18,12 +18,16 @@ export function InjectRaftNode (): PropertyDecorator & ParameterDecorator { retu
 /** Options of {@link CronHandler}: those of the job, and those of this process's worker. */
 export interface CronHandlerOptions extends Omit<JobOptions, 'data' | 'paused'>, Pick<RunOptions, 'concurrency' | 'ttl'> {}
 
-/** Options of {@link QueueHandler}: those of `consume`, and the form of the items. */
+/** Options of {@link QueueHandler}: those of `consume`, the form of the items, and the settings of the queue. */
 export interface QueueHandlerOptions<T = unknown> extends Omit<JsonConsumeOptions<T>, 'signal'> {
   /** Checks each item, like the schema of `json()`. Default: none. */
   schema?: StandardSchema<unknown, T> | undefined
   /** Passes the values as bytes, and not as JSON. Default false. */
   bytes?: boolean | undefined
+  /** Each start passes these to `configure`, before the method gets an item. Settings that are left out stay as they are. */
+  settings?: Parameters<Queue['configure']>[0] | undefined
+  /** Like `settings`, for `setLimits`: the limits of all consumers together. */
+  limits?: Parameters<Queue['setLimits']>[0] | undefined
 }
 
 type Work = { readonly kind: 'cron', readonly options: CronHandlerOptions } | { readonly kind: 'queue', readonly options: object }

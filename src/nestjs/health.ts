@@ -3,6 +3,7 @@ import { systemClock } from '../base/async/clock.js'
 import { LinkedSignal } from '../base/async/signals.js'
 import { asError, UnavailableError } from '../errors.js'
 import { checkName } from '../recipes/shared/names.js'
+import type { ModulesContainer } from '@nestjs/core'
 import type { Duration } from '../index.js'
 import type { RunningNode } from './running-node.js'
 
@@ -18,19 +19,27 @@ export type RaftmeshHealth<Key extends string = string> = Record<Key, { status: 
 /** A readiness check for `@nestjs/terminus`. It also works without that package. The module provides it. */
 export class RaftmeshHealthIndicator {
   readonly #running: RunningNode
+  readonly #throwsIfDown: boolean
 
   /** @internal */
-  constructor (running: RunningNode) { this.#running = running }
+  constructor (running: RunningNode, modules?: ModulesContainer) {
+    this.#running = running
+    this.#throwsIfDown = modules !== undefined && hasOldTerminus(modules)
+  }
 
   /**
    * Returns `up` if a majority of the group confirms its leader now, this node serves its namespaces, and no worker has ended with an
    * error. It is `down` from the beginning of a shutdown. Each call costs one request, and writes nothing.
+   *
+   * @throws UnavailableError in place of `down` if the application imports Terminus 10. Its property `causes` has the result
    */
   async isHealthy<Key extends string> (key: Key, options: HealthOptions = {}): Promise<RaftmeshHealth<Key>> {
     checkName(key, 'The key of a health check')
     checkOptions(options, ['timeout'], 'the options of isHealthy')
     const message = await this.#whyDown(checkDuration(options.timeout, 1_000, 'timeout', { min: 1, max: 3_600_000 }))
-    return { [key]: message === undefined ? { status: 'up' } : { status: 'down', message } } as RaftmeshHealth<Key>
+    const health = { [key]: message === undefined ? { status: 'up' } : { status: 'down', message } } as RaftmeshHealth<Key>
+    if (message === undefined || !this.#throwsIfDown) return health
+    throw Object.assign(new UnavailableError(message), { isHealthCheckError: true, causes: health })
   }
 
   /** Anybody may see the result, so it names no members, addresses or paths. */
@@ -50,4 +59,14 @@ export class RaftmeshHealthIndicator {
     }
     return node.isReady() ? undefined : 'This node does not serve all of its namespaces'
   }
+}
+
+/**
+ * Terminus 10 takes every result for a success, and Terminus 12 every error for a bug. HealthIndicatorService came with version 11.
+ * The classes are found by name, because raftmesh does not depend on their package.
+ */
+function hasOldTerminus (modules: ModulesContainer): boolean {
+  const names = [...modules.values()].filter(({ metatype }) => metatype.name === 'TerminusModule')
+    .flatMap(({ providers }) => [...providers.values()].map(({ name }): unknown => name))
+  return names.includes('HealthCheckService') && !names.includes('HealthIndicatorService')
 }

@@ -6,7 +6,6 @@ import { InvalidArgumentError } from '../errors.js'
 import { checkGrace } from '../node/service/end-work.js'
 import { spawnNode } from '../spawn/spawn-node.js'
 import { isTransient, lacksRoom } from '../recipes/shared/waiting.js'
-import type { OnApplicationShutdown } from '@nestjs/common'
 import type { Client, ClientOptions, Cluster, CreateNodeOptions, DrainOptions, JoinOptions, RaftNode, StopOptions } from '../index.js'
 import type { SpawnedNode } from '../spawn/types.js'
 
@@ -26,13 +25,10 @@ export interface RaftmeshModuleOptions extends DrainOptions, Pick<StopOptions, '
   workers?: boolean | undefined
 }
 
-/** Least time that the hooks and requests of a stopping application get, in ms. It is longer than an election. */
-const LEAST_WAIT_MS = 5_000
-
 export const logger = new Logger('Raftmesh')
 
 /** The node of an application, from its start to its stop. */
-export class RunningNode implements OnApplicationShutdown {
+export class RunningNode {
   /** The handlers whose workers have ended with an error. */
   readonly failedWorkers: string[] = []
   #isStopped = false
@@ -59,17 +55,8 @@ export class RunningNode implements OnApplicationShutdown {
     }
   }
 
+  get isStopped (): boolean { return this.#isStopped }
   get isStopping (): boolean { return this.#isStopped || this.node.raft.isDraining }
-
-  /** Ends the handlers. Reads and writes go on. */
-  async drain (): Promise<void> {
-    if (this.#isStopped) return
-    const { abandoned } = await this.node.raft.drain({ grace: this.options.grace })
-    if (abandoned > 0) logger.warn(`The application stops while ${abandoned} of its handlers run: obey their signal, or raise grace`)
-    this.#stopAtTheLatest()
-  }
-
-  async onApplicationShutdown (): Promise<void> { await this.stop({ leave: this.options.leave }) }
 
   async stop (options?: StopOptions): Promise<void> {
     this.#isStopped = true
@@ -77,7 +64,7 @@ export class RunningNode implements OnApplicationShutdown {
   }
 
   /** Repeats a call while the group has no leader, cannot be reached, or has no room. */
-  async whenServed<T> (label: string, call: () => Promise<T>): Promise<T> {
+  async whenServed<T> (label: string, call: () => Promise<T>, onNoRoom?: () => void): Promise<T> {
     let hasWarned = false
     return await retry(call, {
       clock: systemClock,
@@ -88,18 +75,8 @@ export class RunningNode implements OnApplicationShutdown {
         if (!lacksRoom(error) || hasWarned) return
         logger.warn(`${label} waits until its write is accepted: ${error.message}`)
         hasWarned = true
+        onNoRoom?.()
       }
-    })
-  }
-
-  /** Nest waits for its hooks and requests, and those may wait without a limit: for a group that is forming, or the result of a job. */
-  #stopAtTheLatest (): void {
-    const ms = Math.max(checkGrace(this.options), LEAST_WAIT_MS)
-    systemClock.setTimer(ms, () => {
-      if (this.#isStopped) return
-      logger.warn(`Hooks or requests still run ${ms} ms after the handlers have ended. The node stops now, so that waiting calls end. ` +
-        'Raise grace if they need more time')
-      this.stop({ leave: this.options.leave }).catch((error: unknown) => { logger.error(error) })
     })
   }
 }

@@ -3,6 +3,7 @@ import { ClosedError } from '../errors.js'
 import { PIPE_END } from '../node/handle/pipe-end.js'
 import { createNode } from '../node/service/create-node.js'
 import { partsOf } from '../node/service/raft-service.js'
+import { beginDrain } from '../node/service/end-work.js'
 import { counted } from '../recipes/shared/running-work.js'
 import { Calls } from './calls.js'
 import { Reporter } from './reporter.js'
@@ -122,6 +123,8 @@ export class MemberSide {
     counters.waitingCalls += change.waitingCalls
     counters.refusedCalls += change.refusedCalls
   }
+
+  beginDrain (ms: number): void { beginDrain(this.#node.raft, ms) }
 
   /** The node has no work of its own. It counts that of the application, which has ended when `whenEnded` resolves. */
   async drain (grace: number, whenEnded: () => Promise<unknown>): Promise<void> {

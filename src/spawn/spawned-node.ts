@@ -8,7 +8,7 @@ import { GroupFailedError, InvalidArgumentError, NamespaceDeletedError, Unavaila
 import { isTokenName } from '../node/access/policy.js'
 import { GuardedEmitter } from '../node/protocol/guarded-emitter.js'
 import { HandleClosedError } from '../node/protocol/retry.js'
-import { checkGrace, endWork, tooLateToLeave } from '../node/service/end-work.js'
+import { BEGIN_DRAIN, checkGrace, endWork, tooLateToLeave } from '../node/service/end-work.js'
 import { NodeLogger } from '../node/service/node-logger.js'
 import { RunningWork } from '../recipes/shared/running-work.js'
 import { Calls } from './calls.js'
@@ -89,7 +89,7 @@ export class SpawnedNode extends GuardedEmitter<RaftNodeEvents> implements Spawn
 
   get raft (): SpawnedRaft { return this }
   get pid (): number { return this.child.pid }
-  get isDraining (): boolean { return this.#drained !== undefined }
+  get isDraining (): boolean { return this.#work.stopping.aborted }
   get libp2p (): never { throw notAcross('node.libp2p') }
 
   pool (): never { throw notAcross('A pool') }
@@ -101,7 +101,7 @@ export class SpawnedNode extends GuardedEmitter<RaftNodeEvents> implements Spawn
   isDeleted (namespace: string): boolean { return this.#deleted.has(namespace) }
 
   isReady (): boolean {
-    return this.#report.isReady && !this.child.isSilent && (this.failure ?? this.#drained ?? this.#stopped) === undefined
+    return this.#report.isReady && !this.child.isSilent && !this.isDraining && (this.failure ?? this.#stopped) === undefined
   }
 
   async join (namespace: string, options?: SpawnedJoinOptions): Promise<Cluster> {
@@ -148,6 +148,12 @@ export class SpawnedNode extends GuardedEmitter<RaftNodeEvents> implements Spawn
     const url = await this.#calls.call('serveHttp', [options])
     const close = async (): Promise<void> => { if (!this.#hasEnded) await this.#calls.call('closeHttp', [url]) }
     return { url, close, [Symbol.asyncDispose]: close }
+  }
+
+  [BEGIN_DRAIN] (ms: number): RunningWork {
+    if (!this.#hasEnded) this.#calls.tell('beginDrain', ms)
+    this.#work.stopTaking()
+    return this.#work
   }
 
   async drain (options: DrainOptions = {}): Promise<Drained> {

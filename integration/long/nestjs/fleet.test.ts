@@ -1,6 +1,6 @@
 import { execFile, fork } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { cp, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -11,8 +11,12 @@ import type { ChildProcess } from 'node:child_process'
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const run = promisify(execFile)
 const PATIENT = { timeout: 120_000, interval: 100 }
+const COMPILED = join(root, 'dist/nestjs-app/shop.cjs')
+/** The version of Nest in devDependencies. */
+const INSTALLED = 12
 const started: App[] = []
 let directory: string
+let program: string
 
 /** A process of the application in `app/`. */
 class App {
@@ -25,7 +29,7 @@ class App {
   constructor (readonly name: string, bootstrap: string[] = [], env: object = {}) {
     const node = { name, dataDir: join(directory, name), bootstrap }
     const OPTIONS = JSON.stringify({ namespace: '/raft/shop', node, join: { bootstrap: { mode: 'expect', expect: 3 } }, grace: '2m' })
-    this.child = fork(join(root, 'dist/nestjs-app/shop.cjs'), { execArgv: [], env: { ...process.env, ...env, OPTIONS } })
+    this.child = fork(program, { execArgv: [], env: { ...process.env, ...env, OPTIONS } })
     this.child.on('message', report => this.reports.push(report as never))
     this.ended = once(this.child, 'close')
     started.push(this)
@@ -57,17 +61,38 @@ class App {
 const all = (event: string): number[] => started.flatMap(app => app.values(event) as number[]).sort((a, b) => a - b)
 
 beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'raftmesh-nestjs-'))
   await run('npx', ['--no', '--', 'tsc', '-p', 'integration/long/nestjs/app'], { cwd: root })
 })
 
-afterAll(async () => {
-  for (const { child } of started) child.kill('SIGKILL')
-  await Promise.all(started.map(async ({ ended }) => await ended))
-  await rm(directory, { recursive: true, force: true })
-})
+/** Installs an earlier Nest beside copies of the application and the build, and returns the path of the application. */
+async function installNest (version: number): Promise<string> {
+  const project = join(directory, 'project')
+  await mkdir(project)
+  await writeFile(join(project, 'package.json'), '{}')
+  const packages = ['common', 'core', 'platform-express', 'terminus'].map(name => `@nestjs/${name}@${version}`)
+  await run('npm', ['install', '--prefix', project, '--prefer-offline', '--no-audit', '--ignore-scripts', ...packages], { cwd: project })
+  for (const path of ['package.json', 'dist/src']) await cp(join(root, path), join(project, 'node_modules/raftmesh', path), { recursive: true })
+  // raftmesh finds Nest in the project, and its other dependencies one level up.
+  await symlink(join(root, 'node_modules'), join(directory, 'node_modules'))
+  await cp(COMPILED, join(project, 'shop.cjs'))
+  return join(project, 'shop.cjs')
+}
 
-describe('three processes of a Nest application', () => {
+function useNest (version: number): void {
+  beforeAll(async () => {
+    directory = await mkdtemp(join(tmpdir(), 'raftmesh-nestjs-'))
+    program = version === INSTALLED ? COMPILED : await installNest(version)
+  })
+
+  afterAll(async () => {
+    for (const { child } of started) child.kill('SIGKILL')
+    await Promise.all(started.splice(0).map(async ({ ended }) => await ended))
+    await rm(directory, { recursive: true, force: true })
+  })
+}
+
+describe.each([10, 11, INSTALLED])('three processes of an application of Nest %i', version => {
+  useNest(version)
   let fleet: App[]
 
   it('answer their probes before the group exists, and take orders once they are ready', async () => {
@@ -105,6 +130,19 @@ describe('three processes of a Nest application', () => {
     for (const app of fleet) await app.untilReady()
   })
 
+  it('answer a request that takes a lock after all of them have got SIGTERM', async () => {
+    const response = fetch(`${fleet[0].url}/stock`, { method: 'POST', headers: { connection: 'close' } })
+    await fleet[0].until('counting')
+    for (const { child } of fleet) child.kill('SIGTERM')
+    await Promise.all(fleet.map(async (app, i) => { await app.until(i === 0 ? 'destroyed' : 'last hook') }))
+    fleet[0].child.send('go on')
+    expect((await response).status).toBe(201)
+    for (const { ended } of fleet) expect(await ended).toEqual([null, 'SIGTERM'])
+    const first = await new App('a').listening()
+    fleet = [first, ...await Promise.all(['b', 'c'].map(async name => await new App(name, [first.address]).listening()))]
+    for (const app of fleet) await app.untilReady()
+  })
+
   it('go on with jobs and orders after their leader is killed', async () => {
     let leader: App | undefined
     await expect.poll(async () => leader = fleet[(await Promise.all(fleet.map(async app => await app.leads()))).indexOf(true)], PATIENT).toBeDefined()
@@ -133,6 +171,8 @@ describe('three processes of a Nest application', () => {
 })
 
 describe('a process whose group never forms', () => {
+  useNest(INSTALLED)
+
   it.concurrent('stops on SIGTERM while a request and a hook of its shutdown wait for the group', async () => {
     const app = await new App('alone').listening()
     const ordered = app.order({ id: 1 })

@@ -1,9 +1,11 @@
 import { Injectable, Logger, Scope } from '@nestjs/common'
+import { NestFactory } from '@nestjs/core'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
 import { SPACE_OVERRIDES } from '../../../src/api/options.js'
+import { defer } from '../../../src/base/async/deferred.js'
 import { createNode } from '../../../src/index.js'
-import { CronHandler, QueueHandler, RAFTMESH_NODE, RaftmeshModule } from '../../../src/nestjs/index.js'
+import { CronHandler, QueueHandler, RAFTMESH_HANDLE, RAFTMESH_NODE, RaftmeshModule } from '../../../src/nestjs/index.js'
 import { temporaryDirectory } from '../../../test/storage/support.js'
 import { handleOf, healthOf, member, provider, start } from '../../adapters/nestjs-app.js'
 import { LocalNodes } from '../../support/local-nodes.js'
@@ -27,6 +29,9 @@ describe('a start that fails', () => {
     ['a wrong schedule', {}, [provider(CronHandler('report', { ...daily, schedule: 'often' }))], /^Jobs.handle: .*often/],
     ['a wrong option of a cron worker', {}, [provider(CronHandler('report', { ...daily, concurrency: 0 }))], /^Jobs.handle: concurrency/],
     ['a wrong option of a consumer', {}, [provider(QueueHandler('mail', { concurency: 2 } as never))], /^Jobs.handle: Unknown option/],
+    ['a wrong setting', {}, [provider(QueueHandler('mail', { settings: { maxAttempts: -1 } }))], /^Jobs.handle: maxAttempts/],
+    ['a wrong limit', {}, [provider(QueueHandler('mail', { settings: {}, limits: { concurrency: -1 } }))], /^Jobs.handle: concurrency/],
+    ['settings that differ', {}, [1, 2].map(dedupe => provider(QueueHandler('mail', { settings: { dedupe } }))), /different settings/],
     ['a schema for bytes', {}, [provider(QueueHandler('mail', { bytes: true, schema: z.string() }))], /either schema or bytes/],
     ['a handler for each request', {}, [scoped], /default scope/],
     ['two methods for one job', {}, [provider(CronHandler('report', daily)), other], /Jobs.handle and Other.handle both declare/]
@@ -121,4 +126,76 @@ it('starts a cron job when the namespace has room for it', async () => {
   await handleOf(app).setQuota({})
   await expect.poll(() => runs, PATIENT).toBeGreaterThan(0)
   expect(await healthOf(app)).toEqual({ status: 'up' })
+})
+
+describe('the declared settings of a queue', () => {
+  const declared = { settings: { maxAttempts: 2, keep: { count: 5 } }, limits: { concurrency: 3 } }
+
+  it('do not hold up a start without a group', async () => {
+    const app = await start({ ...await member(), join: NEVER_FORMS }, [provider(QueueHandler('mail', declared))])
+    expect(handleOf(app).isLeader()).toBe(false)
+  })
+
+  it.each([false, true])('apply to the first item: spawn %s', async spawn => {
+    const mail = handleOf(await start({ ...await member(), spawn }, [provider(QueueHandler('mail', declared), () => 'sent')])).json().queue('mail')
+    expect(await mail.result((await mail.push('anna')).sequence)).toBe('sent')
+    expect({ settings: await mail.settings(), limits: await mail.limits() }).toMatchObject(declared)
+  })
+
+  it('do not keep a consumer from emptying a full namespace', async () => {
+    const options = await member()
+    const first = await start(options)
+    await handleOf(first).json().queue('mail').push('anna')
+    await handleOf(first).setQuota({ keys: 1 })
+    await first.close()
+    const handled = defer()
+    const cluster = handleOf(await start(options, [provider(QueueHandler('mail', declared), () => { handled.resolve() })]))
+    await handled.promise
+    await cluster.setQuota({})
+    await expect.poll(async () => await cluster.queue('mail').settings(), PATIENT).toMatchObject(declared.settings)
+  })
+})
+
+it('runs its handlers on an overridden handle, and lets them end when it closes', async () => {
+  const cluster = handleOf(await start(await member()))
+  const module = RaftmeshModule.forRoot(await member())
+  module.providers?.push({ provide: RAFTMESH_HANDLE, useValue: cluster })
+  const [go, signals] = [defer(), [] as AbortSignal[]]
+  const handler = async ({ signal }: { signal: AbortSignal }): Promise<void> => {
+    signals.push(signal)
+    await go.promise
+  }
+  const providers = [provider(QueueHandler('mail'), handler), provider(CronHandler('report', { ...daily, schedule: { every: '1s' } }), handler)]
+  const app = await NestFactory.createApplicationContext({ module: class {}, imports: [module], providers }, { logger: false })
+  onTestFinished(async () => { await app.close() })
+  for (const name of ['anna', 'ben']) await cluster.json().queue('mail').push(name)
+  await expect.poll(() => signals, PATIENT).toHaveLength(2)
+  const closed = app.close()
+  await expect.poll(async () => await healthOf(app), PATIENT).toMatchObject({ status: 'down' })
+  expect(signals.map(({ aborted }) => aborted)).toEqual([false, false])
+  go.resolve()
+  await closed
+  expect(await cluster.queue('mail').length()).toEqual({ ready: 1, taken: 0, dead: 0 })
+})
+
+it.each([false, true])('ends leaderships before the hooks of a shutdown, and locks after them: spawn %s', async spawn => {
+  const host = await start(await member())
+  const held = await handleOf(host).lock('busy')
+  const aborted: boolean[] = []
+  class Late {
+    async beforeApplicationShutdown (): Promise<void> {
+      await held.release()
+      await using awaited = await waiting
+      const forgotten = await handleOf(app).lock('forgotten', { ttl: '5m' })
+      aborted.push(...[leadership, awaited, forgotten].map(({ signal }) => signal.aborted))
+    }
+  }
+  const node = { bootstrap: host.get<RaftNode>(RAFTMESH_NODE).addresses() }
+  const app = await start({ namespace: '/raft/shop', node, client: {}, spawn, grace: 0 }, [Late])
+  const waiting = handleOf(app).lock('busy')
+  const leadership = await handleOf(app).election('boss').campaign('me')
+  await app.close()
+  expect(aborted).toEqual([true, false, false])
+  await using freed = await handleOf(host).tryLock('forgotten')
+  expect(freed).toBeDefined()
 })

@@ -1,8 +1,8 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { checkDuration } from '../../base/arguments.js'
 import { ClosedError, MembershipError } from '../../errors.js'
-import type { Drained, DrainOptions } from '../../api/node.js'
-import type { RunningWork } from '../../recipes/shared/running-work.js'
+import type { Drained, DrainOptions, Raft } from '../../api/node.js'
+import type { HeldPlace, RunningWork } from '../../recipes/shared/running-work.js'
 
 const GRACE_MS = 10_000
 /** Time that handlers and holders of locks get after their signals have aborted, in ms. */
@@ -12,13 +12,50 @@ const POLL_MS = 10
 /** @throws InvalidArgumentError */
 export const checkGrace = ({ grace }: DrainOptions): number => checkDuration(grace, GRACE_MS, 'grace', { min: 0, max: 24 * 3_600_000 })
 
+export const BEGIN_DRAIN = Symbol('begin drain')
+
+/** A node whose shutdown can begin before its application has answered the last request. */
+interface DrainsInSteps {
+  [BEGIN_DRAIN]: (ms: number) => RunningWork
+}
+
+/**
+ * Marks the `raft` of `createNode` or `spawnNode` as draining, and returns its work. Other nodes that drain keep their votes for it until
+ * its own `drain` has ended, which takes `ms` at most.
+ */
+export const beginDrain = (raft: Pick<Raft, 'drain'>, ms: number): RunningWork => (raft as Raft & DrainsInSteps)[BEGIN_DRAIN](ms)
+
+const graceIsOver = (graceMs: number): Error => new ClosedError(`The node shuts down, and its grace time of ${graceMs} ms is over`)
+
+/**
+ * Ends the handlers, the leaderships, and the locks that are held now. Requests can still wait for locks and take them, until `endWork`.
+ * Returns the number of handlers that still run.
+ */
+export async function endBackgroundWork (work: RunningWork, graceMs: number): Promise<number> {
+  const sections = new Set(work.places.filter(({ isSection }) => isSection))
+  const ending = (): HeldPlace[] => work.places.filter(place => place.isRole || sections.has(place))
+  const isIdle = (): boolean => work.workers + work.handlers === 0 && !work.places.some(place => sections.has(place))
+  work.stopTaking()
+  if (!await until(isIdle, graceMs)) work.abortHandlers(graceIsOver(graceMs))
+  work.hasResigned = true
+  for (const place of ending()) place.warn()
+  await until(isIdle, WIND_DOWN_MS)
+  if (work.handlers > 0) {
+    // A handler may obey only the signal of its lock, and nothing tells that lock from those of requests.
+    for (const place of work.places) place.warn()
+    await until(isIdle, WIND_DOWN_MS)
+  }
+  if (work.handlers === 0) await Promise.all(ending().map(async place => { await place.giveUp() }))
+  return work.handlers
+}
+
 /** Ends the handlers and locks of a process. Never rejects. */
 export async function endWork (work: RunningWork, graceMs: number): Promise<Drained> {
   const isIdle = (): boolean => work.workers + work.handlers === 0 && !work.places.some(({ isSection }) => isSection)
   work.stopTaking()
   const finished = await until(isIdle, graceMs)
   work.isClosed = true
-  work.abortHandlers(new ClosedError(`The node shuts down, and its grace time of ${graceMs} ms is over`))
+  work.abortHandlers(graceIsOver(graceMs))
   for (const place of work.places) place.warn()
   await until(isIdle, WIND_DOWN_MS)
   // A handler that ignores its signal may still work under any of the locks. They end after their ttl, as after a crash.

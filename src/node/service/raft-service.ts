@@ -20,7 +20,7 @@ import { dataDisk } from '../space/node-space.js'
 import { ControlSocket } from './control-socket.js'
 import { watchDirectory } from './directory-watch.js'
 import { drain } from './drain.js'
-import { checkGrace } from './end-work.js'
+import { BEGIN_DRAIN, checkGrace } from './end-work.js'
 import { RunningWork } from '../../recipes/shared/running-work.js'
 import { openRescueSocket } from './rescue-socket.js'
 import { limitConnections } from './connection-limit.js'
@@ -330,7 +330,14 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     return await (this.#drained ??= drain(this.#work, graceMs, this.running?.node))
   }
 
-  get isDraining (): boolean { return this.#drained !== undefined }
+  [BEGIN_DRAIN] (ms: number): RunningWork {
+    this.running?.store?.[ANNOUNCE_STOP](ms + STOP_MS)
+    if (!this.isDraining) this.running?.node.health?.noteDraining(true)
+    this.#work.stopTaking()
+    return this.#work
+  }
+
+  get isDraining (): boolean { return this.#work.stopping.aborted }
 
   async leaveAll (options?: LeaveOptions): Promise<void> {
     const limits = checkLeave(options)

@@ -39,7 +39,7 @@ export interface Election {
 }
 
 export function election (context: RecipeContext, name: string): Election {
-  const line = new Line(context, `The leadership of "${String(name)}"`, ownPrefix('election', name))
+  const line = new Line(context, `The leadership of "${String(name)}"`, ownPrefix('election', name), true)
   return {
     name,
     async campaign (value, options = {}) {

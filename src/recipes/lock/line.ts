@@ -40,20 +40,25 @@ const windowOf = (permits: number): number => 2 * permits + 1
  */
 export class Line {
   /** @param what - names the line in messages, for example `The lock "backup"` */
-  constructor (private readonly context: RecipeContext, readonly what: string, readonly prefix: Uint8Array) {}
+  constructor (private readonly context: RecipeContext, readonly what: string, readonly prefix: Uint8Array, readonly isRole = false) {}
+
+  get #isClosed (): boolean {
+    const { work } = this.context
+    return work !== undefined && (work.isClosed || (this.isRole && work.hasResigned))
+  }
 
   /** Takes a ticket at the end of the line, with one log entry if the group can. `withValues`: those ahead are needed with their values. */
   async enter (value: Uint8Array, withValues: boolean, options: LeaseOptions): Promise<PlaceInLine> {
-    if (this.context.work?.isClosed === true) await this.#waitForStop(options.signal)
+    if (this.#isClosed) await this.#waitForStop(options.signal)
     const entry = await enterLine(this.context, { prefix: this.prefix, value, withValues }, options)
     if (entry === undefined) return { ticket: await this.join(value, options), ahead: undefined }
     const { lease, own, ahead } = entry
-    return { ticket: new Ticket(this.context, this.what, lease, own.key, own.createRevision), ahead }
+    return { ticket: new Ticket(this.context, this.what, lease, own.key, own.createRevision, this.isRole), ahead }
   }
 
   /** Takes a ticket with a grant and a transaction, which every group knows. If that fails, revokes the lease again. */
   async join (value: Uint8Array, options: LeaseOptions): Promise<Ticket> {
-    if (this.context.work?.isClosed === true) await this.#waitForStop(options.signal)
+    if (this.#isClosed) await this.#waitForStop(options.signal)
     const lease = await this.context.kv.lease(options).catch((error: unknown) => {
       options.signal?.throwIfAborted()
       throw error
@@ -61,7 +66,7 @@ export class Line {
     using linked = new LinkedSignal([options.signal, lease.signal])
     try {
       const { key, token } = await this.#createKey(lease.id, value, linked.signal)
-      return new Ticket(this.context, this.what, lease, key, token)
+      return new Ticket(this.context, this.what, lease, key, token, this.isRole)
     } catch (error) {
       await revokeSoon(this.context, lease)
       throw failureReason(error, options.signal, lease.signal, this.what)

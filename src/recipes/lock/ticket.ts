@@ -41,7 +41,8 @@ export class Ticket implements HeldPlace {
   #lost = false
 
   constructor (
-    private readonly context: RecipeContext, readonly what: string, readonly lease: Lease, readonly key: Uint8Array, readonly token: number
+    private readonly context: RecipeContext, readonly what: string, readonly lease: Lease, readonly key: Uint8Array, readonly token: number,
+    readonly isRole: boolean
   ) {
     context.work?.add(this)
   }

@@ -4,6 +4,8 @@ import { setMaxListeners } from 'node:events'
 export interface HeldPlace {
   /** Whether the program works under it, and is expected to release it soon. */
   readonly isSection: boolean
+  /** Whether it is a candidacy or a leadership, which lasts until something ends it. */
+  readonly isRole: boolean
   readonly isOver: boolean
   /** Aborts the holder's signal, but keeps the place. */
   warn: () => void
@@ -24,6 +26,8 @@ export class RunningWork {
   handlers = 0
   /** Whether no more places may be taken. */
   isClosed = false
+  /** Whether no more campaigns may begin, although other places may still be taken. */
+  hasResigned = false
 
   constructor () { setMaxListeners(0, this.#stopping.signal, this.#overdue.signal) }
 

@@ -45,7 +45,7 @@ class Shop {
   @CronHandler('count', { schedule: '* * * * * *', delivery: 'at-most-once', ttl: '3s' })
   async count ({ tick }: RunContext): Promise<void> { await report('tick', tick.getTime()) }
 
-  @QueueHandler('orders', { concurrency: 2, visibility: '10s' })
+  @QueueHandler('orders', { concurrency: 2, visibility: '10s', settings: { maxAttempts: 7 } })
   async ship ({ value }: JsonQueueItem<Order>): Promise<void> {
     if (value.waits === true) await Promise.all([once(process, 'message'), report('waiting', value.id)])
     await this.cluster.increment(`shipped/${value.id}`)
@@ -71,6 +71,14 @@ class ShopController {
 
   @Get('leads')
   leads (): boolean { return this.cluster.isLeader() }
+
+  @Post('stock')
+  async count (): Promise<void> {
+    await Promise.all([once(process, 'message'), report('counting')])
+    const lock = await this.cluster.lock('stock')
+    await this.cluster.increment('counted')
+    await lock.release()
+  }
 
   @Post('orders')
   async order (@Body() order: Order): Promise<void> {
