@@ -60,13 +60,13 @@ export async function loadList (ns, { name, state, starts, wanted }) {
 /** `view` has the `app`, `show`, which returns a handler that opens another list, and `changeButton` for this queue. */
 export function drawList (view, open, page) {
   const find = event => {
-    const text = event.target.elements.item.value.trim()
+    const text = event.target.elements.wanted.value.trim()
     return view.show({ name: open.name, wanted: queriesFor(text), text })(event)
   }
   return el('div', { class: 'list' },
     el('form', { role: 'search', onsubmit: find },
       el('input', {
-        name: 'item', type: 'search', value: open.text, required: true, pattern: '.*\\S.*', placeholder: 'Id or sequence',
+        name: 'wanted', type: 'search', value: open.text, required: true, pattern: '.*\\S.*', placeholder: 'Id or sequence',
         'aria-label': 'Id or sequence'
       }),
       el('button', { type: 'submit', class: 'small' }, 'Find')),
