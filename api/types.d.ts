@@ -745,6 +745,7 @@ declare module 'raftmesh' {
     readonly version: number;
     readonly decidedUpTo: Date;
     readonly aheadBy?: number | undefined;
+    readonly overdueBy?: number | undefined;
     readonly next: Date | undefined;
     readonly skipped: number;
     readonly skips: readonly Skip[];
@@ -1598,6 +1599,7 @@ declare module 'raftmesh' {
     readonly blocked?: number | undefined;
     readonly paused: boolean;
     readonly done?: number | undefined;
+    readonly unattendedFor?: number | undefined;
   }
   export interface QueueEntry {
     readonly sequence: number;

@@ -91,6 +91,31 @@ groups:
           summary: '{{ $value }} cron jobs of {{ or $labels.exported_namespace $labels.namespace }} rest, because a clock was ahead'
           description: Correct the clocks of the nodes. "raftmesh cron ls" marks the jobs, and "raftmesh cron rewind" lets one go on.
 
+      - alert: RaftCronJobOverdue
+        expr: max by (namespace, exported_namespace, cron_job) (raft_cron_overdue_seconds) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The cron job {{ $labels.cron_job }} of {{ or $labels.exported_namespace $labels.namespace }} is due and has no worker
+          description: Start a worker for it. If the job is no longer needed, pause or remove it.
+
+      - alert: RaftQueueUnattended
+        expr: max by (namespace, exported_namespace, queue) (raft_queue_unattended_seconds) > 300
+        # A queue that is paused, held back by its rate, or busy is not unattended.
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: Nobody takes the items of the queue {{ $labels.queue }} of {{ or $labels.exported_namespace $labels.namespace }}
+          description: Start a consumer, and check that it uses this name. If the items are meant to wait, pause the queue.
+
+      - alert: RaftQueueDeadLetters
+        expr: max by (namespace, exported_namespace, queue) (raft_queue_items{state="dead"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The queue {{ $labels.queue }} of {{ or $labels.exported_namespace $labels.namespace }} has {{ $value }} dead letters
+          description: The dashboard shows their errors. Remove the cause, and then retry or delete them.
+
       - alert: RaftBackupOverdue
         expr: max by (namespace, exported_namespace) (raft_backup_overdue) == 1 or max by (namespace, exported_namespace) (raft_backup_failing) == 1
         # An unchanged namespace is never overdue, however old its backup is.

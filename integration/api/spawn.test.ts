@@ -84,6 +84,17 @@ describe('a node in a child process', () => {
     expect((await fetch(`${server.url}/health`)).status).toBe(200)
   })
 
+  it('has metrics of the queues that the application uses', async () => {
+    await using server = await node.serveHttp({ port: 0, namespaces: [NS] })
+    const queue = cluster.queue('measured')
+    await queue.push('a')
+    expect(await queue.counts()).toMatchObject({ ready: 1 })
+    await (await queue.pop())[0].ack()
+    const text = await (await fetch(`${server.url}/metrics`)).text()
+    expect(text).toContain(`raft_queue_attempts_total{namespace="${NS}",queue="measured",outcome="done"} 1\n`)
+    expect(text).toContain(`raft_queue_waiting_seconds_count{namespace="${NS}",queue="measured"} 1\n`)
+  })
+
   it('is not ready, does not lead, and ends its calls while its child is frozen', async () => {
     await using client = node.client(NS, { encryptionKey: keys, timeouts: { request: 2_000 } })
     process.kill(node.pid, 'SIGSTOP')

@@ -27,7 +27,7 @@ export function parseMetrics (text: string, target: Labels): Sample[] {
 /** Returns each shipped rule whose expression has a result, with the labels of that. It does not wait `for`. */
 export function firingAlerts (scrapes: readonly Scrape[]): string[] {
   return alertRules.flatMap(({ name, expression }) => evaluate(expression, scrapes).map(({ labels }) => {
-    return [name, labels['exported_namespace'] ?? labels['namespace'], labels['pool'], labels['instance']].filter(Boolean).join(' ')
+    return [name, labels['exported_namespace'] ?? labels['namespace'], labels['pool'], labels['queue'], labels['cron_job'], labels['instance']].filter(Boolean).join(' ')
   }))
 }
 

@@ -3,7 +3,9 @@ import { Counter, Gauge, Registry } from 'prom-client'
 import { LATENCY_BOUNDS } from '../engine/loop/apply-latency.js'
 import { quotaShare, raftMetrics } from '../node/service/metrics.js'
 import { whyNotServing } from '../node/service/node-readiness.js'
+import { histogram } from './histogram.js'
 import { addPoolMetrics } from './pool-metrics.js'
+import { addWorkMetrics } from './work-metrics.js'
 import type { PoolReading } from './pool-metrics.js'
 import type { ServedNamespaces } from './served-namespaces.js'
 import type { Cluster, ClusterStats, Raft } from '../api/api.js'
@@ -53,6 +55,7 @@ export function prometheusMetrics (
     const help = `Number of namespaces on this node. The first ${MOST} have all metrics, and more that need attention`
     new Gauge({ name: 'raft_namespaces', help, registers: [registry] }).set(open.length)
     addPoolMetrics(registry, pools)
+    await addWorkMetrics(registry, open)
     return await registry.metrics()
   }
 }
@@ -68,22 +71,12 @@ async function statsOf (clusters: readonly Cluster[]): Promise<ClusterStats[]> {
 }
 
 /**
- * Returns the latencies of writes as a histogram. prom-client measures histograms itself, and has no way to take one that exists. So this
- * is an object with the method of its metrics that its registry calls.
+ * Returns the latencies of writes as a histogram.
  *
  * @param unit - unit of the values in ms. Prometheus prefers seconds, and other Raft systems use ms
  */
 function applyLatency (namespaces: readonly ClusterStats[], name: string, unit: number): Metric {
-  const values = namespaces.flatMap(({ namespace, applyLatency: { counts, sum } }) => {
-    let count = 0
-    const buckets = counts.map((number, i) => {
-      const bound = LATENCY_BOUNDS[i]
-      count += number
-      return { metricName: `${name}_bucket`, labels: { le: bound === undefined ? '+Inf' : bound / unit, namespace }, value: count }
-    })
-    const total = { metricName: `${name}_sum`, labels: { namespace }, value: sum / unit }
-    return [...buckets, total, { metricName: `${name}_count`, labels: { namespace }, value: count }]
-  })
+  const series = namespaces.map(({ namespace, applyLatency: { counts, sum } }) => ({ labels: { namespace }, counts, sum }))
   const help = `How long writes took until they were applied, in ${unit === 1 ? 'ms' : 'seconds'}, counted by the leader`
-  return { name, get: async () => ({ name, help, type: 'histogram', values, aggregator: 'sum' }) } as unknown as Metric
+  return histogram(name, help, LATENCY_BOUNDS, unit, series)
 }

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { prometheusMetrics } from '../../src/gateway/metrics.js'
 import { emptyStats } from '../../src/node/protocol/group-view.js'
 import { poolReading } from '../gateway/pool-reading.js'
+import { someWork, workMetrics } from '../gateway/work-reading.js'
 import { root } from './program.js'
 import { namesIn, page, rowsOf } from './tables.js'
 import type { ServedNamespaces } from '../../src/gateway/served-namespaces.js'
@@ -26,6 +27,7 @@ const series = [
 const metrics = rowsOf(text, 'metric', 'type').map(([name, type, label]) => ({ name: namesIn(name)[0], type, labels: namesIn(label) }))
 
 const ofPools = rowsOf(text, 'metric of a pool', 'type').map(([name, , label]) => [namesIn(name)[0], ...namesIn(label)])
+const ofWork = rowsOf(text, 'metric of work', 'type').map(([name, type]) => [namesIn(name)[0], type])
 
 describe('the reference of the metrics', () => {
   it('has the metrics that the gateway writes, with their types', async () => {
@@ -38,6 +40,11 @@ describe('the reference of the metrics', () => {
     const write = prometheusMetrics({ stats: () => ({}) as NodeStats }, { all: () => [] } as unknown as ServedNamespaces)
     const written = [...(await write(() => true, [poolReading])).matchAll(/^raft_pool_.*\}/mg)].map(([series]) => series.match(/\w+(?=[{=])/g)?.join(' '))
     expect(ofPools.map(words => words.join(' '))).toEqual([...new Set(written)])
+  })
+
+  it('has the metrics of queues and cron jobs, with their types', async () => {
+    const written = [...(await workMetrics(someWork)).matchAll(/^# TYPE (.*)$/mg)].map(([, nameAndType]) => nameAndType)
+    expect(ofWork.map(words => words.join(' ')).sort()).toEqual(written.sort())
   })
 
   it('has their labels', () => {
@@ -54,6 +61,6 @@ describe('the reference of the metrics', () => {
 
   it('has every metric that another page names', () => {
     const named = ['operations.md', 'troubleshooting.md', 'guide/membership.md', 'guide/two-groups.md'].flatMap(path => page(path).match(/\braft_\w+/g) ?? [])
-    expect([...metrics.map(({ name }) => name), ...ofPools.map(([name]) => name)]).toEqual(expect.arrayContaining(named))
+    expect([...metrics.map(({ name }) => name), ...[...ofPools, ...ofWork].map(([name]) => name)]).toEqual(expect.arrayContaining(named))
   })
 })

@@ -46,6 +46,7 @@ const requestBody = oneOf({
     add: fc.array(fc.record({ id: count, changes: fc.record({ from: blob, to: blob, revision: count, skip: small, waitMs: small, maxBytes: small }) }), { maxLength: 3 })
   }),
   pollWaits: fc.record({ set: text, atLeader: fc.boolean(), sequence: count, updates: count, waitMs: small }),
+  readUnattended: fc.record({ queue: text }),
   waitForItems: fc.record({ queue: text, limit: small, after: count, waitMs: small }),
   barrier: none,
   members: none,
@@ -78,6 +79,7 @@ const responseBody = oneOf({
     answers: fc.array(fc.record({ id: count, failure: fc.record({ name: text, message: text }) }), { maxLength: 3 }),
     quiet: fc.record({ lastId: count, revision: count }), isLost: fc.boolean()
   }),
+  unattended: fc.record({ ms: count }),
   itemsAwaited: fc.record({ take: fc.boolean(), declined: fc.boolean() }),
   messageList: fc.record({ messages: fc.array(fc.record({ data: blob, publisher: text }), { maxLength: 6 }), epoch: count, position: count, missed: fc.boolean() }),
   index: fc.record({ index: count }),

@@ -5,6 +5,7 @@ import { prometheusMetrics } from '../../src/gateway/metrics.js'
 import { emptyStats } from '../../src/node/protocol/group-view.js'
 import { root } from '../docs/program.js'
 import { poolReading } from './pool-reading.js'
+import { someWork, workMetrics } from './work-reading.js'
 import type { PoolReading } from '../../src/gateway/pool-metrics.js'
 import type { ServedNamespaces } from '../../src/gateway/served-namespaces.js'
 import type { ClusterStats, NodeStats } from '../../src/index.js'
@@ -45,11 +46,11 @@ function usedBy (expressions: readonly string[]): Array<[name: string, labels: s
 
 describe('the examples for monitoring', () => {
   it('use only metrics and labels that exist', async () => {
-    const exported = seriesOf(await metrics(['/raft/a']))
+    const exported = seriesOf(await metrics(['/raft/a']) + await workMetrics(someWork))
     const grafana = JSON.parse(readFileSync(`${folder}grafana.json`, 'utf8')) as { panels: Array<{ targets: Array<{ expr: string }> }> }
     const alerts = [...readFileSync(`${folder}alerts.yml`, 'utf8').matchAll(/^ +expr: (.*)$/mg)].map(([, expression = '']) => expression)
     const panels = grafana.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr))
-    expect([alerts.length, panels.length]).toEqual([16, 13])
+    expect([alerts.length, panels.length]).toEqual([19, 13])
     const used = usedBy([...alerts, ...panels])
     expect(used.length).toBeGreaterThan(15)
     expect(used.filter(([name, labels]) => !exported.has(name) || labels.some(label => exported.get(name)?.has(label) !== true))).toEqual([])
@@ -126,6 +127,18 @@ describe('the metrics', () => {
     expect(text).toContain('raft_namespaces 1000\n')
     expect(text.match(/^raft_term\{/mg)).toHaveLength(100)
     expect(text.match(/^.*"\/raft\/999".*$/mg)).toEqual(['raft_has_leader{namespace="/raft/999"} 1'])
+  })
+
+  it('have a limited number of queues and jobs, and those in trouble beyond it', async () => {
+    const many = <T> (one: T): T[] => Array.from({ length: 500 }, (_, i) => ({ ...one, name: `n${i}` }))
+    const { queues: [queue], jobs: [job] } = someWork
+    const text = await workMetrics({
+      queues: [...many(queue), { ...queue, name: 'left', unattendedMs: 400_000 }, { ...queue, name: 'bad', items: { ...queue.items, dead: 1 } }],
+      jobs: [...many(job), { ...job, name: 'late', overdueMs: 20_000 }]
+    })
+    expect([text.match(/^raft_queue_paused/mg)?.length, text.match(/^raft_cron_workers/mg)?.length]).toEqual([102, 101])
+    expect(firingAlerts([parseMetrics(text, { namespace: 'production' })]))
+      .toEqual(['RaftCronJobOverdue /raft/a late', 'RaftQueueUnattended /raft/a left', 'RaftQueueDeadLetters /raft/a bad'])
   })
 
   it('let other work run while they read many namespaces', async () => {

@@ -124,6 +124,39 @@ const situations: Record<string, () => Promise<void>> = {
     await expect.poll(alerts, wait).toEqual([])
   },
 
+  RaftCronJobOverdue: async () => {
+    const [, { cron }] = await form('/raft/forgotten')
+    await cron.add({ name: 'job', schedule: { at: Date.now() - 60_000 }, missed: 'once', delivery: 'at-most-once' })
+    await expect.poll(alerts, wait).toEqual(['RaftCronJobOverdue /raft/forgotten job'])
+    await cron.run('job', () => {})
+    await expect.poll(alerts, wait).toEqual([])
+  },
+
+  RaftQueueUnattended: async () => {
+    const queue = (await form('/raft/renamed'))[1].queue('old')
+    await queue.push('stranded')
+    expect(await alerts()).toEqual([])
+    const wall = vi.spyOn(systemClock, 'wall').mockImplementation(() => Date.now() + 400_000)
+    try {
+      expect(await alerts()).toContain('RaftQueueUnattended /raft/renamed old')
+      expect((await queue.counts()).unattendedFor).toBeGreaterThan(300_000)
+      await (await queue.pop())[0].ack()
+      expect(await alerts()).not.toContain('RaftQueueUnattended /raft/renamed old')
+    } finally {
+      wall.mockRestore()
+    }
+  },
+
+  RaftQueueDeadLetters: async () => {
+    const pools = await openPools('/raft/shops')
+    const queue = (await pools[0].open('one')).queue('mail')
+    await queue.push('bad')
+    await (await queue.pop())[0].fail(new Error('no such address'), { final: true })
+    await expect.poll(alerts, wait).toEqual(['RaftQueueDeadLetters /raft/shops/one mail'])
+    await queue.purge({ states: ['dead'] })
+    await expect.poll(alerts, wait).toEqual([])
+  },
+
   RaftMemberFarBehind: async () => {
     let release = (): void => {}
     const released = new Promise<void>(resolve => { release = resolve })

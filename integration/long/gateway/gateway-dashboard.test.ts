@@ -212,6 +212,19 @@ describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
     await expect.poll(async () => (await cluster.cron.get('nightly'))?.paused, wait).toBe(true)
   })
 
+  it('shows work that nobody takes', async () => {
+    const queue = cluster.queue('renamed')
+    await queue.push('stranded')
+    await cluster.cron.add({ name: 'forgotten', schedule: { every: 1_000 }, delivery: 'at-most-once' })
+    await page.getByRole('link', { name: 'Queues' }).click()
+    await page.locator('[data-key=renamed]').getByText('No consumer has taken an item for').waitFor()
+    await page.getByRole('link', { name: 'Cron' }).click()
+    await page.locator('[data-key=forgotten]').getByText('no worker runs this job').waitFor()
+    await cluster.cron.pause('forgotten')
+    await page.locator('[data-key=forgotten]').getByText('no worker runs this job').waitFor({ state: 'detached' })
+    await Promise.all([queue.delete(), cluster.cron.remove('forgotten')])
+  })
+
   it('names the holder of a lock and its waiters, in the order of their turns', async () => {
     const held = await cluster.lock('nightly-backup')
     const waiting = cluster.lock('nightly-backup')

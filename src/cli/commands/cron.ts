@@ -74,6 +74,10 @@ export const listJobs: RecipeHandler = async (client, _parsed, { signal, output,
   if (!json && jobs.some(({ aheadBy }) => aheadBy !== undefined)) {
     output.err('A job that is marked "ahead" rests, because a clock was ahead. Correct the clock, and then run "raftmesh cron rewind"')
   }
+  for (const { name, overdueBy } of json ? [] : jobs) {
+    if (overdueBy === undefined) continue
+    output.err(`The job ${name} has been due for ${Math.round(overdueBy / 1_000)} s, and has no worker. Start one, or remove the job`)
+  }
   return 0
 }
 

@@ -7,6 +7,7 @@ import { reach } from '../shared-options.js'
 import { UsageError } from '../usage-error.js'
 import { withClient } from '../with-client.js'
 import type { KeyValue } from '../../recipes/key-value.js'
+import type { QueueCounts } from '../../recipes/queue/queue.js'
 import type { Recipes } from '../../recipes/recipes.js'
 import type { Command, DataContext, Parsed } from '../command.js'
 
@@ -18,6 +19,8 @@ interface Listing<Entry> {
   readonly heads: readonly string[]
   readonly read: (client: Client, name: string, signal: AbortSignal) => Promise<Entry | undefined>
   readonly cells: (entry: Entry) => Array<string | number>
+  /** Returns a line for standard error if the entry needs attention. */
+  readonly warning?: (entry: Entry) => string | undefined
 }
 
 const MAX_LIMIT = 10_000
@@ -25,7 +28,7 @@ const MAX_LIMIT = 10_000
 const AT_ONCE = 16
 
 /** Makes a command that prints one page of a list. */
-const listing = <Entry> ({ kind, heads, read, cells }: Listing<Entry>) => async (
+const listing = <Entry> ({ kind, heads, read, cells, warning }: Listing<Entry>) => async (
   client: Client, parsed: Parsed, { signal, output, json }: DataContext
 ): Promise<number> => {
   const limit = parsed.number('limit') ?? NAMES_PER_PAGE
@@ -43,15 +46,22 @@ const listing = <Entry> ({ kind, heads, read, cells }: Listing<Entry>) => async 
   const entries = found.filter(entry => entry !== undefined)
   if (json) output.out(toJson({ [`${kind}s`]: entries, next }))
   else if (entries.length > 0) printLines(output, table([heads, ...entries.map(entry => cells(entry).map(String))]))
+  if (!json) for (const line of entries.flatMap(entry => warning?.(entry) ?? [])) output.err(line)
   if (!json && next !== undefined) output.err(`There are more ${kind}s: go on with --after=${toJson(next)}`)
   return 0
+}
+
+export function unattendedWarning (name: string, { unattendedFor }: QueueCounts): string | undefined {
+  if (unattendedFor === undefined) return undefined
+  return `The queue ${name} is unattended: nobody has taken its ready items for ${Math.round(unattendedFor / 1_000)} s. Start a consumer`
 }
 
 export const listQueues = listing({
   kind: 'queue',
   heads: ['NAME', 'READY', 'DELAYED', 'TAKEN', 'DEAD', 'STATE'],
   read: async (client, name, signal) => ({ name, ...await client.queue(name).counts({ signal }) }),
-  cells: ({ name, ready, delayed, taken, dead, paused }) => [name, ready, delayed, taken, dead, paused ? 'paused' : 'active']
+  cells: ({ name, ready, delayed, taken, dead, paused }) => [name, ready, delayed, taken, dead, paused ? 'paused' : 'active'],
+  warning: counts => unattendedWarning(counts.name, counts)
 })
 
 export const listLocks = listing({

@@ -15,6 +15,7 @@ import { unsetOptions } from '../unset-options.js'
 import { UsageError } from '../usage-error.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
+import { unattendedWarning } from './listings.js'
 import type { NewItem, Pushed, QueueEntryDetails, QueueItem, QueueItemStatus } from '../../recipes/queue/queue.js'
 import type { Recipes } from '../../recipes/recipes.js'
 import type { CommandOptions } from '../child.js'
@@ -119,6 +120,8 @@ export const queueLength: RecipeHandler = async (client, { positionals: [, name 
   const finished = done === undefined ? '' : `, ${done} done`
   const more = `${delayed > 0 ? `, ${delayed} delayed${behind}` : ''}${finished}${paused ? ', paused' : ''}`
   output.out(json ? toJson(counts) : `${ready} ready, ${taken} taken, ${dead} dead${more}`)
+  const warning = unattendedWarning(name, counts)
+  if (!json && warning !== undefined) output.err(warning)
   return 0
 }
 

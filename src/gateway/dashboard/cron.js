@@ -41,13 +41,16 @@ function drawJob (app, job) {
   })
   const path = `cron/${inPath(job.name)}`
   const isAhead = job.aheadBy !== undefined
+  const isOverdue = job.overdueBy !== undefined
   const last = job.runs.find(({ endedAt }) => endedAt !== undefined)
   return el('section', { class: 'card job', 'data-key': job.name },
-    el('h2', null, job.name, job.paused && el('span', { class: 'pill warn' }, 'paused'), isAhead && el('span', { class: 'pill warn' }, 'ahead')),
+    el('h2', null, job.name, job.paused && el('span', { class: 'pill warn' }, 'paused'), isAhead && el('span', { class: 'pill warn' }, 'ahead'),
+      isOverdue && el('span', { class: 'pill bad' }, 'overdue')),
+    isOverdue && el('p', { class: 'failure' }, `Due for ${duration(job.overdueBy)}, but no worker runs this job`),
     isAhead && el('p', { class: 'note' }, `A clock was ahead, so this job rests for ${duration(job.aheadBy)}. Correct the clock, and rewind the job`),
     el('p', { class: 'note' }, scheduleText(job), ` · ${job.delivery.replaceAll('-', ' ')}`),
     el('dl', null,
-      el('dt', null, 'Next'), el('dd', null, job.next === undefined ? '–' : sinceText(Date.parse(job.next), now)),
+      el('dt', null, 'Next'), el('dd', null, isOverdue ? 'when it has a worker' : job.next === undefined ? '–' : sinceText(Date.parse(job.next), now)),
       el('dt', null, 'Last'), el('dd', null, last === undefined ? 'no run yet' : `${last.state}, ${sinceText(Date.parse(last.endedAt), now)}`),
       job.skipped > 0 && [el('dt', null, 'Skipped'), el('dd', null, String(job.skipped))]),
     job.runs.length > 0 && el('p', { class: 'note' }, `${job.runs.filter(({ state }) => state === 'done').length} of the last ${plural(job.runs.length, 'run')} succeeded`),

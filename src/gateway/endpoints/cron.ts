@@ -59,6 +59,7 @@ const job = settings.extend({
   version: z.int(),
   next: time.optional().describe('When the job is due next. Absent while it is paused'),
   aheadBy: z.int().optional().describe('Only if the job rests because a clock was ahead: for how many more ms its ticks are decided'),
+  overdueBy: z.int().optional().describe('Only in a GET, if the job has no worker and has been due for more than 10 s: for how many ms'),
   skipped: z.int().describe('Number of ticks that were skipped')
 })
 

@@ -27,6 +27,7 @@ const counts = z.object({
   taken: z.int(),
   dead: z.int().describe('Items that failed too often'),
   done: z.int().optional().describe('Finished items. Missing if the queue keeps none'),
+  unattendedFor: z.int().optional().describe('Only if nobody has taken the ready items for more than 10 s: for how many ms'),
   paused: z.boolean()
 })
 const LIMIT_TEXTS = {

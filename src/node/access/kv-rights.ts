@@ -94,6 +94,7 @@ export function rightsForQuery (query: Query): RequiredRight[] {
     case 'leaseStatus': case 'leases': return [{ role: 'read', some: 'look at leases' }]
     case 'quota': return [{ role: 'read', some: 'see the quota' }]
     case 'items': return [{ role: 'write', span: toSpan({ prefix: queueKeys(query.queue).prefix }) }]
+    case 'unattended': return [{ role: 'read', key: queueKeys(query.queue).counters }]
     // Each wait is also checked by itself.
     case 'updateWaits': case 'pollWaits': return [{ role: 'read', some: 'wait for changes or messages' }]
     case 'publish': return [{ role: 'write', key: encoder.encode(query.topic) }]

@@ -344,6 +344,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
       kv: this,
       live: this.#live,
       waitForItems: async (wanted, signal) => await this.ask({ type: 'items', ...wanted, waitMs: this.pollMs }, { signal }),
+      unattendedFor: async (queue, signal) => await this.ask({ type: 'unattended', queue }, { signal }),
       keepLease: async (grant, options) => await keepLease(this.#leaseContext, grant, options),
       keepRenewing: lease => this.#leaseContext.renewals.keep(lease),
       run: (command, options) => {

@@ -1,4 +1,4 @@
-import { InvalidArgumentError, UnavailableError, UnknownOutcomeError } from '../../errors.js'
+import { InvalidArgumentError, messageOf, UnavailableError, UnknownOutcomeError } from '../../errors.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { encodeKvCommand, isPlainWrite, quotaBudget } from '../../machine/index.js'
 import { hasDatedPush } from '../../machine/kv/definitions/dated-pushes.js'
@@ -9,12 +9,14 @@ import { HistoryKeeper } from '../leader/history-keeper.js'
 import { IdleConsumers } from '../leader/idle-consumers.js'
 import { LeaseKeeper } from '../leader/lease-keeper.js'
 import { LiveTopics } from '../leader/live.js'
+import { QueueMonitor } from '../leader/queue-monitor.js'
 import { QuotaCounter } from '../leader/quota-counter.js'
 import { isMember } from '../protocol/group-view.js'
 import { ROOT as CRON_PREFIX } from '../../recipes/cron/rows.js'
 import { PendingWrite } from '../protocol/pending-write.js'
 import type { ClockKeeperInit, MemberClocks } from '../leader/clock-keeper.js'
 import type { ClockReading } from '../leader/member-clock.js'
+import type { WorkReading } from '../leader/work-reading.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { RequestOptions } from '../protocol/leader-call.js'
 import type { RequiredFreshness } from '../protocol/queries.js'
@@ -78,6 +80,8 @@ interface OpenKv {
   readonly time: ClockKeeper
   /** Created when this member first leads. */
   leader?: LeaderServices
+  /** Set while this member leads. */
+  queues?: QueueMonitor | undefined
   /**
    * Log index that the state must have applied before it answers a read without the leader: that of the configuration that made this
    * incarnation a member. It comes after everything that an earlier incarnation on this node has applied, so no read goes back behind an
@@ -94,6 +98,9 @@ export class LocalKv {
   constructor (private readonly init: LocalKvInit) {}
 
   get scheduler (): CronScheduler | undefined { return this.#open?.cron.scheduler }
+
+  /** Undefined unless this member leads. */
+  get queues (): QueueMonitor | undefined { return this.#open?.queues }
 
   /** The present state. Undefined while no KV is open. */
   get state (): KvState | undefined { return this.#open?.state }
@@ -180,9 +187,23 @@ export class LocalKv {
     services?.history.update(leads)
     services?.quota.update(leads)
     if (!leads) services?.consumers.dismiss()
+    if (!leads) open.queues?.close()
+    open.queues = leads
+      ? open.queues ?? new QueueMonitor(open.state, this.init.clock, () => commandSetOf(open.group.status().configuration))
+      : undefined
     open.time.update(term)
     if (leads) open.cron.start()
     else open.cron.stop()
+  }
+
+  /** Never rejects, because one namespace that has closed or failed must not cost a node all its metrics. */
+  async readWork (): Promise<WorkReading> {
+    try {
+      return { queues: await this.queues?.read() ?? [], jobs: this.scheduler?.readJobs() ?? [] }
+    } catch (error) {
+      this.init.log.error('cannot read the queues and cron jobs for their metrics: %s', messageOf(error))
+      return { queues: [], jobs: [] }
+    }
   }
 
   /** Wakes the waiting watches, so that they continue with another member if this one cannot serve them. */
@@ -190,8 +211,9 @@ export class LocalKv {
 
   close (): void {
     if (this.#open === undefined) return
-    const { cron, leader, feed, time } = this.#open
+    const { cron, leader, feed, time, queues } = this.#open
     time.close()
+    queues?.close()
     cron.stop()
     leader?.leases.close()
     leader?.live.close()

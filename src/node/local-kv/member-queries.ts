@@ -44,7 +44,7 @@ export interface MemberQueriesInit {
   readonly member: ReadingMember
   readonly node: Pick<NodeContext, 'self' | 'clock' | 'deadlines' | 'idleConsumers' | 'polls' | 'readSlice' | 'scans' | 'sharedWaits'>
   readonly options: Pick<ResolvedJoinOptions, 'limits' | 'requestMs'>
-  readonly kv: Pick<LocalKv, 'atLeader' | 'readable' | 'state'>
+  readonly kv: Pick<LocalKv, 'atLeader' | 'queues' | 'readable' | 'state'>
   readonly access: Pick<Access, 'basisOf' | 'check' | 'ownerFor'> & LeaseAccess
   readonly workers: Pick<CronWorkerPresence, 'kept' | 'lostElsewhere' | 'serves'>
   readonly callLeader: CallLeader
@@ -116,6 +116,11 @@ export class MemberQueries {
         this.init.workers.kept(query.leases, arrivedAt)
         return kept
       })
+    },
+    unattended: async (query, options) => {
+      checkKey(queueKeys(query.queue).counters, this.init.options.limits)
+      const here = async (): Promise<number> => await this.init.kv.queues?.unattendedFor(query.queue) ?? 0
+      return await this.#atLeader(query, queryNames.unattended, options, here)
     },
     leaseStatus: async (query, options, sender) => {
       const status = await this.#atLeader(query, 'a look at a lease', options, async () => await this.#leaseStatus(query.lease, options))

@@ -17,6 +17,7 @@ const COPIES: { readonly [K in QueryType]: (answer: Answer<K>) => Answer<K> } = 
   leases: page => page,
   quota: found => found,
   items: outcome => outcome,
+  unattended: ms => ms,
   updateWaits: refusals => refusals,
   pollWaits: found => ({ ...found, answers: found.answers.map(copyResponseBytes) }),
   publish: listeners => listeners,

@@ -11,6 +11,7 @@ import { authorizeEdit, cancelMergeEdit, deauthorizeEdit, policyOf, roleEdit, vi
 import { checkCommand, checkKey, checkKvCommand } from '../../api/kv-limits.js'
 import { SCHEDULED_BACKUPS } from '../../api/backup-options.js'
 import { CATCHING_UP } from '../../api/ready-options.js'
+import { READ_WORK } from '../leader/work-reading.js'
 import { checkPeer } from '../../api/options.js'
 import { checkExpectedIndex } from '../../api/validate.js'
 import { LongPolls } from '../handle/long-polls.js'
@@ -43,6 +44,7 @@ import type {
   ChangeOptions, Cluster as ClusterApi, ClusterEvents, ClusterState, ClusterStats, GroupPolicy, LeaveOptions, Member, ReadyOptions, Role,
   RoleOptions, Session, SessionOptions, Verification, VerifyOptions, VoteResult, WriteOptions
 } from '../../api/api.js'
+import type { WorkReading } from '../leader/work-reading.js'
 import type { QuotaOptions, QuotaStatus } from '../../api/quota.js'
 import type { BacklogContext } from '../handle/backlog.js'
 import type { AskOptions, HandleContext, ProposeOptions } from '../handle/handle.js'
@@ -355,6 +357,8 @@ export class Cluster extends KvHandle implements ClusterApi {
     const optional = { ...pendingMerges, ...quota.usage === undefined ? {} : { quota }, ...this.#soundness() }
     return { ...stats, ...optional, ...this.host.operations.counters, atRest, setAside, servedThrough: route.servedThrough?.toString() }
   }
+
+  async [READ_WORK] (): Promise<WorkReading> { return await this.host.kv.readWork() }
 
   async dropSetAside (incarnation?: string): Promise<void> {
     await this.host.dropSetAside(incarnation)

@@ -108,6 +108,8 @@ export interface Queries {
   }
   /** Waits up to `waitMs` until the leader calls an idle consumer of a queue. */
   items: { asks: ItemsWanted & { readonly waitMs: number }, answer: ItemsOutcome }
+  /** Asks the leader for how many ms nobody has taken the ready items of a queue. 0 if it is not unattended. */
+  unattended: { asks: { readonly queue: string }, answer: number }
   /** Changes a set of waits, which the first request opens. The answers are the refusals of single waits. */
   updateWaits: { asks: SetRequest & { readonly add: readonly NumberedWait[], readonly cancel: readonly number[] }, answer: SetAnswers }
   /** Waits up to `waitMs` for answers. A wait leaves its set with its answer. `updates`: the number of those that were answered. */
@@ -129,6 +131,7 @@ export const queryNames: Readonly<Record<QueryType, string>> = {
   publish: 'publish',
   listen: 'subscribe',
   items: 'a wait for items',
+  unattended: 'counts',
   updateWaits: 'a wait',
   pollWaits: 'a wait'
 }

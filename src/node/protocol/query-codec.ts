@@ -190,6 +190,13 @@ const items: QueryCodec<'items'> = {
   }
 }
 
+const unattended: QueryCodec<'unattended'> = {
+  encodeRequest: ({ queue }) => ({ readUnattended: { queue } }),
+  decodeRequest: ({ readUnattended }) => readUnattended === undefined ? undefined : { type: 'unattended', queue: readUnattended.queue },
+  encodeResponse: ms => ({ unattended: { ms } }),
+  decodeResponse: (response, peer) => requireField(response.unattended, 'the time for which a queue is unattended', peer).ms
+}
+
 const setAnswers = {
   encodeResponse: (found: Answer<'pollWaits'>) => ({ waitAnswers: { ...found, answers: [...found.answers] } }),
   decodeResponse: (response: Response, peer: PeerId | string) => requireField(response.waitAnswers, 'the answers of waits', peer)
@@ -230,7 +237,7 @@ export function decodeWaitAnswer<K extends WaitType> (answer: WaitAnswer, query:
 }
 
 export const queryCodecs: { readonly [K in QueryType]: QueryCodec<K> } = {
-  row, rowsOf, rows, changes, keepAlive, leaseStatus, leases, quota, publish, listen, items, updateWaits, pollWaits
+  row, rowsOf, rows, changes, keepAlive, leaseStatus, leases, quota, publish, listen, items, unattended, updateWaits, pollWaits
 }
 
 /** Returns the query in a request, or undefined if the request is something else. */

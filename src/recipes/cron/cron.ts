@@ -1,10 +1,14 @@
-import { ConflictError, InvalidArgumentError, MembershipError, NotFoundError } from '../../errors.js'
+import { ConflictError, InvalidArgumentError, MembershipError, NotAuthorizedError, NotFoundError } from '../../errors.js'
 import { checkInteger, checkOptions, warnOfIgnored, withOwnBytes } from '../../base/arguments.js'
+import { TaskLimit } from '../../base/async/task-limit.js'
 import { NEEDED_SETS } from '../../base/command-set.js'
 import { checkName } from '../shared/names.js'
 import { checkExtraRun, extraTick } from './extra-run.js'
 import { BEGINNING, changedDefinition, newDefinition, sameSchedule, viewJob } from './job.js'
-import { encodeRecord, jobKey, jobsPrefix, parseKey, progressKey, progressPrefix, runKey, runsPrefix, seen, viewRun } from './rows.js'
+import { overdueBy } from './overdue.js'
+import {
+  encodeRecord, jobKey, jobsPrefix, parseKey, progressKey, progressPrefix, runKey, runsPrefix, seen, viewRun, workersPrefix
+} from './rows.js'
 import { Worker } from './worker.js'
 import type { Definition, JobProgress } from './job.js'
 import type { RunRecord, Seen } from './rows.js'
@@ -20,6 +24,8 @@ const MAX_CONCURRENCY = 10_000
 const TRIES = 20
 /** Maximum number of runs to read in one request. */
 const PAGE = 1_000
+/** Number of jobs of a list whose workers are read at the same time. */
+const AT_ONCE = 8
 
 interface Known { readonly job: Seen<Definition>, readonly progress: Seen<JobProgress> }
 
@@ -117,14 +123,14 @@ export class Cron implements CronApi {
     warnOfIgnored(options, 'cron.get')
     const { signal } = options
     const found = await this.#known(checkName(name, 'The name of a job'), signal)
-    return found === undefined ? undefined : this.#view(name, found)
+    return found === undefined ? undefined : await this.#viewWithOverdue(name, found, signal)
   }
 
   async list (options: AbortOptions = {}): Promise<Job[]> {
     warnOfIgnored(options, 'cron.list')
     const { signal } = options
     const progress = new Map<string, Seen<JobProgress>>()
-    const jobs: Job[] = []
+    const jobs = new Map<string, Known>()
     // Reads the progress first. A job that is added in between then lacks its progress and is left out.
     for await (const row of this.context.kv.rows({ prefix: progressPrefix, signal })) {
       const found = seen('progress', row)
@@ -133,11 +139,13 @@ export class Cron implements CronApi {
     for await (const row of this.context.kv.rows({ prefix: jobsPrefix, signal })) {
       const name = nameOf(row)
       const [job, its] = [seen('job', row), progress.get(name)]
-      if (job !== undefined && its !== undefined) jobs.push(this.#view(name, { job, progress: its }))
+      if (job !== undefined && its !== undefined) jobs.set(name, { job, progress: its })
       // A job without progress was added just now. One that is not readable must not hide the others.
       else this.context.log('cron: the job "%s" is left out of the list: its data is incomplete or not readable', name)
     }
-    return jobs
+    const turns = new TaskLimit(AT_ONCE)
+    return await Promise.all([...jobs].map(async ([name, known]) =>
+      await turns.run(async () => await this.#viewWithOverdue(name, known, signal))))
   }
 
   async history (name: string, options: HistoryOptions = {}): Promise<Run[]> {
@@ -236,6 +244,22 @@ export class Cron implements CronApi {
       const run = seen('run', row)
       if (key?.type === 'run' && run !== undefined) yield [key.tick, run.record]
     }
+  }
+
+  async #viewWithOverdue (name: string, known: Known, signal: AbortSignal | undefined): Promise<Job> {
+    const { kv, clock } = this.context
+    const job = this.#view(name, known)
+    const runs: Array<readonly [number, RunRecord]> = []
+    try {
+      if (job.paused || (await kv.scan({ prefix: workersPrefix(name), limit: 1, signal })).rows.length > 0) return job
+      for await (const run of this.#runs(name, PAGE, signal)) runs.push(run)
+    } catch (error) {
+      // The right to read a job need not cover its workers and runs.
+      if (error instanceof NotAuthorizedError) return job
+      throw error
+    }
+    const ms = overdueBy(known.job.record, known.progress.record, runs, clock.wall())
+    return ms === undefined ? job : { ...job, overdueBy: ms }
   }
 
   #view (name: string, { job, progress }: Known): Job {

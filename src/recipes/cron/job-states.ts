@@ -1,3 +1,4 @@
+import { overdueBy } from './overdue.js'
 import { parseKey, seen } from './rows.js'
 import { ticksOutside } from './rewind.js'
 import { ticksOf } from './schedule.js'
@@ -6,6 +7,15 @@ import type { JobView, SeenRun } from './plan.js'
 import type { RunRecord, Seen, WorkerRecord } from './rows.js'
 import type { Ticks } from './schedule.js'
 import type { Row } from '../key-value.js'
+
+/** The figures of a job for its metrics. Runs count if they have ended while this scheduler was running. */
+export interface JobReading {
+  readonly name: string
+  readonly workers: number
+  readonly overdueMs: number
+  readonly outcomes: Readonly<Record<'done' | 'failed' | 'lost', number>>
+  readonly lastRunMs: number | undefined
+}
 
 /** The state of one job, as the scheduler knows it. */
 export class JobState {
@@ -22,6 +32,8 @@ export class JobState {
    * was only disconnected, it cannot start them either, because a worker starts a run only while it holds the claim.
    */
   readonly #absent = new Map<number, number>()
+  readonly #outcomes = { done: 0, failed: 0, lost: 0 }
+  #lastRunMs: number | undefined
   #ticks: { readonly revision: number, readonly from: number | undefined, readonly ticks: Ticks } | undefined
 
   constructor (readonly name: string) {}
@@ -34,6 +46,26 @@ export class JobState {
     if (this.#ticks?.revision !== revision || this.#ticks.from !== from) this.#ticks = { revision, from, ticks: ticksOf(schedule, from) }
     const ticks = ticksOutside(this.#ticks.ticks, spent)
     return { job, progress, runs, workers: this.#absent.size === 0 ? this.workers : this.#present(), ticks }
+  }
+
+  /** Returns undefined if the job does not exist. */
+  read (wall: number): JobReading | undefined {
+    const { name, job, progress, workers: { size: workers } } = this
+    if (job === undefined || progress === undefined) return undefined
+    const overdue = workers > 0
+      ? undefined
+      : overdueBy(job.record, progress.record, [...this.runs].map(([tick, { record }]) => [tick, record] as const), wall)
+    return { name, workers, overdueMs: overdue ?? 0, outcomes: this.#outcomes, lastRunMs: this.#lastRunMs }
+  }
+
+  putRun (tick: number, run: SeenRun | undefined): void {
+    const before = this.runs.get(tick)?.record.state
+    set(this.runs, tick, run)
+    if (run === undefined || before === undefined) return
+    const { state, startedAt, endedAt } = run.record
+    if (state === before || (state !== 'done' && state !== 'failed' && state !== 'lost')) return
+    this.#outcomes[state]++
+    if (startedAt !== undefined && endedAt !== undefined) this.#lastRunMs = Math.max(0, endedAt - startedAt)
   }
 
   get isAnyoneAbsent (): boolean { return this.#absent.size > 0 }
@@ -102,7 +134,7 @@ export class JobStates {
       if (isOld(state.runs.get(key.tick))) return true
       const read = found = seen('run', row)
       const run = read ?? unreadable<RunRecord>(row, { state: 'failed', failures: 0, losses: 0 })
-      set(state.runs, key.tick, run === undefined ? undefined : { ...run, seenAt: now })
+      state.putRun(key.tick, run === undefined ? undefined : { ...run, seenAt: now })
     }
     return row === undefined || found !== undefined
   }

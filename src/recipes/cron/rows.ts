@@ -41,7 +41,8 @@ export const jobKey = (job: string): string => `${jobsPrefix}${job}`
 export const progressKey = (job: string): string => `${progressPrefix}${job}`
 export const runsPrefix = (job: string): string => `${ROOT}run/${job}\0`
 export const runKey = (job: string, tick: number): string => `${runsPrefix(job)}${digits(tick)}`
-export const workerKey = (job: string, lease: number): string => `${ROOT}worker/${job}\0${digits(lease)}`
+export const workersPrefix = (job: string): string => `${ROOT}worker/${job}\0`
+export const workerKey = (job: string, lease: number): string => `${workersPrefix(job)}${digits(lease)}`
 
 export type CronKey =
   | { readonly type: 'job', readonly job: string }

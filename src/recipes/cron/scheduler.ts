@@ -8,7 +8,7 @@ import { encodeRecord, jobKey, progressKey, ROOT, runKey, workerKey } from './ro
 import { logFailure } from '../../base/log.js'
 import { nextTurn } from '../../base/async/clock.js'
 import { LinkedSignal, pause } from '../../base/async/signals.js'
-import type { JobState } from './job-states.js'
+import type { JobReading, JobState } from './job-states.js'
 import type { JobView, Plan } from './plan.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { Comparison, Txn, TxnOperation } from '../key-value.js'
@@ -66,6 +66,12 @@ export class CronScheduler {
       if (job !== undefined && progress !== undefined && aheadBy(progress.record, now) !== undefined) count++
     }
     return count
+  }
+
+  /** Returns no jobs while the scheduler does not run. */
+  readJobs (): JobReading[] {
+    const now = this.context.clock.wall()
+    return [...this.#jobs.entries.values()].flatMap(state => state.read(now) ?? [])
   }
 
   start (): void {

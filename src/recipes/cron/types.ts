@@ -93,6 +93,8 @@ export interface Job extends Complete<Omit<JobOptions, 'schedule' | 'grace' | 'r
    * the job rests: see {@link CronApi.rewind}.
    */
   readonly aheadBy?: number | undefined
+  /** Time in ms since the job came due, if that is more than 10 s, it has no worker and is not paused. Only `get` and `list` set it. */
+  readonly overdueBy?: number | undefined
   /** Next time at which the job is due, by this process's clock. Undefined while it is paused and after its last tick. */
   readonly next: Date | undefined
   /** Number of ticks skipped because an earlier one was unfinished, or because no worker started them within `grace`. */

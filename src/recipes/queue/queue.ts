@@ -64,6 +64,11 @@ export interface QueueCounts extends QueueLength {
   readonly paused: boolean
   /** Number of finished items. Missing if the queue keeps none. */
   readonly done?: number | undefined
+  /**
+   * Time in ms for which items could be taken while no consumer held one. Missing unless that is more than 10 s. The time of a pause or
+   * of a used-up rate does not count.
+   */
+  readonly unattendedFor?: number | undefined
 }
 
 /** Limits for all consumers of a queue together. */
@@ -307,7 +312,20 @@ export class Queue {
     const { first, next, erased } = decodeFinishedCounters(values[3])
     const done = next > first || keepsItems(decodeKeep(values[4]) ?? QUEUE_KEEP.defaults) ? { done: next - first - erased } : {}
     const [{ delayed }, { paused }, { blocked }] = [decodeExtras(values[1]), decodeLimits(values[2]), decodeLinkCounts(values[5])]
-    return { ready, delayed, ...blocked === 0 ? {} : { blocked }, taken, dead, paused: paused === 1, ...done }
+    const unattended = ready > 0 && taken === 0 && paused === 0 ? await this.#unattended(options?.signal) : {}
+    return { ready, delayed, ...blocked === 0 ? {} : { blocked }, taken, dead, paused: paused === 1, ...done, ...unattended }
+  }
+
+  /** Asks the leader, because the rows look the same between two takes of a busy consumer. */
+  async #unattended (signal: AbortSignal | undefined): Promise<Pick<QueueCounts, 'unattendedFor'>> {
+    try {
+      const ms = await this.#context.unattendedFor?.(this.name, signal) ?? 0
+      return ms === 0 ? {} : { unattendedFor: ms }
+    } catch (error) {
+      // An older member does not know the request.
+      if (error instanceof InvalidArgumentError) return {}
+      throw error
+    }
   }
 
   async length (options?: AbortOptions): Promise<QueueLength> {

@@ -31,6 +31,8 @@ export interface RecipeContext {
   readonly live: Pick<KeyValue, 'publish' | 'subscribe'>
   /** One long poll at the leader, which tells idle consumers in turn when to take. */
   readonly waitForItems: (wanted: ItemsWanted, signal: AbortSignal) => Promise<ItemsOutcome>
+  /** Asks the leader for how many ms nobody has taken the ready items of a queue. 0 if it is not unattended. */
+  readonly unattendedFor?: (queue: string, signal: AbortSignal | undefined) => Promise<number>
   /** Keeps a lease alive that a command has just granted. */
   readonly keepLease: (grant: Grant, options: KeepOptions) => Promise<Lease>
   /** Renews a lease whose deadline the caller watches itself, until the returned function is called. */

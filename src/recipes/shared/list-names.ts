@@ -1,6 +1,6 @@
 import { prefixEnd } from '../../base/bytes.js'
 import { checkName } from './names.js'
-import type { KeyValue, ReadOptions } from '../key-value.js'
+import type { Page, ReadOptions } from '../key-value.js'
 
 /** Default number of names in a list. */
 export const NAMES_PER_PAGE = 200
@@ -14,11 +14,15 @@ export interface NamesOptions extends Pick<ReadOptions, 'consistency' | 'maxAge'
   limit?: number | undefined
 }
 
+interface Scanner {
+  readonly scan: (range: { from: Uint8Array, to: Uint8Array, limit: number, keysOnly: true }) => Promise<Pick<Page, 'rows'>>
+}
+
 /**
  * Lists the names of the queues or locks of a namespace, in the order of their keys. These are `\0<kind>/<name>…\0…`. After each name,
  * the search skips all of its other keys.
  */
-export async function listNames (kv: Pick<KeyValue, 'scan'>, kind: keyof typeof SUFFIXES, options: NamesOptions): Promise<string[]> {
+export async function listNames (kv: Scanner, kind: keyof typeof SUFFIXES, options: NamesOptions): Promise<string[]> {
   const { after, limit = NAMES_PER_PAGE, ...read } = options
   const [root, suffix] = [Buffer.from(`\0${kind}/`), SUFFIXES[kind]]
   const to = prefixEnd(root)

@@ -149,6 +149,7 @@ export function requestBytes (r: Request): number {
   if (r.keepAlive !== undefined) size += 10 * r.keepAlive.leases.length
   if (r.publish !== undefined) size += r.publish.data.byteLength + textBytes(r.publish.topic)
   if (r.waitForItems !== undefined) size += textBytes(r.waitForItems.queue)
+  if (r.readUnattended !== undefined) size += textBytes(r.readUnattended.queue)
   if (r.pollWaits !== undefined) size += textBytes(r.pollWaits.set)
   if (r.updateWaits !== undefined) {
     size += textBytes(r.updateWaits.set) + 10 * r.updateWaits.cancel.length

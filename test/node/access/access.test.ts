@@ -147,6 +147,7 @@ describe('the required rights', () => {
     [{ type: 'rows', span: span('a'), limit: 1, keysOnly: true, reverse: false, ...wanted }, [{ role: 'read', span: span('a') }]],
     [{ type: 'changes', span: span('a'), position: { revision: 1, skip: 0 }, waitMs: 0, maxBytes: 0 }, [{ role: 'read', span: span('a') }]],
     [{ type: 'keepAlive', leases: [1] }, [{ role: 'write', some: 'keep leases alive' }]],
+    [{ type: 'unattended', queue: 'q' }, [{ role: 'read', key: new TextEncoder().encode('\0queue/q/\0c') }]],
     [{ type: 'leaseStatus', lease: 1 }, [{ role: 'read', some: 'look at leases' }]],
     [{ type: 'leases', after: 0, limit: 1 }, [{ role: 'read', some: 'look at leases' }]],
     [{ type: 'publish', topic: 't', data: bytes('') }, [{ role: 'write', key: bytes('t') }]],

@@ -1,3 +1,5 @@
+import { COMMAND_SET } from '../../../src/base/command-set.js'
+import { QueueMonitor } from '../../../src/node/leader/queue-monitor.js'
 import { inSpan } from '../../../src/machine/kv/history/history.js'
 import { encodeKvCommand } from '../../../src/machine/index.js'
 import { silentLog } from '../../../src/base/log.js'
@@ -10,6 +12,7 @@ import { PendingWrite } from '../../../src/node/protocol/pending-write.js'
 import type { KvCommand, Stamp } from '../../../src/machine/kv/commands/kv-types.js'
 import type { Clock } from '../../../src/base/async/clock.js'
 import type { Answer, Query, QueryType } from '../../../src/node/protocol/queries.js'
+import type { KvObserver } from '../../../src/machine/types.js'
 import type { KvChange } from '../../../src/machine/kv/commands/kv-types.js'
 import type { KeySpan } from '../../../src/machine/types.js'
 
@@ -32,6 +35,8 @@ export class SimGroup {
   /** How the leader treats idle consumers of queues. `unknown`: it is too old for their request. */
   calls: 'served' | 'declined' | 'unknown' | 'frozen' = 'served'
   readonly consumers: IdleConsumers
+  queues: QueueMonitor
+  private observer: KvObserver | undefined
 
   constructor (private readonly clock: Clock) {
     const wait = (): { changed: Promise<void>, end: () => void } => {
@@ -41,6 +46,18 @@ export class SimGroup {
       return { changed, end: () => { this.waiters.delete(waiter) } }
     }
     this.consumers = new IdleConsumers({ clock, log: silentLog, feed: { wait }, state: { rowNow: key => this.kv.row(key) } })
+    this.queues = this.monitor()
+  }
+
+  private monitor (): QueueMonitor {
+    return new QueueMonitor({
+      row: async key => this.kv.row(key),
+      rows: async ({ from, to, limit }) => ({ rows: this.kv.rows({ from, to }).slice(0, limit), more: false, revision: this.kv.revision }),
+      observe: observer => {
+        this.observer = observer
+        return () => { this.observer = undefined }
+      }
+    }, this.clock, () => COMMAND_SET)
   }
 
   apply (command: Uint8Array): { index: number, result: Uint8Array } {
@@ -50,12 +67,14 @@ export class SimGroup {
     for (const { id, ttl } of granted) this.extend(id, ttl)
     for (const id of ended) this.deadlines.delete(id)
     if (changes.length > 0) for (const { wake } of this.waiters) wake()
+    this.observer?.changed?.([{ revision, events: changes }])
     noted?.onEnd?.()
     return { index: revision, result: answer }
   }
 
   /** Simulates a change of leader. The new leader restarts the ttl of every lease. */
   changeLeader (): void {
+    this.queues = this.monitor()
     this.consumers.dismiss()
     for (const [id, ttl] of this.kv.leases()) this.extend(id, ttl)
   }
@@ -96,6 +115,10 @@ export class SimGroup {
         if (this.calls === 'unknown') throw new InvalidArgumentError('The request holds nothing that this version knows')
         if (this.calls === 'frozen') return await new Promise(() => {})
         return this.calls === 'declined' ? 'declined' : await this.consumers.wait(query, signal)
+      }
+      case 'unattended': {
+        if (this.calls === 'unknown') throw new InvalidArgumentError('The request holds nothing that this version knows')
+        return await this.queues.unattendedFor(query.queue)
       }
       case 'quota': throw new Error('quotas are not simulated here')
       case 'updateWaits': case 'pollWaits': throw new Error('sets of waits are not simulated here')

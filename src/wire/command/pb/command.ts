@@ -550,6 +550,7 @@ export interface Request {
   backupPiece?: BackupPiece
   readKnownGroup?: ReadKnownGroup
   waitForItems?: WaitForItems
+  readUnattended?: ReadUnattended
   updateWaits?: UpdateWaits
   pollWaits?: PollWaits
 }
@@ -857,6 +858,11 @@ export namespace Request {
         if (obj.waitForItems != null) {
           w.uint32(1122)
           WaitForItems.codec().encode(obj.waitForItems, w)
+        }
+
+        if (obj.readUnattended != null) {
+          w.uint32(1130)
+          ReadUnattended.codec().encode(obj.readUnattended, w)
         }
 
         if (obj.updateWaits != null) {
@@ -1218,6 +1224,12 @@ export namespace Request {
               })
               break
             }
+            case 141: {
+              obj.readUnattended = ReadUnattended.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.readUnattended
+              })
+              break
+            }
             case 150: {
               obj.updateWaits = UpdateWaits.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.updateWaits
@@ -1291,6 +1303,7 @@ export interface Response {
   backupReport?: BackupReport
   memberClocks?: MemberClocks
   itemsAwaited?: ItemsAwaited
+  unattended?: Unattended
   waitAnswers?: WaitAnswers
 }
 
@@ -1487,6 +1500,11 @@ export namespace Response {
         if (obj.itemsAwaited != null) {
           w.uint32(1122)
           ItemsAwaited.codec().encode(obj.itemsAwaited, w)
+        }
+
+        if (obj.unattended != null) {
+          w.uint32(1130)
+          Unattended.codec().encode(obj.unattended, w)
         }
 
         if (obj.waitAnswers != null) {
@@ -1723,6 +1741,12 @@ export namespace Response {
             case 140: {
               obj.itemsAwaited = ItemsAwaited.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.itemsAwaited
+              })
+              break
+            }
+            case 141: {
+              obj.unattended = Unattended.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.unattended
               })
               break
             }
@@ -4345,6 +4369,126 @@ export namespace ItemsAwaited {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ItemsAwaited>): ItemsAwaited {
     return decodeMessage(buf, ItemsAwaited.codec(), opts)
+  }
+}
+
+export interface ReadUnattended {
+  queue: string
+}
+
+export namespace ReadUnattended {
+  let _codec: Codec<ReadUnattended>
+
+  export const codec = (): Codec<ReadUnattended> => {
+    if (_codec == null) {
+      _codec = message<ReadUnattended>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.queue != null && obj.queue !== '')) {
+          w.uint32(10)
+          w.string(obj.queue)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          queue: ''
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.queue = reader.string()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<ReadUnattended>): Uint8Array {
+    return encodeMessage(obj, ReadUnattended.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ReadUnattended>): ReadUnattended {
+    return decodeMessage(buf, ReadUnattended.codec(), opts)
+  }
+}
+
+export interface Unattended {
+  ms: number
+}
+
+export namespace Unattended {
+  let _codec: Codec<Unattended>
+
+  export const codec = (): Codec<Unattended> => {
+    if (_codec == null) {
+      _codec = message<Unattended>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.ms != null && obj.ms !== 0)) {
+          w.uint32(8)
+          w.uint64Number(obj.ms)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          ms: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.ms = reader.uint64Number()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<Unattended>): Uint8Array {
+    return encodeMessage(obj, Unattended.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Unattended>): Unattended {
+    return decodeMessage(buf, Unattended.codec(), opts)
   }
 }
 

@@ -1,0 +1,86 @@
+import { setImmediate } from 'node:timers/promises'
+import { Counter, Gauge } from 'prom-client'
+import { ITEM_TIME_BOUNDS } from '../node/leader/queue-activity.js'
+import { READ_WORK } from '../node/leader/work-reading.js'
+import { histogram } from './histogram.js'
+import type { QueueReading } from '../node/leader/queue-monitor.js'
+import type { WorkSource } from '../node/leader/work-reading.js'
+import type { JobReading } from '../recipes/cron/job-states.js'
+import type { Registry } from 'prom-client'
+
+/** Number of queues, and of cron jobs, that always have metrics on a node. As many again have them for each kind of trouble. */
+const MOST = 100
+/** Number of namespaces to read before other work gets its turn. */
+const PER_TURN = 100
+
+interface Labelled<T> { readonly labels: Readonly<Record<string, string>>, readonly reading: T }
+
+/** With a further `label`, `read` returns a number for each of its values. */
+type Definition<T> = readonly [
+  name: string, help: string, read: (reading: T) => number | Readonly<Record<string, number>> | undefined, label?: string
+]
+
+const ofQueue: ReadonlyArray<Definition<QueueReading>> = [
+  ['raft_queue_items', 'Number of items in each state', queue => queue.items, 'state'],
+  ['raft_queue_paused', '1 if the queue is paused, otherwise 0', queue => Number(queue.isPaused)],
+  ['raft_queue_oldest_ready_seconds', 'How long the oldest item at the front has been ready', queue => queue.oldestReadyMs / 1_000],
+  ['raft_queue_unattended_seconds', 'How long items could be taken while no consumer held one', queue => queue.unattendedMs / 1_000],
+  ['raft_queue_attempts_total', 'Number of attempts that have ended', queue => queue.outcomes, 'outcome']
+]
+
+const ofJob: ReadonlyArray<Definition<JobReading>> = [
+  ['raft_cron_workers', 'Number of workers of the job', job => job.workers],
+  ['raft_cron_overdue_seconds', 'How long a job without a worker has been due', job => job.overdueMs / 1_000],
+  ['raft_cron_runs_total', 'Number of runs that have ended', job => job.outcomes, 'outcome'],
+  ['raft_cron_last_run_seconds', 'Duration of the last run', job => job.lastRunMs === undefined ? undefined : job.lastRunMs / 1_000]
+]
+
+/** Adds the metrics of the queues and cron jobs in those namespaces that this node leads. */
+export async function addWorkMetrics (registry: Registry, sources: readonly WorkSource[]): Promise<void> {
+  const queues = new Selection<QueueReading>('queue', [queue => queue.unattendedMs > 0, queue => queue.items.dead > 0])
+  // Prometheus has a label `job` of its own.
+  const jobs = new Selection<JobReading>('cron_job', [job => job.overdueMs > 0])
+  for (const [i, source] of sources.entries()) {
+    if (i > 0 && i % PER_TURN === 0) await setImmediate()
+    const work = await source[READ_WORK]?.()
+    for (const queue of work?.queues ?? []) queues.offer(source.namespace, queue)
+    for (const job of work?.jobs ?? []) jobs.offer(source.namespace, job)
+  }
+  addMetrics(registry, ofQueue, queues)
+  addMetrics(registry, ofJob, jobs)
+  if (queues.chosen.length === 0) return
+  for (const [part, help] of [['waiting', 'How long items were ready before a take'], ['handling', 'How long attempts took']] as const) {
+    const series = queues.chosen.map(({ labels, reading: { [part]: { counts, sum } } }) => ({ labels, counts, sum }))
+    registry.registerMetric(histogram(`raft_queue_${part}_seconds`, help, ITEM_TIME_BOUNDS, 1_000, series))
+  }
+}
+
+/** Chooses the queues or jobs that get time series. */
+class Selection<T extends { readonly name: string }> {
+  readonly chosen: Array<Labelled<T>> = []
+  readonly #reasons: Array<{ readonly applies: (reading: T) => boolean, left: number }>
+
+  constructor (readonly label: string, troubles: ReadonlyArray<(reading: T) => boolean>) {
+    this.#reasons = [() => true, ...troubles].map(applies => ({ applies, left: MOST }))
+  }
+
+  offer (namespace: string, reading: T): void {
+    const reason = this.#reasons.find(({ applies, left }) => left > 0 && applies(reading))
+    if (reason === undefined) return
+    reason.left--
+    this.chosen.push({ labels: { namespace, [this.label]: reading.name }, reading })
+  }
+}
+
+function addMetrics<T extends { readonly name: string }> (registry: Registry, all: ReadonlyArray<Definition<T>>, of: Selection<T>): void {
+  if (of.chosen.length === 0) return
+  for (const [name, help, read, label] of all) {
+    const options = { name, help, labelNames: ['namespace', of.label, ...label === undefined ? [] : [label]], registers: [registry] }
+    const metric = name.endsWith('_total') ? new Counter(options) : new Gauge(options)
+    for (const { labels, reading } of of.chosen) {
+      const found = read(reading) ?? {}
+      if (typeof found === 'number') metric.inc(labels, found)
+      else for (const [key, value] of Object.entries(found)) metric.inc({ ...labels, [String(label)]: key }, value)
+    }
+  }
+}

@@ -1,0 +1,69 @@
+import { decodeExtras, decodeLimits } from '../../machine/kv/rules/queue-extras.js'
+import { decodeCounters, queueKeys } from '../../machine/kv/rules/queue-rows.js'
+import type { KvRow } from '../../machine/kv/commands/kv-types.js'
+import type { PriorityLevel } from '../../machine/kv/rules/queue-extras.js'
+import type { QueueCounters, QueueKeys } from '../../machine/kv/rules/queue-rows.js'
+import type { KvState } from '../../machine/types.js'
+
+/** A queue counts as unattended after this many ms, so that the restart of a consumer goes unnoticed. */
+const UNATTENDED_MS = 10_000
+/** Number of items without a priority whose age is read. The very first may have just returned from an attempt. */
+const FRONT_ITEMS = 8
+
+type Rows = Pick<KvState, 'row' | 'rows'>
+
+/** The stored facts about the work that waits in a queue. Times are times of day by the clock of a leader. */
+export interface Backlog {
+  readonly items: Readonly<Record<'ready' | 'delayed' | 'taken' | 'dead', number>>
+  readonly isPaused: boolean
+  /** When the oldest item at the front of the queue became ready. Undefined if none is ready. */
+  readonly readyAt: number | undefined
+  /** Time of the last take. Before command set 10, it is that of the last change of the counters. */
+  readonly takenAt: number
+  /** When the limits last changed, which includes the end of a pause. */
+  readonly limitedAt: number
+  /** Longest time in ms after the last take for which the rate allows no other. */
+  readonly heldBackMs: number
+}
+
+/** Reads a few rows, however long the queue is. Rows from a merge or an old version have no time, and get `unknownTime`. */
+export async function readBacklog (state: Rows, name: string, unknownTime: number): Promise<Backlog> {
+  const keys = queueKeys(name)
+  const [counted, extras, limits] = await Promise.all([state.row(keys.counters), state.row(keys.extras), state.row(keys.limits)])
+  const counters = decodeCounters(counted?.value)
+  const { ready, taken, dead } = counters
+  const { delayed, levels, takes } = decodeExtras(extras?.value)
+  const { paused, rate, period } = decodeLimits(limits?.value)
+  const front = await readFront(state, keys, counters, levels)
+  return {
+    items: { ready, delayed, taken, dead },
+    isPaused: paused === 1,
+    readyAt: front.length === 0 ? undefined : Math.min(...front.map(row => row.modTime ?? unknownTime)),
+    takenAt: counted?.modTime ?? Infinity,
+    limitedAt: limits?.modTime ?? 0,
+    heldBackMs: rate > 0 && total(takes) >= rate ? period : 0
+  }
+}
+
+/**
+ * Returns for how many ms a consumer could have taken an item while none held one. Returns 0 if the queue is not unattended.
+ *
+ * @param activeAt - a time after which no consumer has held an item
+ */
+export function unattendedFor (backlog: Backlog, activeAt: number, now: number): number {
+  const { items, isPaused, readyAt, takenAt, limitedAt, heldBackMs } = backlog
+  if (readyAt === undefined || items.taken > 0 || isPaused) return 0
+  const ms = now - Math.max(readyAt, limitedAt, activeAt, Math.min(activeAt, takenAt) + heldBackMs)
+  return ms > UNATTENDED_MS ? Math.round(ms) : 0
+}
+
+/** Returns the first ready items of each priority. Like a take, it starts at the heads, and so avoids the tombstones before them. */
+async function readFront (state: Rows, keys: QueueKeys, counters: QueueCounters, levels: readonly PriorityLevel[]): Promise<KvRow[]> {
+  const first = async (keyOf: (sequence: number) => Uint8Array, head: number, limit: number): Promise<KvRow[]> =>
+    (await state.rows({ from: keyOf(head), to: keyOf(counters.next), limit, keysOnly: true })).rows
+  const front = await first(at => keys.item('ready', at), counters.head, Math.min(FRONT_ITEMS, counters.ready - total(levels)))
+  for (const { priority, head } of levels) front.push(...await first(at => keys.priority(priority, at), head, 1))
+  return front
+}
+
+const total = (parts: ReadonlyArray<{ readonly count: number }>): number => parts.reduce((sum, { count }) => sum + count, 0)

@@ -1,0 +1,20 @@
+import { Registry } from 'prom-client'
+import { addWorkMetrics } from '../../src/gateway/work-metrics.js'
+import { QueueActivity } from '../../src/node/leader/queue-activity.js'
+import { READ_WORK } from '../../src/node/leader/work-reading.js'
+import type { WorkReading } from '../../src/node/leader/work-reading.js'
+
+const { outcomes, waiting, handling } = new QueueActivity()
+
+/** A queue and a cron job that are well. */
+export const someWork: WorkReading = {
+  queues: [{ name: 'q', items: { ready: 1, delayed: 0, taken: 1, dead: 0 }, isPaused: false, oldestReadyMs: 5, unattendedMs: 0, outcomes, waiting, handling }],
+  jobs: [{ name: 'j', workers: 1, overdueMs: 0, outcomes: { done: 1, failed: 0, lost: 0 }, lastRunMs: 5 }]
+}
+
+/** Returns the metrics of this work in the namespace `/raft/a`. */
+export async function workMetrics (work: WorkReading): Promise<string> {
+  const registry = new Registry()
+  await addWorkMetrics(registry, [{ namespace: '/raft/a', [READ_WORK]: async () => work }])
+  return await registry.metrics()
+}

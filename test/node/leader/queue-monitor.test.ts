@@ -1,0 +1,99 @@
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { listQueues } from '../../../src/cli/commands/listings.js'
+import { queueLength } from '../../../src/cli/commands/queue.js'
+import { printed } from '../../cli/commands/printed.js'
+import { World } from '../../recipes/support/world.js'
+import type { Queue } from '../../../src/recipes/queue/queue.js'
+
+let world: World
+let queue: Queue
+beforeEach(async () => {
+  world = new World()
+  queue = world.client().queue('q')
+  await world.run(queue.pushMany(['a', 'b', 'c', 'd'].map(value => ({ value }))))
+})
+afterEach(() => { world.close() })
+
+const about = (seconds: number): unknown => expect.closeTo(seconds * 1_000, -3)
+
+async function unattendedAfter (seconds: number): Promise<number | undefined> {
+  await world.advance(seconds * 1_000)
+  return (await world.run(queue.counts())).unattendedFor
+}
+
+describe('a queue', () => {
+  it('is unattended while nobody takes, although pushes go on', async () => {
+    expect(await unattendedAfter(9)).toBeUndefined()
+    await world.run(queue.push('e'))
+    expect(await unattendedAfter(3)).toEqual(about(12))
+    const err = expect.stringMatching(/q is unattended.* 12 s/)
+    expect(await world.run(printed(listQueues, world.client(), 'queue ls /raft/a'))).toEqual({ out: expect.stringMatching(/active\n$/), err })
+    expect(await world.run(printed(queueLength, world.client(), 'queue length /raft/a q'))).toEqual({ out: '5 ready, 0 taken, 0 dead\n', err })
+  })
+
+  it('is not unattended during a long job or right after it, even for a new leader', async () => {
+    const [item] = await world.run(queue.pop({ visibility: '5m' }))
+    expect(await unattendedAfter(60)).toBeUndefined()
+    await world.run(item.ack())
+    expect(await unattendedAfter(1)).toBeUndefined()
+    world.group.changeLeader()
+    expect(await unattendedAfter(1)).toBeUndefined()
+    expect(await unattendedAfter(19)).toEqual(about(20))
+  })
+
+  it('is not unattended for the time of a pause', async () => {
+    await world.run(queue.pause())
+    expect(await unattendedAfter(60)).toBeUndefined()
+    expect(await world.group.queues.read()).toMatchObject([{ isPaused: true, unattendedMs: 0 }])
+    await world.run(queue.resume())
+    expect(await unattendedAfter(20)).toEqual(about(20))
+  })
+
+  it('is not unattended while its rate is used up', async () => {
+    await world.run(queue.setLimits({ rate: 1, period: '1m' }))
+    await world.run((await world.run(queue.pop()))[0].ack())
+    expect(await unattendedAfter(60)).toBeUndefined()
+    expect(await unattendedAfter(20)).toEqual(about(20))
+  })
+
+  it.each([0, 3])('is not unattended for the delay of an item with priority %i', async priority => {
+    await world.run(queue.purge())
+    await world.run(queue.push('later', { delay: '1m', priority }))
+    expect(await unattendedAfter(80)).toEqual(about(20))
+  })
+
+  it('has its counts with an older leader', async () => {
+    world.group.calls = 'unknown'
+    expect(await unattendedAfter(60)).toBeUndefined()
+  })
+})
+
+describe('the monitor of queues', () => {
+  it('counts the outcomes and times of attempts', async () => {
+    await world.advance(20_000)
+    const [done, failed, dead] = await world.run(queue.pop({ limit: 3 }))
+    await world.advance(2_000)
+    await world.run(Promise.all([done.ack(), failed.fail('again'), dead.fail('never', { final: true })]))
+    expect(await world.group.queues.read()).toMatchObject([{
+      items: { ready: 2, delayed: 0, taken: 0, dead: 1 },
+      outcomes: { done: 1, returned: 1, dead: 1 },
+      oldestReadyMs: about(22),
+      waiting: { sum: about(60) },
+      handling: { sum: about(6), counts: [0, 0, 0, 0, 3, 0, 0, 0, 0, 0, 0] }
+    }])
+  })
+
+  it('reads no row of an unchanged queue, and follows queues that come and go', async () => {
+    const { queues, kv } = world.group
+    await queues.read()
+    await world.advance(30_000)
+    const reads = [vi.spyOn(kv, 'row'), vi.spyOn(kv, 'rows')]
+    expect(await queues.read()).toMatchObject([{ oldestReadyMs: about(30), unattendedMs: about(30) }])
+    for (const read of reads) expect(read).not.toHaveBeenCalled()
+    await world.run(queue.delete())
+    await world.run(world.client().queue('new').push('a'))
+    await world.run(world.client().queue('unused').configure({ maxAttempts: 1 }))
+    await world.run(world.client().queue('unused').delete())
+    expect(await queues.read()).toMatchObject([{ name: 'new', items: { ready: 1 } }])
+  })
+})
