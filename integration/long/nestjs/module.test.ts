@@ -182,8 +182,10 @@ it.each([false, true])('ends leaderships before the hooks of a shutdown, and loc
   const host = await start(await member())
   const held = await handleOf(host).lock('busy')
   const aborted: boolean[] = []
+  const taken: unknown[] = []
   class Late {
     async beforeApplicationShutdown (): Promise<void> {
+      taken.push(await handleOf(host).tryLock('slow'))
       await held.release()
       await using awaited = await waiting
       const forgotten = await handleOf(app).lock('forgotten', { ttl: '5m' })
@@ -192,10 +194,11 @@ it.each([false, true])('ends leaderships before the hooks of a shutdown, and loc
   }
   const node = { bootstrap: host.get<RaftNode>(RAFTMESH_NODE).addresses() }
   const app = await start({ namespace: '/raft/shop', node, client: {}, spawn, grace: 0 }, [Late])
+  await handleOf(app).lock('slow')
   const waiting = handleOf(app).lock('busy')
   const leadership = await handleOf(app).election('boss').campaign('me')
   await app.close()
-  expect(aborted).toEqual([true, false, false])
+  expect([taken, aborted]).toEqual([[undefined], [true, false, false]])
   await using freed = await handleOf(host).tryLock('forgotten')
   expect(freed).toBeDefined()
 })

@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { checkDuration } from '../../base/arguments.js'
 import { ClosedError, MembershipError } from '../../errors.js'
 import type { Drained, DrainOptions, Raft } from '../../api/node.js'
-import type { HeldPlace, RunningWork } from '../../recipes/shared/running-work.js'
+import type { RunningWork } from '../../recipes/shared/running-work.js'
 
 const GRACE_MS = 10_000
 /** Time that handlers and holders of locks get after their signals have aborted, in ms. */
@@ -28,24 +28,24 @@ export const beginDrain = (raft: Pick<Raft, 'drain'>, ms: number): RunningWork =
 const graceIsOver = (graceMs: number): Error => new ClosedError(`The node shuts down, and its grace time of ${graceMs} ms is over`)
 
 /**
- * Ends the handlers, the leaderships, and the locks that are held now. Requests can still wait for locks and take them, until `endWork`.
+ * Ends the handlers and leaderships, and warns the holders of locks. Requests can still wait for locks and take them, until `endWork`.
  * Returns the number of handlers that still run.
  */
 export async function endBackgroundWork (work: RunningWork, graceMs: number): Promise<number> {
   const sections = new Set(work.places.filter(({ isSection }) => isSection))
-  const ending = (): HeldPlace[] => work.places.filter(place => place.isRole || sections.has(place))
   const isIdle = (): boolean => work.workers + work.handlers === 0 && !work.places.some(place => sections.has(place))
   work.stopTaking()
   if (!await until(isIdle, graceMs)) work.abortHandlers(graceIsOver(graceMs))
   work.hasResigned = true
-  for (const place of ending()) place.warn()
+  for (const place of work.places) if (place.isRole || sections.has(place)) place.warn()
   await until(isIdle, WIND_DOWN_MS)
   if (work.handlers > 0) {
     // A handler may obey only the signal of its lock, and nothing tells that lock from those of requests.
     for (const place of work.places) place.warn()
     await until(isIdle, WIND_DOWN_MS)
   }
-  if (work.handlers === 0) await Promise.all(ending().map(async place => { await place.giveUp() }))
+  // A lock stays until `endWork`, because a request that has not ended may work under it.
+  if (work.handlers === 0) await Promise.all(work.places.filter(({ isRole }) => isRole).map(async place => { await place.giveUp() }))
   return work.handlers
 }
 
