@@ -222,7 +222,8 @@ export async function runWorker (
       missing.abort()
       await item.release({ untried: true })
     } else output.err(`raftmesh: item ${item.sequence}, attempt ${item.attempts}: the command ended with ${code}`)
-    throw new (code === finalCode ? FinalError : Error)(`the command ended with ${code}`)
+    // The stack of this process says nothing about the command.
+    throw Object.assign(new (code === finalCode ? FinalError : Error)(`the command ended with ${code}`), { stack: undefined })
   }, {
     concurrency: parsed.number('concurrency'), visibility: parsed.number('visibility'),
     timeout: parsed.number('timeout-run'),

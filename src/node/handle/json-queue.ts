@@ -53,7 +53,15 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
     }
   }
 
-  const toItem = async (item: QueueItem): Promise<JsonQueueItem<T>> => {
+  const toItem = async (item: QueueItem): Promise<JsonQueueItem<T>> => withMethods(item, await toEntry(item))
+
+  /** Returns the view of an item whose schema check has not ended. */
+  const toUnchecked = (item: QueueItem, error: unknown): JsonQueueItem<T> => {
+    const { sequence, id, attempts } = item
+    return withMethods(item, Object.defineProperty({ sequence, id, attempts, error }, 'value', { get: () => { throw error } }))
+  }
+
+  const withMethods = (item: QueueItem, entry: object): JsonQueueItem<T> => {
     const methods = {
       queue: name, token: item.token, errors: item.errors, progress: item.progress.bind(item), extend: item.extend.bind(item),
       ack: async (options?: AckOptions<unknown>) => { await item.ack(encodeAck(name, options)) },
@@ -61,7 +69,7 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
     }
     // A getter, because the item checks the clock whenever its signal is read.
     const signal = { enumerable: true, get: () => item.signal }
-    return Object.defineProperty(Object.assign(await toEntry(item), methods), 'signal', signal) as JsonQueueItem<T>
+    return Object.defineProperty(Object.assign(entry, methods), 'signal', signal) as JsonQueueItem<T>
   }
 
   /** Leaves all checks but that of the value to `pushMany` of the queue. */
@@ -117,7 +125,8 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
       }
       const viewOf = (item: QueueItem): JsonQueueItem<T> => parsed.get(item) as JsonQueueItem<T>
       await consume({ name, validate, encodeResult: result => encodeResult(name, result) }, context, item => handler(viewOf(item)), {
-        ...options, onError: onError === undefined ? undefined : (error, item) => onError(error, viewOf(item))
+        ...options,
+        onError: onError === undefined ? undefined : (error, item) => onError(error, parsed.get(item) ?? toUnchecked(item, error))
       })
     }
   }

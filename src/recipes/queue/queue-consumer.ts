@@ -65,11 +65,7 @@ export interface RetryOptions {
 
 type Handler = (item: QueueItem) => unknown
 
-interface Source extends Pick<HandlingInit, 'encodeResult'> {
-  readonly name: string
-  /** Resolves with an error if the value of an item is invalid. Its attempt then fails without a call of the handler. */
-  readonly validate?: (item: QueueItem) => Promise<Error | undefined>
-}
+interface Source extends Pick<HandlingInit, 'encodeResult' | 'validate'> { readonly name: string }
 
 export async function consume (queue: Source, context: RecipeContext, handler: Handler, options: ConsumeOptions): Promise<void> {
   await counted(context.work, 'workers', async () => { await takeAndHandle(queue, context, handler, options) })
@@ -87,15 +83,10 @@ async function takeAndHandle (queue: Source, context: RecipeContext, handler: Ha
   const taker = new Taker(context, queue.name)
   const giveBack = async (items: readonly QueueItem[]): Promise<void> => { await taker.giveBack(items) }
   const { encodeResult, validate } = queue
-  const work = new Work(new Handling({ ...checked, queue: queue.name, context, handler, encodeResult, giveBack, ending: signal }))
+  const work = new Work(new Handling({ ...checked, queue: queue.name, context, handler, encodeResult, validate, giveBack, ending: signal }))
   const { visibility, worker } = checked
-  const pop = async (limit: number): Promise<TakenItem[]> => {
-    const items = await retryTransient(context, signal, async () => await taker.pop({ limit, visibility, worker, wait: Infinity }, signal))
-    if (validate === undefined) return items
-    const errors = await Promise.all(items.map(validate))
-    for (const [i, error] of errors.entries()) if (error !== undefined) work.start(items[i], error)
-    return items.filter((_, i) => errors[i] === undefined)
-  }
+  const pop = async (limit: number): Promise<TakenItem[]> =>
+    await retryTransient(context, signal, async () => await taker.pop({ limit, visibility, worker, wait: Infinity }, signal))
   const findSuspect = async (items: readonly TakenItem[]): Promise<TakenItem | undefined> => {
     // If the setting is unknown, any attempt may be the last.
     const maxAttempts = await taker.maxAttempts(visibility / 4, signal) ?? 1
@@ -144,8 +135,7 @@ class Work {
 
   constructor (private readonly handling: Handling) {}
 
-  /** Handles an item, or fails its attempt with the error `invalid`. */
-  start (item: TakenItem, invalid?: Error): void {
+  start (item: TakenItem): void {
     let counts = true
     const free = (): void => {
       if (counts) this.handlers--
@@ -153,7 +143,7 @@ class Work {
       this.#wake?.()
     }
     this.handlers++
-    const held = (invalid === undefined ? this.handling.handle(item, free) : this.handling.refuse(item, invalid)).finally(() => {
+    const held = this.handling.handle(item, free).finally(() => {
       this.#held.delete(held)
       free()
     })

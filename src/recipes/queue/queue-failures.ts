@@ -19,7 +19,7 @@ export interface QueueFailure {
   readonly attempt: number
   /** The message of the error with its `code`, `errors` and `cause`, cut to 1,024 bytes. */
   readonly message: string
-  /** Time in ms since 1970 at which the failure was stored, by the leader's clock. */
+  /** Time in ms since 1970 at which the attempt failed, by the leader's clock. Before command set 10, it includes the `backoff`. */
   readonly time: number | undefined
   /** Name of the consumer that reported the error, or that held the item when its visibility ended. */
   readonly worker: string | undefined

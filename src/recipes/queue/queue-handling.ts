@@ -36,6 +36,8 @@ export interface HandlingInit {
   /** Returns items to the queue without an attempt. Never rejects. */
   readonly giveBack: (items: readonly QueueItem[]) => Promise<void>
   readonly handler: (item: QueueItem) => unknown
+  /** Resolves with an error if the value of an item is invalid. Its attempt then fails without a call of the handler. */
+  readonly validate?: ((item: QueueItem) => Promise<Error | undefined>) | undefined
   /** Turns the return value of a handler into an argument of `toResult`. */
   readonly encodeResult?: ((result: unknown) => unknown) | undefined
   readonly onError: ((error: unknown, item: QueueItem) => unknown) | undefined
@@ -52,7 +54,8 @@ export class Handling {
    * succeeded and the acknowledgement is on its way.
    */
   async handle (item: TakenItem, onDone: () => void): Promise<void> {
-    const { context, ending, giveBack } = this.init
+    const { context, ending, giveBack, validate } = this.init
+    const invalid = validate === undefined ? undefined : await this.#check(item, validate(item))
     // If the process was paused after it had taken the item, another consumer may be handling it. But the group may also still hold it for
     // this one, and later items would overtake it.
     if (item.signal.aborted || ending.aborted) {
@@ -60,6 +63,7 @@ export class Handling {
       await giveBack([item])
       return
     }
+    if (invalid !== undefined) return await this.#refuse(item, invalid)
     const stopExtending = TakenItem.keepExtending(item)
     try {
       this.#rounds.handlerStarted()
@@ -79,8 +83,19 @@ export class Handling {
     }
   }
 
+  /** Holds an item during its validation, which has a timeout like a handler. Returns the error of an item that has not passed. */
+  async #check (item: TakenItem, validation: Promise<Error | undefined>): Promise<Error | undefined> {
+    const { context: { clock }, timeout, ending } = this.init
+    const stopExtending = TakenItem.keepExtending(item)
+    using linked = new LinkedSignal([ending, item.signal])
+    if (timeout !== undefined) {
+      linked.limit(clock, timeout, () => new RaftMeshError(`The schema check of ${this.#nameOf(item)} took more than ${timeout} ms`))
+    }
+    return await raceSignal(validation, linked.signal).catch((error: unknown) => error as Error).finally(stopExtending)
+  }
+
   /** Fails the attempt of an invalid item. It always waits in the group, because it is no sign of an outage. Never rejects. */
-  async refuse (item: TakenItem, error: Error): Promise<void> {
+  async #refuse (item: TakenItem, error: Error): Promise<void> {
     const { context, visibility, worker } = this.init
     this.#report(item, error, `${this.#nameOf(item)} was skipped on attempt ${item.attempts}`)
     const delay = Math.max(backoffMs(item.attempts - 1, { minMs: INVALID_DELAY_MS, maxMs: visibility }), this.#retryDelay(item) ?? 0)
@@ -108,6 +123,8 @@ export class Handling {
     using own = TakenItem.separateSignal(item)
     own.limit(clock, timeout, () => {
       const error = new RaftMeshError(`The handler of ${this.#nameOf(item)} was aborted: it took more than ${timeout} ms`)
+      // The frames would be those of a timer, not of the handler.
+      error.stack = `${error.name}: ${error.message}`
       late = { error }
       return error
     })
@@ -130,10 +147,11 @@ export class Handling {
     logFailure(log, { kind: 'ack', source: `queue ${queue}`, message, error })
   }
 
-  async #onFailure (item: QueueItem, error: unknown, stopExtending: () => void): Promise<void> {
+  async #onFailure (item: TakenItem, error: unknown, stopExtending: () => void): Promise<void> {
     // A transaction has found that the item belongs to another consumer by now. The handler did nothing wrong.
     if (error instanceof LockLostError && hasEnded(item)) throw error
-    const { backoff, retry, worker, context: { signal: closed } } = this.init
+    const { backoff, retry, worker, context: { clock, signal: closed } } = this.init
+    const thrownAt = clock.now()
     this.#report(item, error, `the handler failed for ${this.#nameOf(item)}, on attempt ${item.attempts}`)
     if (hasEnded(item) || closed.aborted) return
     const final = error instanceof FinalError
@@ -141,7 +159,8 @@ export class Handling {
     const wait = this.#retryDelay(item) ?? backoffMs(item.attempts - 1, { minMs: backoff, maxMs: MAX_BACKOFF_MS })
     if (waitsHere) await this.#hold(item, wait)
     try {
-      await this.#giveUp(item, async () => { await item.fail(error, { final, worker, delay: waitsHere ? 0 : wait }) }, stopExtending)
+      const options = { final, worker, delay: waitsHere ? 0 : wait }
+      await this.#giveUp(item, async () => { await TakenItem.failSince(item, thrownAt, error, options) }, stopExtending)
     } catch (refusal) {
       if (isTransient(refusal)) throw refusal
       // A group with older members knows only a release, and so does a peer that has lost its role.

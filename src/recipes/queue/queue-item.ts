@@ -331,8 +331,15 @@ export class TakenItem implements QueueItem {
 
   async fail (error: unknown, options: FailOptions = {}): Promise<void> {
     checkOptions(options, FAIL_OPTIONS, 'the options of fail')
-    const command = { ...toFailure(this.#context, error, options), queue: this.queue, lease: this.token, sequence: this.sequence }
-    await this.#giveUp(async () => await sendFailure(this.#context, command, { signal: options.signal }), options.signal)
+    await TakenItem.failSince(this, undefined, error, options)
+  }
+
+  /** Like `fail`, for an error that was thrown at the time `thrownAt` of the monotonic clock. */
+  static async failSince (item: TakenItem, thrownAt: number | undefined, error: unknown, options: FailOptions): Promise<void> {
+    const context = item.#context
+    const age = thrownAt === undefined ? undefined : Math.floor(context.clock.now() - thrownAt)
+    const command = { ...toFailure(context, error, options), queue: item.queue, lease: item.token, sequence: item.sequence, age }
+    await item.#giveUp(async () => await sendFailure(context, command, { signal: options.signal }), options.signal)
   }
 
   async #giveUp (send: () => Promise<unknown>, signal: AbortSignal | undefined): Promise<void> {

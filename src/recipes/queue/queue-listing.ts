@@ -1,7 +1,7 @@
 import { decodeExtras, decodeNotes } from '../../machine/kv/rules/queue-extras.js'
 import { decodeHolder } from '../../machine/kv/rules/queue-holder.js'
 import { decodeLink, decodeLinkCounts } from '../../machine/kv/rules/queue-link-rows.js'
-import { decodeItem, sequenceOf } from '../../machine/kv/rules/queue-rows.js'
+import { decodeItem, MAX_QUEUE_ITEMS, MAX_TAKE_BYTES, sequenceOf } from '../../machine/kv/rules/queue-rows.js'
 import { timelineOf } from '../../machine/kv/rules/queue-timeline.js'
 import { checkInteger, checkOptions } from '../../base/arguments.js'
 import { withStack } from './queue-failures.js'
@@ -65,6 +65,30 @@ export async function listEntries (
 
 async function readRows (context: RecipeContext, keys: QueueKeys, state: QueueState, options: PeekOptions): Promise<readonly Row[]> {
   return await readPage(context, sequence => keys.item(state, sequence), options)
+}
+
+/** Yields the sequences of the items that are dead now, in batches that one command can retry, while any are `missing`. */
+export async function * deadBatches (
+  context: RecipeContext, keys: QueueKeys, missing: () => number, signal: AbortSignal | undefined
+): AsyncGenerator<number[]> {
+  const start = (await context.kv.read(keys.counters, { signal })).row?.modRevision ?? 0
+  for (let after: number | undefined; missing() > 0;) {
+    const rows = await readRows(context, keys, 'dead', { limit: Math.min(MAX_QUEUE_ITEMS, missing()), after, signal })
+    const last = rows.map(({ key }) => sequenceOf(key) ?? -1).at(-1) ?? -1
+    if (last <= (after ?? -1)) return
+    after = last
+    const batch: number[] = []
+    let bytes = 0
+    for (const { key, value } of rows.filter(({ modRevision }) => modRevision <= start)) {
+      if (batch.length > 0 && bytes + value.length > MAX_TAKE_BYTES) {
+        yield batch.splice(0)
+        bytes = 0
+      }
+      bytes += value.length
+      batch.push(sequenceOf(key) ?? 0)
+    }
+    if (batch.length > 0) yield batch
+  }
 }
 
 export const checkPageLimit = (limit: number | undefined): number => checkInteger(limit ?? 10, 1, 1_000, 'limit')

@@ -38,6 +38,8 @@ export interface GetItemOptions extends AbortOptions {
 
 /** The states in the order of an item's life. Reads in this order miss an item only if it moves back meanwhile. */
 const STATES = ['delayed', 'ready', 'taken', 'dead', 'done'] as const
+/** An item that fails again and again without a pause may never hold still for a whole lookup. */
+const MAX_LOOKUPS = 10
 const NO_ID = new Uint8Array(0)
 
 /** A lookup takes six reads, and the other reads of the handle must not queue behind those of all waiters. */
@@ -84,8 +86,12 @@ export class Lookup {
         if (linked.signal.reason !== late) throw error
       }
     }
-    const found = await this.#find(target, options.signal)
-    return found === undefined ? undefined : await this.#toStatus(found, options.signal)
+    for (let tries = 1; ; tries++) {
+      const found = await this.#find(target, options.signal)
+      if (found === undefined) return undefined
+      const status = await this.#toStatus(found, options.signal)
+      if (tries === MAX_LOOKUPS || await this.#isCurrent(found, options.signal)) return status
+    }
   }
 
   async result (item: ItemName, options: AbortOptions = {}): Promise<Uint8Array | undefined> {
@@ -119,8 +125,10 @@ export class Lookup {
         const found = await lookups.run(context, signal, async () => await this.#find(target, signal))
         if (found === undefined || (first !== undefined && !isSameItem(first, found))) return undefined
         first ??= found
-        if (found.state === 'done' || found.state === 'dead') return await this.#toStatus(found, signal)
-        await watchUntil(context, { key: found.row.key }, found.revision, signal, () => true)
+        if (found.state === 'done' || found.state === 'dead') {
+          const status = await this.#toStatus(found, signal)
+          if (await this.#isCurrent(found, signal)) return status
+        } else await watchUntil(context, { key: found.row.key }, found.revision, signal, () => true)
       }
     })
   }
@@ -182,6 +190,11 @@ export class Lookup {
       return isTouched || batch.some(({ revision }) => revision >= last)
     })
     return isComplete && !isTouched
+  }
+
+  /** Returns whether an item has not moved. Otherwise the details that were read meanwhile may belong to its next state. */
+  async #isCurrent ({ row }: Located, signal: AbortSignal | undefined): Promise<boolean> {
+    return (await this.context.kv.read(row.key, { signal })).row?.modRevision === row.modRevision
   }
 
   async #toStatus ({ state, row }: Located, signal: AbortSignal | undefined): Promise<QueueItemStatus> {

@@ -58,9 +58,9 @@ export function runExpecting<T extends KvAnswer['type']> (
   })
 }
 
-/** Reports a failure. A group without command set 10 gets it without its stack. */
+/** Reports a failure. A group without command set 10 gets it without its stack and age. */
 export async function sendFailure (context: RecipeContext, command: CommandOf<'queue-fail'>, options: CommandOptions): Promise<KvAnswer> {
-  if (command.stack !== undefined && !failureWithStack.isRefused(context)) {
+  if ((command.stack ?? command.age) !== undefined && !failureWithStack.isRefused(context)) {
     try {
       return await runExpecting(context, 'counted', command, options)
     } catch (error) {
@@ -68,7 +68,7 @@ export async function sendFailure (context: RecipeContext, command: CommandOf<'q
       failureWithStack.noteRefusal(context)
     }
   }
-  return await runExpecting(context, 'counted', { ...command, stack: undefined }, options)
+  return await runExpecting(context, 'counted', { ...command, stack: undefined, age: undefined }, options)
 }
 
 /** Takes items. If the response is lost, repeats the take with the same claim. A group without command set 6 gets one plain take. */

@@ -4,7 +4,7 @@ import { decodeExtras, decodeLimits } from '../../machine/kv/rules/queue-extras.
 import { decodeFinishedCounters, decodeKeep, keepsItems } from '../../machine/kv/rules/queue-finished-rows.js'
 import { decodeLinkCounts, hasTies } from '../../machine/kv/rules/queue-link-rows.js'
 import { decodeCounters, decodeSequence, decodeSettings, MAX_QUEUE_ITEMS, queueKeys } from '../../machine/kv/rules/queue-rows.js'
-import { InvalidArgumentError, QuotaExceededError } from '../../errors.js'
+import { InvalidArgumentError, MembershipError, QuotaExceededError } from '../../errors.js'
 import { checkDuration, checkInteger, checkNumber, checkOptions, checkWait, describe, viewBytes } from '../../base/arguments.js'
 import { checkList } from '../../base/list-limits.js'
 import { warnOnce } from '../../base/warn.js'
@@ -13,7 +13,7 @@ import { checkName } from '../shared/names.js'
 import { consume } from './queue-consumer.js'
 import { checkWorker, FAIL_OPTIONS, toFailure } from './queue-failures.js'
 import { listFinished } from './queue-finished-listing.js'
-import { listDetails, listEntries, searchId } from './queue-listing.js'
+import { deadBatches, listDetails, listEntries, searchId } from './queue-listing.js'
 import { checkItemOptions, checkSequence, checkToken, ITEM_OPTIONS, keyOfName } from './queue-operations.js'
 import { checkVisibility } from './queue-item.js'
 import { Lookup } from './queue-lookup.js'
@@ -482,6 +482,15 @@ export class Queue {
     // Only the current ones. If handlers keep failing, new dead letters would keep this loop running forever.
     const wanted = Math.min(limit, (await this.length({ signal: options.signal })).dead)
     return await inSteps(`The redrive of queue ${this.name}`, async tally => {
+      try {
+        for await (const items of deadBatches(this.#context, this.#keys, () => wanted - tally.count, options.signal)) {
+          tally.count += (await this.#run('counted', { type: 'queue-retry', queue: this.name, items }, options)).count
+        }
+        return
+      } catch (error) {
+        if (!(error instanceof MembershipError)) throw error
+      }
+      // A group without command set 4 can only redrive its first dead letters, even if those have just died again.
       while (tally.count < wanted) {
         const batch = Math.min(MAX_QUEUE_ITEMS, wanted - tally.count)
         const { count } = await this.#run('counted', { type: 'queue-redrive', queue: this.name, limit: batch }, options)

@@ -143,6 +143,7 @@ describe('queue work', () => {
     await working
     expect(await world.run(q.list('delayed'))).toMatchObject([{ sequence: 1, errors: [{ message: expect.stringContaining('ended with 1'), worker: 'w1' }] }])
     expect((await run(listItems, 'list', 'dead')).lines[1]).toMatch(/^2 +1 +0 +.*the command ended with 65 +65$/)
+    expect((await world.run(q.list('dead')))[0].errors[0]).not.toHaveProperty('stack')
   })
 
   it('runs the command with the key of an item, and without an id that does not fit into an environment variable', async () => {

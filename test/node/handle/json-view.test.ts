@@ -323,6 +323,20 @@ describe('a queue of a JSON view', () => {
     expect(seen).toEqual([3, 'one', 2])
   })
 
+  it.each([undefined, 5_000])('loses no attempt to the slow or hanging schema check of a neighbour, with timeout %s', async timeout => {
+    const schema = z.number().refine(async ms => await new Promise(resolve => { world.clock.setTimer(ms, () => { resolve(true) }) }))
+    await world.run(kv.json().queue('q').pushMany([1e9, 3_000, 1, 2].map(value => ({ value }))))
+    const [stop, onError, seen] = [new AbortController(), vi.fn(), [] as unknown[]]
+    const options = { concurrency: 3, visibility: 1_500, timeout, onError, signal: stop.signal }
+    const working = other.json(schema).queue('q').consume(({ value, attempts }) => seen.push([value, attempts]), options)
+    await world.advance(6_000)
+    stop.abort()
+    await world.run(working)
+    expect(seen).toEqual([[1, 1], [2, 1], [3_000, 1]])
+    expect(onError.mock.calls.map(([, item]) => item.error.message))
+      .toEqual(timeout === undefined ? [] : ['The schema check of item 1 of queue q took more than 5000 ms'])
+  })
+
   it('goes on after an invalid item in a group that cannot store failures', async () => {
     for (const value of ['oops', '2']) await world.run(kv.queue('q').push(value))
     other.fate = what => {

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, it } from 'vitest'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { InvalidArgumentError, MembershipError } from '../../../src/errors.js'
 import { decodeKvCommand, neededSet } from '../../../src/machine/index.js'
 import { World } from '../support/world.js'
@@ -59,6 +59,41 @@ it('an item behind another is ready when that ends, and an untried take is no st
   await world.run((await take()).ack())
   await world.run((await take()).release({ untried: true }))
   expect(await minutes(2)).toEqual({ pushedAt: 0, readyAt: 1 })
+})
+
+it('get shows one moment of an item that ends during the lookup', async () => {
+  await world.run(q.push('a'))
+  const [item, client] = [await take(), world.client()]
+  const read = client.get.bind(client)
+  vi.spyOn(client, 'get').mockImplementation(async (key, options) => {
+    await item.ack()
+    return await read(key, options)
+  })
+  expect(await world.run(client.queue('q').get(1))).toMatchObject({ state: 'done', startedAt: expect.any(Number) })
+})
+
+it('a redrive returns each dead letter once, although some die again meanwhile', async () => {
+  await world.run(q.configure({ maxAttempts: 1 }))
+  for (let i = 0; i < 101; i++) await world.run(q.push('a').then(async () => { await (await q.pop())[0].release() }))
+  const client = world.client()
+  const scan = client.scan.bind(client)
+  vi.spyOn(client, 'scan').mockImplementation(async options => {
+    await (await q.pop()).at(0)?.release()
+    return await scan(options)
+  })
+  expect(await world.run(client.queue('q').deadLetters.redrive())).toBe(101)
+  expect(await world.run(q.deadLetters.list())).toMatchObject([{ sequence: 1 }])
+})
+
+it('a failure has the time of its throw, although it is stored after the back-off', async () => {
+  await world.run(q.push('a'))
+  const stop = new AbortController()
+  await world.run(q.consume(({ attempts }) => {
+    if (attempts === 1) throw new Error('no')
+    stop.abort()
+  }, { backoff: MINUTE, signal: stop.signal }))
+  const { errors: [{ time = 0 }], startedAt = 0 } = await get()
+  expect((startedAt - time) / MINUTE).toBeCloseTo(1, 1)
 })
 
 it('a stack is bounded, keeps its first frames, and is not passed on to the next failure', async () => {

@@ -139,7 +139,7 @@ describe('queue', () => {
     const client = world.client()
     for (let i = 0; i < 3; i++) for (const item of await world.run(q.pop({ limit: 2 }))) await world.run(item.release())
     client.fate = what => {
-      if (what === 'queue-redrive' && (client.sent.get(what) ?? 0) > 1) world.group.kv.apply({ type: 'queue-release', queue: 'q', lease: world.group.kv.apply({ type: 'queue-take', queue: 'q', limit: 1, visibility: 1_000 }).revision, items: [] })
+      if (what === 'queue-retry' && (client.sent.get(what) ?? 0) > 1) world.group.kv.apply({ type: 'queue-release', queue: 'q', lease: world.group.kv.apply({ type: 'queue-take', queue: 'q', limit: 1, visibility: 1_000 }).revision, items: [] })
       return 'done'
     }
     expect(await world.run(client.queue('q').deadLetters.redrive())).toBe(6)

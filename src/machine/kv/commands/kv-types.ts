@@ -224,10 +224,11 @@ export type QueueCommand =
   | { readonly type: 'queue-configure', readonly queue: string } & Partial<StoredSettings>
   /**
    * Like a release of one item, and keeps the error. `final`: the item is dead at once. Otherwise it is ready after `delay` milliseconds.
+   * `age`: the milliseconds since the error was thrown.
    */
   | {
     readonly type: 'queue-fail', readonly queue: string, readonly lease: number, readonly sequence: number, readonly final: boolean,
-    readonly delay: number, readonly worker: string, readonly message: string, readonly stack?: string
+    readonly delay: number, readonly worker: string, readonly message: string, readonly stack?: string, readonly age?: number
   }
   /** Changes the limits for all consumers. Missing ones stay as they are. `paused` is 0 or 1. */
   | { readonly type: 'queue-limit', readonly queue: string } & Partial<StoredLimits>

@@ -171,14 +171,20 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
     run: (queue, { items }) => queue.discard(items)
   }),
   'queue-fail': ofQueue({
-    ...TIDIES, set: ({ stack }) => stack === undefined ? NEEDED_SETS.kvCommands : NEEDED_SETS.errorStacks,
+    ...TIDIES, set: ({ stack, age }) => (stack ?? age) === undefined ? NEEDED_SETS.kvCommands : NEEDED_SETS.errorStacks,
     needsTime: ({ delay }) => delay > 0,
-    write: (out, { queue, lease, sequence, final, delay, worker, message, stack }) => {
-      out.byte(stack === undefined ? 25 : 37).text(queue).number(lease).number(sequence).flag(final).number(delay)
+    write: (out, { queue, lease, sequence, final, delay, worker, message, stack, age }) => {
+      const code = stack === undefined ? 25 : 37
+      out.byte(age === undefined ? code : 38).text(queue).number(lease).number(sequence).flag(final).number(delay)
       out.text(worker).text(message)
+      if (age !== undefined) return out.text(stack ?? '').number(age)
       return stack === undefined ? out : out.text(stack)
     },
-    read: { 25: readFail, 37: input => ({ ...readFail(input), stack: input.text(MAX_FAILURE_STACK) }) },
+    read: {
+      25: readFail,
+      37: input => ({ ...readFail(input), stack: input.text(MAX_FAILURE_STACK) }),
+      38: input => ({ ...readFail(input), stack: input.text(MAX_FAILURE_STACK), age: input.number() })
+    },
     isValid: ({ delay }) => delay <= MAX_QUEUE_DELAY,
     run: (queue, command) => queue.settle(command.lease, [command.sequence], command)
   }),

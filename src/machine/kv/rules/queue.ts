@@ -376,15 +376,15 @@ export class Queue extends QueueState {
     this.finished.add(sequence, row, { worker, result, itemKey: this.links.keyOf(sequence) }, timeline)
   }
 
-  #fail (sequence: number, item: StoredItem, { final, delay, worker, message }: CommandOf<'queue-fail'>): void {
-    this.#note(sequence, { attempt: item.attempts, expired: false, worker, message })
+  #fail (sequence: number, item: StoredItem, { final, delay, worker, message, age }: CommandOf<'queue-fail'>): void {
+    this.#note(sequence, { attempt: item.attempts, expired: false, worker, message }, age)
     if (final) this.put('dead', sequence, item)
     else this.#returnItem(sequence, item, delay)
   }
 
-  #note (sequence: number, failure: Omit<StoredFailure, 'time'>): void {
+  #note (sequence: number, failure: Omit<StoredFailure, 'time'>, age = 0): void {
     const notes = this.notes(sequence)
-    const failures = [...notes.failures, { ...failure, time: this.context.time ?? 0 }].slice(-MAX_KEPT_FAILURES)
+    const failures = [...notes.failures, { ...failure, time: Math.max(0, (this.context.time ?? 0) - age) }].slice(-MAX_KEPT_FAILURES)
     this.setNotes(sequence, { ...notes, failures })
   }
 
