@@ -108,6 +108,24 @@ groups:
           summary: Nobody takes the items of the queue {{ $labels.queue }} of {{ or $labels.exported_namespace $labels.namespace }}
           description: Start a consumer, and check that it uses this name. If the items are meant to wait, pause the queue.
 
+      - alert: RaftCronRunStuck
+        expr: max by (namespace, exported_namespace, cron_job) (raft_cron_oldest_run_seconds) > 1800
+        # Raise the limit if healthy work takes longer.
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: A run of the cron job {{ $labels.cron_job }} of {{ or $labels.exported_namespace $labels.namespace }} has not ended in 30 minutes
+          description: Its handler hangs or keeps failing. The dashboard shows the run.
+
+      - alert: RaftQueueItemStuck
+        expr: max by (namespace, exported_namespace, queue) (raft_queue_oldest_taken_seconds) > 1800
+        # Raise the limit if healthy work takes longer.
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: An attempt in the queue {{ $labels.queue }} of {{ or $labels.exported_namespace $labels.namespace }} has not ended in 30 minutes
+          description: A handler probably hangs. Restart its consumer, and give it a timeout.
+
       - alert: RaftQueueDeadLetters
         expr: max by (namespace, exported_namespace, queue) (raft_queue_items{state="dead"}) > 0
         for: 5m

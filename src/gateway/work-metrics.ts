@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { Counter, Gauge } from 'prom-client'
 import { ITEM_TIME_BOUNDS } from '../node/leader/queue-activity.js'
+import { MAX_MONITORED } from '../node/leader/queue-monitor.js'
 import { READ_WORK } from '../node/leader/work-reading.js'
 import { histogram } from './histogram.js'
 import type { QueueReading } from '../node/leader/queue-monitor.js'
@@ -12,6 +13,8 @@ import type { Registry } from 'prom-client'
 const MOST = 100
 /** Number of namespaces to read before other work gets its turn. */
 const PER_TURN = 100
+/** An item or a run that takes more ms than this counts as trouble. */
+const SLOW_MS = 300_000
 
 interface Labelled<T> { readonly labels: Readonly<Record<string, string>>, readonly reading: T }
 
@@ -24,6 +27,7 @@ const ofQueue: ReadonlyArray<Definition<QueueReading>> = [
   ['raft_queue_items', 'Number of items in each state', queue => queue.items, 'state'],
   ['raft_queue_paused', '1 if the queue is paused, otherwise 0', queue => Number(queue.isPaused)],
   ['raft_queue_oldest_ready_seconds', 'How long the oldest item at the front has been ready', queue => queue.oldestReadyMs / 1_000],
+  ['raft_queue_oldest_taken_seconds', 'How long the oldest taken item has been held', queue => queue.oldestTakenMs / 1_000],
   ['raft_queue_unattended_seconds', 'How long items could be taken while no consumer held one', queue => queue.unattendedMs / 1_000],
   ['raft_queue_attempts_total', 'Number of attempts that have ended', queue => queue.outcomes, 'outcome']
 ]
@@ -31,24 +35,32 @@ const ofQueue: ReadonlyArray<Definition<QueueReading>> = [
 const ofJob: ReadonlyArray<Definition<JobReading>> = [
   ['raft_cron_workers', 'Number of workers of the job', job => job.workers],
   ['raft_cron_overdue_seconds', 'How long a job without a worker has been due', job => job.overdueMs / 1_000],
+  ['raft_cron_oldest_run_seconds', 'Time since the first attempt of the oldest unfinished run', job => job.oldestRunMs / 1_000],
   ['raft_cron_runs_total', 'Number of runs that have ended', job => job.outcomes, 'outcome'],
   ['raft_cron_last_run_seconds', 'Duration of the last run', job => job.lastRunMs === undefined ? undefined : job.lastRunMs / 1_000]
 ]
 
 /** Adds the metrics of the queues and cron jobs in those namespaces that this node leads. */
 export async function addWorkMetrics (registry: Registry, sources: readonly WorkSource[]): Promise<void> {
-  const queues = new Selection<QueueReading>('queue', [queue => queue.unattendedMs > 0, queue => queue.items.dead > 0])
+  const queues = new Selection<QueueReading>('queue', [
+    queue => queue.unattendedMs > 0, queue => queue.items.dead > 0, queue => queue.oldestTakenMs > SLOW_MS
+  ])
   // Prometheus has a label `job` of its own.
-  const jobs = new Selection<JobReading>('cron_job', [job => job.overdueMs > 0])
+  const jobs = new Selection<JobReading>('cron_job', [job => job.overdueMs > 0, job => job.oldestRunMs > SLOW_MS])
+  const atLimit = new Gauge({
+    name: 'raft_queue_monitor_full', help: '1 if further queues would not be monitored', labelNames: ['namespace'], registers: []
+  })
   for (const [i, source] of sources.entries()) {
     if (i > 0 && i % PER_TURN === 0) await setImmediate()
     const work = await source[READ_WORK]?.()
+    if (work?.queues.length === MAX_MONITORED) atLimit.set({ namespace: source.namespace }, 1)
     for (const queue of work?.queues ?? []) queues.offer(source.namespace, queue)
     for (const job of work?.jobs ?? []) jobs.offer(source.namespace, job)
   }
   addMetrics(registry, ofQueue, queues)
   addMetrics(registry, ofJob, jobs)
   if (queues.chosen.length === 0) return
+  registry.registerMetric(atLimit)
   for (const [part, help] of [['waiting', 'How long items were ready before a take'], ['handling', 'How long attempts took']] as const) {
     const series = queues.chosen.map(({ labels, reading: { [part]: { counts, sum } } }) => ({ labels, counts, sum }))
     registry.registerMetric(histogram(`raft_queue_${part}_seconds`, help, ITEM_TIME_BOUNDS, 1_000, series))

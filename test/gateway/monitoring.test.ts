@@ -50,7 +50,7 @@ describe('the examples for monitoring', () => {
     const grafana = JSON.parse(readFileSync(`${folder}grafana.json`, 'utf8')) as { panels: Array<{ targets: Array<{ expr: string }> }> }
     const alerts = [...readFileSync(`${folder}alerts.yml`, 'utf8').matchAll(/^ +expr: (.*)$/mg)].map(([, expression = '']) => expression)
     const panels = grafana.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr))
-    expect([alerts.length, panels.length]).toEqual([19, 13])
+    expect([alerts.length, panels.length]).toEqual([21, 13])
     const used = usedBy([...alerts, ...panels])
     expect(used.length).toBeGreaterThan(15)
     expect(used.filter(([name, labels]) => !exported.has(name) || labels.some(label => exported.get(name)?.has(label) !== true))).toEqual([])
@@ -139,6 +139,15 @@ describe('the metrics', () => {
     expect([text.match(/^raft_queue_paused/mg)?.length, text.match(/^raft_cron_workers/mg)?.length]).toEqual([102, 101])
     expect(firingAlerts([parseMetrics(text, { namespace: 'production' })]))
       .toEqual(['RaftCronJobOverdue /raft/a late', 'RaftQueueUnattended /raft/a left', 'RaftQueueDeadLetters /raft/a bad'])
+  })
+
+  it('show stuck work, and that a namespace has too many queues', async () => {
+    const { queues: [queue], jobs: [job] } = someWork
+    const queues = Array.from({ length: 1_000 }, (_, i) => ({ ...queue, name: `n${i}`, oldestTakenMs: i === 999 ? 2e6 : 0 }))
+    const text = await workMetrics({ queues, jobs: [{ ...job, oldestRunMs: 2e6 }] })
+    expect(firingAlerts([parseMetrics(text, {})])).toEqual(['RaftCronRunStuck /raft/a j', 'RaftQueueItemStuck /raft/a n999'])
+    expect(text).toContain('raft_queue_monitor_full{namespace="/raft/a"} 1')
+    expect(await workMetrics(someWork)).not.toContain('raft_queue_monitor_full{')
   })
 
   it('let other work run while they read many namespaces', async () => {

@@ -8,8 +8,8 @@ const { outcomes, waiting, handling } = new QueueActivity()
 
 /** A queue and a cron job that are well. */
 export const someWork: WorkReading = {
-  queues: [{ name: 'q', items: { ready: 1, delayed: 0, taken: 1, dead: 0 }, isPaused: false, oldestReadyMs: 5, unattendedMs: 0, outcomes, waiting, handling }],
-  jobs: [{ name: 'j', workers: 1, overdueMs: 0, outcomes: { done: 1, failed: 0, lost: 0 }, lastRunMs: 5 }]
+  queues: [{ name: 'q', items: { ready: 1, delayed: 0, taken: 1, dead: 0 }, isPaused: false, oldestReadyMs: 5, oldestTakenMs: 5, unattendedMs: 0, outcomes, waiting, handling }],
+  jobs: [{ name: 'j', workers: 1, overdueMs: 0, oldestRunMs: 0, outcomes: { done: 1, failed: 0, lost: 0 }, lastRunMs: 5 }]
 }
 
 /** Returns the metrics of this work in the namespace `/raft/a`. */

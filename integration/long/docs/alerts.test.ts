@@ -50,6 +50,11 @@ async function alerts (): Promise<string[]> {
   return firingAlerts(scrapes)
 }
 
+async function alertsInAnHour (): Promise<string[]> {
+  const wall = vi.spyOn(systemClock, 'wall').mockImplementation(() => Date.now() + 3_600_000)
+  return await alerts().finally(() => { wall.mockRestore() })
+}
+
 /** Forms a group of all three nodes, which the first one leads. No alert fires for it. */
 async function form (namespace: string, optionsOf: (instance: string) => JoinOptions = () => ({})): Promise<Cluster[]> {
   const clusters = await Promise.all(targets.map(async ({ instance, node }) => {
@@ -145,6 +150,23 @@ const situations: Record<string, () => Promise<void>> = {
     } finally {
       wall.mockRestore()
     }
+  },
+
+  RaftCronRunStuck: async () => {
+    const [, { cron }] = await form('/raft/failing')
+    await cron.add({ name: 'job', schedule: { at: Date.now() - 1_000 }, missed: 'once', delivery: 'at-least-once', retries: { max: 100 } })
+    const handler = vi.fn(() => { throw new Error('no luck') })
+    await cron.run('job', handler)
+    await expect.poll(() => handler.mock.calls.length, wait).toBeGreaterThan(1)
+    expect(await alertsInAnHour()).toContain('RaftCronRunStuck /raft/failing job')
+  },
+
+  RaftQueueItemStuck: async () => {
+    const queue = (await form('/raft/hung'))[1].queue('mail')
+    await queue.push('slow')
+    await queue.pop()
+    expect(await alerts()).toEqual([])
+    expect(await alertsInAnHour()).toContain('RaftQueueItemStuck /raft/hung mail')
   },
 
   RaftQueueDeadLetters: async () => {

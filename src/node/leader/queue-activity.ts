@@ -1,5 +1,5 @@
 import { hasPrefix } from '../../base/bytes.js'
-import { QUEUE_ROWS, queueKeys, queueName, queueOfRow, sequenceOf } from '../../machine/kv/rules/queue-rows.js'
+import { decodeCounters, decodeItem, QUEUE_ROWS, queueKeys, queueName, queueOfRow, sequenceOf } from '../../machine/kv/rules/queue-rows.js'
 import type { KvChange, KvRow } from '../../machine/kv/commands/kv-types.js'
 
 /** Upper bounds of the classes in which the times of items are counted, in ms. The last class has none. */
@@ -24,18 +24,22 @@ class Durations {
 export class QueueChange {
   /** The new row of the counters. */
   counters: KvRow | undefined
+  limits: KvRow | undefined
   /** Whether the counters or the settings were deleted. A queue that was never used has only settings. */
   hasLostRows = false
   readonly taken: Array<readonly [number, KvRow]> = []
   /** Items that are no longer taken. */
   readonly ended: number[] = []
-  readonly waiting: number[] = []
+  readonly waiting: Array<readonly [number, KvRow]> = []
   readonly dead: number[] = []
 
   constructor (readonly name: string) {}
 
   get isDeleted (): boolean { return this.hasLostRows && this.counters === undefined }
 }
+
+/** `seenAt` is by the clock of this member. The other times are those of the rows. */
+interface Take { readonly seenAt: number, readonly attempts: number, readonly readyAt?: number, readonly takenAt?: number }
 
 /** Counts what the consumers of one queue do. */
 export class QueueActivity {
@@ -44,25 +48,39 @@ export class QueueActivity {
   readonly handling = new Durations()
   /** Time of day at which a consumer last held an item. */
   activeAt = 0
-  readonly #takenAt = new Map<number, number>()
+  /** The items that consumers hold, the oldest first. */
+  readonly #held = new Map<number, Take>()
+  #counters: KvRow | undefined
+
+  /** Returns when the oldest held item was taken. An item whose take was not seen gets `unknownTime`. */
+  heldSince (unknownTime: number): number | undefined {
+    return decodeCounters(this.#counters?.value).taken > this.#held.size ? unknownTime : this.#held.values().next().value?.seenAt
+  }
 
   /** `hasItemTimes`: the row of a taken item has the time at which it became ready. */
   add ({ counters, taken, ended, waiting, dead }: QueueChange, now: number, hasItemTimes: boolean): void {
     this.activeAt = now
+    this.#counters = counters
     for (const sequence of ended) {
-      this.outcomes[dead.includes(sequence) ? 'dead' : waiting.includes(sequence) ? 'returned' : 'done']++
-      this.handling.add(this.#takenAt.get(sequence), now)
-      this.#takenAt.delete(sequence)
+      const take = this.#held.get(sequence)
+      this.#held.delete(sequence)
+      const returned = waiting.find(([other]) => other === sequence)?.[1]
+      // An item that is given back untried gets its attempt back.
+      if (returned !== undefined && decodeItem(returned.value).attempts < (take?.attempts ?? 1)) continue
+      this.outcomes[dead.includes(sequence) ? 'dead' : returned === undefined ? 'done' : 'returned']++
+      this.waiting.add(take?.readyAt, take?.takenAt)
+      this.handling.add(take?.seenAt, now)
     }
-    for (const [sequence, row] of taken) {
-      this.#takenAt.set(sequence, now)
-      if (hasItemTimes) this.waiting.add(row.modTime, counters?.modTime)
+    for (const [sequence, { value, modTime }] of taken) {
+      const readyAt = hasItemTimes ? modTime : undefined
+      this.#held.delete(sequence)
+      this.#held.set(sequence, { seenAt: now, attempts: decodeItem(value).attempts, readyAt, takenAt: counters?.modTime })
     }
   }
 }
 
 const SAMPLE = queueKeys('q')
-const [COUNTERS, SETTINGS] = [SAMPLE.counters.at(-1), SAMPLE.settings.at(-1)]
+const [COUNTERS, SETTINGS, LIMITS] = [SAMPLE.counters.at(-1), SAMPLE.settings.at(-1), SAMPLE.limits.at(-1)]
 const [READY, DELAYED, TAKEN, DEAD] = (['ready', 'delayed', 'taken', 'dead'] as const).map(table => SAMPLE.items(table).at(-1))
 
 /** The queue of the last row. Rows come in runs for one queue. */
@@ -92,7 +110,8 @@ function noteRow (change: QueueChange, tag: number, key: Uint8Array, row: KvRow 
     if (tag === TAKEN) change.ended.push(sequenceOf(key) ?? 0)
     else if (tag === COUNTERS || tag === SETTINGS) change.hasLostRows = true
   } else if (tag === COUNTERS) change.counters = row
+  else if (tag === LIMITS) change.limits = row
   else if (tag === TAKEN) change.taken.push([sequenceOf(key) ?? 0, row])
-  else if (tag === READY || tag === DELAYED) change.waiting.push(sequenceOf(key) ?? 0)
+  else if (tag === READY || tag === DELAYED) change.waiting.push([sequenceOf(key) ?? 0, row])
   else if (tag === DEAD) change.dead.push(sequenceOf(key) ?? 0)
 }

@@ -7,8 +7,8 @@ import type { KvState } from '../../machine/types.js'
 
 /** A queue counts as unattended after this many ms, so that the restart of a consumer goes unnoticed. */
 const UNATTENDED_MS = 10_000
-/** Number of items without a priority whose age is read. The very first may have just returned from an attempt. */
-const FRONT_ITEMS = 8
+/** Number of items of each priority whose age is read. The first ones may have just returned from an attempt. */
+const FRONT_ITEMS = 32
 
 type Rows = Pick<KvState, 'row' | 'rows'>
 
@@ -20,8 +20,7 @@ export interface Backlog {
   readonly readyAt: number | undefined
   /** Time of the last take. Before command set 10, it is that of the last change of the counters. */
   readonly takenAt: number
-  /** When the limits last changed, which includes the end of a pause. */
-  readonly limitedAt: number
+  readonly limits: KvRow | undefined
   /** Longest time in ms after the last take for which the rate allows no other. */
   readonly heldBackMs: number
 }
@@ -40,7 +39,7 @@ export async function readBacklog (state: Rows, name: string, unknownTime: numbe
     isPaused: paused === 1,
     readyAt: front.length === 0 ? undefined : Math.min(...front.map(row => row.modTime ?? unknownTime)),
     takenAt: counted?.modTime ?? Infinity,
-    limitedAt: limits?.modTime ?? 0,
+    limits,
     heldBackMs: rate > 0 && total(takes) >= rate ? period : 0
   }
 }
@@ -49,9 +48,10 @@ export async function readBacklog (state: Rows, name: string, unknownTime: numbe
  * Returns for how many ms a consumer could have taken an item while none held one. Returns 0 if the queue is not unattended.
  *
  * @param activeAt - a time after which no consumer has held an item
+ * @param limitedAt - when the limits last changed, which includes the end of a pause
  */
-export function unattendedFor (backlog: Backlog, activeAt: number, now: number): number {
-  const { items, isPaused, readyAt, takenAt, limitedAt, heldBackMs } = backlog
+export function unattendedFor (backlog: Backlog, activeAt: number, limitedAt: number, now: number): number {
+  const { items, isPaused, readyAt, takenAt, heldBackMs } = backlog
   if (readyAt === undefined || items.taken > 0 || isPaused) return 0
   const ms = now - Math.max(readyAt, limitedAt, activeAt, Math.min(activeAt, takenAt) + heldBackMs)
   return ms > UNATTENDED_MS ? Math.round(ms) : 0
@@ -59,10 +59,10 @@ export function unattendedFor (backlog: Backlog, activeAt: number, now: number):
 
 /** Returns the first ready items of each priority. Like a take, it starts at the heads, and so avoids the tombstones before them. */
 async function readFront (state: Rows, keys: QueueKeys, counters: QueueCounters, levels: readonly PriorityLevel[]): Promise<KvRow[]> {
-  const first = async (keyOf: (sequence: number) => Uint8Array, head: number, limit: number): Promise<KvRow[]> =>
-    (await state.rows({ from: keyOf(head), to: keyOf(counters.next), limit, keysOnly: true })).rows
-  const front = await first(at => keys.item('ready', at), counters.head, Math.min(FRONT_ITEMS, counters.ready - total(levels)))
-  for (const { priority, head } of levels) front.push(...await first(at => keys.priority(priority, at), head, 1))
+  const first = async (keyOf: (sequence: number) => Uint8Array, head: number, count: number): Promise<KvRow[]> =>
+    (await state.rows({ from: keyOf(head), to: keyOf(counters.next), limit: Math.min(FRONT_ITEMS, count), keysOnly: true })).rows
+  const front = await first(at => keys.item('ready', at), counters.head, counters.ready - total(levels))
+  for (const { priority, head, count } of levels) front.push(...await first(at => keys.priority(priority, at), head, count))
   return front
 }
 

@@ -1,10 +1,14 @@
+import { isDeepStrictEqual } from 'node:util'
 import { NEEDED_SETS } from '../../base/command-set.js'
+import { decodeLimits } from '../../machine/kv/rules/queue-extras.js'
 import { listNames } from '../../recipes/shared/list-names.js'
 import { QueueActivity, queueChanges } from './queue-activity.js'
 import { readBacklog, unattendedFor } from './queue-backlog.js'
 import type { QueueChange } from './queue-activity.js'
 import type { Backlog } from './queue-backlog.js'
 import type { Clock } from '../../base/async/clock.js'
+import type { KvRow } from '../../machine/kv/commands/kv-types.js'
+import type { StoredLimits } from '../../machine/kv/commands/queue-options.js'
 import type { KvState } from '../../machine/types.js'
 
 /** Maximum number of queues of a namespace that the monitor keeps in memory. */
@@ -14,9 +18,13 @@ export const MAX_MONITORED = 1_000
 export interface QueueReading extends Pick<Backlog, 'items' | 'isPaused'>, Pick<QueueActivity, 'outcomes' | 'waiting' | 'handling'> {
   readonly name: string
   readonly oldestReadyMs: number
+  readonly oldestTakenMs: number
   readonly unattendedMs: number
 }
 
+interface KnownLimits { readonly limits: StoredLimits, readonly revision: number, readonly changedAt: number }
+
+const NO_LIMITS: KnownLimits = { limits: decodeLimits(undefined), revision: 0, changedAt: 0 }
 const NO_ACTIVITY = new QueueActivity()
 
 /**
@@ -30,8 +38,10 @@ export class QueueMonitor {
   /** A queue that is not in `#activities` was not active after this time of day. */
   #knownSince: number
   readonly #startedAt: number
-  /** The listed queues, with their backlogs if those are up to date. Undefined if the queues must be listed again. */
-  #backlogs: Map<string, Backlog | undefined> | undefined
+  /** The monitored queues, with their backlogs if those are up to date. A queue keeps its place until it is deleted. */
+  readonly #backlogs = new Map<string, Backlog | undefined>()
+  #mustList = true
+  readonly #limits = new Map<string, KnownLimits>()
   /** The queues that have changed during the running reading. */
   #changed: Set<string> | undefined
   #reading: Promise<QueueReading[]> | undefined
@@ -57,14 +67,15 @@ export class QueueMonitor {
     return this.#view(name, await readBacklog(this.state, name, this.#startedAt)).unattendedMs
   }
 
-  /** Returns the first {@link MAX_MONITORED} queues. Concurrent calls share one reading. */
+  /** Returns up to {@link MAX_MONITORED} queues. Concurrent calls share one reading. */
   async read (): Promise<QueueReading[]> {
     return await (this.#reading ??= this.#read().finally(() => { this.#reading = this.#changed = undefined }))
   }
 
   async #read (): Promise<QueueReading[]> {
     const changed = this.#changed = new Set<string>()
-    const backlogs = this.#backlogs ?? await this.#list(changed)
+    const backlogs = this.#backlogs
+    if (this.#mustList) await this.#list(changed)
     const readings: QueueReading[] = []
     for (const [name, known] of [...backlogs]) {
       const backlog = known ?? await readBacklog(this.state, name, this.#startedAt)
@@ -74,11 +85,26 @@ export class QueueMonitor {
     return readings
   }
 
-  async #list (changed: ReadonlySet<string>): Promise<Map<string, Backlog | undefined>> {
+  async #list (changed: ReadonlySet<string>): Promise<void> {
     const names = await listNames({ scan: async range => await this.state.rows(range) }, 'queue', { limit: MAX_MONITORED })
-    // The list may have missed a queue that was created meanwhile.
-    const all = [...new Set([...names, ...changed])].slice(0, MAX_MONITORED)
-    return this.#backlogs = new Map(all.map(name => [name, undefined]))
+    // A queue that has changed meanwhile has its place already, or was deleted.
+    for (const name of names) if (!changed.has(name) && !this.#backlogs.has(name)) this.#markStale(name)
+    this.#mustList = names.length === MAX_MONITORED && this.#backlogs.size < MAX_MONITORED
+  }
+
+  #markStale (name: string): void {
+    if (this.#backlogs.size < MAX_MONITORED || this.#backlogs.has(name)) this.#backlogs.set(name, undefined)
+  }
+
+  /** Returns when the limits last changed. The time of their row does not tell, because a call that changes nothing writes it too. */
+  #noteLimits (name: string, row: KvRow | undefined): number {
+    if (row === undefined) return 0
+    const known = this.#limits.get(name) ?? (row.version === 1 ? NO_LIMITS : undefined)
+    if (known !== undefined && known.revision >= row.modRevision) return known.changedAt
+    const limits = decodeLimits(row.value)
+    const changedAt = known !== undefined && isDeepStrictEqual(known.limits, limits) ? known.changedAt : row.modTime ?? 0
+    if (this.#backlogs.has(name)) this.#limits.set(name, { limits, revision: row.modRevision, changedAt })
+    return changedAt
   }
 
   #view (name: string, backlog: Backlog): QueueReading {
@@ -86,22 +112,24 @@ export class QueueMonitor {
     const { items, isPaused, readyAt = now } = backlog
     const activity = this.#activities.get(name)
     const { outcomes, waiting, handling } = activity ?? NO_ACTIVITY
-    const unattendedMs = unattendedFor(backlog, activity?.activeAt ?? this.#knownSince, now)
-    return { name, items, isPaused, outcomes, waiting, handling, unattendedMs, oldestReadyMs: Math.max(0, now - readyAt) }
+    const unattendedMs = unattendedFor(backlog, activity?.activeAt ?? this.#knownSince, this.#noteLimits(name, backlog.limits), now)
+    const heldSince = activity === undefined && items.taken > 0 ? this.#knownSince : activity?.heldSince(this.#knownSince)
+    const oldestTakenMs = Math.max(0, now - (heldSince ?? now))
+    return { name, items, isPaused, outcomes, waiting, handling, unattendedMs, oldestTakenMs, oldestReadyMs: Math.max(0, now - readyAt) }
   }
 
   #note (change: QueueChange): void {
     const { name } = change
-    const backlogs = this.#backlogs
     this.#changed?.add(name)
     if (change.isDeleted) {
       this.#activities.delete(name)
+      this.#limits.delete(name)
       // Another queue may get its place.
-      if (backlogs?.size === MAX_MONITORED) this.#backlogs = undefined
-      else backlogs?.delete(name)
+      if (this.#backlogs.delete(name) && this.#backlogs.size === MAX_MONITORED - 1) this.#mustList = true
       return
     }
-    if (backlogs !== undefined && (backlogs.size < MAX_MONITORED || backlogs.has(name))) backlogs.set(name, undefined)
+    this.#markStale(name)
+    this.#noteLimits(name, change.limits)
     if (change.taken.length + change.ended.length === 0) return
     this.#hasItemTimes ||= this.commandSet() >= NEEDED_SETS.itemTimes
     this.#activityOf(name).add(change, this.clock.wall(), this.#hasItemTimes)

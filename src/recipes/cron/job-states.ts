@@ -13,6 +13,8 @@ export interface JobReading {
   readonly name: string
   readonly workers: number
   readonly overdueMs: number
+  /** Time since the first attempt of the oldest run that has not ended. */
+  readonly oldestRunMs: number
   readonly outcomes: Readonly<Record<'done' | 'failed' | 'lost', number>>
   readonly lastRunMs: number | undefined
 }
@@ -33,6 +35,8 @@ export class JobState {
    */
   readonly #absent = new Map<number, number>()
   readonly #outcomes = { done: 0, failed: 0, lost: 0 }
+  /** The first known start of each unfinished run, by its tick. Its row loses that time with each retry. */
+  readonly #startedAt = new Map<number, number>()
   #lastRunMs: number | undefined
   #ticks: { readonly revision: number, readonly from: number | undefined, readonly ticks: Ticks } | undefined
 
@@ -55,12 +59,18 @@ export class JobState {
     const overdue = workers > 0
       ? undefined
       : overdueBy(job.record, progress.record, [...this.runs].map(([tick, { record }]) => [tick, record] as const), wall)
-    return { name, workers, overdueMs: overdue ?? 0, outcomes: this.#outcomes, lastRunMs: this.#lastRunMs }
+    let oldestRunMs = 0
+    for (const [tick, startedAt] of this.#startedAt) {
+      if (!job.record.paused || this.runs.get(tick)?.record.state === 'running') oldestRunMs = Math.max(oldestRunMs, wall - startedAt)
+    }
+    return { name, workers, overdueMs: overdue ?? 0, oldestRunMs, outcomes: this.#outcomes, lastRunMs: this.#lastRunMs }
   }
 
   putRun (tick: number, run: SeenRun | undefined): void {
     const before = this.runs.get(tick)?.record.state
     set(this.runs, tick, run)
+    const isUnfinished = run !== undefined && run.record.endedAt === undefined
+    set(this.#startedAt, tick, isUnfinished ? this.#startedAt.get(tick) ?? run.record.startedAt : undefined)
     if (run === undefined || before === undefined) return
     const { state, startedAt, endedAt } = run.record
     if (state === before || (state !== 'done' && state !== 'failed' && state !== 'lost')) return

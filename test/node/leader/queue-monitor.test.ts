@@ -83,6 +83,53 @@ describe('the monitor of queues', () => {
     }])
   })
 
+  it('has the age of the oldest taken item, also under a new leader', async () => {
+    const [hung] = await world.run(queue.pop({ visibility: '5m' }))
+    for (let leader = 0; leader < 2; leader++) {
+      await world.advance(20_000)
+      expect(await world.group.queues.read()).toMatchObject([{ oldestTakenMs: about(20) }])
+      await world.run((await world.run(queue.pop()))[0].ack())
+      expect(await world.group.queues.read()).toMatchObject([{ oldestTakenMs: about(20) }])
+      world.group.changeLeader()
+    }
+    await world.run(hung.ack())
+    await world.advance(5_000)
+    expect(await world.group.queues.read()).toMatchObject([{ oldestTakenMs: 0 }])
+  })
+
+  it.each([0, 1])('sees old items behind failing ones of priority %i', async priority => {
+    await world.run(queue.purge())
+    await world.run(queue.pushMany(Array.from({ length: 60 }, () => ({ value: 'a', priority }))))
+    await world.advance(36_000)
+    for (const item of await world.run(queue.pop({ limit: 20 }))) await world.run(item.fail('again'))
+    expect(await world.group.queues.read()).toMatchObject([{ oldestReadyMs: about(36) }])
+  })
+
+  it('ignores calls that leave the limits as they are', async () => {
+    await world.advance(20_000)
+    await world.run(queue.resume())
+    expect(await unattendedAfter(0)).toEqual(about(20))
+    for (const seconds of [20, 40]) {
+      await world.run(queue.setLimits({ concurrency: 5 }))
+      expect(await unattendedAfter(20)).toEqual(about(seconds))
+    }
+  })
+
+  it('does not count an item that is given back untried', async () => {
+    for (const untried of [true, false, true]) await world.run((await world.run(queue.pop()))[0].release({ untried }))
+    const [{ outcomes, waiting, handling }] = await world.group.queues.read()
+    for (const counts of [Object.values(outcomes), waiting.counts, handling.counts]) expect(counts.filter(Boolean)).toEqual([1])
+  })
+
+  it('keeps its queues when it is full and another is deleted', async () => {
+    const client = world.client()
+    await world.group.queues.read()
+    await world.run(Promise.all(Array.from({ length: 1_001 }, async (_, i) => await client.queue(`a${i}`).configure({ maxAttempts: 1 }))))
+    await world.run(client.queue('a0').delete())
+    const names = (await world.group.queues.read()).map(({ name }) => name)
+    expect([names.length, names.includes('q'), names.includes('a0')]).toEqual([1_000, true, false])
+  })
+
   it('reads no row of an unchanged queue, and follows queues that come and go', async () => {
     const { queues, kv } = world.group
     await queues.read()

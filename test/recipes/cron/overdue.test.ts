@@ -26,7 +26,7 @@ it('a job is overdue from its first tick without a worker, until it has one agai
     if (world.calls.length === 1) throw new Error('no luck')
   }))
   await world.advance(35_000)
-  expect(scheduler.readJobs()).toMatchObject([{ workers: 1, outcomes: { done: 2, failed: 1, lost: 0 }, lastRunMs: expect.closeTo(2_000, -3) }])
+  expect(scheduler.readJobs()).toMatchObject([{ workers: 1, oldestRunMs: 0, outcomes: { done: 2, failed: 1, lost: 0 }, lastRunMs: expect.closeTo(2_000, -3) }])
   await world.run(worker.close())
   await world.advance(10_000)
   expect(await overdue()).toBe(0)
@@ -54,4 +54,14 @@ it('a job is overdue if a triggered run finds no worker', async () => {
   await world.run(leader.cron.trigger('j'))
   await world.advance(20_000)
   expect(await overdue()).toBe(20)
+})
+
+it.each([['hangs', 100_000], ['keeps failing', 100]])('a run that %s shows its age', async (_what, ms) => {
+  await world.run(leader.cron.add(job({ delivery: 'at-least-once', retries: { max: 100 } })))
+  await world.run(world.work(leader, 'j', async ({ signal }) => {
+    await takes(leader, ms, signal)
+    throw new Error('no luck')
+  }))
+  await world.advance(70_000)
+  expect(scheduler.readJobs()).toMatchObject([{ oldestRunMs: expect.closeTo(60_000, -3) }])
 })
