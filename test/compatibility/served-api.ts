@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import { importBuilt } from './old-version.js'
 import type { OpenApi } from './compare-http.js'
 import type { Raftmesh } from './old-version.js'
@@ -9,6 +10,9 @@ import type { Endpoint } from '../../src/gateway/endpoint.js'
 
 /** Routes that the gateway adds beside its endpoints. Nothing lists them, so they are tried. */
 const OTHER_ROUTES = ['GET /', 'GET /health', 'GET /ready', 'GET /safe-to-stop', 'GET /openapi.json', 'POST /v1/session', 'DELETE /v1/session']
+
+/** Labels whose values are no part of the API. */
+const OPEN_LABELS = new Set(['namespace', 'le', 'queue', 'cron_job'])
 
 export interface ServedApi {
   readonly openapi: OpenApi
@@ -30,12 +34,18 @@ export async function readServedApi (checkout: string): Promise<ServedApi> {
     // Some metrics exist only with a quota.
     await cluster.setQuota({ bytes: '1MiB', keys: 100 })
     await cluster.set('key', 'value')
+    // Others exist only with a queue, and with a cron job that has run.
+    await cluster.queue('queue').push('item')
+    await cluster.cron.add({ name: 'job', schedule: { at: Date.now() - 1_000 }, missed: 'once', delivery: 'at-least-once' })
+    await cluster.cron.run('job', () => {})
     await using server = await serveHttp(node)
     const request = async (route: string): Promise<{ status: number, text: string }> => {
       const [method, path = ''] = route.split(' ')
       const response = await fetch(server.url + path, { method })
       return { status: response.status, text: await response.text() }
     }
+    const deadline = Date.now() + 10_000
+    while (Date.now() < deadline && !(await request('GET /metrics')).text.includes('raft_cron_last_run_seconds{')) await setTimeout(20)
     const routes = endpoints.flatMap(({ method, aliases = [] }) => aliases.map(path => `${method} ${path}`))
     for (const route of OTHER_ROUTES) if ((await request(route)).status !== 404) routes.push(route)
     return {
@@ -52,7 +62,7 @@ export async function readServedApi (checkout: string): Promise<ServedApi> {
 function parseMetrics (text: string): string[] {
   const types = [...text.matchAll(/^# TYPE (\w+) (\w+)$/mg)].map(([, name, type]) => `${name} (${type})`)
   const series = [...text.matchAll(/^(\w+)\{(.*)\} \S+$/mg)].flatMap(([, name, labels = '']) => {
-    return [...labels.matchAll(/(\w+)="([^"]*)"/g)].map(([pair, label]) => `${name}{${label === 'namespace' || label === 'le' ? label : pair}}`)
+    return [...labels.matchAll(/(\w+)="([^"]*)"/g)].map(([pair, label]) => `${name}{${OPEN_LABELS.has(label) ? label : pair}}`)
   })
   return [...new Set([...types, ...series])].sort()
 }

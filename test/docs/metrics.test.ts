@@ -44,6 +44,7 @@ describe('the reference of the metrics', () => {
 
   it('has the metrics of queues and cron jobs, with their types', async () => {
     const written = [...(await workMetrics(someWork)).matchAll(/^# TYPE (.*)$/mg)].map(([, nameAndType]) => nameAndType)
+    for (const [name, type] of ofWork) expect(recorded).toContain(`${name} (${type})`)
     expect(ofWork.map(words => words.join(' ')).sort()).toEqual(written.sort())
   })
 
@@ -56,7 +57,8 @@ describe('the reference of the metrics', () => {
 
   it('has the values of the labels', () => {
     const listed = rowsOf(text, 'metric', 'values of the label').flatMap(([name, values]) => namesIn(values).map(value => `${namesIn(name)[0]} ${value}`))
-    expect(listed.sort()).toEqual(series.flatMap(one => /^(\w+)\{\w+="([\w-]+)"/.exec(one)?.slice(1).join(' ') ?? []).sort())
+    const others = series.filter(one => !ofWork.some(([name]) => one.startsWith(name)))
+    expect(listed.sort()).toEqual(others.flatMap(one => /^(\w+)\{\w+="([\w-]+)"/.exec(one)?.slice(1).join(' ') ?? []).sort())
   })
 
   it('has every metric that another page names', () => {
