@@ -1,3 +1,4 @@
+import { COMMAND_SET } from '../../base/command-set.js'
 import { hex } from '../../base/bytes.js'
 import { encodeKvCommand, KvMachine, MAX_REVOKED_LEASES } from '../../machine/index.js'
 import { encodeKvSnapshot } from '../../machine/kv/store/kv-snapshot.js'
@@ -58,6 +59,8 @@ async function writeKv (successor: Successor): Promise<void> {
     const prepared = await machine.prepareRestore(countedBytes(encodeKvSnapshot(items), successor), metaAt(applied, time))
     await store.batch(prepared.ops, { sync: true })
     await prepared.commit()
+    // Newer rules would give the old commands other results.
+    machine.setCommandSet(1)
 
     for await (const entries of countedEntries(log, applied, successor)) {
       for (const entry of entries) {
@@ -77,6 +80,7 @@ async function writeKv (successor: Successor): Promise<void> {
       await machine.apply([{ ...next(), kind: 'command', data: encodeKvCommand({ type: 'revoke', leases, expired: false }) }])
       advance({ step: 'leases', namespace, done: total - machine.leaseCount, total })
     }
+    machine.setCommandSet(COMMAND_SET)
     // Not by the clock, so that a migration that is repeated gives the same state.
     await machine.apply([raiseEntry(next(), machine.revision + POSITIONS.jump)])
     await machine.flush()
