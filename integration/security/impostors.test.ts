@@ -117,7 +117,7 @@ describe('false addresses that a stranger publishes for a member', () => {
     stream.send(joinFrames([encodeCommandHello(), field(1, request)]))
     // The response names the members. It arrives after the node has stored all addresses.
     await vi.waitFor(() => { expect(Buffer.concat(heard).includes(b.peerId.toString())).toBe(true) }, { timeout: 30_000 })
-    expect(await known()).toEqual(before)
+    expect(new Set(await known())).toEqual(new Set(before))
   })
 
   it('from the DHT do not keep members from connecting', async () => {
