@@ -8,6 +8,7 @@ import { join, relative } from 'node:path'
 import { Bench, TIMEOUTS } from './scenarios/bench.js'
 import { compareCallers } from './scenarios/callers.js'
 import { callersReport } from './scenarios/callers-report.js'
+import { callsTable, measureCalls } from './scenarios/calls.js'
 import { compareColdStarts } from './scenarios/cold.js'
 import { compareDistances, distanceReport } from './scenarios/distance.js'
 import { compareGroups, groupsReport } from './scenarios/groups.js'
@@ -82,6 +83,8 @@ async function run (options: BenchOptions): Promise<void> {
   if (overload.length > 0) console.log(`\nFloods of ${options.overload.seconds} s, ${machine.cores} cores for everything\n\n${overloadReport(overload)}`)
   const hosted = options.parts.includes('hosted') ? await compareHosted(options, say) : undefined
   if (hosted !== undefined) console.log(`\nThree applications, ${machine.cores} cores for everything\n\n${hostedReport(hosted)}`)
+  const calls = options.parts.includes('calls') ? await measureCalls(options, say) : []
+  if (calls.length > 0) console.log(`\nThe work of one call from a follower, on all three members\n\n${callsTable(calls)}`)
 
   for (const operation of ['write', 'read'] as const) {
     if (!options.parts.includes(`${operation}s`)) continue
@@ -99,7 +102,7 @@ async function run (options: BenchOptions): Promise<void> {
   const { loads, failovers } = bench
   const report = {
     startedAt, machine, options, timeouts: TIMEOUTS, callers, loads, failovers, groups, namespaces, pool, planner, sizes, ranges, endurance, locks, queues,
-    cold, distance, overload, hosted
+    cold, distance, overload, hosted, calls
   }
   await writeFile(path, JSON.stringify(report, (_, value: unknown) => value instanceof RegExp ? value.source : value, 2))
   console.log(`\nResults as JSON: ${relative(process.cwd(), path)}`)

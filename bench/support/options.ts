@@ -14,7 +14,7 @@ export interface BenchOptions {
   readonly rounds: number
   readonly concurrency: readonly number[]
   readonly parts: readonly Part[]
-  /** Selects rows of the parts `callers`, `locks`, `queues` and `hosted` by their names. */
+  /** Selects rows of the parts `callers`, `locks`, `queues`, `hosted` and `calls` by their names. */
   readonly loads: RegExp
   readonly peers: readonly PeerName[]
   /** Also measure the handle of the leader's own process. */
@@ -42,7 +42,7 @@ export interface BenchOptions {
 
 const PARTS = [
   'callers', 'writes', 'reads', 'failover', 'groups', 'namespaces', 'pool', 'planner', 'sizes', 'ranges', 'endurance', 'locks', 'queues',
-  'distance', 'cold', 'overload', 'hosted'
+  'distance', 'cold', 'overload', 'hosted', 'calls'
 ] as const
 /** The parts that run by default. The others take a minute or more each. */
 export const DEFAULT_PARTS: readonly Part[] = ['callers', 'writes', 'reads', 'failover']
@@ -72,7 +72,8 @@ export const help = `npm run bench [-- OPTIONS]
                         cold        the first seconds of a new group, one write at a time, against etcd
                         overload    more writes than a group can do, beside a process that holds a lock, against etcd
                         hosted      members inside busy applications, with createNode and spawnNode, against etcd's Node client
-  --load PATTERN      measure only the rows of callers, locks, queues and hosted that match this regular expression
+                        calls       functions, messages, system calls, timers, promises and CPU time of one call
+  --load PATTERN      measure only the rows of callers, locks, queues, hosted and calls that match this regular expression
   --peers LIST        what to compare the client with: own,etcd,hashicorp-raft,bullmq,nats (default), some of them, or none. "own" is
                       the leader's own handle. etcd, hashicorp-raft and nats need Go, which builds them and their load. An etcd, or a
                       nats-server from 2.10, on the PATH is used as it is. bullmq needs redis-server on the PATH

@@ -11,11 +11,12 @@ import { buildHttpLoad } from '../../../bench/systems/peers.js'
 import { programPath } from '../../../test/support/program.js'
 import { hasGo } from '../../support/go.js'
 import type { CallerResult } from '../../../bench/scenarios/callers.js'
+import type { CallCost } from '../../../bench/scenarios/calls.js'
 import type { GroupsResult } from '../../../bench/scenarios/groups.js'
 import type { OverloadResult } from '../../../bench/scenarios/overload.js'
 import type { AddressInfo } from 'node:net'
 
-interface Report { readonly callers: CallerResult[], readonly groups: GroupsResult[], readonly overload: OverloadResult[] }
+interface Report { readonly calls: CallCost[], readonly callers: CallerResult[], readonly groups: GroupsResult[], readonly overload: OverloadResult[] }
 
 async function bench (...flags: string[]): Promise<Report> {
   const shortest = ['--seconds', '0.5', '--rounds', '1', '--warmup', '0.5', '--keys', '100']
@@ -52,6 +53,14 @@ it('the part callers measures each load at its maximum and at half that of the s
       expect(maximum.operations, load).toBeGreaterThan(0)
       if (hasGo) expect(Math.abs((paced?.operations ?? NaN) - rate / 2), load).toBeLessThanOrEqual(1.01)
     }
+  }
+})
+
+it('the part calls counts more work for a job than for a write', async () => {
+  const { calls: [write, job] } = await bench('--only', 'calls', '--load', 'write|job')
+  for (const name of ['functions', 'ownFunctions', 'messages', 'promises'] as const) {
+    expect(write[name], name).toBeGreaterThan(1)
+    expect(job[name], name).toBeGreaterThan(write[name])
   }
 })
 
