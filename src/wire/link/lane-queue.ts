@@ -74,7 +74,6 @@ export class LaneQueue {
    * sealed stay in the queue.
    */
   takeFrame (seal?: LinkSeal): Uint8Array | undefined {
-    bodies.clear()
     const packed = new FramePacker()
     const held: Pending[] = []
     let size = 0
@@ -90,7 +89,11 @@ export class LaneQueue {
       visited++
     }
     this.#pending.splice(0, visited, ...held)
-    return packed.frame(seal)
+    try {
+      return packed.frame(seal)
+    } finally {
+      bodies.clear()
+    }
   }
 
   /** Drops all messages that must be sealed. Returns their number. */

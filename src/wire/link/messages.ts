@@ -167,41 +167,41 @@ function fromWire (m: RaftMessage, from: MemberId, to: MemberId, budget: EntryBu
     return undefined
   }
   const term = checkedInteger(m.term, `term of ${type}`, termless(type) ? 0 : 1)
-  const base = { from, to, term }
   switch (type) {
     case 'pre-vote':
-      return { type, ...base, ...logEnd(m, type) }
+      return { type, from, to, term, ...logEnd(m, type) }
     case 'vote':
-      return { type, ...base, ...logEnd(m, type), transfer: m.transfer }
+      return { type, from, to, term, ...logEnd(m, type), transfer: m.transfer }
     case 'pre-vote-reply':
     case 'vote-reply':
-      return { type, ...base, granted: m.granted }
+      return { type, from, to, term, granted: m.granted }
     case 'append':
-      return decodeAppend(m, base, budget)
+      return decodeAppend(m, from, to, term, budget)
     case 'append-reply':
       return {
-        type, ...base, index: checkedInteger(m.index, 'index of append-reply'), rejected: m.rejected,
+        type, from, to, term, index: checkedInteger(m.index, 'index of append-reply'), rejected: m.rejected,
         hintIndex: checkedInteger(m.hintIndex, 'hint index of append-reply'),
         hintTerm: checkedInteger(m.logTerm, 'hint term of append-reply')
       }
     case 'heartbeat':
       return {
-        type, ...base, commit: checkedInteger(m.commit, 'commit of heartbeat'), read: checkedInteger(m.context, 'read round of heartbeat')
+        type, from, to, term, commit: checkedInteger(m.commit, 'commit of heartbeat'),
+        read: checkedInteger(m.context, 'read round of heartbeat')
       }
     case 'heartbeat-reply':
-      return { type, ...base, read: checkedInteger(m.context, 'read round of heartbeat-reply') }
+      return { type, from, to, term, read: checkedInteger(m.context, 'read round of heartbeat-reply') }
     case 'timeout-now':
-      return { type, ...base }
+      return { type, from, to, term }
     case 'read-index':
-      return { type, ...base, context: checkedInteger(m.context, 'context of read-index') }
+      return { type, from, to, term, context: checkedInteger(m.context, 'context of read-index') }
     case 'read-index-reply':
       return {
-        type, ...base, context: checkedInteger(m.context, 'context of read-index-reply'),
+        type, from, to, term, context: checkedInteger(m.context, 'context of read-index-reply'),
         index: checkedInteger(m.index, 'index of read-index-reply'), refused: m.rejected
       }
     case 'commit':
     case 'quiesce':
-      return { type, ...base, commit: checkedInteger(m.commit, `commit of ${type}`) }
+      return { type, from, to, term, commit: checkedInteger(m.commit, `commit of ${type}`) }
   }
 }
 
@@ -218,19 +218,21 @@ function logEnd (m: RaftMessage, type: string): { lastIndex: number, lastTerm: n
   return { lastIndex, lastTerm }
 }
 
-function decodeAppend (m: RaftMessage, base: { from: MemberId, to: MemberId, term: number }, budget: EntryBudget): Append {
+function decodeAppend (m: RaftMessage, from: MemberId, to: MemberId, term: number, budget: EntryBudget): Append {
   const prevIndex = checkedInteger(m.index, 'previous index of append')
   const prevTerm = checkedInteger(m.logTerm, 'previous term of append')
   const commit = checkedInteger(m.commit, 'commit of append')
   if (prevIndex === 0 && prevTerm !== 0) throw new MalformedFrameError(`append after index 0 with previous term ${prevTerm}`)
-  if (m.block.byteLength > 0) {
-    budget.entries -= decoding('the entries of an append', () => blockHeader(m.block).count)
-    if (budget.entries < 0) throw new MalformedFrameError(`a frame has more than ${MAX_FRAME_ENTRIES} log entries`)
-  }
+  const entries = m.block.byteLength > 0 ? decoding('the entries of an append', () => decodeEntries(m.block, budget)) : []
+  checkEntries(entries, prevIndex, prevTerm, term)
+  return { type: 'append', from, to, term, prevIndex, prevTerm, entries, commit }
+}
+
+function decodeEntries (block: Uint8Array, budget: EntryBudget): Entry[] {
+  budget.entries -= blockHeader(block).count
+  if (budget.entries < 0) throw new MalformedFrameError(`a frame has more than ${MAX_FRAME_ENTRIES} log entries`)
   // The block is a view of a socket's buffer, and the log keeps its entries in memory.
-  const entries = m.block.byteLength > 0 ? decoding('the entries of an append', () => decodeBlock(unshared(m.block))) : []
-  checkEntries(entries, prevIndex, prevTerm, base.term)
-  return { type: 'append', ...base, prevIndex, prevTerm, entries, commit }
+  return decodeBlock(unshared(block))
 }
 
 /**

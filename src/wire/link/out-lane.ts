@@ -94,7 +94,7 @@ export class OutLane {
 
   /** Sends everything that is queued, unless the stream's buffer is full. Then the stream's `drain` event calls this again. */
   flush (): void {
-    while (this.#framed?.writable === true) {
+    while (!this.#queue.empty && this.#framed?.writable === true) {
       const frame = this.#queue.takeFrame(this.#seal)
       if (frame === undefined) return
       this.#write(frame)

@@ -51,8 +51,10 @@ class FrameWriter {
   constructor (buffer: Buffer) { this.#buf = buffer }
 
   uint32 (value: number): this {
-    this.#reserve(5)
-    this.#varint(value >>> 0)
+    value >>>= 0
+    // Nearly all tags, lengths and flags have one byte.
+    if (value >= 0x80 || this.#pos === this.#buf.length) return this.uint64Number(value)
+    this.#buf[this.#pos++] = value
     return this
   }
 
@@ -71,13 +73,13 @@ class FrameWriter {
   uint64Number (value: number): this {
     if (!Number.isSafeInteger(value) || value < 0) return this.#refuse(`uint64 ${value}`)
     this.#reserve(MAX_VARINT_BYTES)
-    this.#varint(value)
+    this.#pos = writeVarint(this.#buf, this.#pos, value)
     return this
   }
 
   bytes (value: Uint8Array): this {
-    this.#reserve(5 + value.byteLength)
-    this.#varint(value.byteLength)
+    this.uint32(value.byteLength)
+    this.#reserve(value.byteLength)
     this.#buf.set(value, this.#pos)
     this.#pos += value.byteLength
     return this
@@ -87,17 +89,15 @@ class FrameWriter {
     // Most strings are names of namespaces and peers. For short ASCII strings, copying them here is cheaper than a call into native code.
     if (value.length < 64 && this.#ascii(value)) return this
     const length = Buffer.byteLength(value)
-    this.#reserve(5 + length)
-    this.#varint(length)
+    this.uint32(length)
+    this.#reserve(length)
     this.#pos += this.#buf.write(value, this.#pos, length, 'utf8')
     return this
   }
 
   fork (): this {
-    this.#reserve(1)
     this.#forks.push(this.#pos - this.#start)
-    this.#pos++
-    return this
+    return this.uint32(0)
   }
 
   ldelim (): this {
@@ -105,13 +105,12 @@ class FrameWriter {
     if (fork === undefined) return this.#refuse('the end of a nested message that was never begun')
     const length = this.#pos - this.#start - fork - 1
     if (length >= 2 ** 28) return this.#refuse(`a nested message of ${length} bytes`)
-    const extra = varintSize(length) - 1
-    this.#reserve(extra)
-    const at = this.#start + fork
-    if (extra > 0) this.#buf.copyWithin(at + 1 + extra, at + 1, this.#pos)
-    this.#pos = at
-    this.#varint(length)
-    this.#pos += length
+    if (length >= 0x80) {
+      const extra = varintSize(length) - 1
+      this.#reserve(extra)
+      this.#buf.copyWithin(this.#pos - length + extra, this.#pos - length, this.#pos)
+    }
+    this.#pos = writeVarint(this.#buf, this.#start + fork, length) + length
     return this
   }
 
@@ -145,8 +144,6 @@ class FrameWriter {
     }
     return true
   }
-
-  #varint (value: number): void { this.#pos = writeVarint(this.#buf, this.#pos, value) }
 
   #reserve (bytes: number): void {
     if (this.#pos + bytes <= this.#buf.byteLength) return

@@ -48,6 +48,16 @@ describe('encodeFrame', () => {
     }))
   })
 
+  it('writes the same bytes wherever its buffer ends', () => {
+    const f: CommandFrame = {
+      requests: [],
+      responses: [{ id: 127, got: { found: true, value: new Uint8Array(128).fill(7) } }, { id: 128, failure: { name: 'a', message: 'é' } }],
+      cancels: [2 ** 40]
+    }
+    const expected = new Uint8Array(CommandFrame.encode(f))
+    for (let room = 0; room <= expected.length; room++) expect(encodeFrame(CommandFrame.codec(), f, new Uint8Array(room))).toEqual(expected)
+  })
+
   it('works after a large and after a failed frame', () => {
     const small: CommandFrame = { requests: [], responses: [], cancels: [1, 2, 3] }
     const expected = CommandFrame.encode(small)
