@@ -1,7 +1,7 @@
 import { Socket } from 'node:net'
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { free, isWorthFreeing } from '../base/memory/free.js'
-import { corkForTurn } from './corked-sockets.js'
+import { corkForTurn } from './end-of-turn.js'
 import { hasFields } from './known-object.js'
 import { portableNoise } from './noise-crypto.js'
 import { addNoiseShortcuts } from './noise-shortcuts.js'

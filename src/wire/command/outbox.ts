@@ -1,4 +1,5 @@
 import { asError } from '../../errors.js'
+import { atEndOfTurn } from '../../libp2p/end-of-turn.js'
 import { freeWhenEncrypted } from '../../libp2p/spent-frames.js'
 import { GATHERED_FRAME_BYTES } from '../stream/frames.js'
 import { hasOwnBuffer } from '../stream/writer.js'
@@ -18,7 +19,6 @@ export class Outbox<T> {
   #sizes: number[] = []
   /** Number of urgent items. They are the first ones. */
   #urgent = 0
-  #scheduled = false
   #queued = 0
   #ended = false
 
@@ -38,14 +38,7 @@ export class Outbox<T> {
       this.#sizes.push(size)
     }
     this.#queued += size
-    if (this.#scheduled) return
-    this.#scheduled = true
-    // Runs when the present callback and all its promise reactions are done. `setImmediate` would often wait for the next round of the
-    // event loop, which a single request would notice.
-    process.nextTick(() => {
-      this.#scheduled = false
-      this.flush()
-    })
+    atEndOfTurn(this.flush)
   }
 
   /** Removes an item that has not been sent. */
@@ -57,7 +50,7 @@ export class Outbox<T> {
     this.#queued -= this.#sizes.splice(at, 1)[0]
   }
 
-  flush (): void {
+  readonly flush = (): void => {
     const framed = this.framed()
     while (this.#items.length > 0 && framed?.writable === true) {
       const items = this.#takeFrame()

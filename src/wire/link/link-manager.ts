@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { MalformedFrameError, UnavailableError, errorFromWire, asError } from '../../errors.js'
 import { systemClock } from '../../base/async/clock.js'
-import { uncorkSockets } from '../../libp2p/corked-sockets.js'
+import { atEndOfTurn, uncorkSockets } from '../../libp2p/end-of-turn.js'
 import { DEFAULT_MAX_FRAME_BYTES } from '../stream/frames.js'
 import { GroupKeyRings } from './group-key-rings.js'
 import { InboundStreams, maxStreamsPerPeer } from './inbound-streams.js'
@@ -217,8 +217,8 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
   }
 
   flush (): void {
-    if (this.#flushTimer === undefined) return
-    this.#flushTimer.cancel()
+    if (this.#lanesToFlush.size === 0) return
+    this.#flushTimer?.cancel()
     this.#flushTimer = undefined
     const lanes = [...this.#lanesToFlush]
     this.#lanesToFlush.clear()
@@ -298,7 +298,12 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
 
   #schedule (lane: OutLane): void {
     this.#lanesToFlush.add(lane)
-    this.#flushTimer ??= this.#clock.setImmediate(() => { this.flush() })
+    atEndOfTurn(this.#flushLater)
+  }
+
+  /** The engine flushes most frames itself. The others come from the timers of groups, and wait to share a send. */
+  readonly #flushLater = (): void => {
+    if (this.#lanesToFlush.size > 0) this.#flushTimer ??= this.#clock.setImmediate(() => { this.flush() })
   }
 
   #armTick (): void {
