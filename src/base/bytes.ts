@@ -1,8 +1,8 @@
 export function concat (...parts: Uint8Array[]): Uint8Array { return concatAll(parts) }
 
 /** Like {@link concat}, for a list of any length. Spreading a long list into arguments overflows the stack. */
-export function concatAll (parts: readonly Uint8Array[], allocate = (length: number): Uint8Array => new Uint8Array(length)): Uint8Array {
-  const out = allocate(parts.reduce((sum, part) => sum + part.length, 0))
+export function concatAll (parts: readonly Uint8Array[]): Uint8Array {
+  const out = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0))
   let offset = 0
   for (const part of parts) {
     out.set(part, offset)

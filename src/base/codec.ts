@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib'
-import { allocateShared, concatAll, utf8Bytes } from './bytes.js'
+import { allocateShared, utf8Bytes } from './bytes.js'
 
 /** Bytes cannot be decoded. Callers turn this into an error that names what they were reading. */
 export class CodecError extends Error {
@@ -8,27 +8,65 @@ export class CodecError extends Error {
 
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true })
 
-/** Collects fields and writes them into one byte array of exactly the right size. Integers are big-endian, so that keys sort by them. */
-export class Writer {
-  readonly #parts: Uint8Array[] = []
+/** Collects fields and writes them into one byte array of exactly the right size. Its subclasses encode the numbers. */
+export class Fields {
+  /** Single bytes and arrays. An array for each number would cost more than the rest. */
+  readonly #parts: Array<number | Uint8Array> = []
+  #length = 0
 
-  u8 (value: number): this { return this.raw(Uint8Array.of(value)) }
+  byte (value: number): this {
+    this.#parts.push(value)
+    this.#length++
+    return this
+  }
 
-  u32 (value: number): this { return this.raw(u32(value)) }
+  raw (value: Uint8Array): this {
+    this.#parts.push(value)
+    this.#length += value.length
+    return this
+  }
 
-  u64 (value: number): this { return this.raw(u64(value)) }
+  finish (allocate?: (length: number) => Uint8Array): Uint8Array {
+    const out = allocate?.(this.#length) ?? new Uint8Array(this.#length)
+    for (let i = 0, offset = 0; i < this.#parts.length; i++) {
+      const part = this.#parts[i]
+      if (typeof part === 'number') out[offset++] = part
+      else {
+        out.set(part, offset)
+        offset += part.length
+      }
+    }
+    return out
+  }
+
+  /** Copies the first `length` bytes at once, so that the caller can use `source` again. */
+  protected copy (source: Uint8Array, length: number): this {
+    for (let i = 0; i < length; i++) this.#parts.push(source[i])
+    this.#length += length
+    return this
+  }
+}
+
+const scratch = new Uint8Array(8)
+
+/** Writes the fields of a record. Integers are big-endian, so that keys sort by them. */
+export class Writer extends Fields {
+  u8 (value: number): this { return this.byte(value) }
+
+  u32 (value: number): this {
+    writeU32(scratch, 0, value)
+    return this.copy(scratch, 4)
+  }
+
+  u64 (value: number): this {
+    writeU64(scratch, 0, value)
+    return this.copy(scratch, 8)
+  }
 
   /** Writes the length (4 bytes), then the bytes. */
   bytes (value: Uint8Array): this { return this.u32(value.length).raw(value) }
 
   text (value: string): this { return this.bytes(utf8Bytes(value)) }
-
-  raw (value: Uint8Array): this {
-    this.#parts.push(value)
-    return this
-  }
-
-  finish (): Uint8Array { return concatAll(this.#parts) }
 }
 
 /**
@@ -52,10 +90,10 @@ export class Reader {
   bytes (): Uint8Array { return this.raw(this.u32()) }
 
   text (): string {
+    const bytes = this.bytes()
     try {
-      return strictUtf8.decode(this.bytes())
-    } catch (error) {
-      if (error instanceof CodecError) throw error
+      return bytes.length === 0 ? '' : strictUtf8.decode(bytes)
+    } catch {
       throw new CodecError('text is not UTF-8')
     }
   }

@@ -1,5 +1,6 @@
 import { isPaddedVarint, readVarint, varintEnd, writeVarint } from '../../../base/varint.js'
-import { concatAll, utf8Bytes } from '../../../base/bytes.js'
+import { utf8Bytes } from '../../../base/bytes.js'
+import { Fields } from '../../../base/codec.js'
 
 /** Keeps a byte order mark: without it, two different names would become the same. */
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
@@ -11,20 +12,10 @@ const scratch = new Uint8Array(MAX_NUMBER_BYTES)
  * Writes the fields of a command or result. Numbers are safe integers of 0 or more, encoded as LEB128. Byte arrays and texts have their
  * length before them.
  */
-export class Output {
-  readonly #parts: Uint8Array[] = []
-  #small: number[] = []
-
-  byte (value: number): this {
-    this.#small.push(value)
-    return this
-  }
-
+export class Output extends Fields {
   number (value: number): this {
     if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`${value} is not a safe integer of 0 or more`)
-    const end = writeVarint(scratch, 0, value)
-    for (let i = 0; i < end; i++) this.#small.push(scratch[i])
-    return this
+    return this.copy(scratch, writeVarint(scratch, 0, value))
   }
 
   flag (value: boolean): this { return this.byte(value ? 1 : 0) }
@@ -42,24 +33,6 @@ export class Output {
     this.number(values.length)
     values.forEach(write)
     return this
-  }
-
-  raw (value: Uint8Array): this {
-    this.#flush()
-    this.#parts.push(value)
-    return this
-  }
-
-  finish (allocate?: (length: number) => Uint8Array): Uint8Array {
-    if (this.#parts.length === 0) return new Uint8Array(this.#small)
-    this.#flush()
-    return concatAll(this.#parts, allocate)
-  }
-
-  #flush (): void {
-    if (this.#small.length === 0) return
-    this.#parts.push(new Uint8Array(this.#small))
-    this.#small = []
   }
 }
 
@@ -101,6 +74,8 @@ export class Input {
   number (): number {
     const { source } = this
     const start = this.#offset
+    // Most numbers have one byte, which needs none of the checks.
+    if (source[start] < 0x80) return source[this.#offset++]
     const end = varintEnd(source, start, MAX_NUMBER_BYTES)
     if (end === undefined) throw this.fail(this.left < MAX_NUMBER_BYTES ? 'it ends early' : 'a number is over 2^53')
     if (isPaddedVarint(source, start, end)) throw this.fail('a number has more bytes than it needs')

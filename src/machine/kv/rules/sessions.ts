@@ -1,4 +1,3 @@
-import { concat } from '../../../base/bytes.js'
 import { CodecError, Reader, u64, Writer } from '../../../base/codec.js'
 import { KeptResults } from './kept-results.js'
 import { countResults, hasTooManyResults } from './quota-record.js'
@@ -17,7 +16,7 @@ export interface SessionRecord {
 
 /** Keys in the table `answer`: one for the session's record, and one for each result. */
 export const sessionKey = (lease: number): Uint8Array => u64(lease)
-export const answerKey = (lease: number, sequence: number): Uint8Array => concat(u64(lease), u64(sequence))
+export const answerKey = (lease: number, sequence: number): Uint8Array => new Writer().u64(lease).u64(sequence).finish()
 
 const NO_SECRET = new Uint8Array(0)
 
@@ -55,8 +54,9 @@ export function runSession (
   view: View, { lease, sequence, acknowledged, secret = NO_SECRET, command }: Extract<KvCommand, { type: 'session' }>,
   run: (command: Uint8Array) => Uint8Array
 ): Uint8Array | RefusalReason {
-  if (!leaseExists(view, lease)) return 'no-such-session'
-  const stored = view.record('answer', sessionKey(lease))
+  const key = sessionKey(lease)
+  if (!leaseExists(view, key)) return 'no-such-session'
+  const stored = view.record('answer', key)
   const before: SessionRecord = stored === undefined ? { floor: 0, secret, kept: new KeptResults() } : decodeSession(stored)
   if (Buffer.compare(before.secret, secret) !== 0) return 'no-such-session'
   // A late copy of a command whose result has long arrived. It must not be run again.
@@ -68,11 +68,11 @@ export function runSession (
   if (known === undefined && view.hasQuota && hasTooManyResults(view, before.kept.bytes - after.kept.bytes)) return 'session-full'
   const answer = known ?? run(command)
   // The command may have ended its own session, and then nothing of the session may remain.
-  if (!leaseExists(view, lease)) return answer
+  if (!leaseExists(view, key)) return answer
   for (const old of before.kept.before(acknowledged).sequences()) view.deleteRecord('answer', answerKey(lease, old))
   if (known === undefined) view.putRecord('answer', answerKey(lease, sequence), answer)
   const kept = known !== undefined ? after.kept : after.kept.with(sequence, answer.length)
-  view.putRecord('answer', sessionKey(lease), encodeSession({ ...after, kept }))
+  view.putRecord('answer', key, encodeSession({ ...after, kept }))
   if (view.hasQuota) countResults(view, lease, kept.bytes - before.kept.bytes)
   return answer
 }
@@ -100,6 +100,7 @@ function answerOf (view: View, lease: number, sequence: number): Uint8Array {
   return answer
 }
 
-const leaseExists = (view: View, lease: number): boolean => view.record('lease', u64(lease)) !== undefined
+/** A session and its lease have the same key in their tables. */
+const leaseExists = (view: View, key: Uint8Array): boolean => view.record('lease', key) !== undefined
 
 const isFull = ({ kept }: SessionRecord): boolean => kept.count >= MAX_SESSION_ANSWERS || kept.bytes >= MAX_SESSION_BYTES
