@@ -1,6 +1,7 @@
 import { allocateShared } from '../bytes.js'
 
 const EMPTY = new Uint8Array(0)
+const EMPTY_VIEW = new DataView(EMPTY.buffer)
 const MIN_BYTES = 512
 
 /**
@@ -11,6 +12,7 @@ const MIN_BYTES = 512
  */
 export class Arena {
   #bytes = EMPTY
+  #view = EMPTY_VIEW
   #used = 0
 
   /** @param maxKeptBytes - {@link clear} frees a buffer that has grown beyond this size */
@@ -18,6 +20,8 @@ export class Arena {
 
   /** The buffer. {@link reserve} may replace it, and it is overwritten later, so keep no views of it. */
   get bytes (): Uint8Array { return this.#bytes }
+  /** The same buffer, for numbers. */
+  get view (): DataView { return this.#view }
   get used (): number { return this.#used }
 
   /** Reserves `length` bytes at the end, and returns their offset. */
@@ -27,6 +31,7 @@ export class Arena {
       const larger = new Uint8Array(Math.max(MIN_BYTES, 2 * this.#bytes.length, offset + length))
       larger.set(this.#bytes.subarray(0, offset))
       this.#bytes = larger
+      this.#view = new DataView(larger.buffer)
     }
     this.#used += length
     return offset
@@ -48,6 +53,6 @@ export class Arena {
   /** Forgets the contents, and keeps the memory. */
   clear (): void {
     this.#used = 0
-    if (this.#bytes.length > this.maxKeptBytes) this.#bytes = EMPTY
+    if (this.#bytes.length > this.maxKeptBytes) [this.#bytes, this.#view] = [EMPTY, EMPTY_VIEW]
   }
 }

@@ -1,5 +1,7 @@
-/** The layout of a row in an {@link Arena}. The key is left out, because the caller finds the row by it. */
-import { readU32, readU64, writeU32, writeU64 } from '../../../base/codec.js'
+/**
+ * The layout of a row in an {@link Arena}. The key is left out, because the caller finds the row by it. The layout is never stored, so
+ * its numbers are doubles, which need no conversion.
+ */
 import type { Arena } from '../../../base/memory/arena.js'
 import type { KvRow } from '../commands/kv-types.js'
 
@@ -30,16 +32,16 @@ const NOTHING = new Uint8Array(0)
  */
 export function packRow (arena: Arena, row: KvRow, value: Uint8Array | undefined, previous?: number): number {
   const length = value?.length ?? 0
-  const at = previous !== undefined && readU32(arena.bytes, previous + CAPACITY) >= length ? previous : reserveRow(arena, length)
-  const { bytes } = arena
-  writeU32(bytes, at + LENGTH, length)
-  writeU64(bytes, at + MOD_REVISION, row.modRevision)
-  writeU64(bytes, at + CREATE_REVISION, row.createRevision)
-  writeU64(bytes, at + VERSION, row.version)
-  writeU64(bytes, at + LEASE, row.lease)
-  writeU64(bytes, at + MOD_TIME, row.modTime ?? 0)
-  bytes[at + FLAGS] = (row.modTime === undefined ? 0 : HAS_TIME) | (value === undefined ? 0 : HAS_VALUE)
-  if (value !== undefined) bytes.set(value, at + VALUE)
+  const at = previous !== undefined && arena.view.getUint32(previous + CAPACITY) >= length ? previous : reserveRow(arena, length)
+  const { view } = arena
+  view.setUint32(at + LENGTH, length)
+  view.setFloat64(at + MOD_REVISION, row.modRevision)
+  view.setFloat64(at + CREATE_REVISION, row.createRevision)
+  view.setFloat64(at + VERSION, row.version)
+  view.setFloat64(at + LEASE, row.lease)
+  view.setFloat64(at + MOD_TIME, row.modTime ?? 0)
+  view.setUint8(at + FLAGS, (row.modTime === undefined ? 0 : HAS_TIME) | (value === undefined ? 0 : HAS_VALUE))
+  if (value !== undefined) arena.bytes.set(value, at + VALUE)
   return at
 }
 
@@ -48,26 +50,26 @@ export const hasValue = (arena: Arena, at: number): boolean => (arena.bytes[at +
 
 /** Returns the row at this offset, with a copy of its value. */
 export function unpackRow (arena: Arena, at: number, key: Uint8Array): KvRow {
-  return readRow(arena.bytes, at, key, arena.copy(at + VALUE, readU32(arena.bytes, at + LENGTH)))
+  return readRow(arena.view, at, key, arena.copy(at + VALUE, arena.view.getUint32(at + LENGTH)))
 }
 
 /** Returns the row at this offset, with an empty key and value. */
-export const unpackMetadata = (arena: Arena, at: number): KvRow => readRow(arena.bytes, at, NOTHING, NOTHING)
+export const unpackMetadata = (arena: Arena, at: number): KvRow => readRow(arena.view, at, NOTHING, NOTHING)
 
 function reserveRow (arena: Arena, capacity: number): number {
   const at = arena.reserve(VALUE + capacity)
-  writeU32(arena.bytes, at + CAPACITY, capacity)
+  arena.view.setUint32(at + CAPACITY, capacity)
   return at
 }
 
-function readRow (bytes: Uint8Array, at: number, key: Uint8Array, value: Uint8Array): KvRow {
+function readRow (view: DataView, at: number, key: Uint8Array, value: Uint8Array): KvRow {
   return {
     key,
     value,
-    createRevision: readU64(bytes, at + CREATE_REVISION),
-    modRevision: readU64(bytes, at + MOD_REVISION),
-    version: readU64(bytes, at + VERSION),
-    lease: readU64(bytes, at + LEASE),
-    modTime: (bytes[at + FLAGS] & HAS_TIME) === 0 ? undefined : readU64(bytes, at + MOD_TIME)
+    createRevision: view.getFloat64(at + CREATE_REVISION),
+    modRevision: view.getFloat64(at + MOD_REVISION),
+    version: view.getFloat64(at + VERSION),
+    lease: view.getFloat64(at + LEASE),
+    modTime: (view.getUint8(at + FLAGS) & HAS_TIME) === 0 ? undefined : view.getFloat64(at + MOD_TIME)
   }
 }
