@@ -374,9 +374,10 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   #setCell (name: string, cell: Cell, before: Tallied | undefined): void {
     this.#tally.replace(before, cell)
     const existed = before?.row !== undefined || before?.value !== undefined
-    if (existed === isDeleted(cell)) this.#names.changed(name, !existed)
+    const exists = !isDeleted(cell)
+    if (exists !== existed) this.#names.changed(name, exists)
     // The keys of locks and queues often end before they are stored. Each later read of their range would step over their tombstones.
-    if (isDeleted(cell) && this.#isUnstored(name, cell)) this.#buffer.newest.forget(name)
+    if (!exists && this.#isUnstored(name, cell)) this.#buffer.newest.forget(name)
     else this.#buffer.newest.set(name, cell)
     if (cell.table === 'lease') this.#setLease(leaseIdOf(cell.key), cell.value)
     else if (cell.table === 'answer' && name === QUOTA_NAME) {

@@ -234,7 +234,8 @@ export class BufferedView implements View {
 
   #cell (table: Cell['table'], key: Uint8Array): Cell | undefined {
     const name = this.#nameOf(table, key)
-    return this.#cells.get(name) ?? this.#readBase(name, table, key)
+    // A row that was read before may lack its value. A record is always whole.
+    return this.#cells.get(name) ?? (table === 'row' ? undefined : this.#read.get(name)) ?? this.#readBase(name, table, key)
   }
 
   #set (cell: Cell): void {

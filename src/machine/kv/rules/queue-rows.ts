@@ -1,5 +1,5 @@
 import { allocateShared, concat, equalBytes, hasPrefix, utf8Bytes } from '../../../base/bytes.js'
-import { CodecError, Reader, readExactly, u64, Writer, writeU32, writeU64 } from '../../../base/codec.js'
+import { Reader, readExactly, readU32, u64, Writer, writeU32, writeU64 } from '../../../base/codec.js'
 import { QUEUE_SETTINGS } from '../commands/queue-options.js'
 import type { ItemTable } from '../commands/kv-types.js'
 
@@ -144,13 +144,17 @@ const tags = {
   notes: 0x6d, priority: 0x70, holder: 0x68, timeline: 0x6a, finishedTimeline: 0x76
 } as const
 
-/** The keys that were asked for last. Commands come in runs for one queue, and making the keys is a large part of a push. */
-let recent: { readonly name: string, readonly keys: QueueKeys } | undefined
+/** The keys of recently used queues, by name. Making them is a large part of a push. */
+const recent = new Map<string, QueueKeys>()
+const MAX_RECENT = 64
 
 /** Returns the keys of the queue with this name. */
 export function queueKeys (name: string): QueueKeys {
-  if (recent?.name !== name) recent = { name, keys: keysUnder(concat(QUEUE_ROWS, utf8Bytes(name), Uint8Array.of(SLASH, 0))) }
-  return recent.keys
+  if (!recent.has(name)) {
+    if (recent.size === MAX_RECENT) recent.clear()
+    recent.set(name, keysUnder(concat(QUEUE_ROWS, utf8Bytes(name), Uint8Array.of(SLASH, 0))))
+  }
+  return recent.get(name) as QueueKeys
 }
 
 /**
@@ -178,9 +182,7 @@ export function takenItem (key: Uint8Array): { keys: QueueKeys, sequence: number
 }
 
 /** Returns the sequence at the end of an item's key. */
-export function sequenceOf (key: Uint8Array): number | undefined {
-  return decodeExactly(key.subarray(-8), input => input.u64())
-}
+export function sequenceOf (key: Uint8Array): number | undefined { return decodeSequence(key.subarray(-8)) }
 
 function keysUnder (prefix: Uint8Array): QueueKeys {
   const under = (tag: number, rest: Uint8Array): Uint8Array => concat(prefix, Uint8Array.of(tag), rest)
@@ -237,23 +239,16 @@ export function encodeCounters ({ next, head, ready, taken, dead, ids, firstId }
  */
 export const MAX_COUNT = 2 ** 52
 
-function readCount (input: Reader): number {
-  const count = input.u64()
-  if (count > MAX_COUNT) throw new CodecError(`a counter of a queue is ${count}`)
-  return count
-}
+const NEW_COUNTERS: QueueCounters = { next: 1, head: 1, ready: 0, taken: 0, dead: 0, ids: 0, firstId: 1 }
+const COUNTERS_BYTES = 7 * 8
 
 export function decodeCounters (value: Uint8Array | undefined): QueueCounters {
-  const read = (input: Reader): QueueCounters => ({
-    next: readCount(input),
-    head: readCount(input),
-    ready: readCount(input),
-    taken: readCount(input),
-    dead: readCount(input),
-    ids: readCount(input),
-    firstId: readCount(input)
-  })
-  return decodeExactly(value, read) ?? { next: 1, head: 1, ready: 0, taken: 0, dead: 0, ids: 0, firstId: 1 }
+  if (value?.length !== COUNTERS_BYTES) return NEW_COUNTERS
+  const counts: number[] = []
+  // Not with `readU64`, which throws if a number is too large.
+  for (let at = 0; at < COUNTERS_BYTES; at += 8) counts.push(readU32(value, at) * 2 ** 32 + readU32(value, at + 4))
+  const [next, head, ready, taken, dead, ids, firstId] = counts
+  return Math.max(...counts) > MAX_COUNT ? NEW_COUNTERS : { next, head, ready, taken, dead, ids, firstId }
 }
 
 export function encodeSettings (settings: QueueSettings): Uint8Array {
@@ -279,13 +274,11 @@ export function encodeItem ({ attempts, id = NOTHING, value }: StoredItem): Uint
 
 /** Decodes an item. A value that cannot be decoded becomes an item with that value. */
 export function decodeItem (stored: Uint8Array): StoredItem {
-  const item = decodeExactly(stored, (input): StoredItem => {
-    const attempts = input.u32()
-    const id = input.bytes()
-    const value = input.raw(input.left)
-    return id.length === 0 ? { attempts, value } : { attempts, id, value }
-  })
-  return item ?? { attempts: 0, value: stored }
+  const idEnd = stored.length < 8 ? Infinity : 8 + readU32(stored, 4)
+  if (idEnd > stored.length) return { attempts: 0, value: stored }
+  const attempts = readU32(stored, 0)
+  const value = stored.subarray(idEnd)
+  return idEnd === 8 ? { attempts, value } : { attempts, id: stored.subarray(8, idEnd), value }
 }
 
 export function decodeSequence (value: Uint8Array): number | undefined {

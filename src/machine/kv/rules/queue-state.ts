@@ -32,10 +32,10 @@ export class QueueState {
   readonly keys: QueueKeys
   readonly counters: { -readonly [K in keyof QueueCounters]: QueueCounters[K] }
   readonly extras: QueueExtras
-  readonly settings: QueueSettings
   readonly links = new QueueLinks(this)
   /** The row of the extras, if it could be read. One that a program wrote directly is left alone, as older members leave it. */
   #storedExtras: Uint8Array | undefined
+  #settings: QueueSettings | undefined
   #finished: FinishedItems | undefined
   #hasTaken = false
 
@@ -45,11 +45,13 @@ export class QueueState {
     // Before set 4, only a program can have written its rows. Older members ignore them, so this one must too.
     this.keys = hasSet(context, NEEDED_SETS.kvCommands) ? keys : withoutRowsOfSet4(keys)
     this.counters = { ...countersAt(view, keys) }
-    this.settings = decodeSettings(view.row(keys.settings)?.value)
     const extras = view.row(this.keys.extras)?.value
     this.extras = decodeExtras(extras, hasSet(context, NEEDED_SETS.followedJobs))
     this.#storedExtras = extras === undefined ? undefined : encodeExtras(this.extras)
   }
+
+  /** Read at the first use, because a take and an ack need none. */
+  get settings (): QueueSettings { return this.#settings ??= decodeSettings(this.view.row(this.keys.settings)?.value) }
 
   get finished (): FinishedItems { return this.#finished ??= new FinishedItems(this) }
 

@@ -125,9 +125,9 @@ describe('items with keys and pending ids', () => {
     q.run({ type: 'queue-push', queue, value })
     expect(reads()).toBe('crsx')
     const { lease } = q.take(1, { claim: new Uint8Array(16), repeated: false, worker: 'w' })
-    expect(reads()).toBe('chlrstx')
+    expect(reads()).toBe('chlrtx')
     q.run(ack(lease))
-    expect(reads()).toBe('chstx')
+    expect(reads()).toBe('chtx')
   })
 
   it('are in a snapshot, and keep their order after it', async () => {
