@@ -124,8 +124,8 @@ export class Renewals {
     for (const { requests } of leases) requests.push(request)
     // A client must turn away from the silent member before the next request leaves.
     const overdueMs = 0.9 * partOf(ttl, OVERDUE)
-    // The second request ends before the lease does, so that the holder learns the cause of a loss. The others wait to the last moment.
-    const waitMs = Math.max(...leases.map(({ lease, requests }) => requests.length === 2 ? 0.9 * (lease.deadline() - sentAt) : ttl))
+    // The third request ends before the lease does, so that the holder learns the cause of a loss. The others wait to the last moment.
+    const waitMs = Math.max(...leases.map(({ lease, requests }) => requests.length === 3 ? 0.8 * (lease.deadline() - sentAt) : ttl))
     const limits = { signal: request.unwanted.signal, timeoutMs: Math.min(Math.ceil(waitMs), MAX_WAIT_MS), overdueMs }
     try {
       const ends = await this.init.send(leases.map(({ lease }) => lease.id), limits)
