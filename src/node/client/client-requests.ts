@@ -174,8 +174,9 @@ export class ClientRequests {
     const timeoutMs = (options.timeoutMs ?? requestMs) + waitMs
     if (this.#mustCheckMembers && action !== STATE) await this.#checkMembersKnowTokens(what, { signal, at })
     const attempt: Attempt<T> = remainingMs => this.#attempt(action, read, remainingMs, options).catch((error: unknown) => {
-      options.onFailedAttempt?.(error as Error)
-      throw at === undefined ? this.#forGroup(error, write) : error
+      const failure = at === undefined ? this.#forGroup(error, write) : error
+      options.onFailedAttempt?.(failure as Error)
+      throw failure
     })
     return await this.#retry(what, attempt, timeoutMs, options)
   }

@@ -174,6 +174,7 @@ export class Client extends KvHandle implements ClientApi {
         signal: options?.signal,
         timeoutMs: options?.timeoutMs,
         overdueMs: options?.overdueMs,
+        onFailedAttempt: options?.onFailedAttempt,
         failsIfBusy: options?.failsIfBusy,
         at: this.#chosen(options?.peer),
         // Messages carry no id, so a retry could deliver this one twice.

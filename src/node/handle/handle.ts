@@ -95,6 +95,8 @@ export interface AskOptions extends AbortOptions, Pick<ReadOptions, 'peer'> {
   readonly timeoutMs?: number
   /** For a renewal: a client avoids a member that has not responded after this many ms, but accepts its response until the timeout. */
   readonly overdueMs?: number
+  /** A client calls this with the error of each attempt that fails. */
+  readonly onFailedAttempt?: (error: Error) => void
   /** See `RetryOptions.failsIfBusy`. */
   readonly failsIfBusy?: boolean
   readonly progress?: WatchProgress

@@ -30,7 +30,12 @@ export interface RenewedLease {
   readonly onFailure?: (error: unknown) => void
 }
 
-export interface RenewalLimits { readonly signal: AbortSignal, readonly timeoutMs: number, readonly overdueMs: number }
+export interface RenewalLimits {
+  readonly signal: AbortSignal
+  readonly timeoutMs: number
+  readonly overdueMs: number
+  readonly onFailedAttempt: (error: Error) => void
+}
 
 export interface RenewalsInit {
   readonly namespace: string
@@ -124,9 +129,9 @@ export class Renewals {
     for (const { requests } of leases) requests.push(request)
     // A client must turn away from the silent member before the next request leaves.
     const overdueMs = 0.9 * partOf(ttl, OVERDUE)
-    // The third request ends before the lease does, so that the holder learns the cause of a loss. The others wait to the last moment.
-    const waitMs = Math.max(...leases.map(({ lease, requests }) => requests.length === 3 ? 0.8 * (lease.deadline() - sentAt) : ttl))
-    const limits = { signal: request.unwanted.signal, timeoutMs: Math.min(Math.ceil(waitMs), MAX_WAIT_MS), overdueMs }
+    // The request outlasts the lease, so only its attempts can tell the holder the cause of a loss.
+    const onFailedAttempt = (error: Error): void => { for (const { lease } of leases) lease.onFailure?.(error) }
+    const limits = { signal: request.unwanted.signal, timeoutMs: Math.min(ttl, MAX_WAIT_MS), overdueMs, onFailedAttempt }
     try {
       const ends = await this.init.send(leases.map(({ lease }) => lease.id), limits)
       leases.forEach((kept, i) => { this.#answered(kept, sentAt, ends[i]) })
