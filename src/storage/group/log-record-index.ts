@@ -22,7 +22,8 @@ export class LogRecordIndex {
   #next = 0
 
   get length (): number { return this.#numbers.length / FIELDS }
-  get last (): LogRecord | undefined { return this.at(this.length - 1) }
+  get lastIndex (): number | undefined { return this.#numbers.length > 0 ? this.#next - 1 : undefined }
+  get end (): number | undefined { return this.#numbers.at(END - FIELDS) }
 
   at (ordinal: number): LogRecord | undefined {
     if (ordinal < 0 || ordinal >= this.length) return undefined

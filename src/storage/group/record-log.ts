@@ -103,11 +103,7 @@ export class RecordLog {
   get lastTerm (): number { return this.#lastTerm }
   get bytes (): number { return this.#end - this.#from }
   get isEmpty (): boolean { return this.#records.length === 0 }
-
-  get lastIndex (): number {
-    const record = this.#records.last
-    return record !== undefined ? lastOf(record) : this.#start.index
-  }
+  get lastIndex (): number { return this.#records.lastIndex ?? this.#start.index }
 
   /**
    * Adds entries to the log with one put, whatever their number. Entries from the same index on are replaced. Returns whether there were
@@ -210,7 +206,7 @@ export class RecordLog {
   #checksumBefore (ordinal: number): number { return this.#records.at(ordinal - 1)?.checksum ?? this.#start.previousChecksum }
 
   /** Position of the log's end. */
-  get #end (): number { return this.#records.last?.end ?? this.#from }
+  get #end (): number { return this.#records.end ?? this.#from }
 
   /** Returns the position where a record starts. */
   #startOf (ordinal: number): number { return this.#records.at(ordinal - 1)?.end ?? this.#from }
