@@ -1,4 +1,4 @@
-import { assert, assertIndex } from './assert.js'
+import { assert, assertIndex, fail } from './assert.js'
 import { membersOf } from './configuration.js'
 import { callLeader, campaign, onPreVote, onPreVoteReply, onVote, onVoteReply, refuseVote, tally, tickElection } from './election.js'
 import { answerStaleLeader, onAppend, onCommit, onEarlierSnapshot, onHeartbeat, onInstallSnapshot } from './follower.js'
@@ -79,7 +79,7 @@ export class Raft implements Core {
 
   step (m: Message): void {
     const s = this.#s
-    assert(m.to === s.id && m.from !== s.id, `a message from '${m.from}' to '${m.to}' was handed to '${s.id}'`)
+    if (m.to !== s.id || m.from === s.id) fail(`a message from '${m.from}' to '${m.to}' was handed to '${s.id}'`)
     assertIndex(m.term, `the term of a ${m.type}`)
     wakeFor(s, m)
     hearMember(s, m)
@@ -413,8 +413,8 @@ export class Raft implements Core {
     // Entries of an earlier generation may have been overwritten meanwhile, even up to the same index. (etcd and ra had this bug with
     // asynchronous appends.) A write of the current generation always follows, and its acknowledgement includes the entries that are left.
     if (ack.generation !== s.log.generation) return
-    assert(s.log.termAt(ack.lastIndex) === ack.term,
-      `storage acknowledged index ${ack.lastIndex} of term ${ack.term}, which the log does not have`)
+    const isInLog = s.log.matches(ack.lastIndex, ack.term)
+    if (!isInLog) fail(`storage acknowledged index ${ack.lastIndex} of term ${ack.term}, which the log does not have`)
     // The first write of a generation contains the present term, so the term is durable now.
     s.durableTerm = s.term
     s.log.storedTo(ack.lastIndex)

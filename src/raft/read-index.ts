@@ -1,5 +1,5 @@
 import { fail } from './assert.js'
-import { sendHeartbeats } from './replication.js'
+import { sendCommit, sendHeartbeats } from './replication.js'
 import type { ForwardedReads } from './read-state.js'
 import type { RaftState } from './state.js'
 import type { MemberId, ReadIndexReply, ReadIndexRequest, ReadResult } from './types.js'
@@ -40,7 +40,13 @@ function readAsLeader (s: RaftState, from: MemberId, context: number): void {
 /** Makes a read wait for a round that begins after it. During a round, new reads gather for the next one, so one round serves many. */
 function waitForRound (s: RaftState, from: MemberId, context: number): void {
   const { reads, log } = s
-  if (s.tracker.isQuorumOf(s.id)) {
+  // A request of this term confirms the leader as a reply to a heartbeat does, but only for its own reads, which began before it left.
+  // A member that lacks entries takes the round all the same: its acknowledgement arrives meanwhile, so the reply brings the commit index.
+  const reader = s.tracker.get(from)
+  const isCaughtUp = from !== s.id && reader?.state === 'replicate' && reader.match >= log.commit
+  if (s.tracker.isMajority(p => p.id === s.id || (isCaughtUp && p === reader))) {
+    // Earlier versions do not take the commit index from the reply.
+    if (isCaughtUp) sendCommit(s, reader)
     answer(s, from, context, log.commit)
     return
   }
@@ -90,6 +96,7 @@ export function tickEarlyReads (s: RaftState): void {
 /** Answers the reads whose round is confirmed. */
 export function confirmReads (s: RaftState): void {
   const { reads } = s
+  if (reads.confirmed === reads.round) return
   for (let round = s.tracker.quorum('ackedRound'); round > reads.confirmed; round = s.tracker.quorum('ackedRound')) {
     for (const read of reads.confirm(round)) answer(s, read.from, read.context, read.index)
     // Start a round for the reads that gathered meanwhile. If this leader is the only voter now, that round is confirmed at once.
@@ -128,6 +135,8 @@ export function onReadIndexReply (s: RaftState, m: ReadIndexReply): void {
   const { reads } = s
   const forwarded = reads.forwarded.get(m.context)
   if (forwarded === undefined || m.from !== s.leader) return
+  // The index is committed. If this leader wrote the entry that is there, this log equals the leader's up to it (Raft §5.3).
+  if (!m.refused && s.log.matches(m.index, m.term)) s.log.commitTo(m.index)
   reads.forwarded.delete(m.context)
   reads.forwardedCount -= forwarded.contexts.length
   for (const context of forwarded.contexts) {

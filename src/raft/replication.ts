@@ -50,7 +50,8 @@ function sendNext (s: RaftState, p: Progress): boolean {
   const behind = p.next <= log.lastIndex
   if (behind && p.inflights.full) return false
   if (!behind && p.state === 'replicate') {
-    sendCommit(s, p)
+    // The replies to appends in flight lead back here, and one message is then enough for all of them.
+    if (p.inflights.count === 0) sendCommit(s, p)
     return false
   }
   const prevTerm = log.termAt(p.next - 1)
@@ -72,13 +73,10 @@ function sendNext (s: RaftState, p: Progress): boolean {
   return p.state === 'replicate'
 }
 
-/**
- * Sends the commit index to a follower that has all entries. Not while appends are in flight: their replies lead back here, and one message
- * is then enough for all of them.
- */
-function sendCommit (s: RaftState, p: Progress): void {
+/** Sends the commit index to a follower, unless an earlier message had it. */
+export function sendCommit (s: RaftState, p: Progress): void {
   const commit = Math.min(p.match, s.log.commit)
-  if (p.inflights.count > 0 || p.sentCommit >= commit) return
+  if (p.sentCommit >= commit) return
   s.send({ type: 'commit', from: s.id, to: p.id, term: s.term, commit })
   p.sentCommit = commit
 }
@@ -146,6 +144,7 @@ export function onOwnStored (s: RaftState): void {
  */
 export function advanceCommit (s: RaftState): boolean {
   const { log } = s
+  if (log.commit === log.lastIndex) return false
   const index = s.tracker.quorum('match')
   if (index <= log.commit || log.termAt(index) !== s.term) return false
   log.commitTo(index)

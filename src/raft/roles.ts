@@ -1,4 +1,4 @@
-import { assert, assertIndex } from './assert.js'
+import { assert, assertIndex, fail } from './assert.js'
 import { votersOf } from './configuration.js'
 import { appendOwn, startLeading } from './replication.js'
 import { refuseForwarded, refuseWaiting } from './read-index.js'
@@ -45,9 +45,8 @@ export function becomeFollower (s: RaftState, term: number, leader: MemberId | u
 
 export function setLeader (s: RaftState, leader: MemberId | undefined): void {
   if (leader !== undefined) {
-    assert(s.termLeader === undefined || s.termLeader === leader,
-      `'${leader}' leads term ${s.term}, which '${String(s.termLeader)}' was elected for`)
-    s.termLeader = leader
+    s.termLeader ??= leader
+    if (s.termLeader !== leader) fail(`'${leader}' leads term ${s.term}, which '${s.termLeader}' was elected for`)
     s.hintTries = 0
   }
   if (leader === s.leader) return

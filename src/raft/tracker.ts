@@ -1,6 +1,6 @@
 import { isMember, isVoter, membersOf } from './configuration.js'
 import { Inflights, Progress } from './progress.js'
-import { jointValue } from './quorum.js'
+import { jointValue, majority } from './quorum.js'
 import type { Configuration, MemberId, RaftOptions } from './types.js'
 
 /** The leader's knowledge of all members of the current configuration. */
@@ -15,8 +15,6 @@ export class Tracker {
   constructor (options: RaftOptions) { this.#options = options }
 
   get (id: MemberId): Progress | undefined { return this.#byId.get(id) }
-  /** Returns whether this member is the only voter, so that it decides alone. */
-  isQuorumOf (id: MemberId): boolean { return this.#voters.length === 1 && this.#voters[0].id === id && this.#outgoing.length === 0 }
   get voters (): readonly Progress[] { return this.#voters }
   /** The last index that all members are known to have. */
   get lowestMatch (): number { return this.all.reduce((lowest, p) => Math.min(lowest, p.match), Infinity) }
@@ -57,8 +55,8 @@ export class Tracker {
 
   /** Whether the members that pass the test are a majority; of both halves while joint. */
   isMajority (test: (p: Progress) => boolean): boolean {
-    const count = (voters: readonly Progress[]): number[] => voters.map(p => test(p) ? 1 : 0)
-    return jointValue(count(this.#voters), count(this.#outgoing)) === 1
+    const holdsIn = (voters: readonly Progress[]): boolean => voters.filter(test).length >= majority(voters.length)
+    return holdsIn(this.#voters) && (this.#outgoing.length === 0 || holdsIn(this.#outgoing))
   }
 
   #refresh (configuration: Configuration): void {

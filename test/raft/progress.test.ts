@@ -203,9 +203,9 @@ describe('the tracker', () => {
   it('detects that one member is a majority', () => {
     const t = new Tracker(options('a'))
     t.configure(makeConfiguration(['a'], ['l']), 1, 0)
-    expect([t.isQuorumOf('a'), t.isQuorumOf('l')]).toEqual([true, false])
+    expect([t.isMajority(p => p.id === 'a'), t.isMajority(p => p.id === 'l')]).toEqual([true, false])
     t.configure({ voters: ['a'], outgoing: ['a', 'b'], learners: [], learnersNext: [] }, 1, 0)
-    expect(t.isQuorumOf('a')).toBe(false)
-    expect(tracker().isQuorumOf('a')).toBe(false)
+    expect(t.isMajority(p => p.id === 'a')).toBe(false)
+    expect(tracker().isMajority(p => p.id === 'a')).toBe(false)
   })
 })

@@ -340,7 +340,7 @@ describe('a read on another member', () => {
   })
 
   it('is refused when the leader steps down', () => {
-    const group = Group.of(ABC).elect('a')
+    const group = Group.of([...ABC, 'd']).elect('a')
     const b = group.node('b')
     group.drop = m => m.type === 'heartbeat-reply'
     read(b, 1)
@@ -356,6 +356,61 @@ describe('a read on another member', () => {
     for (let i = 0; i <= MAX_READS; i++) b.raft.readIndex(i, 0)
     b.drain()
     expect(b.reads).toEqual([{ context: MAX_READS, refused: 'not-ready' }])
+  })
+})
+
+describe('the request of a follower', () => {
+  const request = (from: string, term = 2): Message => ({ type: 'read-index', from, to: 'a', term, context: 9 })
+  const stored = (from: string, index: number): Message => ({ type: 'append-reply', from, to: 'a', term: 2, index, rejected: false, hintIndex: 0, hintTerm: 0 })
+  const responses = (n: Node, m: Message): Message[] => {
+    n.drain().take()
+    n.step(m)
+    return n.take()
+  }
+  const types = (n: Node, m: Message): string[] => [...new Set(responses(n, m).map(({ type }) => type))]
+
+  it('needs no round if the follower and the leader are a quorum', () => {
+    expect(responses(leader(), request('b'))).toMatchObject([{ type: 'read-index-reply', to: 'b', index: 2, refused: false }])
+  })
+
+  it('needs a round among four voters, and from a learner', () => {
+    expect(types(leader({}, [...ABC, 'd']), request('b'))).toEqual(['heartbeat'])
+    expect(types(Group.of(ABC, {}, ['l']).elect('a').tick(2).node('a'), request('l'))).toEqual(['heartbeat'])
+  })
+
+  it('needs a round if the two are a quorum of only one half of a joint configuration', () => {
+    const n = leader({}, [...ABC, 'd', 'e'])
+    expect(n.raft.changeMembers([{ op: 'remove', member: 'd' }, { op: 'remove', member: 'e' }], 0).ok).toBe(true)
+    expect(types(n, request('b'))).toEqual(['heartbeat'])
+  })
+
+  it('is refused if it is of an earlier term', () => {
+    expect(responses(leader(), request('b', 1))).toMatchObject([{ type: 'read-index-reply', refused: true }])
+  })
+
+  it('confirms no other read and starts no lease', () => {
+    const n = read(leader({ leaseReads: true, leaseMs: 80 }), 1)
+    n.step(request('b'))
+    expect(read(n, 2, true).reads).toEqual([])
+  })
+
+  it('gets the commit index while appends are in flight, or a round if the follower is behind', () => {
+    const n = leader()
+    n.propose('x')
+    n.propose('y')
+    n.step(stored('b', 3))
+    expect(responses(n, request('b'))).toMatchObject([{ type: 'commit', commit: 3 }, { type: 'read-index-reply', index: 3 }])
+    expect(types(n, request('c'))).toEqual(['heartbeat'])
+  })
+
+  it.each([[3, 2], [2, 1]])('gets a reply that commits only an entry of the same term: of term %i, up to %i', (term, commit) => {
+    const b = new Node(options('b'), founded(ABC))
+    const entries = [{ index: 2, term, kind: 'noop' as const, time: 0, data: new Uint8Array(0) }]
+    b.step({ type: 'append', from: 'a', to: 'b', term, prevIndex: 1, prevTerm: 1, entries, commit: 1 })
+    b.step({ type: 'heartbeat', from: 'a', to: 'b', term: 3, commit: 1, read: 1 })
+    const [{ context }] = ofType(read(b, 1).take(), 'read-index')
+    b.step({ type: 'read-index-reply', from: 'a', to: 'b', term: 3, context, index: 2, refused: false })
+    expect(b.raft.commit).toBe(commit)
   })
 })
 

@@ -27,8 +27,8 @@ const QUIET_TRIES = 4
  * except for `commit` messages.
  *
  * A `commit` message, which tells a follower the new commit index, is held back for a moment. Under load, the next append follows within a
- * few ms and carries the same index, which saves a third of all frames. The delay hurts no one: a read on a follower causes a heartbeat,
- * which also carries the index.
+ * few ms and carries the same index, which saves a third of all frames. The delay hurts no one: the reply to a follower's read takes the
+ * message along.
  */
 export class MessageBatcher {
   readonly #init: MessageBatcherInit
