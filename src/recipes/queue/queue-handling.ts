@@ -2,7 +2,7 @@ import { raceSignal } from 'race-signal'
 import { backoffMs } from '../../base/async/backoff.js'
 import { LockLostError, MembershipError, messageOf, RaftMeshError } from '../../errors.js'
 import { FinalError } from './queue-failures.js'
-import { hasEnded, lossOf, TakenItem } from './queue-item.js'
+import { lossOf, TakenItem } from './queue-item.js'
 import { toResult } from './queue-results.js'
 import { Rounds } from './queue-rounds.js'
 import { logFailure } from '../../base/log.js'
@@ -58,7 +58,7 @@ export class Handling {
     const invalid = validate === undefined ? undefined : await this.#check(item, validate(item))
     // If the process was paused after it had taken the item, another consumer may be handling it. But the group may also still hold it for
     // this one, and later items would overtake it.
-    if (item.signal.aborted || ending.aborted) {
+    if (TakenItem.isUnwanted(item) || ending.aborted) {
       context.log('%s is given back before it was handled', this.#nameOf(item))
       await giveBack([item])
       return
@@ -149,11 +149,11 @@ export class Handling {
 
   async #onFailure (item: TakenItem, error: unknown, stopExtending: () => void): Promise<void> {
     // A transaction has found that the item belongs to another consumer by now. The handler did nothing wrong.
-    if (error instanceof LockLostError && hasEnded(item)) throw error
+    if (error instanceof LockLostError && TakenItem.hasEnded(item)) throw error
     const { backoff, retry, worker, context: { clock, signal: closed } } = this.init
     const thrownAt = clock.now()
     this.#report(item, error, `the handler failed for ${this.#nameOf(item)}, on attempt ${item.attempts}`)
-    if (hasEnded(item) || closed.aborted) return
+    if (TakenItem.hasEnded(item) || closed.aborted) return
     const final = error instanceof FinalError
     const waitsHere = retry === undefined && !final
     const wait = this.#retryDelay(item) ?? backoffMs(item.attempts - 1, { minMs: backoff, maxMs: MAX_BACKOFF_MS })

@@ -7,7 +7,8 @@ import { ProgressWriter } from './queue-progress.js'
 import { attemptMsAfter, sendFailure } from './queue-requests.js'
 import { mayKeepResults, runAck, toAckResult } from './queue-results.js'
 import { isTransient } from '../shared/waiting.js'
-import { LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
+import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
+import { abortReason, LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
 import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../../machine/kv/commands/kv-types.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { ItemResult, QueueItem as StoredItem } from '../../machine/kv/commands/kv-types.js'
@@ -83,9 +84,6 @@ export function noteEnd ({ sequence, signal }: { readonly sequence: number, read
   if (lease?.endOf(sequence) === undefined) lease?.settle(sequence, end)
 }
 
-/** Returns whether an item is known to be acknowledged, released or lost. */
-export function hasEnded ({ sequence, signal }: QueueItem): boolean { return leasesBySignal.get(signal)?.endOf(sequence) !== undefined }
-
 /** Returns the signal that aborts when an item is lost, but not at the timeout of its handler. */
 export function lossOf ({ signal }: QueueItem): AbortSignal { return leasesBySignal.get(signal)?.signal ?? signal }
 
@@ -96,9 +94,10 @@ type End = 'acked' | 'released' | 'lost'
  * stops first.
  */
 export class VisibilityLease {
-  readonly #lost = new AbortController()
+  /** Lazy, because most handlers never look at their signal. */
+  readonly #lost = new LazyAbortController()
   /** Also aborts when a shutdown has no more time, although the items are still held. */
-  readonly #unwanted = new AbortController()
+  readonly #unwanted = new LazyAbortController()
   readonly #ignoreShutdown: (() => void) | undefined
   readonly #ignoreClosing: (() => void) | undefined
   readonly #open = new Set<number>()
@@ -116,29 +115,35 @@ export class VisibilityLease {
   ) {
     for (const { sequence } of items) this.#open.add(sequence)
     this.#deadline = sent + ttl
-    // Each item adds at least one listener.
-    setMaxListeners(0, this.#lost.signal, this.#unwanted.signal)
-    leasesBySignal.set(this.#unwanted.signal, this)
     const overdue = context.work?.overdue
-    this.#ignoreShutdown = overdue === undefined ? undefined : whenAborted(overdue, () => { this.#unwanted.abort(overdue.reason) })
+    this.#ignoreShutdown = overdue === undefined ? undefined : whenAborted(overdue, () => { this.#unwanted.abort(abortReason(overdue)) })
     this.#arm()
     this.#ignoreClosing = whenAborted(context.signal, this.#onClosed)
   }
 
   /** Checks the clock, because after a pause of the process the timer may not have fired yet. */
+  #check (): void { if (this.#open.size > 0 && this.context.clock.now() >= this.#deadline) this.lose() }
+
   get signal (): AbortSignal {
-    if (this.#open.size > 0 && this.context.clock.now() >= this.#deadline) this.lose()
+    this.#check()
     return this.#lost.signal
   }
 
   /** The signal that the items show. */
   get itemSignal (): AbortSignal {
-    void this.signal
+    this.#check()
+    leasesBySignal.set(this.#unwanted.signal, this)
     return this.#unwanted.signal
   }
 
+  /** Whether {@link itemSignal} is aborted. */
+  get isUnwanted (): boolean {
+    this.#check()
+    return this.#unwanted.aborted
+  }
+
   /** Whether the items are certainly still held, by this process's clock. */
-  get isSurelyHeld (): boolean { return !this.#lost.signal.aborted && this.context.clock.now() < this.#deadline }
+  get isSurelyHeld (): boolean { return !this.#lost.aborted && this.context.clock.now() < this.#deadline }
 
   /** Returns how an item has ended, or undefined if it is still open. */
   endOf (sequence: number): End | undefined { return this.#ends.get(sequence) }
@@ -153,7 +158,7 @@ export class VisibilityLease {
 
   /** Renews the lease until the item has ended, or the returned function is called. */
   keep (sequence: number): () => void {
-    if (this.#open.has(sequence) && !this.signal.aborted) {
+    if (this.#open.has(sequence) && this.isSurelyHeld) {
       this.#kept.add(sequence)
       this.#stopRenewing ??= this.context.keepRenewing({
         id: this.lease,
@@ -182,7 +187,7 @@ export class VisibilityLease {
   lose (cause?: unknown, why = 'their visibility has ended'): void {
     this.#stopWatching()
     this.#lost.abort(new LockLostError(`The items taken from queue ${this.queue} may be lost: ${why}`, { cause }))
-    this.#unwanted.abort(this.#lost.signal.reason)
+    this.#unwanted.abort(abortReason(this.#lost.signal))
   }
 
   readonly #onClosed = (): void => { this.lose(this.context.signal.reason, 'the handle is closed, so they cannot be acknowledged') }
@@ -250,6 +255,11 @@ export class TakenItem implements QueueItem {
     return this.#ownSignal ?? shared
   }
 
+  /** Returns whether an item is known to be acknowledged, released or lost. */
+  static hasEnded (item: TakenItem): boolean { return item.#end !== undefined }
+
+  static isUnwanted (item: TakenItem): boolean { return item.#visibility.isUnwanted }
+
   /** Extends an item until it has ended, or the returned function is called. */
   static keepExtending (item: TakenItem): () => void { return item.#visibility.keep(item.sequence) }
 
@@ -277,10 +287,10 @@ export class TakenItem implements QueueItem {
    * Acknowledges those of the items that have not ended, with one command for each take. Returns the outcome for each item. If only some
    * items of a take are still held, all of them get a LockLostError, because the result does not name them. So `ack` has its own command.
    */
-  static ackTogether (items: readonly QueueItem[]): Array<Promise<void>> {
+  static ackTogether (items: readonly TakenItem[]): Array<Promise<void>> {
     const takes = new Map<VisibilityLease, TakenItem[]>()
     for (const item of items) {
-      if (!(item instanceof TakenItem) || item.#end !== undefined || item.#acking !== undefined || item.#isOutcomeUnknown) continue
+      if (item.#end !== undefined || item.#acking !== undefined || item.#isOutcomeUnknown) continue
       // An item with a result has a command of its own.
       if (item.#result !== undefined) continue
       const take = takes.get(item.#visibility)
@@ -289,7 +299,7 @@ export class TakenItem implements QueueItem {
     }
     for (const take of takes.values()) take[0].#startAck(take).catch(() => { /* reported for each item */ })
     // `ack` joins the request that is under way.
-    return items.map(async item => { if (!hasEnded(item)) await item.ack() })
+    return items.map(async item => { if (item.#end === undefined) await item.ack() })
   }
 
   async ack (options?: AckOptions): Promise<void> {

@@ -1,8 +1,7 @@
 import { TakenItem } from './queue-item.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
-import type { QueueItem } from './queue-item.js'
 
-interface Done { readonly item: QueueItem, readonly onSent: () => void, readonly settle: (acking: Promise<void>) => void }
+interface Done { readonly item: TakenItem, readonly onSent: () => void, readonly settle: (acking: Promise<void>) => void }
 
 /**
  * Gathers the items whose handlers succeed in one turn of the event loop, so that their acknowledgements and the next take share a log
@@ -20,7 +19,7 @@ export class Rounds {
   handlerEnded (): void { this.#running-- }
 
   /** Acknowledges an item at the end of the round, unless it has ended by then. Calls `onSent` when the request is on its way. */
-  acknowledge (item: QueueItem, onSent: () => void): Promise<void> {
+  acknowledge (item: TakenItem, onSent: () => void): Promise<void> {
     return new Promise(settle => {
       this.#done.push({ item, onSent, settle })
       if (this.#running === 0) this.#send()

@@ -1,5 +1,6 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { ClosedError, InvalidArgumentError, LockLostError } from '../../../src/errors.js'
+import { VisibilityLease } from '../../../src/recipes/queue/queue-item.js'
 import { World } from '../support/world.js'
 import type { QueueItem } from '../../../src/recipes/queue/queue.js'
 import type { Fate } from '../support/client.js'
@@ -11,6 +12,17 @@ afterEach(() => { world.close() })
 const text = ({ value }: { value: Uint8Array }): string => Buffer.from(value).toString()
 
 describe('consume', () => {
+  it('makes no signal for an item whose handler needs none', async () => {
+    const q = world.client().queue('q')
+    for (let i = 0; i < 3; i++) await world.run(q.push('x'))
+    using lost = vi.spyOn(VisibilityLease.prototype, 'signal', 'get')
+    using shown = vi.spyOn(VisibilityLease.prototype, 'itemSignal', 'get')
+    const stop = new AbortController()
+    let handled = 0
+    await world.run(q.consume(() => { if (++handled === 3) stop.abort() }, { signal: stop.signal }))
+    expect([handled, lost.mock.calls.length, shown.mock.calls.length]).toEqual([3, 0, 0])
+  })
+
   it('holds an item while its handler runs, and then acknowledges it', async () => {
     const q = world.client().queue('q')
     const stop = new AbortController()
