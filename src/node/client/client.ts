@@ -166,9 +166,13 @@ export class Client extends KvHandle implements ClientApi {
 
   #request<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
     const { encodeRequest, decodeResponse } = queryCodecs[query.type as K]
+    const urgentMs = options?.urgentUntil === undefined ? 0 : Math.ceil(options.urgentUntil - this.init.clock.now())
+    const isUrgent = urgentMs > 0
     // A node that is not a member for a while uses this client with the long polls of a member. They are shortened, because a lost response
     // would delay its watches for as long.
-    const brief: Query<K> = 'waitMs' in query ? { ...query, waitMs: Math.min(query.waitMs, this.pollMs) } : query
+    const brief: Query<K> = 'waitMs' in query
+      ? { ...query, waitMs: Math.min(query.waitMs, this.pollMs, isUrgent ? urgentMs : Infinity) }
+      : query
     return this.#requests.request(queryNames[query.type], encodeRequest(brief),
       (response, peer) => decodeResponse(response, peer, brief), {
         signal: options?.signal,
@@ -180,7 +184,7 @@ export class Client extends KvHandle implements ClientApi {
         // Messages carry no id, so a retry could deliver this one twice.
         write: query.type === 'publish',
         waitMs: 'waitMs' in brief ? brief.waitMs : 0,
-        anyone: 'atLeader' in query && !query.atLeader ? 'same' : query.type === 'changes'
+        anyone: 'atLeader' in query && !query.atLeader ? 'same' : query.type === 'changes' && !isUrgent
       })
   }
 

@@ -100,10 +100,14 @@ export interface AskOptions extends AbortOptions, Pick<ReadOptions, 'peer'> {
   /** See `RetryOptions.failsIfBusy`. */
   readonly failsIfBusy?: boolean
   readonly progress?: WatchProgress
+  /** For a poll of changes: until this time (monotonic, ms), a client asks the leader and not just any member. */
+  readonly urgentUntil?: number
 }
 
 /** Maximum bytes of changes in one response. */
 const WATCH_BYTES = 1 << 20
+/** How long a watch stays urgent, in ms. Long waits would fill the leader's limit of polls, and would all stall if it froze. */
+const URGENT_MS = 250
 /** Maximum number of leases in one page of a list. */
 const LEASES_PAGE = 10_000
 
@@ -254,7 +258,9 @@ export abstract class KvHandle implements KeyValue, Recipes {
     }
   }
 
-  async watch (options: WatchOptions = {}): Promise<Watch> {
+  async watch (options: WatchOptions = {}): Promise<Watch> { return await this.#watch(options) }
+
+  async #watch (options: WatchOptions, urgentUntil?: number): Promise<Watch> {
     checkOptions(options, ['key', 'prefix', 'from', 'to', 'revision', 'signal'], 'the options of watch')
     const span = toSpan(options)
     const { clock, random, log, signal } = this.context
@@ -265,7 +271,8 @@ export abstract class KvHandle implements KeyValue, Recipes {
       namespace: this.namespace,
       revision: await starts.begin(first, options.signal),
       poll: async (position, signal, progress) => {
-        return await this.ask({ type: 'changes', span, position, waitMs: this.pollMs, maxBytes: WATCH_BYTES }, { signal, progress })
+        const query = { type: 'changes' as const, span, position, waitMs: this.pollMs, maxBytes: WATCH_BYTES }
+        return await this.ask(query, { signal, progress, urgentUntil })
       },
       clock,
       random,
@@ -345,6 +352,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
       ...this.context,
       kv: this,
       live: this.#live,
+      watchUrgently: async options => await this.#watch(options, this.context.clock.now() + URGENT_MS),
       waitForItems: async (wanted, signal) => await this.ask({ type: 'items', ...wanted, waitMs: this.pollMs }, { signal }),
       unattendedFor: async (queue, signal) => await this.ask({ type: 'unattended', queue }, { signal }),
       keepLease: async (grant, options) => await keepLease(this.#leaseContext, grant, options),

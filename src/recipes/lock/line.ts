@@ -244,7 +244,7 @@ export class Line {
         staying.delete(byteString(key))
       }
       return staying.size < below
-    })
+    }, this.context.watchUrgently)
   }
 
   #lost (): LockLostError { return new LockLostError(`${this.what}: the place in the line is lost, because its lease has ended`) }

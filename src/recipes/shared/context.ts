@@ -1,5 +1,5 @@
 import type { Grant, KeepOptions } from './late-grant.js'
-import type { KeyValue, Lease, WriteOptions } from '../key-value.js'
+import type { KeyValue, Lease, Watch, WatchOptions, WriteOptions } from '../key-value.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { KvAnswer, LineCommand, QueueCommand } from '../../machine/kv/commands/kv-types.js'
 import type { Log } from '../../base/log.js'
@@ -29,6 +29,8 @@ export interface RecipeContext {
    * it, and it never collides with a program's own topic.
    */
   readonly live: Pick<KeyValue, 'publish' | 'subscribe'>
+  /** Like `kv.watch`, but a client begins at the leader. Followers learn of a commit later, unless another write follows it. */
+  readonly watchUrgently?: (options: WatchOptions) => Promise<Watch>
   /** One long poll at the leader, which tells idle consumers in turn when to take. */
   readonly waitForItems: (wanted: ItemsWanted, signal: AbortSignal) => Promise<ItemsOutcome>
   /** Asks the leader for how many ms nobody has taken the ready items of a queue. 0 if it is not unattended. */

@@ -61,13 +61,15 @@ export async function retryForRoom<T> (
 
 /**
  * Watches for changes after `revision` until `isDone` accepts a batch of them. Returns false if the watch ended early: then only reading
- * the state again tells what has changed.
+ * the state again tells what has changed. `begin` replaces `kv.watch`.
  */
 export async function watchUntil (
-  context: RecipeContext, range: KeyRange, revision: number, signal: AbortSignal, isDone: (batch: readonly WatchEvent[]) => boolean
+  context: RecipeContext, range: KeyRange, revision: number, signal: AbortSignal, isDone: (batch: readonly WatchEvent[]) => boolean,
+  begin?: RecipeContext['watchUrgently']
 ): Promise<boolean> {
   try {
-    await using watch = await context.kv.watch({ ...range, revision: revision + 1, signal })
+    const options = { ...range, revision: revision + 1, signal }
+    await using watch = await (begin?.(options) ?? context.kv.watch(options))
     while (!isDone(await watch.nextBatch()));
     return true
   } catch (error) {
