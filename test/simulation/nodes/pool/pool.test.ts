@@ -33,7 +33,7 @@ describe('a pool under faults', () => {
     }
     const lines: string[] = []
     const trace = (line: string): void => { lines.push(line) }
-    await inMacrotask(() => crashAtStep(3, { operation: 'recovery', crash: 'loss', step }, { trace }))
+    await inMacrotask(() => crashAtStep(2, { operation: 'recovery', crash: 'loss', step }, { trace }))
     expect(lines.filter(line => line.includes('does not have its copies yet') && line.includes('could not the recovery'))).toHaveLength(1)
   })
 })
