@@ -20,7 +20,7 @@ export const WORK = 'work/'
 export const PLANNER = 'pool-planner'
 /** Version of the directory's rows that this node knows. A node that names none has version 1. */
 export const POOL_VERSION = 2
-/** What this node records of its release. */
+/** The fields in which this node records its release. */
 export const OWN_RELEASE: Release = { version: POOL_VERSION, commandSet: COMMAND_SET }
 
 /** Returns the prefix of a node's assignments: a copy of each placement that names it. The key of the prefix itself has its seat. */

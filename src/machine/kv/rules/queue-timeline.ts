@@ -8,7 +8,7 @@ import type { StoredFailure } from './queue-extras.js'
 import type { QueueState } from './queue-state.js'
 
 /**
- * What has happened to an item. The times are times of day by the leader's clock, or 0 if they are not known.
+ * The history of an item. The times are times of day by the leader's clock, or 0 if they are not known.
  *
  * An item that is pushed, taken and acknowledged needs no row for this. Its ready row has the time of the push, its taken row inherits
  * that time, and its holder has the time of the take. Any other move would lose these times, so it stores them first.
