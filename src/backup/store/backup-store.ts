@@ -1,9 +1,9 @@
 import { describe } from '../../base/arguments.js'
 import { copyOf } from '../../base/bytes.js'
 import { warnOnce } from '../../base/warn.js'
-import { BackupError, EncryptionKeyError, InvalidArgumentError, messageOf } from '../../errors.js'
+import { InvalidArgumentError, messageOf } from '../../errors.js'
 import { openBackup } from '../backup-file.js'
-import { catalogOf, newestFirst } from './catalog.js'
+import { catalogOf, isUnusable, newestFirst } from './catalog.js'
 import { chooseGroup } from './choice.js'
 import { folderOf, groupPrefixOf, newPathOf, parsePath, prefixOf } from './layout.js'
 import { manualMarkerOf } from './markers.js'
@@ -274,8 +274,6 @@ export class BackupStore {
     }
   }
 }
-
-const isUnusable = (error: unknown): error is Error => error instanceof BackupError || error instanceof EncryptionKeyError
 
 const groupsOf = (files: readonly TargetFile[]): readonly JudgedGroup[] => catalogOf(files).at(0)?.groups ?? []
 

@@ -1,4 +1,4 @@
-import { BackupError } from '../../errors.js'
+import { BackupError, EncryptionKeyError } from '../../errors.js'
 import { parsePath } from './layout.js'
 import { historyOf } from './rivalry.js'
 import { isLiving, judge } from './standing.js'
@@ -66,6 +66,9 @@ export function listingOf (namespace: string, files: readonly GroupFiles[]): Nam
 
 /** Returns the name by which a person chooses a backup. */
 export const nameOf = ({ path }: Pick<StoredBackup, 'path'>): string => path.slice(path.lastIndexOf('/') + 1)
+
+/** Returns whether an error is about one backup or its key, and not about the place. */
+export const isUnusable = (error: unknown): error is Error => error instanceof BackupError || error instanceof EncryptionKeyError
 
 /** Adds to the error of a damaged backup where that is, and which of `all` came before it. Returns other errors as they are. */
 export function withEarlierBackup (error: unknown, where: string, backup: StoredBackup, all: readonly StoredBackup[]): unknown {

@@ -1,5 +1,4 @@
-import { BackupError, EncryptionKeyError } from '../../errors.js'
-import { nameOf } from '../../backup/store/catalog.js'
+import { isUnusable, nameOf } from '../../backup/store/catalog.js'
 import { isReplacedUnheard, rivalOn, SHORT_ID } from '../../backup/store/rivalry.js'
 import { backupChoice, backupFilter, backupProgress, backupStoreOf, fileOrPlace, noBackup, readBackupFile } from '../backup-place.js'
 import { keyRing } from '../key-file.js'
@@ -56,7 +55,7 @@ async function runVerify (parsed: Parsed, context: RunContext): Promise<number> 
   for (const backup of parsed.flag('all') ? all : newestOfEachGroup(all)) {
     const onProgress = backupProgress(output, json, backup.namespace)
     const problem = await store.verify(backup, keys, { signal, onProgress }).then(() => undefined, (error: unknown) => {
-      if (!(error instanceof BackupError || error instanceof EncryptionKeyError)) throw error
+      if (!isUnusable(error)) throw error
       failures++
       return { name: error.name, message: errorText(error) }
     })

@@ -309,7 +309,7 @@ export class BackupSchedule implements ScheduledBackups {
       const isKept = old !== undefined && contains(old, state) &&
         (!isRequested || (old.maker === self && old.basis === basis && await maker.exists(old, signal, true)))
       made = isKept ? undefined : await maker.make(signal)
-      // A backup counts only once the claims against its group are answered.
+      // Before the record, so that a group with a rival does not show `current` in between.
       await this.#look(signal)
       const next = { serial: (this.#record?.serial ?? 0) + 1, request: Math.max(request, this.#record?.request ?? 0) }
       if (made !== undefined) {
