@@ -12,7 +12,6 @@ export interface RangeOptions {
   lt: Uint8Array
   reverse?: boolean
   limit?: number
-  snapshot?: StoreSnapshot
   /** Whether to leave the values out. They are then empty bytes. */
   keysOnly?: boolean
   /** Whether to pass over rows that were lost to damage, and not throw StoreCorruptError. Never use the result as an answer. */
@@ -52,8 +51,12 @@ export interface AtRest {
   readonly failure?: string | undefined
 }
 
-/** A view of the store that later writes don't change. Close it, or LevelDB keeps everything that it can see for ever. */
-export interface StoreSnapshot { close: () => Promise<void> }
+/** Some ranges of the store, which later writes don't change. Close it, or LevelDB keeps the files of that moment for ever. */
+export interface StoreSnapshot {
+  /** Returns the pages of one of the ranges that the snapshot was made for. Each can be read once. */
+  range: (range: ByteRange) => AsyncIterable<Array<[Uint8Array, Uint8Array]>>
+  close: () => Promise<void>
+}
 
 /**
  * An ordered store: LevelDB on a node, a simulated one in tests. Batches are atomic, and land in the order of the calls. If a write or sync
@@ -76,20 +79,23 @@ export interface OrderedStore {
   rewrite: (
     keys: readonly Uint8Array[], change: (key: Uint8Array, value: Uint8Array) => Uint8Array | undefined, options: { sync: boolean }
   ) => Promise<void>
-  get: (key: Uint8Array, options?: { snapshot?: StoreSnapshot }) => Promise<Uint8Array | undefined>
+  get: (key: Uint8Array) => Promise<Uint8Array | undefined>
   /**
    * Reads a value synchronously. It is for state machines, which cannot continue without the value, and values that are most likely in
    * memory.
    */
   getNow: (key: Uint8Array) => Uint8Array | undefined
-  /** Returns pages of [key, value] in key order, or in reverse. The size of a page is limited. */
+  /**
+   * Returns pages of [key, value] in key order, or in reverse. The size of a page is limited. All pages show the store as it was when the
+   * first one was asked for.
+   */
   range: (options: RangeOptions) => AsyncIterable<Array<[Uint8Array, Uint8Array]>>
   /**
    * Reads a range in advance, so that scans of its parts are cheap until the returned function is called. A large range is not kept. Writes
    * are seen as without this.
    */
   preload: (range: ByteRange) => Promise<() => void>
-  snapshot: () => StoreSnapshot
+  snapshot: (ranges: readonly ByteRange[]) => StoreSnapshot
   /**
    * Removes from the disk every value of the range that was replaced or deleted before the call. Waits until the open ranges and snapshots
    * are closed, because they may still read such values.

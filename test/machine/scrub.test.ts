@@ -102,7 +102,7 @@ describe('a scrub', () => {
   it('finds a row that only a scan sees', async () => {
     const { store } = await filled()
     const get = store.get.bind(store)
-    store.get = async (key, options) => text(key) === text(rowKey('b')) ? undefined : await get(key, options)
+    store.get = async key => text(key) === text(rowKey('b')) ? undefined : await get(key)
     await expect((await open(store)).scrub()).rejects.toThrow('not by its key')
   })
 

@@ -8,7 +8,7 @@ const ALL = { gte: Uint8Array.of(0), lt: new Uint8Array(16).fill(0xff) }
 /** Tests for every implementation of an ordered store. */
 export function orderedStoreSuite (name: string, create: () => Promise<OrderedStore>): void {
   describe(`${name} as an ordered store`, () => {
-    const keys = async (store: OrderedStore, options: object = {}): Promise<Array<string | undefined>> =>
+    const keys = async (store: Pick<OrderedStore, 'range'>, options: object = {}): Promise<Array<string | undefined>> =>
       (await collect(store.range({ ...ALL, ...options }))).flat().map(([key]) => text(key))
 
     it('applies a batch in the order of its operations', async () => {
@@ -80,10 +80,10 @@ export function orderedStoreSuite (name: string, create: () => Promise<OrderedSt
       expect(await keys(store, { ...first, reverse: true })).toEqual(['a/2', 'a/1'])
       expect(await keys(store, { ...first, limit: 1 })).toEqual(['a/1'])
       expect(await keys(store)).toEqual(['a/1', 'a/2', 'a/3', 'b'])
-      const snapshot = store.snapshot()
+      const snapshot = store.snapshot([first])
       await store.batch([del('a/1')], { sync: false })
       expect(await keys(store, first)).toEqual(['a/2'])
-      expect(await keys(store, { ...first, snapshot })).toEqual(['a/1', 'a/2'])
+      expect(await keys(snapshot, first)).toEqual(['a/1', 'a/2'])
       await snapshot.close()
       forget()
       await store.preload(first)
@@ -185,14 +185,20 @@ export function orderedStoreSuite (name: string, create: () => Promise<OrderedSt
       expect(new Set(seen)).toEqual(new Set(['old']))
     })
 
+    it('does not change a range by writes after its first page was asked for', async () => {
+      const store = await create()
+      await store.batch([put('a', '1'), put('b', '1')], { sync: false })
+      const [found] = await Promise.all([keys(store), store.batch([del('b'), put('c', '2')], { sync: false })])
+      expect(found).toEqual(['a', 'b'])
+    })
+
     it('does not change a snapshot by later writes', async () => {
       const store = await create()
       await store.batch([put('a', '1'), put('b', '1')], { sync: false })
-      const snapshot = store.snapshot()
+      const snapshot = store.snapshot([ALL])
       await store.batch([put('a', '2'), del('b'), put('c', '2')], { sync: true })
-      expect(text(await store.get(bytes('a'), { snapshot }))).toBe('1')
-      expect(await store.get(bytes('c'), { snapshot })).toBeUndefined()
-      expect(await keys(store, { snapshot })).toEqual(['a', 'b'])
+      expect((await collect(snapshot.range(ALL))).flat().map(row => row.map(text))).toEqual([['a', '1'], ['b', '1']])
+      expect(() => snapshot.range(ALL)).toThrow('has been read')
       expect(await keys(store)).toEqual(['a', 'c'])
       await snapshot.close()
       await snapshot.close()
@@ -224,7 +230,7 @@ export function orderedStoreSuite (name: string, create: () => Promise<OrderedSt
       await expect(store.batch([put('b', '1')], { sync: true })).rejects.toThrow(ClosedError)
       await expect(store.get(bytes('a'))).rejects.toThrow(ClosedError)
       await expect(collect(store.range(ALL))).rejects.toThrow(ClosedError)
-      expect(() => store.snapshot()).toThrow(ClosedError)
+      expect(() => store.snapshot([ALL])).toThrow(ClosedError)
       await store.close()
     })
 

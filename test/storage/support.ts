@@ -7,7 +7,7 @@ import { Journal } from '../../src/storage/node/journal/journal.js'
 import { JournaledStore } from '../../src/storage/node/journaled-store.js'
 import { LevelOrderedStore } from '../../src/storage/node/level-store.js'
 import { encodeConfiguration } from '../../src/raft/configuration.js'
-import type { RootLevel } from '../../src/storage/node/level-store.js'
+import type { RootLevel } from '../../src/storage/node/level-iterators.js'
 import type { Configuration, Entry, HardState, SnapshotMeta, StorageWrite } from '../../src/raft/types.js'
 import type { GroupIdentity, GroupStorage, OrderedStore, StoreOp } from '../../src/storage/types.js'
 
@@ -69,14 +69,14 @@ export function gated (on: OrderedStore): { store: OrderedStore, hold: () => voi
     batch: async (ops, options) => { await on.batch(ops, options) },
     largeBatch: async (ops, options) => { await on.largeBatch(ops, options) },
     rewrite: async (keys, change, options) => { await on.rewrite(keys, change, options) },
-    get: async (key, options) => {
-      const found = await on.get(key, options)
+    get: async key => {
+      const found = await on.get(key)
       if (held) await new Promise<void>(resolve => { waiting.push(resolve) })
       return found
     },
     getNow: key => on.getNow(key),
     range: options => on.range(options),
-    snapshot: () => on.snapshot(),
+    snapshot: ranges => on.snapshot(ranges),
     preload: async range => await on.preload(range),
     compact: async (range, options) => { await on.compact(range, options) },
     get failure () { return on.failure },

@@ -36,7 +36,6 @@ import { decodeKvSnapshot, encodeKvSnapshot } from './store/kv-snapshot.js'
 import { WriteBuffer } from './store/write-buffer.js'
 import { DirectoryLostError } from '../../storage/directory/disk-errors.js'
 import type { BaseState, RangeRequest } from './rows/buffered-view.js'
-import type { TableSnapshot } from './store/kv-tables.js'
 import type { HistoryPart } from './store/read-history.js'
 import type { FlushOptions } from './store/flush-plan.js'
 import type { OverlayWrite } from './store/write-overlay.js'
@@ -255,7 +254,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   async #loadLeases (): Promise<void> {
     // Without a snapshot, because nothing is written before the machine is open.
-    for await (const { cell } of this.#tables.scan({ layers: [] }, { table: 'lease', from: EMPTY })) {
+    for await (const { cell } of this.#tables.scan([], { table: 'lease', from: EMPTY })) {
       if (cell.value !== undefined) this.#leases.add(leaseIdOf(cell.key), decodeLease(cell.value))
     }
   }
@@ -631,12 +630,10 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   async #loadRange (request: RangeRequest): Promise<NamedCell[]> {
     const cells: NamedCell[] = []
-    await this.#withSnapshot(async snapshot => {
-      for await (const cell of this.#tables.scan(snapshot, { ...request, limit: request.atLeast })) {
-        cells.push(cell)
-        if (cells.length >= request.atLeast) break
-      }
-    })
+    for await (const cell of this.#tables.scan(this.#buffer.layers, { ...request, limit: request.atLeast })) {
+      cells.push(cell)
+      if (cells.length >= request.atLeast) break
+    }
     return cells
   }
 
@@ -646,24 +643,12 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     const names: string[] = []
     let bytes = 0
     const fits = (): boolean => names.length <= room && bytes <= MAX_READ_BYTES
-    await this.#withSnapshot(async snapshot => {
-      for await (const { name, cell } of tables.scan(snapshot, { ...region, limit: room + 1 })) {
-        names.push(name)
-        bytes += cell.row?.value.length ?? 0
-        if (!fits()) break
-      }
-    })
-    if (tables === this.#tables) this.#names.loaded(region, fits() ? names : undefined)
-  }
-
-  /** Calls `read` with a snapshot of the present state. `read` must begin its scan synchronously, because the layers still change. */
-  async #withSnapshot (read: (snapshot: TableSnapshot) => Promise<void>): Promise<void> {
-    const snapshot = this.#store.snapshot()
-    try {
-      await read({ snapshot, layers: this.#buffer.layers })
-    } finally {
-      await snapshot.close()
+    for await (const { name, cell } of tables.scan(this.#buffer.layers, { ...region, limit: room + 1 })) {
+      names.push(name)
+      bytes += cell.row?.value.length ?? 0
+      if (!fits()) break
     }
+    if (tables === this.#tables) this.#names.loaded(region, fits() ? names : undefined)
   }
 
   async #page ({ limit, maxBytes = DEFAULT_PAGE_BYTES, keysOnly, ...span }: RowsOptions): Promise<RowsPage> {
@@ -687,11 +672,9 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       for (const key of known) if (!add(this.#indexedCell('row', key))) break
       return { rows, more, revision }
     }
-    await this.#withSnapshot(async snapshot => {
-      for await (const cell of this.#tables.scan(snapshot, { table: 'row', limit: limit + 1, ...span })) {
-        if (!add(cell)) break
-      }
-    })
+    for await (const cell of this.#tables.scan(this.#buffer.layers, { table: 'row', limit: limit + 1, ...span })) {
+      if (!add(cell)) break
+    }
     return { rows, more, revision }
   }
 
@@ -755,7 +738,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     const layers = this.#buffer.layers
     return {
       tables: this.#tables,
-      snapshot: this.#store.snapshot(),
+      snapshot: this.#tables.snapshot(this.#history.compacted),
       // The layers must be copied now, because later commands change them while the store is being read.
       layers: layers.map(layer => layer.copyCells()),
       recent: layers.flatMap(({ history }) => [...history.chunks()]),

@@ -27,7 +27,7 @@ const MAX_ROUNDS = 10
  * - While a snapshot or an iterator is open, a compaction keeps the old values that it can see. So this function first waits until the open
  *   ones are closed.
  * - `CompactRange` merges files into the deepest level, and does not change a file that is there already. Such a file can hold old values:
- *   a compaction under an open snapshot wrote them, or a flush did, which writes all versions of a key. So one key in each file is written
+ *   a compaction of an older release wrote them, or a flush did, which writes all versions of a key. So one key in each file is written
  *   again. The compaction that moves this key down has to merge the file.
  * - A merged file stays on disk while an older read still refers to it, and LevelDB looks for such files only after the next flush or
  *   compaction. So this function waits for the reads once more, and then flushes.

@@ -118,8 +118,8 @@ export class JournaledStore implements OrderedStore {
     if (logs.length < keys.length) await this.level.rewrite(keys.filter(key => !isOfLog(key)), change, options)
   }
 
-  async get (key: Uint8Array, options?: { snapshot?: StoreSnapshot }): Promise<Uint8Array | undefined> {
-    return isOfLog(key) ? this.getNow(key) : await this.level.get(key, options)
+  async get (key: Uint8Array): Promise<Uint8Array | undefined> {
+    return isOfLog(key) ? this.getNow(key) : await this.level.get(key)
   }
 
   getNow (key: Uint8Array): Uint8Array | undefined {
@@ -141,9 +141,9 @@ export class JournaledStore implements OrderedStore {
   async preload (range: ByteRange): Promise<() => void> { return await this.level.preload(range) }
 
   /** It does not cover logs. */
-  snapshot (): StoreSnapshot {
+  snapshot (ranges: readonly ByteRange[]): StoreSnapshot {
     this.#assertOpen()
-    return this.level.snapshot()
+    return this.level.snapshot(ranges)
   }
 
   async compact (range: ByteRange, options: { signal: AbortSignal }): Promise<void> {

@@ -10,8 +10,10 @@ import { findGarbage } from './garbage.js'
 import { parseTables } from './level-files/table-list.js'
 import { LevelBatchPool } from './level-batch.js'
 import { lostError, namespaceOf } from './level-files/damaged-rows.js'
+import { openIterators, VIEWS } from './level-iterators.js'
 import { OpenReads } from './open-reads.js'
 import { Preloads } from './preloads.js'
+import { RangeSnapshot } from './range-snapshot.js'
 import { free } from '../../base/memory/free.js'
 import type { ByteRange } from '../../base/bytes.js'
 import type { StorePoisonedError } from '../../errors.js'
@@ -20,18 +22,14 @@ import type { GarbageOptions, GarbageRange } from './garbage.js'
 import type { LevelBatch } from './level-batch.js'
 import type { DamagedRows } from './level-files/damaged-rows.js'
 import type { OrderedStore, RangeOptions, StoreOp, StoreSnapshot } from '../types.js'
-import type { Level } from 'level'
+import type { LevelIterator, RootLevel } from './level-iterators.js'
 
-export type RootLevel = Level<Uint8Array, Uint8Array>
-type LevelSnapshot = ReturnType<RootLevel['snapshot']>
 /** Methods that only the Node.js implementation of Level has. */
 interface CompactableLevel {
   compactRange: (start: Uint8Array, end: Uint8Array, options: { keyEncoding: 'view' }) => Promise<void>
   getProperty: (name: string) => string
 }
 
-/** Maximum bytes of one page of a range, which a slow reader holds in memory. */
-const PAGE_BYTES = 256 * 1024
 const PAGE_ENTRIES = 1024
 /** A range with this many entries is not kept in memory. */
 const PRELOAD_ENTRIES = 128
@@ -52,13 +50,6 @@ interface Gathered {
   readonly done: Promise<void>
   readonly resolve: () => void
   readonly reject: (error: Error) => void
-}
-
-class LevelStoreSnapshot implements StoreSnapshot {
-  constructor (readonly inner: LevelSnapshot, readonly ended: () => void) {}
-  async close (): Promise<void> {
-    await this.inner.close().finally(this.ended)
-  }
 }
 
 /**
@@ -165,18 +156,16 @@ export class LevelOrderedStore implements OrderedStore {
     }, { sync })
   }
 
-  async get (key: Uint8Array, options?: { snapshot?: StoreSnapshot }): Promise<Uint8Array | undefined> {
+  async get (key: Uint8Array): Promise<Uint8Array | undefined> {
     // Synchronous on purpose: it takes 3 µs instead of 24 µs, and most values are in LevelDB's or the operating system's cache.
-    return this.getNow(key, options?.snapshot)
+    return this.getNow(key)
   }
 
-  getNow (key: Uint8Array, snapshot?: StoreSnapshot): Uint8Array | undefined {
+  getNow (key: Uint8Array): Uint8Array | undefined {
     this.#assertOpen()
     if (this.damage?.isEmpty === false) this.#assertIntact(rangeOf(key))
     try {
-      const value = snapshot !== undefined
-        ? this.#level.getSync(key, { snapshot: levelSnapshotOf(snapshot), ...VIEWS })
-        : this.#level.getSync(key)
+      const value = this.#level.getSync(key)
       return value === undefined ? undefined : asPlainBytes(value)
     } catch (error) {
       throw this.#readError(error, rangeOf(key))
@@ -202,36 +191,29 @@ export class LevelOrderedStore implements OrderedStore {
   }
 
   async * #pages (options: RangeOptions): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
-    const { gte, lt, reverse, limit, snapshot, keysOnly, signal } = options
     this.#assertOpen()
-    signal?.throwIfAborted()
+    options.signal?.throwIfAborted()
     const known = this.#preloads.find(options)
     if (known !== undefined) {
       if (known.length > 0) yield known
       return
     }
-    const iterator = this.#level.iterator({
-      gte,
-      lt,
-      reverse,
-      limit: limit ?? -1,
-      values: keysOnly !== true,
-      highWaterMarkBytes: PAGE_BYTES,
-      // A scan of cold data must not push hot data out of the cache.
-      fillCache: limit !== undefined,
-      snapshot: snapshot !== undefined ? levelSnapshotOf(snapshot) : undefined,
-      ...VIEWS
-    })
+    yield * this.#read(openIterators(this.#level, [options])[0], options)
+  }
+
+  /** Returns the pages of an iterator, and closes it. */
+  async * #read (iterator: LevelIterator, options: RangeOptions): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
+    const { keysOnly, signal } = options
     const ended = this.#reads.begin()
     try {
       while (true) {
+        this.#assertOpen()
         const page = await iterator.nextv(PAGE_ENTRIES).catch((error: unknown) => { throw this.#readError(error, options) })
         // A block may have been emptied since this read began.
         if (options.skipDamaged !== true) this.#assertIntact(options)
         if (page.length === 0) return
         yield page.map(([key, value]) => [asPlainBytes(key), keysOnly === true ? EMPTY : asPlainBytes(value)])
         signal?.throwIfAborted()
-        this.#assertOpen()
       }
     } finally {
       await iterator.close().finally(ended)
@@ -255,9 +237,13 @@ export class LevelOrderedStore implements OrderedStore {
     return forget
   }
 
-  snapshot (): StoreSnapshot {
+  snapshot (ranges: readonly ByteRange[]): StoreSnapshot {
     this.#assertOpen()
-    return new LevelStoreSnapshot(this.#level.snapshot(), this.#reads.begin())
+    const iterators = openIterators(this.#level, ranges)
+    const ended = this.#reads.begin()
+    return new RangeSnapshot(ranges.map((range, i) => ({ ...range, pages: this.#read(iterators[i], range) })), async () => {
+      await Promise.all(iterators.map(async iterator => { await iterator.close() })).finally(ended)
+    })
   }
 
   async compact (range: ByteRange, { signal }: { signal: AbortSignal }): Promise<void> {
@@ -283,7 +269,7 @@ export class LevelOrderedStore implements OrderedStore {
   /** Compacts a range once. Unlike `compact`, it is cheap, and does not promise that every old value is gone. */
   async compactGarbage (range: GarbageRange, { signal }: { signal: AbortSignal }): Promise<void> {
     const level = this.#erasable(signal)
-    // An open snapshot would keep the garbage, and an open iterator the old files too.
+    // An open read would keep the old files.
     await level.readsEnded()
     // LevelDB rewrites a file of its deepest level only if a key in it comes down from above.
     await Promise.all(range.witnesses.map(level.touch))
@@ -470,18 +456,13 @@ function isFilled (path: string, { fill, chain, resolve, reject }: Gathered): bo
   return false
 }
 
-const VIEWS = { keyEncoding: 'view', valueEncoding: 'view' } as const
 const EMPTY = new Uint8Array(0)
 const SYNC_MARK = new TextEncoder().encode('n/sync')
 
 const rangeOf = (key: Uint8Array): ByteRange => ({ gte: key, lt: keyAfter(key) })
 
-const levelSnapshotOf = (snapshot: StoreSnapshot): LevelSnapshot => {
-  if (!(snapshot instanceof LevelStoreSnapshot)) throw new TypeError('This snapshot belongs to another kind of store')
-  return snapshot.inner
-}
-
 function readError (path: string, error: unknown): unknown {
+  if (levelCode(error) === 'LEVEL_ITERATOR_NOT_OPEN') return new ClosedError('This read of the store was closed', { cause: error })
   if (levelCode(error) === 'LEVEL_DATABASE_NOT_OPEN') return new ClosedError('The store is closed: open the node again', { cause: error })
   return diskError(path, error)
 }

@@ -2,6 +2,8 @@ import { lowerBound } from '../../base/binary-search.js'
 import { ClosedError, StorePoisonedError } from '../../errors.js'
 import { byteString, copyOf } from '../../base/bytes.js'
 import { checkOps } from './check-ops.js'
+import { RangeSnapshot } from './range-snapshot.js'
+import type { ByteRange } from '../../base/bytes.js'
 import type { OrderedStore, RangeOptions, StoreOp, StoreSnapshot } from '../types.js'
 
 /** Number of operations that a large batch takes without a pause. */
@@ -47,18 +49,6 @@ class Rows {
   }
 }
 
-class MemorySnapshot implements StoreSnapshot {
-  #closed = false
-  readonly #rows: Rows
-  constructor (rows: Rows) { this.#rows = rows }
-  get rows (): Rows {
-    if (this.#closed) throw new ClosedError('This snapshot of the store is closed')
-    return this.#rows
-  }
-
-  async close (): Promise<void> { this.#closed = true }
-}
-
 /**
  * An ordered store in memory, for tests and the simulator. It is deterministic, can lose unsynced batches in a crash, and can fail writes.
  * `crash` simulates a process that dies. {@link MemoryOrderedStore.replay} builds any state that a power cut may leave.
@@ -68,8 +58,6 @@ export class MemoryOrderedStore implements OrderedStore {
   readonly #listeners: Array<(error: Error) => void> = []
   readonly history: RecordedBatch[] = []
   #rows = new Rows()
-  /** Whether a snapshot refers to `#rows`, which must then be cloned before the next change. */
-  #shared = false
   /** The previous rows of each batch since the last sync, to undo it in a crash. */
   #undo: Array<Array<[string, Row | undefined]>> = []
   #tail: Promise<void> = Promise.resolve()
@@ -142,9 +130,9 @@ export class MemoryOrderedStore implements OrderedStore {
     })
   }
 
-  async get (key: Uint8Array, options?: { snapshot?: StoreSnapshot }): Promise<Uint8Array | undefined> {
+  async get (key: Uint8Array): Promise<Uint8Array | undefined> {
     this.#assertUsable()
-    const row = this.#view(options?.snapshot).byKey.get(byteString(key))
+    const row = this.#rows.byKey.get(byteString(key))
     return row === undefined ? undefined : copyOf(row.value)
   }
 
@@ -157,7 +145,11 @@ export class MemoryOrderedStore implements OrderedStore {
   async * range (options: RangeOptions): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
     this.#assertUsable()
     options.signal?.throwIfAborted()
-    const rows = this.#view(options.snapshot).slice(options)
+    yield * this.#pages(this.#rows.slice(options), options)
+  }
+
+  async * #pages (rows: readonly Row[], options: RangeOptions): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
+    this.#assertUsable()
     const size = this.#options.pageEntries ?? 64
     for (let from = 0; from < rows.length; from += size) {
       yield rows.slice(from, from + size).map(
@@ -169,10 +161,9 @@ export class MemoryOrderedStore implements OrderedStore {
 
   async preload (): Promise<() => void> { return () => {} }
 
-  snapshot (): StoreSnapshot {
+  snapshot (ranges: readonly ByteRange[]): StoreSnapshot {
     this.#assertUsable()
-    this.#shared = true
-    return new MemorySnapshot(this.#rows)
+    return new RangeSnapshot(ranges.map(range => ({ ...range, pages: this.#pages(this.#rows.slice(range), range) })))
   }
 
   async compact (): Promise<void> { this.#assertUsable() }
@@ -205,10 +196,6 @@ export class MemoryOrderedStore implements OrderedStore {
   }
 
   #land (batch: RecordedBatch): void {
-    if (this.#shared) {
-      this.#rows = this.#rows.clone()
-      this.#shared = false
-    }
     const undo: Array<[string, Row | undefined]> = []
     for (const op of batch.ops) {
       const key = byteString(op.key)
@@ -223,12 +210,6 @@ export class MemoryOrderedStore implements OrderedStore {
     this.#failure = new StorePoisonedError(
       `Writing to the store failed (${cause.message}), and nothing more is written: fix the cause, then restart`, { cause })
     for (const listener of this.#listeners) listener(this.#failure)
-  }
-
-  #view (snapshot: StoreSnapshot | undefined): Rows {
-    if (snapshot === undefined) return this.#rows
-    if (!(snapshot instanceof MemorySnapshot)) throw new TypeError('This snapshot belongs to another kind of store')
-    return snapshot.rows
   }
 
   #assertUsable (): void {

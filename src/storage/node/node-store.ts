@@ -21,7 +21,7 @@ import { isVolumeEntry, prepareStoreDirectory } from '../directory/store-directo
 import { keepOwnerOfDatabase, makeFolder } from '../directory/folder-owner.js'
 import { OrderedDatastore } from './ordered-datastore.js'
 import type { DirectoryLock } from '../directory/directory-lock.js'
-import type { RootLevel } from './level-store.js'
+import type { RootLevel } from './level-iterators.js'
 import type { OrderedStore, StoreOp } from '../types.js'
 
 /**

@@ -23,9 +23,7 @@ export class Preloads {
   }
 
   /** Returns the entries of a range as the store would, or undefined if they are not in memory. */
-  find ({ gte, lt, reverse, limit, snapshot }: RangeOptions): StoreRow[] | undefined {
-    // The snapshot may be older.
-    if (this.#all.size === 0 || snapshot !== undefined) return undefined
+  find ({ gte, lt, reverse, limit }: RangeOptions): StoreRow[] | undefined {
     for (const { entries, gte: first, lt: end } of this.#all) {
       if (entries === undefined || Buffer.compare(first, gte) > 0 || Buffer.compare(lt, end) > 0) continue
       const found = entries.filter(([key]) => isIn(key, { gte, lt }))

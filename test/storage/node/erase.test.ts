@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { LevelOrderedStore } from '../../../src/storage/node/level-store.js'
 import { OrderedDatastore } from '../../../src/storage/node/ordered-datastore.js'
 import { bytes, collect, filesWith, openLevel, put, settled, temporaryDirectory } from '../support.js'
-import type { RootLevel } from '../../../src/storage/node/level-store.js'
+import type { RootLevel } from '../../../src/storage/node/level-iterators.js'
 import type { StoreOp } from '../../../src/storage/types.js'
 
 /** A text that LevelDB's compression does not change. */
@@ -92,9 +92,9 @@ describe('compact removes replaced values from the disk', () => {
     expect(await filesWithSecrets(database)).toEqual([])
   })
 
-  it.each([['replaced', replacements], ['deleted', deletions]])('that were %s while a snapshot was open, and were merged into the deepest level', async (_, change) => {
+  it.each([['replaced', replacements], ['deleted', deletions]])('that were %s under a snapshot of an older release, and were merged into the deepest level', async (_, change) => {
     const database = await withSecrets()
-    const snapshot = database.store.snapshot()
+    const snapshot = database.level.snapshot()
     await database.store.batch(change(KEYS), { sync: true })
     await merge(database)
     await snapshot.close()

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { describe, expect, it, vi } from 'vitest'
 import { LevelBatch } from '../../../src/storage/node/level-batch.js'
@@ -6,6 +7,7 @@ import { LevelOrderedStore } from '../../../src/storage/node/level-store.js'
 import { MemoryOrderedStore } from '../../../src/storage/node/memory-store.js'
 import { orderedStoreSuite } from '../ordered-store.suite.js'
 import { bytes, closeAfterTest, dump, openLevel, put, temporaryDirectory, text } from '../support.js'
+import type { ClassicLevel } from 'classic-level'
 
 async function levelStore (path?: string): Promise<LevelOrderedStore> {
   const store = new LevelOrderedStore(await openLevel(path ?? await temporaryDirectory()))
@@ -24,6 +26,29 @@ describe('LevelOrderedStore', () => {
     await first.batch([put('b', '2')], { sync: false })
     await first.close()
     expect(await dump(await levelStore(path))).toEqual([['a', '1'], ['b', '2']])
+  })
+
+  // With two versions in its tables, LevelDB 1.20 can move the newer one below the older one.
+  it.each(['snapshot', 'range'])('lets a compaction drop replaced values while a %s still reads them', async kind => {
+    const level = await openLevel(await temporaryDirectory())
+    const store = new LevelOrderedStore(level)
+    closeAfterTest(async () => { await store.close() })
+    const native = level as unknown as ClassicLevel<Uint8Array, Uint8Array>
+    const all = { gte: bytes('a'), lt: bytes('z') }
+    const write = async (): Promise<string[]> => {
+      const values = Array.from({ length: 4 }, () => randomBytes(200_000).toString('hex'))
+      await store.batch(values.map((value, i) => put(`k${i}`, value)), { sync: false })
+      await native.compactRange(all.gte, all.lt)
+      return values
+    }
+    const [old, size] = [await write(), await native.approximateSize(all.gte, all.lt)]
+    const read: Array<string | undefined> = []
+    for await (const page of (kind === 'range' ? store : store.snapshot([all])).range(all)) {
+      read.push(...page.map(([, value]) => text(value)))
+      await write()
+      expect(await native.approximateSize(all.gte, all.lt)).toBeLessThan(size * 1.1)
+    }
+    expect(read).toEqual(old)
   })
 
   it('writes the batches of one turn together', async () => {
@@ -109,7 +134,7 @@ describe('LevelOrderedStore', () => {
     closeAfterTest(async () => { await store.close() })
     store.fail(new StorePoisonedError('The disk has failed'))
     await expect(store.get(bytes('a'))).rejects.toBe(store.failure)
-    expect(() => store.snapshot()).toThrow(StorePoisonedError)
+    expect(() => store.snapshot([])).toThrow(StorePoisonedError)
   })
 })
 

@@ -1,4 +1,4 @@
-import { allocateShared, concat, isWithin, equalBytes, prefixEnd } from '../../../base/bytes.js'
+import { allocateShared, concat, isWithin, equalBytes, keyAfter, prefixEnd } from '../../../base/bytes.js'
 import { corruptError, decodeStored } from '../../../storage/damage.js'
 import { Reader, u64, Writer } from '../../../base/codec.js'
 import { firstKey, KEYS_PER_BATCH, plainVault } from '../../../storage/index.js'
@@ -174,7 +174,14 @@ export class KvTables {
 
   /** Returns the stored chunks that end at or after `revision`, in pages. */
   #chunkPages (revision: number, snapshot?: StoreSnapshot): AsyncIterable<Array<[Uint8Array, Uint8Array]>> {
-    return this.#store.range({ gte: this.#chunkKey(revision), lt: prefixEnd(this.#prefix('history')), snapshot })
+    return (snapshot ?? this.#store).range(this.#chunkRange(revision))
+  }
+
+  #chunkRange (revision: number): ByteRange { return { gte: this.#chunkKey(revision), lt: prefixEnd(this.#prefix('history')) } }
+
+  /** Returns a snapshot for one read of each whole table, and of the history after `compacted`. */
+  snapshot (compacted: number): StoreSnapshot {
+    return this.#store.snapshot([...CELL_TABLES.map(table => this.#rangeOf({ table, from: NOTHING })), this.#chunkRange(compacted + 1)])
   }
 
   /** Returns the changes of each chunk that ends at or after `revision`. */
@@ -243,11 +250,11 @@ export class KvTables {
   }
 
   /**
-   * Returns the cells of a span in key order. Newer cells that are not in the store yet replace the stored ones. The snapshot and the
-   * layers must belong together, so that no write is missing.
+   * Returns the cells of a span in key order. Newer cells that are not in the store yet replace the stored ones. Ask for the first cell
+   * in the same synchronous step in which you got the layers, so that they fit to the store and no write is missing.
    */
-  async * scan (moment: TableSnapshot, options: ScanOptions): AsyncGenerator<NamedCell> {
-    for await (const cells of this.pages(moment, options)) yield * cells
+  async * scan (layers: readonly Overlay[], options: ScanOptions): AsyncGenerator<NamedCell> {
+    for await (const cells of this.pages({ layers }, options)) yield * cells
   }
 
   /** Like {@link scan}, with the cells in lists. Use it for large parts, because each step of an asynchronous iteration takes time. */
@@ -261,7 +268,7 @@ export class KvTables {
     let next = 0
     // Every pending cell may replace a stored one.
     const most = limit === undefined ? undefined : limit + pending.length
-    for await (const page of this.#store.range({ ...range, snapshot, reverse, limit: most })) {
+    for await (const page of snapshot?.range(range) ?? this.#store.range({ ...range, reverse, limit: most })) {
       const cells: NamedCell[] = []
       for (const [at, stored] of page) {
         const key = at.subarray(prefix.length)
@@ -271,7 +278,7 @@ export class KvTables {
         if (next < pending.length && pending[next].name === name) addUnlessDeleted(cells, pending[next++])
         else {
           const cell = this.decode(table, key, at, stored)
-          if (probe === true) this.#checkFound(at, stored, await this.#store.get(at, { snapshot }))
+          if (probe === true && !isSame(await this.#store.get(at), stored)) await this.#checkLookup(at)
           cells.push({ name, cell: withoutValues === true ? cellWithoutValue(cell) : cell })
         }
       }
@@ -280,10 +287,15 @@ export class KvTables {
     yield pending.slice(next).filter(({ cell }) => !isDeleted(cell))
   }
 
-  #checkFound (at: Uint8Array, scanned: Uint8Array, found: Uint8Array | undefined): void {
-    const open = (stored: Uint8Array): Uint8Array => decodeStored(this.#namespace, 'a row', () => this.#vault.open(at, stored))
-    // Without a snapshot, the row may have been encrypted with a new key in between.
-    if (found !== undefined && (equalBytes(found, scanned) || equalBytes(open(found), open(scanned)))) return
+  /** Checks that a lookup and a scan agree about a key now. Its value may have changed since a longer scan began. */
+  async #checkLookup (at: Uint8Array): Promise<void> {
+    const scan = async (): Promise<Uint8Array | undefined> => {
+      for await (const page of this.#store.range({ gte: at, lt: keyAfter(at) })) return page[0][1]
+      return undefined
+    }
+    // One write may land on another thread between these three reads.
+    const [before, scanned, after] = await Promise.all([this.#store.get(at), scan(), this.#store.get(at)])
+    if (isSame(before, scanned) || isSame(after, scanned)) return
     throw corruptError(this.#namespace, 'a row is found by a scan, but not by its key')
   }
 
@@ -324,6 +336,9 @@ export class KvTables {
     return prefix
   }
 }
+
+const isSame = (a: Uint8Array | undefined, b: Uint8Array | undefined): boolean =>
+  a === undefined || b === undefined ? a === b : equalBytes(a, b)
 
 /** Returns a cell that is not deleted as an item of a snapshot. */
 function itemOf ({ table, key, row, value }: Cell): KvItem {
