@@ -2,10 +2,12 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { Child } from '../../test/support/child.js'
 import { programPath } from '../../test/support/program.js'
 import { figure, table } from '../../test/support/table.js'
 import { programsForBaseline } from '../support/baseline.js'
+import { median } from '../support/measure.js'
 import type { BenchOptions } from '../support/options.js'
 import type { Call, MeteredMethods, Work } from '../systems/metered-process.js'
 
@@ -14,12 +16,17 @@ const CALLS: readonly Call[] = ['write', 'read', 'lock', 'job']
 const COUNTED_CALLS = 300
 /** The systems take short turns, so that a change in the machine's speed hits both. */
 const TIMED = { turns: 10, calls: 30 }
+const DELAYS = ['watch', 'hand-over', 'read after write'] as const
+/** Pause before each measured delay, so that the follower waits, and no earlier message brings it the news. */
+const QUIET_MS = 30
 
+type DelayKind = typeof DELAYS[number]
 type Cost = Work & { ms: number }
 export interface CallCost extends Cost { readonly call: Call, readonly system: string }
 
 class MeteredGroup {
   readonly #members: Array<Child<MeteredMethods>>
+  #leader = 0
   #follower = 0
 
   constructor (readonly system: string, script: string) { this.#members = ['a', 'b', 'c'].map(name => new Child({ name, script })) }
@@ -29,7 +36,9 @@ class MeteredGroup {
     for (const member of this.#members) {
       bootstrap.push(await member.call('start', { dataDir: join(directory, this.system, member.name), bootstrap, countsFunctions }))
     }
-    this.#follower = (await Promise.all(this.#members.map(async member => await member.call('join', undefined)))).indexOf(false)
+    const leads = await Promise.all(this.#members.map(async member => await member.call('join', undefined)))
+    this.#leader = leads.indexOf(true)
+    this.#follower = leads.indexOf(false)
   }
 
   /** Returns the average cost of a call, summed over the members. */
@@ -41,6 +50,20 @@ class MeteredGroup {
     const [ms, after] = [(performance.now() - began) / times, await totals()]
     const perCall = (name: keyof Work): number => after.reduce((sum, work, i) => sum + work[name] - before[i][name], 0) / times
     return { ms, ...Object.fromEntries(Object.keys(after[0]).map(name => [name, perCall(name as keyof Work)])) as Work }
+  }
+
+  /** Returns the ms from the start of a change on the leader until the follower has seen it. */
+  async delay (kind: DelayKind): Promise<number> {
+    const [leader, follower] = [this.#members[this.#leader], this.#members[this.#follower]]
+    if (kind === 'hand-over') await leader.call('hold', undefined)
+    const waiting = kind === 'read after write' ? undefined : follower.call(kind === 'watch' ? 'hear' : 'hold', undefined)
+    await sleep(QUIET_MS)
+    const began = performance.now()
+    await (kind === 'hand-over' ? leader.call('release', undefined) : leader.call('run', { call: 'write', times: 1 }))
+    await (waiting ?? follower.call('run', { call: 'read', times: 1 }))
+    const ms = performance.now() - began
+    if (kind === 'hand-over') await follower.call('release', undefined)
+    return ms
   }
 
   async kill (): Promise<void> { await Promise.all(this.#members.map(async member => await member.kill())) }
@@ -84,6 +107,11 @@ export async function measureCalls ({ baseline, loads, rounds }: BenchOptions, s
           cost.ms += ms / turns
         }
       }
+    }
+    for (const kind of DELAYS.filter(name => loads.test(name))) {
+      const delays = groups.map((): number[] => [])
+      for (let turn = 0; turn < turns; turn++) for (const [i, group] of groups.entries()) delays[i].push(await group.delay(kind))
+      say(`median delay on a follower, ${kind}: ${groups.map(({ system }, i) => `${system} ${figure(median(delays[i], ms => ms))} ms`).join(', ')}`)
     }
   })
   return [...costs.values()]

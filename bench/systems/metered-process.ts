@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { Session } from 'node:inspector/promises'
 import { setFlagsFromString } from 'node:v8'
 import { serve } from '../../test/support/rpc.js'
-import type { Cluster, RaftNode } from '../../src/index.js'
+import type { Cluster, Lock, RaftNode } from '../../src/index.js'
 
 export type Call = 'write' | 'read' | 'lock' | 'job'
 /** Totals since the start of the process. */
@@ -23,6 +23,8 @@ const resources = createHook({
 let coverage: Session | undefined
 let node: RaftNode
 let cluster: Cluster
+let changes: AsyncIterator<unknown> | undefined
+let held: Lock
 let onJob: (() => void) | undefined
 
 const calls: Record<Call, () => Promise<unknown>> = {
@@ -62,6 +64,10 @@ const methods = {
     return cluster.isLeader()
   },
   run: async ({ call, times }: { call: Call, times: number }) => { for (let done = 0; done < times; done++) await calls[call]() },
+  /** Resolves when a watch has heard of the next write. */
+  hear: async () => { await (changes ??= (await cluster.watch({ key: 'key' }))[Symbol.asyncIterator]()).next() },
+  hold: async () => { held = await cluster.lock('lock') },
+  release: async () => { await held.release() },
   /** The hook runs functions of its own, so those are counted without it. */
   countResources: async (isOn: boolean) => { resources[isOn ? 'enable' : 'disable']() },
   work: async (): Promise<Work> => {

@@ -5,7 +5,6 @@ import { setImmediate, setTimeout as pause } from 'node:timers/promises'
 import { privateKeyFromProtobuf } from '@libp2p/crypto/keys'
 import { collectGarbage } from './collect-garbage.js'
 import { createNode } from 'raftmesh'
-import { spawnNode } from 'raftmesh/spawn'
 import { profilerMethods } from './profiler.js'
 import { emit, release, serve } from './rpc.js'
 import type { NodeEvents, NodeMethods, RemoteMember } from './node-api.js'
@@ -85,7 +84,8 @@ const methods: NodeMethods = {
     const privateKey = config.privateKey === undefined ? undefined : privateKeyFromProtobuf(config.privateKey)
     const { dataDir, listen, bootstrap, limits, name } = config
     const options = { dataDir, listen: [...listen], bootstrap: [...bootstrap], privateKey, limits, name }
-    if (process.env.SPAWN_NODES === '1') running = await spawnNode(options) as unknown as RunningNode
+    // Imported late, because the benchmark's baseline may be a release without it.
+    if (process.env.SPAWN_NODES === '1') running = await (await import('raftmesh/spawn')).spawnNode(options) as unknown as RunningNode
     else {
       running = await createNode(options)
       running.libp2p.addEventListener('peer:connect', ({ detail }) => { tell('peer:connect', { peer: detail.toString() }) })
