@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { StoreCorruptError } from '../../src/errors.js'
 import { KvMachine } from '../../src/machine/kv/kv-machine.js'
 import { decodeMeta, encodeMeta, KvKeys } from '../../src/machine/kv/rows/kv-rows.js'
@@ -97,6 +97,22 @@ describe('a scrub', () => {
     await store.batch([{ type: 'del', key: rowKey('b') }], { sync: true })
     await run(machine, kvPut('b', '2'))
     await expect(machine.scrub()).rejects.toThrow('it has 6 rows, and should have 7')
+  })
+
+  it('needs one more scan for all rows of a page that change meanwhile', async () => {
+    const { store } = await filled()
+    const machine = await open(store)
+    const names = Array.from({ length: 100 }, (_, i) => `z${100 + i}`)
+    await run(machine, ...names.map(name => kvPut(name, '1')))
+    await machine.flush()
+    const digest = await machine.scrub()
+    using scans = vi.spyOn(store, 'range')
+    expect(await machine.scrub(async () => {
+      await run(machine, ...names.map((name, i) => i % 2 === 0 ? kvDelete(name) : kvPut(name, '2')))
+      await machine.flush()
+    })).toBe(digest)
+    // A page of this store has two rows.
+    expect(scans).toHaveBeenCalledTimes(names.length / 2)
   })
 
   it('finds a row that only a scan sees', async () => {

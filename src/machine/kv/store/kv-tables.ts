@@ -1,4 +1,4 @@
-import { allocateShared, concat, isWithin, equalBytes, keyAfter, prefixEnd } from '../../../base/bytes.js'
+import { allocateShared, byteString, concat, isWithin, equalBytes, keyAfter, prefixEnd } from '../../../base/bytes.js'
 import { corruptError, decodeStored } from '../../../storage/damage.js'
 import { Reader, u64, Writer } from '../../../base/codec.js'
 import { firstKey, KEYS_PER_BATCH, plainVault } from '../../../storage/index.js'
@@ -270,6 +270,7 @@ export class KvTables {
     const most = limit === undefined ? undefined : limit + pending.length
     for await (const page of snapshot?.range(range) ?? this.#store.range({ ...range, reverse, limit: most })) {
       const cells: NamedCell[] = []
+      const differing: Uint8Array[] = []
       for (const [at, stored] of page) {
         const key = at.subarray(prefix.length)
         // The name is needed even if nothing is pending: a running command combines these cells with its own by name.
@@ -278,16 +279,28 @@ export class KvTables {
         if (next < pending.length && pending[next].name === name) addUnlessDeleted(cells, pending[next++])
         else {
           const cell = this.decode(table, key, at, stored)
-          if (probe === true && !isSame(await this.#store.get(at), stored)) await this.#checkLookup(at)
+          if (probe === true && !isSame(await this.#store.get(at), stored)) differing.push(at)
           cells.push({ name, cell: withoutValues === true ? cellWithoutValue(cell) : cell })
         }
       }
+      if (differing.length > 0) await this.#checkAgain(differing)
       yield cells
     }
     yield pending.slice(next).filter(({ cell }) => !isDeleted(cell))
   }
 
-  /** Checks that a lookup and a scan agree about a key now. Its value may have changed since a longer scan began. */
+  /** Compares the lookups of some sorted keys with one new scan. Their values may have changed since a longer scan began. */
+  async #checkAgain (keys: readonly Uint8Array[]): Promise<void> {
+    const unseen = new Map(keys.map(at => [byteString(at), at]))
+    for await (const page of this.#store.range({ gte: keys[0], lt: keyAfter(keys[keys.length - 1]) })) {
+      for (const [at, stored] of page) {
+        if (unseen.delete(byteString(at)) && !isSame(await this.#store.get(at), stored)) await this.#checkLookup(at)
+      }
+    }
+    for (const at of unseen.values()) if (await this.#store.get(at) !== undefined) await this.#checkLookup(at)
+  }
+
+  /** Checks that a lookup and a scan agree about a key at one moment. */
   async #checkLookup (at: Uint8Array): Promise<void> {
     const scan = async (): Promise<Uint8Array | undefined> => {
       for await (const page of this.#store.range({ gte: at, lt: keyAfter(at) })) return page[0][1]
