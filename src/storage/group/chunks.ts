@@ -27,6 +27,8 @@ const HASH_BYTES = 32
 const SMALL_BYTES = 4 * 1024
 const LEVEL = { level: 1 }
 const BOUND = { maxOutputLength: CHUNK_BYTES }
+/** zlib returns to the event loop whenever its output buffer is full, which is slow in a busy process. */
+const ONE_TRIP = { chunkSize: MAX_STORED_CHUNK }
 
 const deflate = promisify(deflateRaw)
 const inflate = promisify(inflateRaw)
@@ -38,7 +40,7 @@ export const sha256 = (bytes: Uint8Array): Uint8Array => new Uint8Array(createHa
  * any chunk.
  */
 export async function compress (raw: Uint8Array): Promise<Uint8Array> {
-  return raw.length <= SMALL_BYTES ? deflateRawSync(raw, LEVEL) : await deflate(raw, LEVEL)
+  return raw.length <= SMALL_BYTES ? deflateRawSync(raw, LEVEL) : await deflate(raw, { ...LEVEL, ...ONE_TRIP })
 }
 
 /**
@@ -48,7 +50,7 @@ export async function compress (raw: Uint8Array): Promise<Uint8Array> {
  */
 export async function decompress (data: Uint8Array): Promise<Uint8Array> {
   try {
-    return data.length <= SMALL_BYTES ? inflateRawSync(data, BOUND) : await inflate(data, BOUND)
+    return data.length <= SMALL_BYTES ? inflateRawSync(data, BOUND) : await inflate(data, { ...BOUND, ...ONE_TRIP })
   } catch (error) {
     throw new CodecError(`a chunk cannot be decompressed (${(error as Error).message})`)
   }
