@@ -8,7 +8,7 @@ import { recipes } from './recipes.js'
 import { replication } from './replication.js'
 import { snapshots } from './snapshots.js'
 
-/** All bugs by area, in the order of the table in docs/internals/mutants.md. */
+/** All bugs by area, in the order of the table in README.md. */
 export const areas: ReadonlyArray<{ readonly title: string, readonly mutants: readonly Mutant[] }> = [
   { title: 'Election', mutants: election },
   { title: 'Replication', mutants: replication },

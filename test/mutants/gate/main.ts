@@ -16,7 +16,7 @@ import { withTable } from './table.js'
 const USAGE = `npm run test:mutants -- [options]
   --only NAME  only this bug; may be given again
   --jobs J     at a time (2), at most one for each core
-  --write      write the results into the table in docs/internals/mutants.md`
+  --write      write the results into the table in test/mutants/README.md`
 
 /** The root of the repository, seen from dist/test/mutants/gate. */
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url))
@@ -71,7 +71,7 @@ async function judge (mutant: Mutant, tree: MutatedTree, baseline: Baseline): Pr
 }
 
 async function writeTable (outcomes: ReadonlyMap<Mutant, Outcome>): Promise<void> {
-  const file = join(ROOT, 'docs/internals/mutants.md')
+  const file = join(ROOT, 'test/mutants/README.md')
   await writeFile(file, withTable(await readFile(file, 'utf8'), outcomes))
   print(`the results are in ${file}`)
 }
