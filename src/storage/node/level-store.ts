@@ -14,6 +14,7 @@ import { openIterators, VIEWS } from './level-iterators.js'
 import { OpenReads } from './open-reads.js'
 import { Preloads } from './preloads.js'
 import { RangeSnapshot } from './range-snapshot.js'
+import { WholeSnapshot } from './whole-snapshot.js'
 import { free } from '../../base/memory/free.js'
 import type { ByteRange } from '../../base/bytes.js'
 import type { StorePoisonedError } from '../../errors.js'
@@ -22,7 +23,8 @@ import type { GarbageOptions, GarbageRange } from './garbage.js'
 import type { LevelBatch } from './level-batch.js'
 import type { DamagedRows } from './level-files/damaged-rows.js'
 import type { OrderedStore, RangeOptions, StoreOp, StoreSnapshot } from '../types.js'
-import type { LevelIterator, RootLevel } from './level-iterators.js'
+import type { PageReader, RootLevel } from './level-iterators.js'
+import type { SnapshotOption } from './whole-snapshot.js'
 
 /** Methods that only the Node.js implementation of Level has. */
 interface CompactableLevel {
@@ -172,12 +174,12 @@ export class LevelOrderedStore implements OrderedStore {
     }
   }
 
-  range (options: RangeOptions): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
+  range (options: RangeOptions & SnapshotOption): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
     return this.damage?.isEmpty === false && options.skipDamaged !== true ? this.#pagesUpToDamage(options) : this.#pages(options)
   }
 
   /** Returns the pages before the first lost range, and throws if the reader needs more. */
-  async * #pagesUpToDamage (options: RangeOptions): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
+  async * #pagesUpToDamage (options: RangeOptions & SnapshotOption): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
     const all = this.damage?.overlapping(options) ?? []
     if (all.length === 0) return yield * this.#pages(options)
     const lost = options.reverse === true ? all.reduce((a, b) => isBefore(a.lt, b.lt) ? b : a) : all[0]
@@ -190,9 +192,10 @@ export class LevelOrderedStore implements OrderedStore {
     if (left > 0) throw lostError(lost)
   }
 
-  async * #pages (options: RangeOptions): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
+  async * #pages (options: RangeOptions & SnapshotOption): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
     this.#assertOpen()
     options.signal?.throwIfAborted()
+    if (options.snapshot !== undefined) return yield * this.#read(WholeSnapshot.reader(options.snapshot, options), options)
     const known = this.#preloads.find(options)
     if (known !== undefined) {
       if (known.length > 0) yield known
@@ -202,7 +205,7 @@ export class LevelOrderedStore implements OrderedStore {
   }
 
   /** Returns the pages of an iterator, and closes it. */
-  async * #read (iterator: LevelIterator, options: RangeOptions): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
+  async * #read (iterator: PageReader, options: RangeOptions): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
     const { keysOnly, signal } = options
     const ended = this.#reads.begin()
     try {
@@ -244,6 +247,11 @@ export class LevelOrderedStore implements OrderedStore {
     return new RangeSnapshot(ranges.map((range, i) => ({ ...range, pages: this.#read(iterators[i], range) })), async () => {
       await Promise.all(iterators.map(async iterator => { await iterator.close() })).finally(ended)
     })
+  }
+
+  wholeSnapshot (): WholeSnapshot {
+    this.#assertOpen()
+    return new WholeSnapshot(this.#level, this.#reads.begin())
   }
 
   async compact (range: ByteRange, { signal }: { signal: AbortSignal }): Promise<void> {
