@@ -241,7 +241,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     if (contents !== undefined) this.#history.lastChange = contents.lastChange
     const allowance = this.#openingScrub
     if (this.#tally.count * ROW_OVERHEAD_BYTES <= (allowance?.bytes ?? Infinity)) {
-      // Without a snapshot, because nothing is written before the machine is open. A small namespace is in memory then. Without
+      // There are no layers, because nothing is written before the machine is open. A small namespace is in memory then. Without
       // lookups, which would double the time, because the node has just verified the files that they use.
       const view = { tables: this.#tables, layers: [], recent: [], check: this.#makeCheck() }
       await this.#scrub(view, { pace: bytes => allowance?.take(bytes) ?? true })
@@ -253,7 +253,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   #loadQuota (): void { this.#quota = this.cell(QUOTA_NAME, 'answer', QUOTA_KEY)?.value }
 
   async #loadLeases (): Promise<void> {
-    // Without a snapshot, because nothing is written before the machine is open.
+    // There are no layers, because nothing is written before the machine is open.
     for await (const { cell } of this.#tables.scan([], { table: 'lease', from: EMPTY })) {
       if (cell.value !== undefined) this.#leases.add(leaseIdOf(cell.key), decodeLease(cell.value))
     }

@@ -24,8 +24,7 @@ const MAX_ROUNDS = 10
  * Removes from the disk every value of the range that was replaced or deleted before the call. LevelDB's own `CompactRange` does not
  * promise that:
  *
- * - While a snapshot or an iterator is open, a compaction keeps the old values that it can see. So this function first waits until the open
- *   ones are closed.
+ * - An open read keeps the files of its start, with their old values. So this function first waits until the open reads have ended.
  * - `CompactRange` merges files into the deepest level, and does not change a file that is there already. Such a file can hold old values:
  *   a compaction of an older release wrote them, or a flush did, which writes all versions of a key. So one key in each file is written
  *   again. The compaction that moves this key down has to merge the file.
@@ -34,7 +33,7 @@ const MAX_ROUNDS = 10
  */
 export async function erase (level: ErasableLevel, range: ByteRange): Promise<void> {
   await level.readsEnded()
-  // This also waits for a running compaction, which may have begun under one of those reads.
+  // This also waits for a running compaction, whose output may have values that were replaced meanwhile.
   await level.compactRange(EMPTY_RANGE)
   const old = new Set(tablesIn(level, range).map(({ number }) => number))
   for (let round = 1; ; round++) {

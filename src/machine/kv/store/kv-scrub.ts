@@ -27,8 +27,6 @@ export interface StateView extends TableSnapshot {
 /** Size of a stored row besides its key and value. */
 export const ROW_OVERHEAD_BYTES = 48
 
-const FIRST_KEY = new Uint8Array(0)
-
 /**
  * Reads and checks all rows, records and history of a state. Returns false if `pace` has ended the scrub.
  *
@@ -37,7 +35,7 @@ const FIRST_KEY = new Uint8Array(0)
 export async function scrubState (view: StateView, { pace, probe, digest }: ScrubOptions): Promise<boolean> {
   const { tables, check, recent } = view
   for (const table of CELL_TABLES) {
-    for await (const cells of tables.pages(view, { table, from: FIRST_KEY, probe })) {
+    for await (const cells of tables.pages(view, table, { probe })) {
       check.cells(cells)
       digest?.add(cells)
       if (cells.length > 0 && !await pace(sizeOf(cells), cells.length)) return false

@@ -254,11 +254,15 @@ export class KvTables {
    * in the same synchronous step in which you got the layers, so that they fit to the store and no write is missing.
    */
   async * scan (layers: readonly Overlay[], options: ScanOptions): AsyncGenerator<NamedCell> {
-    for await (const cells of this.pages({ layers }, options)) yield * cells
+    for await (const cells of this.#pages(layers, options)) yield * cells
   }
 
-  /** Like {@link scan}, with the cells in lists. Use it for large parts, because each step of an asynchronous iteration takes time. */
-  async * pages ({ snapshot, layers }: TableSnapshot, options: ScanOptions): AsyncGenerator<NamedCell[]> {
+  /** Returns all cells of a table in a snapshot. They come in lists, because each step of an asynchronous iteration takes time. */
+  pages ({ snapshot, layers }: TableSnapshot, table: Cell['table'], { probe = false } = {}): AsyncGenerator<NamedCell[]> {
+    return this.#pages(layers, { table, from: NOTHING, probe }, snapshot)
+  }
+
+  async * #pages (layers: readonly Overlay[], options: ScanOptions, snapshot?: StoreSnapshot): AsyncGenerator<NamedCell[]> {
     const { table, reverse, limit, withoutValues, probe } = options
     const pending = pendingCells(layers, options)
     const prefix = this.#prefix(table)
@@ -321,7 +325,7 @@ export class KvTables {
     const { compacted, revision } = check.expected
     yield [{ type: 'head', compacted, revision }]
     for (const table of CELL_TABLES) {
-      for await (const cells of this.pages(moment, { table, from: NOTHING })) {
+      for await (const cells of this.pages(moment, table)) {
         check.cells(cells)
         yield cells.map(({ cell }) => itemOf(cell))
       }
