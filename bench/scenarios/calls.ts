@@ -56,6 +56,7 @@ class MeteredGroup {
   async delay (kind: DelayKind): Promise<number> {
     const [leader, follower] = [this.#members[this.#leader], this.#members[this.#follower]]
     if (kind === 'hand-over') await leader.call('hold', undefined)
+    if (kind === 'watch') await follower.call('watch', undefined)
     const waiting = kind === 'read after write' ? undefined : follower.call(kind === 'watch' ? 'hear' : 'hold', undefined)
     await sleep(QUIET_MS)
     const began = performance.now()

@@ -64,8 +64,9 @@ const methods = {
     return cluster.isLeader()
   },
   run: async ({ call, times }: { call: Call, times: number }) => { for (let done = 0; done < times; done++) await calls[call]() },
-  /** Resolves when a watch has heard of the next write. */
-  hear: async () => { await (changes ??= (await cluster.watch({ key: 'key' }))[Symbol.asyncIterator]()).next() },
+  watch: async () => { changes ??= (await cluster.watch({ key: 'key' }))[Symbol.asyncIterator]() },
+  /** Resolves when the watch has heard of the next write. */
+  hear: async () => { await (changes as AsyncIterator<unknown>).next() },
   hold: async () => { held = await cluster.lock('lock') },
   release: async () => { await held.release() },
   /** The hook runs functions of its own, so those are counted without it. */
