@@ -1,3 +1,4 @@
+import { dropOldest } from './drop-oldest.js'
 import type { Clock } from './async/clock.js'
 
 const WINDOW_MS = 60_000
@@ -19,7 +20,7 @@ export class RateLimit {
       this.#counts.delete(key)
       count = { since: now, times: 0 }
       this.#counts.set(key, count)
-      if (this.#counts.size > MAX_COUNTS) this.#counts.delete(this.#counts.keys().next().value as string)
+      dropOldest(this.#counts, MAX_COUNTS)
     }
     if (count.times >= this.perMinute) return Math.ceil((count.since + WINDOW_MS - now) / 1_000)
     count.times++

@@ -1,4 +1,5 @@
 import { LazySet } from '../base/memory/lazy-collections.js'
+import { dropOldest } from '../base/drop-oldest.js'
 import type { CandidateSource } from './types.js'
 
 /** Maximum number of candidates kept. Beyond that, most of them are dead peers. */
@@ -25,7 +26,7 @@ export class Candidates implements CandidateSource {
   add (peer: string): void {
     if (peer === this.self) return
     if (!this.#found.has(peer)) {
-      if (this.#found.size >= MAX_CANDIDATES) this.#found.delete(this.#found.values().next().value as string)
+      dropOldest(this.#found, MAX_CANDIDATES - 1)
       this.#found.add(peer)
     }
     for (const listener of this.#listeners) listener(peer)

@@ -9,6 +9,7 @@ import { DEFAULT_REPLACE_MS, formerMembers, hopefulLearners, planStewardship, un
 import { unsafeReason, votersAfter } from './pure/voters.js'
 import { Repeater } from '../base/async/repeater.js'
 import { LazyMap } from '../base/memory/lazy-collections.js'
+import { dropOldest } from '../base/drop-oldest.js'
 import type { GroupRecord } from './pure/group-record.js'
 import type { Readiness } from './pure/readiness.js'
 import type { Applicant, Plan, StewardOptions, StewardView } from './pure/steward-plan.js'
@@ -359,7 +360,7 @@ export class Steward implements AsyncDisposable {
     this.#candidates.delete(member)
     if (!wantsVote) return
     this.#candidates.set(member, this.ports.clock.now())
-    if (this.#candidates.size > 2 * MAX_WAITING) this.#candidates.delete(this.#candidates.keys().next().value as MemberId)
+    dropOldest(this.#candidates, 2 * MAX_WAITING)
   }
 
   #leader (): string | undefined {

@@ -4,6 +4,7 @@ import { HttpError, stillStarting } from './http-errors.js'
 import { isLoopbackHost } from './connection.js'
 import { isToken } from '../node/access/policy.js'
 import { expiryOf, principalOf, publicPartOf } from '../node/access/tokens.js'
+import { dropOldest } from '../base/drop-oldest.js'
 import type { Connection } from './connection.js'
 import type { ResolvedGatewayOptions } from './options.js'
 import type { Clock } from '../base/async/clock.js'
@@ -104,7 +105,7 @@ export class Callers {
     checkSameSite(request, connection)
     const caller = this.#check(credential, connection)
     this.#dropEnded()
-    if (this.#sessions.size >= MAX_SESSIONS) this.#sessions.delete(this.#sessions.keys().next().value ?? '')
+    dropOldest(this.#sessions, MAX_SESSIONS - 1)
     const id = randomBytes(32).toString('base64url')
     const key = hashOf(id)
     const isValid = (): boolean => caller.isValid() && this.#isOpen(key)

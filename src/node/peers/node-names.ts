@@ -6,6 +6,7 @@ import { logInfo } from '../../base/log.js'
 import { peerIdOf } from '../../wire/index.js'
 import { printableName } from '../../api/node-name.js'
 import { describeNode } from './describe-node.js'
+import { dropOldest } from '../../base/drop-oldest.js'
 import type { AddressBook } from './address-book.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Log } from '../../base/log.js'
@@ -150,5 +151,5 @@ export class NodeNames {
 
 function keep<T> (map: Map<string, T>, peer: string, value: T): void {
   map.set(peer, value)
-  if (map.size > MAX_PEERS) map.delete(map.keys().next().value as string)
+  dropOldest(map, MAX_PEERS)
 }

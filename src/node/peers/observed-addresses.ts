@@ -1,5 +1,6 @@
 import { isLinkLocal, isNetworkAddress } from '@libp2p/utils'
 import { isCircuit, isLoopback, parseAddresses } from './addresses.js'
+import { dropOldest } from '../../base/drop-oldest.js'
 import type { Connection } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
@@ -52,9 +53,9 @@ export class ObservedAddresses {
     this.#byPeer.delete(peer)
     reports.delete(observer)
     if (address !== undefined) reports.set(observer, address)
-    if (reports.size > MAX_OBSERVED) reports.delete(reports.keys().next().value as string)
+    dropOldest(reports, MAX_OBSERVED)
     if (reports.size > 0) this.#byPeer.set(peer, reports)
-    if (this.#byPeer.size > MAX_PEERS) this.#byPeer.delete(this.#byPeer.keys().next().value as string)
+    dropOldest(this.#byPeer, MAX_PEERS)
   }
 
   /** Returns the addresses of a peer, the newest first. */

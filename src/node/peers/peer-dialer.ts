@@ -10,6 +10,7 @@ import { relaysOf } from '../health/relays.js'
 import { isCircuit, isLoopback } from './addresses.js'
 import { DialRace } from './dial-race.js'
 import { MAX_ADDRESSES } from './peer-record.js'
+import { dropOldest } from '../../base/drop-oldest.js'
 import type { Path } from './dial-race.js'
 import type { RaftComponents } from './raft-components.js'
 import type { Clock } from '../../base/async/clock.js'
@@ -270,7 +271,7 @@ export class PeerDialer implements Dialer {
     if (dial.goal === 'any' && usableConnections(this.getConnections(dial.peer)).length === 0) {
       this.#failures.delete(peer)
       this.#failures.set(peer, { addresses: tried.flatMap(({ path }) => path.address ?? []), reason })
-      if (this.#failures.size > MAX_FAILURES) this.#failures.delete(this.#failures.keys().next().value as string)
+      dropOldest(this.#failures, MAX_FAILURES)
     }
     const cause = tried.length === 1 ? tried[0].error : searchError
     this.#end(dial, new UnavailableError(`Cannot dial ${peer}: ${reason}`, { cause }))

@@ -1,5 +1,6 @@
 import { hex } from '../../../base/bytes.js'
 import { LazyMap } from '../../../base/memory/lazy-collections.js'
+import { dropOldest } from '../../../base/drop-oldest.js'
 import type { OtherGroup } from '../../../api/api.js'
 import type { Clock, Timer } from '../../../base/async/clock.js'
 
@@ -58,7 +59,7 @@ export class OtherGroups {
     if (!isForeign && known?.clusterId !== undefined) this.#peers.set(peer, { at: known.at })
     if (isForeign) {
       this.#peers.set(peer, { clusterId: hex(clusterId), at: this.clock.now() })
-      if (this.#peers.size > MAX_PEERS) this.#peers.delete(this.#peers.keys().next().value as string)
+      dropOldest(this.#peers, MAX_PEERS)
     }
     if (this.clock.now() - this.#announcedAt >= LOOK_MS) this.#announce()
     this.#timer ??= this.clock.setTimer(LOOK_MS, () => { this.#refreshPeers() })
