@@ -12,6 +12,7 @@ import { requestConnection } from '../node/client/request-connection.js'
 import { commandLogger } from './logger.js'
 import { oneNodeClient } from './one-node-client.js'
 import { NotRunningError } from './reached-node.js'
+import { nodeRequest } from '../node/protocol/requests.js'
 import type { Client, RaftNode } from '../api/api.js'
 import type { ClientInit, OneNode, ReachedNode } from './reached-node.js'
 import type { ControlGreeting } from '../node/service/control-address.js'
@@ -80,7 +81,7 @@ export class LocalNode implements ReachedNode, CommandPort {
   }
 
   readonly ask: ReachedNode['ask'] = async (body, options) => {
-    return await this.request(this.peerId, { namespace: '', forwarded: false, timeoutMs: options.timeoutMs, ...body }, options)
+    return await this.request(this.peerId, nodeRequest(options.timeoutMs, body), options)
   }
 
   async request (_peer: PeerId, body: RequestBody, { timeoutMs, signal, keys }: SendOptions): Promise<Response> {

@@ -14,6 +14,7 @@ import { notHosted } from './local-node.js'
 import { requestConnection } from '../node/client/request-connection.js'
 import { readToken } from './token.js'
 import { checkAddress } from '../api/address.js'
+import { nodeRequest } from '../node/protocol/requests.js'
 import type { Client, RaftNode } from '../api/api.js'
 import type { RelayService } from '../node/relay/relay-service.js'
 import type { CommandPort } from '../node/protocol/requests.js'
@@ -91,7 +92,7 @@ export class RemoteNode implements ReachedNode {
     const stream = await this.node.libp2p.dialProtocol(this.peers[0] as Multiaddr, COMMAND_PROTOCOL, { signal: limit })
     await using connection = requestConnection(stream, this.peerId.toString(), this.node.peerId.toString())
     const { operatorToken } = this
-    return await connection.request({ namespace: '', forwarded: false, timeoutMs, operatorToken, ...body }, { signal: limit })
+    return await connection.request(nodeRequest(timeoutMs, { operatorToken, ...body }), { signal: limit })
   }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.node.stop() }

@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { backoffMs } from '../../base/async/backoff.js'
 import { messageOf, NotAuthorizedError } from '../../errors.js'
 import { peerIdOf } from '../../wire/index.js'
+import { nodeRequest } from '../protocol/requests.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Log } from '../../base/log.js'
 import type { Engine } from '../../engine/index.js'
@@ -102,7 +103,7 @@ export class HealthReports {
     const before = neighbour.report
     neighbour.isInformed = neighbour.isExchanging = true
     try {
-      const body = { namespace: '', forwarded: false, timeoutMs: REQUEST_MS, healthReport: own() }
+      const body = nodeRequest(REQUEST_MS, { healthReport: own() })
       const { healthReport } = await port.request(peerIdOf(peer), body, { timeoutMs: REQUEST_MS, signal: this.#stopping.signal })
       // A request of the neighbour may have overtaken this response. If that request is the older one, another one follows.
       if (neighbour.report === before) neighbour.report = healthReport

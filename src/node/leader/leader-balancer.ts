@@ -6,7 +6,7 @@ import { successors } from '../../engine/index.js'
 import { BusyError, ClosedError, NotAuthorizedError } from '../../errors.js'
 import { peerOf } from '../../wire/index.js'
 import { hex } from '../../base/bytes.js'
-import { requireField } from '../protocol/requests.js'
+import { nodeRequest, requireField } from '../protocol/requests.js'
 import { acceptedMoves, isUneven, planMoves } from './spread-plan.js'
 import type { Move } from './spread-plan.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
@@ -119,7 +119,7 @@ export class LeaderBalancer implements LeaderBalancing {
 
   async #request (peer: string, leaderLoad: LeaderLoad): Promise<LeaderLoad> {
     const id = peerIdFromString(peer)
-    const body = { namespace: '', forwarded: false, timeoutMs: REQUEST_MS, leaderLoad }
+    const body = nodeRequest(REQUEST_MS, { leaderLoad })
     const response = await this.init.port.request(id, body, { timeoutMs: REQUEST_MS, signal: this.#stopping.signal })
     return requireField(response.leaderLoad, 'the number of groups that it leads', id)
   }

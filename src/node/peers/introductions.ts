@@ -5,6 +5,7 @@ import { peerIdOf, usableConnections } from '../../wire/index.js'
 import { isCircuit, isLoopback, peerIdOrNone } from './addresses.js'
 import { observe, ObservedAddresses, parseObserved } from './observed-addresses.js'
 import { MAX_RECORD_BYTES, readRecord } from './peer-record.js'
+import { nodeRequest } from '../protocol/requests.js'
 import type { AddressNotes } from './address-notes.js'
 import type { Introducer, PeerDialer } from './peer-dialer.js'
 import type { RaftComponents } from './raft-components.js'
@@ -187,8 +188,7 @@ export class Introductions implements Introducer {
   }
 
   async #send (peer: PeerId, body: Pick<Request, 'introduce' | 'dialBack'>, signal?: AbortSignal): Promise<Response> {
-    const request = { namespace: '', forwarded: false, timeoutMs: TIMEOUT_MS, ...body }
-    return await this.init.port.request(peer, request, { timeoutMs: TIMEOUT_MS, signal })
+    return await this.init.port.request(peer, nodeRequest(TIMEOUT_MS, body), { timeoutMs: TIMEOUT_MS, signal })
   }
 }
 

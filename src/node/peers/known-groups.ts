@@ -4,6 +4,7 @@ import { RaftMeshError } from '../../errors.js'
 import { rendezvousDigests } from '../../formation/index.js'
 import { nodeKey } from '../../storage/keys.js'
 import { decodeReport, encodeReport } from './group-report.js'
+import { nodeRequest } from '../protocol/requests.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { OrderedStore, StoreOp } from '../../storage/index.js'
 import type { CommandPort, SendOptions } from '../protocol/requests.js'
@@ -82,7 +83,7 @@ export class KnownGroups {
   /** Asks a peer which group it knows. Resolves with undefined if it knows none, does not respond, or is too old for the request. */
   async ask (peer: PeerId, { namespace, keys }: NamedGroup, options: SendOptions): Promise<string | undefined> {
     const readKnownGroup = { places: rendezvousDigests(namespace, keys) }
-    const request = { namespace: '', forwarded: false, timeoutMs: options.timeoutMs, readKnownGroup }
+    const request = nodeRequest(options.timeoutMs, { readKnownGroup })
     const response = await this.port.request(peer, request, options).catch((error: unknown) => {
       if (!(error instanceof RaftMeshError)) throw error
     })

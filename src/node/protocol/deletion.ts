@@ -1,6 +1,7 @@
 import {
   EncryptionKeyError, ForeignClusterError, NamespaceDeletedError, NoLeaderError, RaftMeshError, UnknownNamespaceError
 } from '../../errors.js'
+import { nodeRequest } from './requests.js'
 import type { CommandPort, SendOptions } from './requests.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { PeerId } from '@libp2p/interface'
@@ -27,7 +28,7 @@ export function mayHideDeletion (error: unknown): boolean {
 export async function hasMarker (port: CommandPort, peer: PeerId, clusterId: Uint8Array, options: SendOptions): Promise<boolean> {
   const { timeoutMs, signal } = options
   try {
-    const request = { namespace: '', clusterId, forwarded: false, timeoutMs, readDeletion: {} }
+    const request = nodeRequest(timeoutMs, { clusterId, readDeletion: {} })
     return (await port.request(peer, request, { timeoutMs, signal })).deleted !== undefined
   } catch (error) {
     if (error instanceof RaftMeshError) return false

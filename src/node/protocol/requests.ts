@@ -33,6 +33,11 @@ export interface SendOptions {
   readonly keys?: KeyRing
 }
 
+/** Returns a request to the node itself, and not to one of its namespaces. */
+export function nodeRequest (timeoutMs: number, action: Omit<RequestBody, 'namespace' | 'forwarded' | 'timeoutMs'>): RequestBody {
+  return { namespace: '', forwarded: false, timeoutMs, ...action }
+}
+
 /**
  * Returns the timeout to send to a peer. It is a little shorter than this node's own, so that the peer's error arrives in time. That error
  * tells whether a write was refused, which this node cannot know by itself.

@@ -10,6 +10,7 @@ import { foundFromBackup } from '../successor/from-backup.js'
 import { foundFromCopy, lastEntry } from '../successor/from-copy.js'
 import { IncomingBackup } from '../successor/incoming-backup.js'
 import { highestRevision, readStoredGroup } from '../successor/stored-group.js'
+import { nodeRequest } from '../protocol/requests.js'
 import type { ServiceParts } from './raft-service.js'
 import type { JoinOptions } from '../../api/api.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -33,7 +34,7 @@ export class NodeAdoptionPorts implements AdoptionPorts {
   async send (peer: string, piece: BackupPiece, { signal }: AbortOptions): Promise<void> {
     const timeoutMs = piece.last ? CHECK_MS : PIECE_MS
     const backupPiece = { ...piece, pool: this.pool, data: piece.data as Uint8Array<ArrayBuffer> }
-    const request = { namespace: '', forwarded: false, timeoutMs, backupPiece }
+    const request = nodeRequest(timeoutMs, { backupPiece })
     await this.parts().node.port.request(peerIdOf(peer), request, { timeoutMs, connectMs: PIECE_MS, signal })
   }
 

@@ -5,6 +5,7 @@ import { successors } from '../../engine/index.js'
 import { DiskFullError, messageOf, NotAuthorizedError, SHORT_OF_SPACE } from '../../errors.js'
 import { peerOf } from '../../wire/index.js'
 import { LAST_PART } from './disk-gauge.js'
+import { nodeRequest } from '../protocol/requests.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Shortage } from '../../base/group-safety.js'
 import type { Log } from '../../base/log.js'
@@ -133,7 +134,7 @@ export class SpaceReports {
     if (this.#unanswered.has(peer)) return
     this.#unanswered.add(peer)
     try {
-      const body = { namespace: '', forwarded: false, timeoutMs: REQUEST_MS, diskReport: this.#own }
+      const body = nodeRequest(REQUEST_MS, { diskReport: this.#own })
       await port.request(peerIdFromString(peer), body, { timeoutMs: REQUEST_MS, signal })
     } catch (error) {
       // The peer is down, or has an older version.
