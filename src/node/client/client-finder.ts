@@ -9,7 +9,7 @@ import { namedPeer, peerIdOrNone } from '../peers/addresses.js'
 import { MAX_PEERS_EXCHANGED } from '../peers/peer-exchange.js'
 import { MemberTracker } from './member-tracker.js'
 import { SearchSteps } from './search-steps.js'
-import { pause, timeLimit } from '../../base/async/signals.js'
+import { LinkedSignal, pause, timeLimit } from '../../base/async/signals.js'
 import type { ClientGroup } from './client-group.js'
 import type { ClientRouting } from './client-routing.js'
 import type { PeerFinder } from './client-requests.js'
@@ -263,7 +263,8 @@ export class ClientFinder implements PeerFinder {
     if (found === 0) throw new Error('found no peer')
   }
 
-  #limit (ms: number): AbortSignal { return AbortSignal.any([this.#closing.signal, timeLimit(this.node.clock, ms)]) }
+  /** The signal needs no disposal, because it lets go of `#closing` when its time is over. */
+  #limit (ms: number): AbortSignal { return new LinkedSignal([this.#closing.signal, timeLimit(this.node.clock, ms)]).signal }
 }
 
 /** Returns whether the peer that sent this list has chosen a group, but is no member of it yet. */

@@ -19,6 +19,7 @@ import { sendSnapshot } from './snapshot-sender.js'
 import { SALT_BYTES } from '../stream/stream-seal.js'
 import { unhandle } from '../stream/unhandle.js'
 import { usableConnections } from '../stream/dialer.js'
+import { LinkedSignal } from '../../base/async/signals.js'
 import type { NamespaceService } from '../advertised-namespaces.js'
 import type { LinkHost } from './link.js'
 import type { LinkComponents, LinkOptions } from './link-options.js'
@@ -201,7 +202,8 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
     const peer = peerOf(offer.to)
     const connection = this.#connections(peerIdFromString(peer))[0]
     if (connection === undefined) throw new UnavailableError(`not connected to ${peer}: send the snapshot again when the link is up`)
-    const signal = AbortSignal.any([options.signal, this.#closing.signal])
+    using linked = new LinkedSignal([options.signal, this.#closing.signal])
+    const { signal } = linked
     const stream = await connection.newStream(TRANSPORT_PROTOCOL, { signal, runOnLimitedConnection: this.#host.runOnLimitedConnection })
     const sealing = this.#snapshotSealing(peer, offer)
     await sendSnapshot(stream, offer, chunks, { signal, clock: this.#host.clock, maxFrameBytes: this.#host.maxFrameBytes, sealing })
