@@ -527,9 +527,9 @@ describe('a voter with an active leader', () => {
     const n = follower({ leaseReads: true })
     n.step(vote('b', 'c', 3, { transfer: true }))
     expect(ofType(n.take(), 'vote-reply').map(m => m.granted)).toEqual([true])
-    const heir = follower({ leaseReads: true })
-    heir.step({ type: 'timeout-now', from: 'a', to: 'c', term: 2 })
-    expect(heir.raft.role).toBe('candidate')
+    const successor = follower({ leaseReads: true })
+    successor.step({ type: 'timeout-now', from: 'a', to: 'c', term: 2 })
+    expect(successor.raft.role).toBe('candidate')
   })
 })
 

@@ -87,13 +87,13 @@ export class CoreNemesis {
     const { world } = this
     const { random, nodes } = world
     const leader = world.leader()
-    const [heir, third] = random.shuffle(nodes.filter(n => n !== leader && n.up))
-    if (leader === undefined || heir === undefined) return
+    const [successor, third] = random.shuffle(nodes.filter(n => n !== leader && n.up))
+    if (leader === undefined || successor === undefined) return
     const how = random.pick(['transfer', 'forget', 'campaign', 'hint'] as const)
-    world.trace(() => `${heir.id} usurps ${leader.id} by ${how}`)
+    world.trace(() => `${successor.id} usurps ${leader.id} by ${how}`)
     // Responses to the old leader may arrive long after the other nodes have elected a new one.
     if (random.chance(0.5)) this.delay(nodes.filter(n => n !== leader).map(n => [n.id, leader.id]))
-    if (how === 'transfer') leader.with(raft => raft.transfer(heir.id))
+    if (how === 'transfer') leader.with(raft => raft.transfer(successor.id))
     world.after(1 + random.exponential(3), () => {
       if (world.healed) return
       this.isolate(leader)
@@ -103,7 +103,7 @@ export class CoreNemesis {
       }
       if (how === 'hint') for (const node of nodes) if (node !== leader) node.link(leader.id, false)
     })
-    if (how === 'forget' || how === 'campaign') world.after(3 + random.exponential(5), () => heir.with(raft => raft.campaign(false)))
+    if (how === 'forget' || how === 'campaign') world.after(3 + random.exponential(5), () => successor.with(raft => raft.campaign(false)))
   }
 
   /** Delays all messages to a node, from it, or both, by about the length of an election. */

@@ -120,7 +120,7 @@ describe('a pool with faulty disks', () => {
     })
   })
 
-  it('drains a leader whose heirs may be short of space, on a slow network', async () => {
+  it('drains a leader whose successors may be short of space, on a slow network', async () => {
     await inMacrotask(() => {
       const world = poolWith(4, 3, ['a'])
       const cluster = (node: SimNode): Cluster => node.hosts.get('/raft/pool/a')?.cluster as Cluster

@@ -162,12 +162,12 @@ export class LeaderBalancer implements LeaderBalancing {
     const led = engine.ledGroups()
     if (!isUneven(led.length, loads)) return true
     const groups = led.map(group => ({ group, status: group.status() }))
-    const everybody = groups.map(({ group, status }) => ({ group, heirs: status.configuration.voters.map(peerOf) }))
+    const everybody = groups.map(({ group, status }) => ({ group, successors: status.configuration.voters.map(peerOf) }))
     if (planMoves(groups.length, everybody, loads).length === 0) return true
     // Nobody notices a change of leader in an idle group.
     groups.sort((a, b) => Number(b.status.quiesced) - Number(a.status.quiesced))
     const free = groups.filter(({ group }) => (this.#resting.get(group) ?? 0) <= clock.now())
-    const movable = free.map(({ group }) => ({ group, heirs: this.#fitSuccessors(group).map(peerOf) }))
+    const movable = free.map(({ group }) => ({ group, successors: this.#fitSuccessors(group).map(peerOf) }))
     const moves = planMoves(groups.length, movable, loads)
     if (moves.length > 0) log('hands over %d of the %d groups that it leads', moves.length, groups.length)
     return moves.length > 0 && await this.#carryOut(moves)
@@ -206,10 +206,10 @@ export class LeaderBalancer implements LeaderBalancing {
     const response = await this.#request(to, { leads: engine.ledGroups().length, groups: offered, chosen: [] })
     const accepted = new Set(response.groups.map(hex))
     const moved = await Promise.all(groups.filter(({ clusterId }) => accepted.has(hex(clusterId))).map(async group => {
-      const heir = this.#fitSuccessors(group).find(member => peerOf(member) === to)
-      if (heir === undefined) return false
+      const successor = this.#fitSuccessors(group).find(member => peerOf(member) === to)
+      if (successor === undefined) return false
       try {
-        await group.transfer(heir)
+        await group.transfer(successor)
         return true
       } catch (error) {
         this.#rest(group, FAILED_MS)

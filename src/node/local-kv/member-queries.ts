@@ -6,7 +6,7 @@ import { LeaseRights } from '../access/lease-rights.js'
 import { checkAnyTopic, checkKey, checkValue } from '../../api/kv-limits.js'
 import { LOST_WORKER_TOPIC } from '../leader/cron-worker-presence.js'
 import { SET_POLL_FACTOR } from '../peers/poll-limit.js'
-import { mayRelay } from '../protocol/leader-call.js'
+import { isFirstHop } from '../protocol/leader-call.js'
 import { isWait, queryNames, withoutStaleness } from '../protocol/queries.js'
 import { queryCodecs } from '../protocol/query-codec.js'
 import { CutOffError } from '../protocol/retry.js'
@@ -184,7 +184,7 @@ export class MemberQueries {
     try {
       return await this.#serving[query.type as K](query, options, sender)
     } catch (error) {
-      if (!(error instanceof CutOffError) || !mayRelay(options)) throw error
+      if (!(error instanceof CutOffError) || !isFirstHop(options)) throw error
       const timeoutMs = startedAt + options.timeoutMs - clock.now()
       return await this.#elsewhere(withoutStaleness(query), { ...options, timeoutMs, signal: options.signal ?? sender?.signal }, sender)
     }

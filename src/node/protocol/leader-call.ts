@@ -20,7 +20,7 @@ export interface RequestOptions {
    */
   readonly forwarded?: boolean
   /** A member that cannot reach the leader sent this request. It is forwarded once, to the leader that this member follows. */
-  readonly relayed?: boolean
+  readonly asIntermediary?: boolean
   /**
    * Peer id of the caller, if the request came from a peer. The member that gets it next checks the rights again, because its policy may be
    * newer.
@@ -31,7 +31,9 @@ export interface RequestOptions {
 }
 
 /** Whether no other member has forwarded the request yet. */
-export function mayRelay ({ forwarded, relayed }: RequestOptions): boolean { return forwarded !== true && relayed !== true }
+export function isFirstHop ({ forwarded, asIntermediary }: RequestOptions): boolean {
+  return forwarded !== true && asIntermediary !== true
+}
 
 /** The part of a request that says what to do. */
 export type RequestAction = Partial<Omit<RequestBody, 'namespace' | 'forwarded' | 'timeoutMs' | 'origin'>>

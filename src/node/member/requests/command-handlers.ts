@@ -16,7 +16,7 @@ import { checkCommand, checkKey } from '../../../api/kv-limits.js'
 import { checkPeer } from '../../../api/options.js'
 import { deletedError, mayHideDeletion } from '../../protocol/deletion.js'
 import { memberList } from '../../protocol/group-view.js'
-import { mayRelay } from '../../protocol/leader-call.js'
+import { isFirstHop } from '../../protocol/leader-call.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
 import { decodeQuery, encodeResponse } from '../../protocol/query-codec.js'
 import { bothRefused, partitionInTurns } from '../../protocol/refused-items.js'
@@ -159,7 +159,7 @@ export async function handleRequest (host: RequestHost | undefined, request: Omi
     // There is no signal, because a signal for each request costs more than a wait that nobody needs any more. The timeout ends that wait.
     // Any peer may claim that it has forwarded the request. The only effect is that it is not forwarded again.
     forwarded: request.forwarded && request.relayed !== true,
-    relayed: request.relayed === true,
+    asIntermediary: request.relayed === true,
     // Set for members too, because the member that gets this next may know already that the caller was removed.
     origin: sender.by
   }
@@ -440,7 +440,7 @@ const readPolicy: Handler<unknown> = async ({ member, membership, operations }, 
     const { configuration, configurationIndex } = group.status()
     return { text: encodePolicy(policyForClients(policyOf(configuration))), configurationIndex }
   }
-  if (!operations.isBehind || !mayRelay(options)) {
+  if (!operations.isBehind || !isFirstHop(options)) {
     return { policy: await here(member.group ?? await member.whenGroup(options.timeoutMs, options.signal)) }
   }
   const policy = await operations.callLeader({
@@ -461,7 +461,7 @@ const transfer: Handler<NonNullable<Request['transfer']>> = async (host, { peer 
 
 const join: Handler<NonNullable<Request['join']>> = async ({ member, membership, node, operations }, signed, options, sender) => {
   // A member that forwards a request has counted it already. Other peers only claim that they forward one.
-  if (mayRelay(options) || !membership.access.isMember(sender.peer)) node.joins.enter(sender.peer, member.namespace)
+  if (isFirstHop(options) || !membership.access.isMember(sender.peer)) node.joins.enter(sender.peer, member.namespace)
   return { joined: await operations.admit(signed, options) }
 }
 

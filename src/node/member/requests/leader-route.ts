@@ -18,7 +18,7 @@ import type { PeerId } from '@libp2p/interface'
 
 /** Members that one search sends a request to. */
 const MAX_ASKED = 16
-/** How long a member that cannot reach the leader uses a relay before it tries the leader again. */
+/** How long a member that cannot reach the leader uses an intermediary before it tries the leader again. */
 const RETRY_LEADER_MS = 10_000
 
 /** Errors that say that a peer cannot serve anybody now. All others are about the request. */
@@ -42,14 +42,14 @@ export interface LeaderRouteInit {
 }
 
 /**
- * How this member reaches the leader: directly, or through another member (the relay) while it cannot.
+ * How this member reaches the leader: directly, or through another member (the intermediary) while it cannot.
  *
  * The leader counts as lost once it could not be used for an election timeout. The delay matters: by then the other members have noticed a
- * leader that died as well. A relay that still believed in it would send writes to a dead node, and their outcome would be unknown.
+ * leader that died as well. An intermediary that still believed in it would send writes to a dead node, and their outcome would be unknown.
  */
 export class LeaderRoute {
   #lost = false
-  #relay: PeerId | undefined
+  #intermediary: PeerId | undefined
   #timer: Timer | undefined
   #searching = false
   #searchAgainAt = -Infinity
@@ -65,30 +65,30 @@ export class LeaderRoute {
   /** Whether this member has followed no leader for an election timeout. Its own state may be out of date then, and stay so. */
   get isCutOff (): boolean { return this.#lost && this.#leader === undefined }
 
-  /** The relay, while one is in use. */
-  get servedThrough (): PeerId | undefined { return this.#relay }
+  /** The intermediary, while one is in use. */
+  get servedThrough (): PeerId | undefined { return this.#intermediary }
 
   /** The peer that gets requests for the leader. Undefined while none is known. Starts a search if that may help. */
   get peer (): PeerId | undefined {
     if (!this.#lost) return this.#leader
-    if (this.#relay === undefined || this.#leader !== undefined) this.#search()
-    return this.#relay ?? this.#leader
+    if (this.#intermediary === undefined || this.#leader !== undefined) this.#search()
+    return this.#intermediary ?? this.#leader
   }
 
-  /** Sends a request to the leader, or to the relay. Its outcome decides where the next request goes. */
+  /** Sends a request to the leader, or to the intermediary. Its outcome decides where the next request goes. */
   async send (
     peer: PeerId, { action, write }: Pick<LeaderCall<unknown>, 'action' | 'write'>, { timeoutMs, origin, signal }: RequestOptions
   ): Promise<Response> {
     const { member: { namespace, groupId }, node, options: { timings } } = this.init
-    const relayed = peer === this.#relay
+    const isIndirect = peer === this.#intermediary
     const sent = node.port.request(peer, {
       namespace, clusterId: groupId, forwarded: true, timeoutMs: peerTimeout(timeoutMs),
-      ...(relayed ? { relayed } : {}),
+      ...(isIndirect ? { relayed: true } : {}),
       ...(origin === undefined ? {} : { origin }),
       ...action
     }, { timeoutMs, signal, connectMs: timings.electionMs })
     // A wait for live messages or items is a long poll, and a check may take minutes, so their responses are never overdue.
-    if (!relayed && action.listen === undefined && action.waitForItems === undefined && action.verify === undefined) this.#expect(sent)
+    if (!isIndirect && action.listen === undefined && action.waitForItems === undefined && action.verify === undefined) this.#expect(sent)
     if (write) this.#writes++
     try {
       // A write must not be sent twice, so it waits for its response to the end.
@@ -98,8 +98,8 @@ export class LeaderRoute {
         if (leader === undefined || leader.equals(peer) || action.verify !== undefined) return
         throw new NotLeaderError(`${peer.toString()} did not answer, and does not lead ${namespace} any more`, leader.toString())
       }
-      const response = write || relayed ? await sent : await this.whileHeard(sent, { ms: timeoutMs, late, check })
-      if (!relayed) this.reached()
+      const response = write || isIndirect ? await sent : await this.whileHeard(sent, { ms: timeoutMs, late, check })
+      if (!isIndirect) this.reached()
       return response
     } catch (error) {
       if (signal?.aborted !== true) this.refused(peer, error)
@@ -130,18 +130,20 @@ export class LeaderRoute {
   reset (): void {
     if (this.#timer === undefined && !this.#lost) return
     this.stop()
-    if (this.#relay !== undefined) this.init.log('reaches the leader again, and no longer sends requests through %p', this.#relay)
-    this.#relay = undefined
+    if (this.#intermediary !== undefined) {
+      this.init.log('reaches the leader again, and no longer sends requests through %p', this.#intermediary)
+    }
+    this.#intermediary = undefined
     this.#lost = false
   }
 
   /** A request to `peer` failed. */
   refused (peer: PeerId, error: unknown): void {
     const isAway = AWAY.some(type => error instanceof type)
-    if (this.#relay?.equals(peer) === true) {
+    if (this.#intermediary?.equals(peer) === true) {
       if (!isAway && !(error instanceof NotLeaderError)) return
       this.init.log('%p does not serve this member any more: %s', peer, (error as Error).message)
-      this.#relay = undefined
+      this.#intermediary = undefined
       return
     }
     if (isAway) this.#failed()
@@ -235,7 +237,7 @@ export class LeaderRoute {
     // If no member knows a leader, callers that wait start the next search.
     this.#find().then(peer => { this.#found(peer) }, () => {}).finally(() => {
       this.#searching = false
-      this.#searchAgainAt = clock.now() + (this.#relay === undefined ? this.#graceMs / 4 : RETRY_LEADER_MS)
+      this.#searchAgainAt = clock.now() + (this.#intermediary === undefined ? this.#graceMs / 4 : RETRY_LEADER_MS)
     })
   }
 
@@ -244,9 +246,9 @@ export class LeaderRoute {
     if (!this.#lost) return
     if (this.#leader?.equals(peer) === true) {
       this.reached()
-    } else if (this.#relay === undefined) {
+    } else if (this.#intermediary === undefined) {
       this.init.log('cannot reach the leader, and sends requests through %p', peer)
-      this.#relay = peer
+      this.#intermediary = peer
     }
     this.init.member.wake()
   }

@@ -23,7 +23,7 @@ import { parseAddresses } from '../../peers/addresses.js'
 import { deletedError } from '../../protocol/deletion.js'
 import { allMembers, isVoter, memberList } from '../../protocol/group-view.js'
 import { givenUpError } from '../../protocol/kv-results.js'
-import { mayRelay } from '../../protocol/leader-call.js'
+import { isFirstHop } from '../../protocol/leader-call.js'
 import { explainError, explainRefused, outdatedError } from '../../protocol/outdated.js'
 import { withQuotaErrors } from '../../protocol/quota-results.js'
 import { QUEUED_PART, requireField } from '../../protocol/requests.js'
@@ -106,7 +106,7 @@ export class MemberOperations {
   /** Carries out a call here if this member leads, or else forwards it to the leader. Waits for a leader while there is none. */
   readonly callLeader = <T>(call: LeaderCall<T>, options: RequestOptions, elsewhere = options.elsewhere): Promise<T> => {
     const { member, route, node: { clock, deadlines, random } } = this.init
-    const { signal, timeoutMs, attemptMs = Infinity, origin, forward = true, forwarded = false, relayed = false } = options
+    const { signal, timeoutMs, attemptMs = Infinity, origin, forward = true, forwarded = false, asIntermediary = false } = options
     const { namespace } = member
     const { write } = call
     const what = `${call.what} in ${namespace}`
@@ -122,10 +122,10 @@ export class MemberOperations {
         return await bounded(call.here(group, ms), { deadlines, ms, signal, late, aborted: reason => givenUpError(what, reason) })
       }
       if (forwarded || (!forward && group !== undefined)) throw notLeader(namespace, leader)
-      // A relay does not use another relay.
-      const peer = relayed ? leader : route.peer
+      // An intermediary does not use another one.
+      const peer = asIntermediary ? leader : route.peer
       if (peer !== undefined) return call.read(await route.send(peer, call, { timeoutMs: Math.min(ms, attemptMs), signal, origin }), peer)
-      if (relayed) throw new NoLeaderError(`This member of ${namespace} has no leader either: ask another`)
+      if (asIntermediary) throw new NoLeaderError(`This member of ${namespace} has no leader either: ask another`)
       await route.whenServed(ms, options)
       const left = endsAt - clock.now()
       if (left <= 0) throw new NoLeaderError(`A leader of ${namespace} was found too late: try again`)
@@ -134,7 +134,7 @@ export class MemberOperations {
 
     // Only the first member that gets a request repeats it. All others make one attempt, and report its outcome.
     if (forwarded || !forward) return attempt(timeoutMs)
-    if (relayed) return attempt(timeoutMs).catch((error: unknown) => { throw refusalOf(error, { what, write, signal }) })
+    if (asIntermediary) return attempt(timeoutMs).catch((error: unknown) => { throw refusalOf(error, { what, write, signal }) })
     return retryRequest(attempt, { clock, random, signal, timeoutMs, what, write, failsIfBusy: options.failsIfBusy })
   }
 
@@ -267,7 +267,7 @@ export class MemberOperations {
     try {
       return { index: await this.readIndex(false, options), ...revision() }
     } catch (error) {
-      if (!(error instanceof CutOffError) || !mayRelay(options)) throw error
+      if (!(error instanceof CutOffError) || !isFirstHop(options)) throw error
       return await this.callLeader({
         what: 'a barrier',
         write: false,

@@ -131,8 +131,8 @@ export class SharedForwards {
     try {
       if (isLone) return await this.init.send(write, options)
       const { signal, ...shared } = options
-      const { origin, leaseOwner, timeoutMs, attemptMs, forward, forwarded, relayed } = shared
-      const kind = `${origin} ${leaseOwner} ${timeoutMs} ${attemptMs} ${forward} ${forwarded} ${relayed}`
+      const { origin, leaseOwner, timeoutMs, attemptMs, forward, forwarded, asIntermediary } = shared
+      const kind = `${origin} ${leaseOwner} ${timeoutMs} ${attemptMs} ${forward} ${forwarded} ${asIntermediary}`
       const size = sharedSize(write)
       // All results must fit into one response.
       const mayShare = size < Infinity && write.commands.length < PART_COMMANDS &&

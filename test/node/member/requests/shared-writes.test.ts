@@ -108,7 +108,7 @@ describe('writes that reach a follower together', () => {
     ])
   })
 
-  it.each([{ origin: 'two' }, { origin: undefined }, { timeoutMs: 200 }, { leaseOwner: 'one' }, { forwarded: true }, { relayed: true }, { forward: false }])('share none with %j', async other => {
+  it.each([{ origin: 'two' }, { origin: undefined }, { timeoutMs: 200 }, { leaseOwner: 'one' }, { forwarded: true }, { asIntermediary: true }, { forward: false }])('share none with %j', async other => {
     const { forwards, sent, clock } = follower()
     void forwards.propose(PendingWrite.of(a), ONE)
     void forwards.propose(PendingWrite.of(b), { ...ONE, ...other })

@@ -86,7 +86,7 @@ describe('an orderly stop', () => {
     expect(roomy).toContain(leaders[0])
   })
 
-  it('of a leader does not wait for an heir whose voters stop too', async () => {
+  it('of a leader does not wait for a successor whose voters stop too', async () => {
     const steps: Step[] = [{ what: 'scale', to: 3, reuses: true }, { what: 'blue-green' }, { what: 'restart of all', startGapMs: 500 }]
     // The platform fails the run if a stop takes too long. With this seed, the last voter stops during the election.
     await expect(deploy(7, steps, { thinkMs: 500, pace: { ...pace, probeMs: 5, gapMs: 50 } }, 200_775)).resolves.toBeUndefined()
