@@ -237,7 +237,7 @@ describe('the leader of an idle group that stops', () => {
       await people.start(leader)
     }
     const setting = { nodes: 5, namespaces: 2, founded: [[0, 1, 2, 3, 4]], thinkMs: IDLE_MS }
-    await inMacrotask(() => runStory({ name: 'a leader stops', setting, needs: [], run }, 1))
+    await inMacrotask(() => runStory({ name: 'a leader stops', setting, run }, 1))
     expect(stopMs).toBeLessThan(500)
   })
 })

@@ -15,7 +15,7 @@ async function whileOverloaded (nodes: number, eventMs: number, check: (people: 
     await check(people)
     rest()
   }
-  await inMacrotask(() => runStory({ name: 'an overloaded machine', setting: { nodes, thinkMs: IDLE_MS }, needs: [], run }, 2))
+  await inMacrotask(() => runStory({ name: 'an overloaded machine', setting: { nodes, thinkMs: IDLE_MS }, run }, 2))
 }
 
 describe('a group on an overloaded machine', () => {

@@ -12,7 +12,6 @@ export const days: readonly Story[] = [
   {
     name: 'a fourth, fifth and sixth node come and go for a day, and now and then one of the three is restarted or replaced',
     setting: { nodes: 3, later: LATER, thinkMs: 2 * MINUTE },
-    needs: ['founding by majority', 'replacement'],
     run: async people => {
       const crew = [...people.all]
       await people.start(crew)
@@ -38,7 +37,6 @@ export const days: readonly Story[] = [
   ...[3, 5].map((nodes): Story => ({
     name: `${nodes} nodes are redeployed five times in a row with fresh disks, under load`,
     setting: { nodes, later: 5 * nodes, thinkMs: 20 },
-    needs: ['founding by majority', 'replacement'],
     run: async people => {
       const crew = [...people.all]
       await people.start(crew)
@@ -59,7 +57,6 @@ export const days: readonly Story[] = [
   ...[5, 10, 20].flatMap(nodes => [0, 1_000, 15_000].map((pauseMs): Story => ({
     name: `${nodes} nodes start ${pauseMs === 0 ? 'at once' : pauseMs === 1_000 ? 'one after the other' : 'in two phases'} on a machine with ten times too much to do`,
     setting: { nodes },
-    needs: ['founding by majority'],
     run: async people => {
       const { all } = people
       // The load is so high that the backlog grows until the nodes wait for each other.

@@ -26,7 +26,6 @@ export function storyOfEncounter ({ joiners, stricken, awayMs, meetAfterMs }: En
   return {
     name: 'nodes join a group while another one of the same name is in sight',
     setting: { nodes: 6, later: joiners, founded: GROUPS, entries: machine => machine >= 3 && machine < 6 ? GROUPS[1] : GROUPS[0] },
-    needs: ['cluster id in requests'],
     groupsInTheEnd: 2,
     run: async people => {
       const groups = GROUPS.map(group => group.map(i => people.node(i)))

@@ -2,7 +2,6 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Raft } from '../../../../src/raft/raft.js'
 import { inMacrotask } from '../drain.js'
 import { isMajority } from './majority.js'
-import { endsWell } from './product.js'
 import { everydayDigest, runStory } from './run.js'
 import { stories } from './stories.js'
 import type { Story } from './story.js'
@@ -10,7 +9,7 @@ import type { Story } from './story.js'
 const tell = async (story: Story): Promise<unknown> => await inMacrotask(() => runStory(story, 1))
 
 describe('ordinary life', () => {
-  for (const story of stories.filter(({ isSlow }) => isSlow !== true)) it.skipIf(!endsWell(story))(story.name, async () => { await tell(story) })
+  for (const story of stories.filter(({ isSlow }) => isSlow !== true)) it(story.name, async () => { await tell(story) })
 
   it('runs identically with the same seed', async () => {
     for (const seed of [1, 6]) expect(await inMacrotask(() => everydayDigest(seed))).toBe(await inMacrotask(() => everydayDigest(seed)))
@@ -20,7 +19,7 @@ describe('ordinary life', () => {
 describe('the checks of ordinary life', () => {
   afterEach(() => { vi.restoreAllMocks() })
 
-  const threeNodes = { setting: { nodes: 3, founded: [[0, 1, 2]] }, needs: [] }
+  const threeNodes = { setting: { nodes: 3, founded: [[0, 1, 2]] } }
 
   it('notice a majority of voters that cannot write', async () => {
     const story: Story = {
@@ -60,7 +59,6 @@ describe('the checks of ordinary life', () => {
     const story: Story = {
       name: 'two nodes that were not told of each other',
       setting: { nodes: 2, entries: () => [] },
-      needs: [],
       run: async people => {
         await people.start(people.all)
         await people.sleep(60_000)

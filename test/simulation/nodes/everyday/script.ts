@@ -47,7 +47,6 @@ export function storyOf ({ nodes, entries, byName = false, expect, opening, step
   return {
     name: 'ordinary life',
     setting,
-    needs: ['founding by majority', 'replacement'],
     run: async people => {
       const crew = [...people.all]
       await open(people, opening)

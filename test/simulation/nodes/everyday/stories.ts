@@ -5,7 +5,6 @@ export const stories: readonly Story[] = [
   {
     name: 'two nodes know only a third one, which starts 15 s later',
     setting: { nodes: 3, entries: () => [2] },
-    needs: ['founding by majority'],
     run: async people => {
       const [a, b, entry] = people.all
       await people.start(a)
@@ -18,7 +17,6 @@ export const stories: readonly Story[] = [
   {
     name: 'the entry node of a healthy group restarts slowly while a fourth node starts',
     setting: { nodes: 4, entries: () => [0], founded: [[0, 1, 2]] },
-    needs: ['founding by majority'],
     run: async people => {
       const [entry, a, b, newcomer] = people.all
       await people.start([entry, a, b])
@@ -33,7 +31,6 @@ export const stories: readonly Story[] = [
   {
     name: 'the entry node of a healthy group is paused while a fourth node starts',
     setting: { nodes: 4, entries: () => [0], founded: [[0, 1, 2]] },
-    needs: ['founding by majority'],
     run: async people => {
       const [entry, a, b, newcomer] = people.all
       await people.start([entry, a, b])
@@ -48,7 +45,6 @@ export const stories: readonly Story[] = [
   {
     name: 'a node that joins a group without a majority meets another group of the same name',
     setting: { nodes: 7, entries: machine => machine >= 3 && machine < 6 ? [3, 4, 5] : [0, 1, 2], founded: [[0, 1, 2], [3, 4, 5]] },
-    needs: ['cluster id in requests'],
     groupsInTheEnd: 2,
     run: async people => {
       const [a, b, c, d, e, f, joiner] = people.all
@@ -71,7 +67,6 @@ export const stories: readonly Story[] = [
   {
     name: 'three nodes are redeployed one by one with new keys and fresh disks',
     setting: { nodes: 3, later: 3 },
-    needs: ['replacement'],
     run: async people => {
       await people.start(people.all)
       await people.ready(...people.all)
@@ -88,7 +83,6 @@ export const stories: readonly Story[] = [
   {
     name: 'three nodes are redeployed one by one with their keys and fresh disks',
     setting: { nodes: 3 },
-    needs: ['replacement'],
     run: async people => {
       await people.start(people.all)
       await people.ready(...people.all)
@@ -104,7 +98,6 @@ export const stories: readonly Story[] = [
   {
     name: 'a fourth node joins and is stopped, and then one of the three dies',
     setting: { nodes: 4, founded: [[0, 1, 2]] },
-    needs: ['replacement'],
     run: async people => {
       const [a, b, c, fourth] = people.all
       await people.start([a, b, c])
@@ -122,7 +115,6 @@ export const stories: readonly Story[] = [
   {
     name: 'two of three voters die 30 s apart beside two healthy learners',
     setting: { nodes: 5, founded: [[0, 1, 2]], join: { maxVoters: 3 } },
-    needs: ['replacement'],
     run: async people => {
       const [a, b, c, d, e] = people.all
       await people.start(people.all)
@@ -138,7 +130,6 @@ export const stories: readonly Story[] = [
   {
     name: 'two nodes expect three founders and a third one is set to auto',
     setting: { nodes: 3 },
-    needs: ['founding by majority'],
     run: async people => {
       const [a, b, c] = people.all
       await people.start(a, { bootstrap: { mode: 'expect', expect: 3 } })
@@ -150,7 +141,6 @@ export const stories: readonly Story[] = [
   {
     name: 'twenty nodes start one after the other on a busy machine',
     setting: { nodes: 20 },
-    needs: ['founding by majority'],
     isSlow: true,
     run: async people => {
       const rest = people.overload(people.all, 0.8, 1_000)
@@ -166,7 +156,6 @@ export const stories: readonly Story[] = [
   {
     name: 'a node joins forty namespaces of another one',
     setting: { nodes: 2, namespaces: 40 },
-    needs: ['founding by majority'],
     run: async people => {
       const [first, second] = people.all
       await people.start(first)
@@ -178,7 +167,6 @@ export const stories: readonly Story[] = [
   {
     name: 'a member that reaches the other follower, but not the leader, writes',
     setting: { nodes: 3, founded: [[0, 1, 2]] },
-    needs: ['relayed requests'],
     run: async people => {
       await people.start(people.all)
       await people.ready(...people.all)
@@ -197,7 +185,6 @@ export const stories: readonly Story[] = [
   {
     name: 'a program writes as soon as join has returned',
     setting: { nodes: 3, join: { preset: 'local' } },
-    needs: ['writes wait for formation'],
     run: async people => {
       await people.start(people.all)
       await people.sleep(100)
@@ -207,7 +194,6 @@ export const stories: readonly Story[] = [
   {
     name: 'a running node that an operator removed stays out',
     setting: { nodes: 4, founded: [[0, 1, 2, 3]] },
-    needs: ['checked changes'],
     run: async people => {
       const [a, b, c, removed] = people.all
       await people.start(people.all)
@@ -223,7 +209,6 @@ export const stories: readonly Story[] = [
   {
     name: 'one of three members is down, and an operator removes the other follower',
     setting: { nodes: 3, founded: [[0, 1, 2]] },
-    needs: ['checked changes'],
     run: async people => {
       await people.start(people.all)
       await people.ready(...people.all)
@@ -242,7 +227,6 @@ export const stories: readonly Story[] = [
   {
     name: 'the leader is lost before its removal of the other follower is committed, and the third member returns',
     setting: { nodes: 3, founded: [[0, 1, 2]] },
-    needs: ['checked changes'],
     run: async people => {
       await people.start(people.all)
       await people.ready(...people.all)
@@ -263,7 +247,6 @@ export const stories: readonly Story[] = [
   {
     name: 'a removed node is added again with its old incarnation',
     setting: { nodes: 4, founded: [[0, 1, 2, 3]] },
-    needs: ['checked changes'],
     run: async people => {
       const [a, b, c, removed] = people.all
       await people.start(people.all)
@@ -283,7 +266,6 @@ export const stories: readonly Story[] = [
   {
     name: 'a fourth voter that an operator added outlasts outages, a lost disk and a restart of all',
     setting: { nodes: 4, founded: [[0, 1, 2]] },
-    needs: ['replacement', 'checked changes'],
     run: async people => {
       const [a, , , fourth] = people.all
       const allVote = async (): Promise<void> => {
@@ -313,7 +295,6 @@ export const stories: readonly Story[] = [
   {
     name: 'two groups that were founded apart meet, and both report the other one',
     setting: { nodes: 6, entries: machine => machine < 3 ? [0, 1, 2] : [3, 4, 5], founded: [[0, 1, 2], [3, 4, 5]] },
-    needs: ['other groups reported'],
     groupsInTheEnd: 2,
     run: async people => {
       await people.start(people.all)
@@ -325,7 +306,6 @@ export const stories: readonly Story[] = [
   {
     name: 'two lone nodes that each founded a group meet, and one group is left',
     setting: { nodes: 2, entries: machine => [machine], groups: 2 },
-    needs: ['merging'],
     run: async people => {
       const [a, b] = people.all
       await people.start(a)
@@ -337,7 +317,6 @@ export const stories: readonly Story[] = [
   {
     name: 'a member that was gone for longer than removeAfter is removed, and returns as a new member',
     setting: { nodes: 4, founded: [[0, 1, 2, 3]], join: { removeAfter: 120_000 } },
-    needs: ['replacement'],
     run: async people => {
       const [a, b, c, away] = people.all
       const incarnation = (): string | undefined => people.handle(a).members().find(({ peer }) => peer.toString() === away.peer)?.incarnation
@@ -356,7 +335,6 @@ export const stories: readonly Story[] = [
   {
     name: 'a program writes while the only address that its node knows is down, and the write waits for the group',
     setting: { nodes: 2, entries: () => [1] },
-    needs: ['writes wait for formation'],
     run: async people => {
       const [waiting, entry] = people.all
       await people.start(waiting)
@@ -373,7 +351,6 @@ export const stories: readonly Story[] = [
   {
     name: 'three nodes know one name with all their addresses, and two of them swap addresses',
     setting: { nodes: 3, byName: true },
-    needs: ['founding by majority'],
     run: async people => {
       const [a, b, c] = people.all
       await people.start(people.all)
@@ -388,7 +365,6 @@ export const stories: readonly Story[] = [
   {
     name: 'a name has only the own address of each node, and gets the others just before they would found alone',
     setting: { nodes: 3, byName: true },
-    needs: ['founding by majority'],
     run: async people => {
       people.setName(machine => [machine])
       await people.start(people.all)
@@ -400,7 +376,6 @@ export const stories: readonly Story[] = [
   {
     name: 'a name does not exist at first, and then has the address of a node that starts a minute late',
     setting: { nodes: 3, byName: true },
-    needs: ['founding by majority'],
     run: async people => {
       const [a, b, late] = people.all
       people.setName(() => [])

@@ -3,25 +3,6 @@ import type { People } from './people.js'
 import type { Plan } from '../plan.js'
 import type { JoinOptions } from '../../../../src/api/api.js'
 
-/** Features of the product that some stories need. */
-export type Feature =
-  /** A node founds a group only after it has reached a majority of itself and its entry addresses. */
-  | 'founding by majority'
-  /** A request waits while its group forms. */
-  | 'writes wait for formation'
-  /** Failed voters are replaced after `replaceAfter`, and the number of voters stays odd unless an operator decides otherwise. */
-  | 'replacement'
-  /** Manual membership changes pass the same checks as automatic ones, and a removal by an operator is permanent. */
-  | 'checked changes'
-  /** Requests carry the cluster id. */
-  | 'cluster id in requests'
-  /** Both groups report each other if they have the same name. */
-  | 'other groups reported'
-  /** Two provisional groups merge. */
-  | 'merging'
-  /** A member that cannot reach the leader is served through another member. */
-  | 'relayed requests'
-
 /** The situation before a story begins. */
 export interface Setting {
   /** Number of nodes, each on a machine of its own. */
@@ -54,7 +35,6 @@ export interface Setting {
 export interface Story {
   readonly name: string
   readonly setting: Setting
-  readonly needs: readonly Feature[]
   /** Number of groups at the end, if it is more than one. */
   readonly groupsInTheEnd?: number
   /** If true, `npm run test:long` runs the story, and `npm test` does not. */

@@ -34,7 +34,6 @@ describe('homes that cannot dial each other', () => {
   ])('wait for a peer only until it %s', async (name, goAway) => {
     await tell({
       name,
-      needs: [],
       setting: { nodes: 3, entries: machine => machine === 0 ? [] : [0], homes: [1, 2], plain: [0], join: { bootstrap: { timeout: 1_000 } } },
       run: async people => {
         await people.start(people.all)

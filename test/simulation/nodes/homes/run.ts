@@ -24,7 +24,6 @@ export function storyOf (drawn: Neighbourhood): Story {
   const relays = secondRelay === undefined ? [server] : [server, secondRelay]
   return {
     name: 'homes that cannot dial each other',
-    needs: [],
     setting: {
       nodes: homes.length + relays.length,
       entries: machine => machine === server ? [] : [server],

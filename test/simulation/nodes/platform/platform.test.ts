@@ -29,7 +29,7 @@ describe('a member with a frozen disk', () => {
       claims = people.all.map(node => people.handle(node).stats().faultTolerance)
       for (const { disk } of frozen) disk.heal()
     }
-    await inMacrotask(() => runStory({ name: 'two disks freeze', setting: { nodes: 3, founded: [[0, 1, 2]] }, needs: [], run }, 1))
+    await inMacrotask(() => runStory({ name: 'two disks freeze', setting: { nodes: 3, founded: [[0, 1, 2]] }, run }, 1))
     expect(claims).toEqual([-1, -1, -1])
   })
 })
@@ -40,7 +40,6 @@ describe('an orderly stop', () => {
     await inMacrotask(() => runStory({
       name: 'a node stops',
       setting,
-      needs: [],
       run: async people => {
         await people.start(people.all)
         await people.ready(...people.all)

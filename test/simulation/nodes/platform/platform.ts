@@ -32,7 +32,6 @@ export function storyOfDeployment (deployment: Deployment): Story {
   return {
     name: 'a platform deploys',
     setting: { nodes, later: newNodesOf(deployment), byName: true, thinkMs, faults: faultMs === undefined ? undefined : faults },
-    needs: [],
     run: async (_people, world) => { await new Platform(world, deployment).run() }
   }
 }
