@@ -30,6 +30,7 @@ export default defineConfig({
   categories: { correctness: 'off' },
   rules: {
     'eqeqeq': 'error',
+    'eslint-js/max-len': ['error', { code: 200 }],
     'no-array-constructor': 'error',
     'no-console': ['error', { allow: ['error', 'warn'] }],
     'no-unused-expressions': 'error',
@@ -62,6 +63,7 @@ export default defineConfig({
   },
   overrides: [
     { files: ['src/cli/**', 'bench/**', 'demo/**', 'examples/**'], rules: { 'no-console': 'off' } },
+    { files: ['integration/faults/{judge.test,plan}.ts'], rules: { 'eslint-js/max-len': 'off' } },
     // Nest injects by the classes of a constructor's parameters, so their imports must exist at run time.
     { files: ['integration/long/nestjs/app/**'], rules: { 'typescript/consistent-type-imports': 'off' } },
     {

@@ -38,7 +38,10 @@ export default defineConfig({
       },
       {
         // zlib must be replaced before any source file is loaded, whichever test file a worker runs first.
-        test: { name: 'simulation', include: ['test/simulation/**/*.test.ts'], setupFiles: 'test/simulation/nodes/zlib-at-once.ts', isolate: false, pool: 'threads', maxWorkers: 2, testTimeout: 300_000 }
+        test: {
+          name: 'simulation', include: ['test/simulation/**/*.test.ts'], setupFiles: 'test/simulation/nodes/zlib-at-once.ts', isolate: false, pool: 'threads',
+          maxWorkers: 2, testTimeout: 300_000
+        }
       },
       {
         // Real processes. Each file starts several, so more files at a time than cores would only make leaders time out.

@@ -70,7 +70,11 @@ describe('keys, versions and transactions', () => {
 
   it('a transaction is atomic, and its later operations see the earlier ones', async () => {
     const [one] = clients as [Client]
-    const transfer = { compare: [{ key: 'from', value: '10' }], then: [{ type: 'set', key: 'from', value: '0' }, { type: 'set', key: 'to', value: '10' }, { type: 'get', key: 'to' }], else: [{ type: 'get', key: 'from' }] } as const
+    const transfer = {
+      compare: [{ key: 'from', value: '10' }],
+      then: [{ type: 'set', key: 'from', value: '0' }, { type: 'set', key: 'to', value: '10' }, { type: 'get', key: 'to' }],
+      else: [{ type: 'get', key: 'from' }]
+    } as const
     await one.set('from', '10')
     const done = await one.txn(transfer)
     expect(done).toMatchObject({ succeeded: true, results: [{ type: 'set' }, { type: 'set' }, { type: 'get', row: { modRevision: done.revision } }] })

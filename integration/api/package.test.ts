@@ -75,7 +75,9 @@ describe('the built package', () => {
     await write({
       'package.json': '{ "type": "module" }',
       // The declarations of libp2p use types of the DOM.
-      'tsconfig.json': JSON.stringify({ compilerOptions: { target, lib: [...lib, 'DOM'], module, types: ['node'], strict: true, exactOptionalPropertyTypes: true, skipLibCheck: false, noEmit: true } }),
+      'tsconfig.json': JSON.stringify({
+        compilerOptions: { target, lib: [...lib, 'DOM'], module, types: ['node'], strict: true, exactOptionalPropertyTypes: true, skipLibCheck: false, noEmit: true }
+      }),
       'app.ts': "import { createNode } from 'raftmesh'\nexport const node = await createNode({ dataDir: process.env['DATA'] })\n"
     })
     expect(await node(join(root, 'node_modules/@typescript/native/bin/tsc'), '-p', '.')).toBe('')

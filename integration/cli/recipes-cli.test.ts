@@ -22,7 +22,10 @@ beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), 'raftmesh-recipes-cli-'))
   await new Promise<void>((resolve, reject) => {
     const output = { out: (line: string) => { if (line.includes('leader')) resolve() }, err: () => {} }
-    node = runStart(parse('start', '--namespace', NS, '--data', join(directory, 'node'), '--listen', '/ip4/127.0.0.1/tcp/0', '--preset', 'local', '--bootstrap-mode', 'force'), { signal: stop.signal, output })
+    node = runStart(
+      parse('start', '--namespace', NS, '--data', join(directory, 'node'), '--listen', '/ip4/127.0.0.1/tcp/0', '--preset', 'local', '--bootstrap-mode', 'force'),
+      { signal: stop.signal, output }
+    )
     node.catch(reject)
   })
 })
@@ -122,7 +125,10 @@ describe('raftmesh cron', () => {
     const [leave, ran, file] = [new AbortController(), heard(/attempt 1: ended with 0/), join(directory, 'ran')]
     await type(['cron', 'add', NS, 'tick', '--every', '1000', '--delivery', 'at-most-once', '--input', 'hello', '--paused'])
     const subscribed = heard(/subscribed to tick/)
-    const working = type(['cron', 'run', NS, 'tick', '--', 'sh', '-c', `cat >> ${file}; echo " $RAFTMESH_CRON_JOB" >> ${file}`], { signal: leave.signal, seen: line => { ran.seen(line); subscribed.seen(line) } })
+    const working = type(['cron', 'run', NS, 'tick', '--', 'sh', '-c', `cat >> ${file}; echo " $RAFTMESH_CRON_JOB" >> ${file}`], { signal: leave.signal, seen: line => {
+      ran.seen(line)
+      subscribed.seen(line)
+    } })
     await subscribed.line
     await type(['cron', 'resume', NS, 'tick'])
     await ran.line

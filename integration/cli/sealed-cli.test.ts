@@ -38,7 +38,13 @@ describe('the command line', () => {
     await writeFile(wrong, generateEncryptionKey(), { mode: 0o600 })
     await new Promise<void>((resolve, reject) => {
       const output = { out: (line: string) => { if (line.includes('leader')) resolve() }, err: () => {} }
-      node = runStart(parse('start', '--namespace', NS, '--data', join(directory, 'node'), '--listen', '/ip4/127.0.0.1/tcp/0', '--preset', 'local', '--bootstrap-mode', 'force', '--key-file', key), { signal: stop.signal, output })
+      node = runStart(
+        parse(
+          'start', '--namespace', NS, '--data', join(directory, 'node'), '--listen', '/ip4/127.0.0.1/tcp/0', '--preset', 'local', '--bootstrap-mode', 'force',
+          '--key-file', key
+        ),
+        { signal: stop.signal, output }
+      )
       node.catch(reject)
     })
     await run('set', NS, 'colour', 'green', '--key-file', key)

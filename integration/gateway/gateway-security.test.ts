@@ -63,7 +63,9 @@ describe('health checks', () => {
     expect(await ask('/ready')).toEqual([503, { ok: false, reasons: { '/raft/missing': 'this node has not joined it yet' } }])
     // The group needs this node, whether the gateway serves its namespace or not.
     // A new leader needs a moment to count the voters.
-    await expect.poll(async () => await ask('/safe-to-stop'), wait).toEqual([503, { ok: false, reasons: { 'a namespace that is not served here': 'no voter may fail now', '/raft/missing': 'this node has not joined it yet' } }])
+    await expect.poll(async () => await ask('/safe-to-stop'), wait).toEqual([
+      503, { ok: false, reasons: { 'a namespace that is not served here': 'no voter may fail now', '/raft/missing': 'this node has not joined it yet' } }
+    ])
     const { status } = await http.call('/safe-to-stop')
     expect(status).toBe(503)
   })
@@ -71,7 +73,9 @@ describe('health checks', () => {
 
 describe('access tokens', () => {
   it('may do what their roles say, and nothing else', async () => {
-    const { token, id } = await http.json('/v1/tokens', { method: 'POST', body: { label: 'ci', roles: [{ role: 'write', prefix: 'ci/' }, { role: 'read', queue: 'mail' }] } }) as { token: string, id: string }
+    const { token, id } = await http.json('/v1/tokens', {
+      method: 'POST', body: { label: 'ci', roles: [{ role: 'write', prefix: 'ci/' }, { role: 'read', queue: 'mail' }] }
+    }) as { token: string, id: string }
     expect(await http.status('/v1/kv/ci/1', { method: 'PUT', body: 'x', token })).toBe(200)
     expect(await http.status('/v1/kv/ci/1', { token })).toBe(200)
     expect(await http.status('/v1/kv/secret', { token })).toBe(403)

@@ -127,7 +127,9 @@ describe('false addresses that a stranger publishes for a member', () => {
     // libp2p stores 100 addresses of a peer at most, and dials 25 of them.
     expect((await known()).length).toBe(100)
     const dialled: string[] = []
-    const connection = await a.libp2p.dial(b.peerId, { force: true, ...soon(), onProgress: event => { if (event.type === 'dial-queue:calculated-addresses') dialled.push(...(event.detail as Array<{ multiaddr: unknown }>).map(({ multiaddr }) => String(multiaddr))) } })
+    const connection = await a.libp2p.dial(b.peerId, { force: true, ...soon(), onProgress: event => {
+      if (event.type === 'dial-queue:calculated-addresses') dialled.push(...(event.detail as Array<{ multiaddr: unknown }>).map(({ multiaddr }) => String(multiaddr)))
+    } })
     expect(String(connection.remoteAddr)).toBe(dialled[0])
   })
 })

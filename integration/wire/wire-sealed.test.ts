@@ -45,7 +45,10 @@ describe('encrypted groups on a link', () => {
     expect(b.links.stats().sealRefused).toBe(0)
   })
 
-  it.each<[string, KeyRing | undefined, KeyRing | undefined]>([['plain text for an encrypted group', undefined, ring()], ['encrypted text for a plain-text group', ring(), undefined], ['an unknown key', new KeyRing(generateEncryptionKey()), ring()]])('drop and count messages, and keep the lane open: %s', async (_what, ours, theirs) => {
+  it.each<[string, KeyRing | undefined, KeyRing | undefined]>([
+    ['plain text for an encrypted group', undefined, ring()], ['encrypted text for a plain-text group', ring(), undefined],
+    ['an unknown key', new KeyRing(generateEncryptionKey()), ring()]
+  ])('drop and count messages, and keep the lane open: %s', async (_what, ours, theirs) => {
     a.links.keyRings.open(clusterId, { namespace: NS, keys: ours })
     b.links.keyRings.open(clusterId, { namespace: NS, keys: theirs })
     await linked(a, b)
@@ -123,7 +126,10 @@ describe('encrypted groups on a link', () => {
       expect(a.links.stats().sealedIn).toBe(4)
     })
 
-    it.each<[string, KeyRing | undefined, KeyRing | undefined]>([['plain text for an encrypted group', undefined, ring()], ['with another key', new KeyRing(generateEncryptionKey()), ring()], ['encrypted text for a plain-text group', ring(), undefined]])('are refused, with an error for the sender: %s', async (_what, ours, theirs) => {
+    it.each<[string, KeyRing | undefined, KeyRing | undefined]>([
+      ['plain text for an encrypted group', undefined, ring()], ['with another key', new KeyRing(generateEncryptionKey()), ring()],
+      ['encrypted text for a plain-text group', ring(), undefined]
+    ])('are refused, with an error for the sender: %s', async (_what, ours, theirs) => {
       a.links.keyRings.open(clusterId, { namespace: NS, keys: ours })
       b.links.keyRings.open(clusterId, { namespace: NS, keys: theirs })
       await linked(a, b)
@@ -170,7 +176,9 @@ describe('encrypted commands', () => {
   it('that cannot be decrypted are refused without any effect, and the stream stays open', async () => {
     const c = await connections.get(server.peer)
     const wrong = new KeyRing(generateEncryptionKey())
-    await expect(c.request(get(), { keys: wrong })).rejects.toMatchObject({ name: 'EncryptionKeyError', outcome: 'refused', message: expect.stringContaining(`request was sealed with key ${wrong.current.id}`) })
+    await expect(c.request(get(), { keys: wrong })).rejects.toMatchObject({
+      name: 'EncryptionKeyError', outcome: 'refused', message: expect.stringContaining(`request was sealed with key ${wrong.current.id}`)
+    })
     await expect(c.request(get())).rejects.toMatchObject({ name: 'EncryptionKeyError', message: expect.stringContaining('request was not sealed') })
     await expect(c.request(get('/raft/plain'), { keys: wrong })).rejects.toMatchObject({ name: 'EncryptionKeyError', message: expect.stringContaining('/raft/plain is not sealed') })
     await expect(c.request(get('/raft/elsewhere'), { keys: wrong })).rejects.toMatchObject({ name: 'UnknownNamespaceError' })
@@ -197,7 +205,8 @@ describe('encrypted commands', () => {
           if (sealed === undefined) return
           const got = { found: true, value: new TextEncoder().encode('forged') }
           framed.send([CommandFrame.encode({ requests: [], responses: [{ id: 1, got }], cancels: [] }), CommandFrame.encode({
-            requests: [], responses: [], cancels: [], sealed: { boxes: [], refusals: [{ namespace: sealed.namespace, keyId: sealed.keyId, sequence: sealed.sequence, failure: { name: 'BusyError', message: 'no key' } }] }
+            requests: [], responses: [], cancels: [],
+            sealed: { boxes: [], refusals: [{ namespace: sealed.namespace, keyId: sealed.keyId, sequence: sealed.sequence, failure: { name: 'BusyError', message: 'no key' } }] }
           })])
         }
       })
@@ -212,7 +221,10 @@ describe('encrypted commands', () => {
     await served.close()
     const heard: number[] = []
     await server.libp2p.handle('/raft/v1', stream => {
-      const framed: FramedStream = new FramedStream(stream, { onFrame: bytes => { const { requests, sealed } = CommandFrame.decode(bytes); heard.push(requests.length + (sealed?.boxes.length ?? 0)) } })
+      const framed: FramedStream = new FramedStream(stream, { onFrame: bytes => {
+        const { requests, sealed } = CommandFrame.decode(bytes)
+        heard.push(requests.length + (sealed?.boxes.length ?? 0))
+      } })
       framed.send([CommandFrame.encode({ requests: [], responses: [], cancels: [], hello: { major: 1, minor: 0 } })])
     })
     const c = await connections.get(server.peer)

@@ -16,7 +16,10 @@ describe('checkNamespace', () => {
     expect(() => { checkNamespace(namespace) }).not.toThrow()
   })
 
-  it.each(['', '/', '/raft', '/raft/', '/raft//a', '/raft/a/', '/raft/a b', '/Raft/a', 'raft/a', '/raft/ä', '/raft/a\n', '/other/a', `/raft/${'x'.repeat(250)}`, 7, null, undefined, {}])('refuses %j', namespace => {
+  it.each([
+    '', '/', '/raft', '/raft/', '/raft//a', '/raft/a/', '/raft/a b', '/Raft/a', 'raft/a', '/raft/ä', '/raft/a\n', '/other/a', `/raft/${'x'.repeat(250)}`, 7,
+    null, undefined, {}
+  ])('refuses %j', namespace => {
     expect(() => { checkNamespace(namespace) }).toThrow(InvalidNamespaceError)
   })
 

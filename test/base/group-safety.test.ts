@@ -10,7 +10,10 @@ interface Situation {
 
 function safety ({ voters, outgoing = [], leader, silent = [], stopping = [], stalled = [], paths = [], shortages = {} }: Situation): GroupSafety {
   const absenceOf: SafetyView['absenceOf'] = voter => stopping.includes(voter) ? 'stopping' : silent.includes(voter) ? 'silent' : undefined
-  return safetyOf({ configuration: { voters, outgoing }, leader, absenceOf, nodeOf: voter => voter, nodes: { ...NO_NODE_FACTS, stalled: new Set(stalled), shortages: new Map(Object.entries(shortages)), paths } })
+  return safetyOf({
+    configuration: { voters, outgoing }, leader, absenceOf, nodeOf: voter => voter,
+    nodes: { ...NO_NODE_FACTS, stalled: new Set(stalled), shortages: new Map(Object.entries(shortages)), paths }
+  })
 }
 
 const subsets = (items: string[]): string[][] => items.reduce<string[][]>((all, item) => [...all, ...all.map(set => [...set, item])], [[]])

@@ -56,7 +56,10 @@ describe('--key-file', () => {
     expect(await keyRing(parse('get', '/raft/demo', 'k'))).toBeUndefined()
   })
 
-  it.each([['nowhere', undefined, /Cannot read/], ['empty', '\n\n', /is empty/], ['short', 'c2hvcnQ=', /contains an invalid key.*32 bytes/], ['text', 'not, base64', /contains an invalid key/]])('that is %s is refused, by name', async (name, content, why) => {
+  it.each([
+    ['nowhere', undefined, /Cannot read/], ['empty', '\n\n', /is empty/], ['short', 'c2hvcnQ=', /contains an invalid key.*32 bytes/],
+    ['text', 'not, base64', /contains an invalid key/]
+  ])('that is %s is refused, by name', async (name, content, why) => {
     if (content !== undefined) await writeFile(file(name), content, { mode: 0o600 })
     const error = await ringOf(name).then(() => undefined, (error: unknown) => error as Error)
     expect(error).toBeInstanceOf(EncryptionKeyError)

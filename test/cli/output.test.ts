@@ -5,7 +5,8 @@ import { InvalidArgumentError, InvalidNamespaceError, TooLargeError, Unavailable
 
 describe('a command that fails', () => {
   it.each<[unknown, number]>([
-    [new UsageError('no'), 2], [new InvalidArgumentError('no'), 2], [new InvalidNamespaceError('no'), 2], [new TooLargeError('no'), 1], [new UnavailableError('no'), 1], [new Error('no'), 1], [undefined, 1]
+    [new UsageError('no'), 2], [new InvalidArgumentError('no'), 2], [new InvalidNamespaceError('no'), 2], [new TooLargeError('no'), 1],
+    [new UnavailableError('no'), 1], [new Error('no'), 1], [undefined, 1]
   ])('with %o has exit code %i', (error, code) => {
     expect(exitCode(error)).toBe(code)
   })

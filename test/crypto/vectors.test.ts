@@ -53,10 +53,16 @@ function onStream (use: string, text: Uint8Array, place: Uint8Array, sequence: n
   const direction = 'opener to acceptor'
   const key = hkdf(use, Buffer.concat([openerSalt, acceptorSalt]), [namespace, opener, acceptor, direction])
   const associated = fields(use, direction, namespace, keyId, place)
-  return { use, direction, sequence, place: hex(place), key: hex(key), associated: hex(associated), text: hex(text), sealed: hex(sealed(key, Buffer.concat([Buffer.alloc(4), u64(sequence)]), text, associated)) }
+  return {
+    use, direction, sequence, place: hex(place), key: hex(key), associated: hex(associated), text: hex(text),
+    sealed: hex(sealed(key, Buffer.concat([Buffer.alloc(4), u64(sequence)]), text, associated))
+  }
 }
 
-const command = encodeFrame(CommandFrame.codec(), { requests: [{ id: 1, namespace, forwarded: false, timeoutMs: 5_000, get: { key: Buffer.from('k'), consistency: 'LINEARIZABLE' as never } }], responses: [], cancels: [] })
+const command = encodeFrame(CommandFrame.codec(), {
+  requests: [{ id: 1, namespace, forwarded: false, timeoutMs: 5_000, get: { key: Buffer.from('k'), consistency: 'LINEARIZABLE' as never } }], responses: [],
+  cancels: []
+})
 const frame = encodeBatches([{ clusterId, body: Buffer.from('0a01611201621a040807100100', 'hex') }])
 const epochSalt = bytes(32, 0x20)
 const atRest = hkdf('at rest', epochSalt, [namespace])

@@ -12,7 +12,10 @@ export const checkedEntries = [`${root}src/index.ts`, `${root}src/testing/index.
 /** Creates a TypeScript program that uses the package through `src/index.ts`, like its users. `settings` extend those of tsconfig.json. */
 export function program (files: Readonly<Record<string, string>>, settings: object = {}): ts.Program {
   const { config } = ts.readConfigFile(`${root}tsconfig.json`, path => ts.sys.readFile(path)) as { config: { compilerOptions: object } }
-  const { options } = ts.convertCompilerOptionsFromJson({ ...config.compilerOptions, noUnusedLocals: false, noUnusedParameters: false, sourceMap: false, declaration: false, ...settings, paths: { 'raftmesh': [`${root}src/index.ts`], 'raftmesh/*': [`${root}src/*/index.ts`] } }, root)
+  const { options } = ts.convertCompilerOptionsFromJson({
+    ...config.compilerOptions, noUnusedLocals: false, noUnusedParameters: false, sourceMap: false, declaration: false, ...settings,
+    paths: { 'raftmesh': [`${root}src/index.ts`], 'raftmesh/*': [`${root}src/*/index.ts`] }
+  }, root)
   const host = ts.createCompilerHost(options)
   const { getSourceFile, fileExists, readFile } = host
   host.fileExists = path => Object.hasOwn(files, path) || fileExists(path)

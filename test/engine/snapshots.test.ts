@@ -187,7 +187,9 @@ describe('compaction', () => {
   it('keeps entries that a state machine with durable state has not stored', async () => {
     const world = new World()
     const journal = new Journal()
-    const { handle } = await world.add('a').open('/raft/a', ['a'], { hosted: new MachineAdapter(Object.assign(journal, { appliedIndex: async () => Math.min(4, journal.commands.length) })), journal, snapshots: tight })
+    const { handle } = await world.add('a').open('/raft/a', ['a'], {
+      hosted: new MachineAdapter(Object.assign(journal, { appliedIndex: async () => Math.min(4, journal.commands.length) })), journal, snapshots: tight
+    })
     for (let i = 0; i < 8; i++) await world.propose(`c${i}`)
     await world.settle(handle.snapshot())
     expect(handle.stats().appliedIndex).toBe(10)

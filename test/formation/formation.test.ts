@@ -306,7 +306,10 @@ describe('Formation', () => {
 })
 
 describe('formation messages', () => {
-  const view: PeerView = { record: { incarnation: 'i1', floor: 3, promise: { attempt: 2, policy: 'auto', founders: ['A.x', 'B.y'] }, vote: 'found' }, policy: 'auto', contacts: [{ peer: 'B', incarnation: 'y', ageMs: 12 }], readyMs: 5, clusterId: new Uint8Array(32) }
+  const view: PeerView = {
+    record: { incarnation: 'i1', floor: 3, promise: { attempt: 2, policy: 'auto', founders: ['A.x', 'B.y'] }, vote: 'found' }, policy: 'auto',
+    contacts: [{ peer: 'B', incarnation: 'y', ageMs: 12 }], readyMs: 5, clusterId: new Uint8Array(32)
+  }
   const raw = (): FormationView => FormationView.decode(encodeView(view))
 
   it('are decoded as they were encoded', () => {

@@ -36,7 +36,10 @@ async function lead (shape: GroupShape, { candidates = shape.learners ?? [], kno
 
 async function ask (member: string, byHand = false): Promise<void> {
   const [peer = '', incarnation = ''] = member.split('.')
-  await steward.join({ namespace: '/raft/test', clusterId: new Uint8Array(32), peer, incarnation, voter: true, addresses: [], nonce: new Uint8Array(16), configurationIndex: group.status().configurationIndex, byHand, commandSet: COMMAND_SET })
+  await steward.join({
+    namespace: '/raft/test', clusterId: new Uint8Array(32), peer, incarnation, voter: true, addresses: [], nonce: new Uint8Array(16),
+    configurationIndex: group.status().configurationIndex, byHand, commandSet: COMMAND_SET
+  })
 }
 
 async function change (wanted: ManualChange[], options: Partial<ManualChangeOptions> = {}): Promise<string | undefined> {

@@ -68,7 +68,9 @@ class Life {
       wall: this.now,
       status,
       health: this.health,
-      applicants: [...this.asking].filter(member => !members.includes(member)).map(member => ({ member, byHand: false, replaces: members.filter(old => peerOf(old) === peerOf(member) && !this.alive.has(old)) })),
+      applicants: [...this.asking].filter(member => !members.includes(member)).map(member => ({
+        member, byHand: false, replaces: members.filter(old => peerOf(old) === peerOf(member) && !this.alive.has(old))
+      })),
       candidates: new Set([...this.alive]),
       record: this.record,
       options: { ...stewardDefaults, maxVoters: this.maxVoters }

@@ -27,7 +27,10 @@ beforeEach(() => {
   told = []
   stalled = new Set()
   admit = async () => {}
-  steward = new Steward({ clock, random: () => 0, group, records, nodes: () => ({ ...NO_NODE_FACTS, stalled }), admit: async claim => { await admit(claim) }, onFaultTolerance: now => { tolerance = now.faultTolerance }, onProgress: detail => { told.push(detail) } })
+  steward = new Steward({
+    clock, random: () => 0, group, records, nodes: () => ({ ...NO_NODE_FACTS, stalled }), admit: async claim => { await admit(claim) },
+    onFaultTolerance: now => { tolerance = now.faultTolerance }, onProgress: detail => { told.push(detail) }
+  })
 })
 afterEach(async () => { await steward.close() })
 

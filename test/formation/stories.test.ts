@@ -56,7 +56,10 @@ describe('the nodes form one group', { timeout: 120_000 * SOAK }, () => {
   })
 
   const starts: Array<[string, (i: number, count: number) => number]> = [['at once', () => 0], ['one after the other', i => i * 1_500], ['in two phases', (i, count) => i < count / 2 ? 0 : 12_000]]
-  const loads: Array<[string, Partial<WorldOptions>]> = [['a calm machine', {}], ['an overloaded machine', OVERLOAD], ['a machine with connections that take up to 30 s', { discovery: [1_000, 30_000], latency: [100, 4_000] }]]
+  const loads: Array<[string, Partial<WorldOptions>]> = [
+    ['a calm machine', {}], ['an overloaded machine', OVERLOAD],
+    ['a machine with connections that take up to 30 s', { discovery: [1_000, 30_000], latency: [100, 4_000] }]
+  ]
   const cases = [5, 10, 20].flatMap(count => starts.flatMap(([how, startAt]) => loads.map(([where, load]) => ({ count, how, where, startAt, load }))))
   it.each(cases)('when $count nodes start $how on $where', ({ count, startAt, load }) => {
     seeds(count === 5 ? 2 : 1, seed => {

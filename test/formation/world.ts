@@ -94,7 +94,10 @@ export class World {
     this.random = generator(options.seed)
     this.#timeout = options.timeout ?? 10_000
     for (const plan of options.nodes) {
-      this.nodes.set(plan.peer, { plan, up: false, asked: new Map(), inflight: new Map(), core: undefined, disk: undefined, storage: undefined, outcome: undefined, incarnations: 0, life: 0, busy: false, queue: [], afterStep: [] })
+      this.nodes.set(plan.peer, {
+        plan, up: false, asked: new Map(), inflight: new Map(), core: undefined, disk: undefined, storage: undefined, outcome: undefined, incarnations: 0,
+        life: 0, busy: false, queue: [], afterStep: []
+      })
       this.at(plan.startAt, () => { this.start(plan.peer) })
     }
   }
@@ -208,7 +211,9 @@ export class World {
   settled (): boolean { return [...this.nodes.values()].every(node => node.plan.hub === true || node.storage !== undefined) }
 
   outcomes (): Record<string, string> {
-    return Object.fromEntries([...this.nodes].map(([peer, { outcome }]) => [peer, outcome === undefined ? 'none' : outcome.kind === 'refused' ? 'refused' : `${outcome.kind} ${Buffer.from(outcome.clusterId).toString('hex', 0, 4)}`]))
+    return Object.fromEntries([...this.nodes].map(([peer, { outcome }]) => [
+      peer, outcome === undefined ? 'none' : outcome.kind === 'refused' ? 'refused' : `${outcome.kind} ${Buffer.from(outcome.clusterId).toString('hex', 0, 4)}`
+    ]))
   }
 
   foundersOf (peer: string): string[] {
@@ -366,7 +371,9 @@ export class World {
           else this.at(this.now + this.#latency(), () => { if (from.life === life) end(step) })
         }
         if (!to.up) back(core => core.failed(this.now, peer)) // the connection is refused at once
-        else if (to.plan.hub === true) this.at(this.#turn(to), () => { this.#answerAsHub(to, from.plan.peer, peers => { back(core => core.absent(this.now, peer, question, { dormant: false, peers })) }) })
+        else if (to.plan.hub === true) this.at(this.#turn(to), () => {
+          this.#answerAsHub(to, from.plan.peer, peers => { back(core => core.absent(this.now, peer, question, { dormant: false, peers })) })
+        })
         else {
           this.#enqueue(to, () => to.core!.receive(this.now, from.plan.peer, decodeView(message)), () => {
             const view = decodeView(encodeView(to.core!.view(this.now)))

@@ -20,7 +20,9 @@ const incarnation = fc.stringMatching(/^[A-Za-z0-9_-]{1,20}$/)
 
 const consistency = fc.constantFrom(Consistency.LINEARIZABLE, Consistency.LEASE, Consistency.BOUNDED, Consistency.STALE)
 const freshness = fc.record({ revision: count, ageMs: small }, { requiredKeys: ['revision'] })
-const row = fc.record({ key: blob, value: blob, facts: fc.record({ createRevision: count, modRevision: count, version: count, lease: count, modTime: count }, { requiredKeys: ['createRevision', 'modRevision', 'version', 'lease'] }) }, { requiredKeys: ['key', 'value'] })
+const row = fc.record({ key: blob, value: blob, facts: fc.record({ createRevision: count, modRevision: count, version: count, lease: count, modTime: count }, {
+  requiredKeys: ['createRevision', 'modRevision', 'version', 'lease']
+}) }, { requiredKeys: ['key', 'value'] })
 const refused = fc.array(fc.record({ position: small, failure: fc.record({ name: text, message: text }) }), { maxLength: 3 })
 const texts = fc.array(text, { maxLength: 4 })
 const peers = fc.array(fc.record({ peer: text, record: blob, ageMs: small, member: fc.boolean() }), { maxLength: 4 })
@@ -34,7 +36,9 @@ const requestBody = oneOf({
   propose: fc.record({ command: blob, kv: fc.boolean() }),
   get: fc.record({ key: blob, consistency }),
   getMany: fc.record({ keys: fc.array(blob, { maxLength: 4 }), consistency, maxAgeMs: small }, { requiredKeys: ['keys', 'consistency'] }),
-  scan: fc.record({ from: blob, to: blob, limit: small, keysOnly: fc.boolean(), reverse: fc.boolean(), consistency, maxAgeMs: small }, { requiredKeys: ['from', 'limit', 'keysOnly', 'reverse', 'consistency'] }),
+  scan: fc.record({ from: blob, to: blob, limit: small, keysOnly: fc.boolean(), reverse: fc.boolean(), consistency, maxAgeMs: small }, {
+    requiredKeys: ['from', 'limit', 'keysOnly', 'reverse', 'consistency']
+  }),
   changes: fc.record({ from: blob, to: blob, revision: count, skip: small, waitMs: small, maxBytes: small }, { requiredKeys: ['from', 'revision', 'skip', 'waitMs', 'maxBytes'] }),
   keepAlive: fc.record({ leases: fc.array(count, { maxLength: 6 }) }),
   leaseStatus: fc.record({ lease: count }),
@@ -71,7 +75,13 @@ const responseBody = oneOf({
   got: fc.record({ found: fc.boolean(), value: blob }),
   gotMany: fc.record({ values: fc.array(fc.record({ found: fc.boolean(), value: blob }), { maxLength: 4 }), freshness, refused }, { requiredKeys: ['values', 'refused'] }),
   rowList: fc.record({ rows: fc.array(row, { maxLength: 6 }), more: fc.boolean(), freshness }, { requiredKeys: ['rows', 'more'] }),
-  changeList: fc.record({ changes: fc.array(fc.record({ row, deleted: blob, revision: count }, { requiredKeys: ['deleted', 'revision'] }), { maxLength: 6 }), next: count, nextSkip: fc.nat(), compacted: count }, { requiredKeys: ['changes', 'next', 'nextSkip'] }),
+  changeList: fc.record(
+    {
+      changes: fc.array(fc.record({ row, deleted: blob, revision: count }, { requiredKeys: ['deleted', 'revision'] }), { maxLength: 6 }), next: count,
+      nextSkip: fc.nat(), compacted: count
+    },
+    { requiredKeys: ['changes', 'next', 'nextSkip'] }
+  ),
   leaseList: fc.record({ leases: fc.array(fc.record({ id: count, ttlMs: fc.nat() }), { maxLength: 6 }), more: fc.boolean() }),
   leaseState: fc.record({ ttlMs: fc.nat(), remainingMs: fc.nat(), keys: fc.array(blob, { maxLength: 6 }), holder: fc.constantFrom('peer', 'token:ci') }),
   published: fc.record({ subscribers: fc.nat() }),

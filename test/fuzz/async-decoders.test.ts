@@ -22,12 +22,17 @@ describe('a snapshot of the key-value machine', () => {
   const inOrder = <T>(list: T[], keyOf: (item: T) => Uint8Array): T[] => list.sort((a, b) => Buffer.compare(keyOf(a), keyOf(b)))
   const rows = fc.uniqueArray(row, { maxLength: 6, selector: ({ key }) => hex(key) }).map(list => inOrder(list, ({ key }) => key).map((row): KvItem => ({ type: 'row', row })))
   const records = fc.tuple(...(['lease', 'attached', 'answer'] as const).map(table =>
-    fc.uniqueArray(fc.record({ key, value: bytesUpTo(30) }), { maxLength: 3, selector: ({ key }) => hex(key) }).map(list => inOrder(list, ({ key }) => key).map((record): KvItem => ({ type: 'record', table, ...record })))))
-  const changes = fc.uniqueArray(fc.tuple(count, fc.array(fc.oneof(key.map((key): KvEvent => ({ type: 'delete', key })), row.map((row): KvEvent => ({ type: 'put', row }))), { maxLength: 3 })), { maxLength: 4, selector: ([revision]) => revision })
+    fc.uniqueArray(fc.record({ key, value: bytesUpTo(30) }), { maxLength: 3, selector: ({ key }) => hex(key) })
+      .map(list => inOrder(list, ({ key }) => key).map((record): KvItem => ({ type: 'record', table, ...record })))))
+  const changes = fc.uniqueArray(
+    fc.tuple(count, fc.array(fc.oneof(key.map((key): KvEvent => ({ type: 'delete', key })), row.map((row): KvEvent => ({ type: 'put', row }))), { maxLength: 3 })),
+    { maxLength: 4, selector: ([revision]) => revision }
+  )
     .map(list => list.sort(([a], [b]) => a - b).map(([revision, events]): KvItem => ({
       type: 'change', change: { revision, events: events.map(event => event.type === 'put' ? { type: 'put', row: { ...event.row, modRevision: revision } } : event) }
     })))
-  const items = fc.tuple(count, count, rows, records, changes).map(([compacted, revision, rows, records, changes]): KvItem[] => [{ type: 'head', compacted, revision }, ...rows, ...records.flat(), ...changes])
+  const items = fc.tuple(count, count, rows, records, changes)
+    .map(([compacted, revision, rows, records, changes]): KvItem[] => [{ type: 'head', compacted, revision }, ...rows, ...records.flat(), ...changes])
 
   const check = async (bytes: Uint8Array, size: number): Promise<void> => {
     const pieces = Array.from({ length: Math.ceil(bytes.length / size) }, (_, i) => bytes.subarray(i * size, (i + 1) * size))

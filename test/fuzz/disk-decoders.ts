@@ -51,15 +51,33 @@ function rechecksummed<T> (of: Decoder<T>, format: number, context = KEY): Decod
 }
 
 const records = {
-  hardState: { name: 'hard-state', valid: hardState.map(value => encodeHardState(KEY, value)), decode: (bytes: Uint8Array) => decodeHardState(KEY, bytes), encode: (value: ReturnType<typeof decodeHardState>) => encodeHardState(KEY, value), refuses: [CodecError], canonical: true },
-  identity: {
-    name: 'identity', valid: fc.record({ clusterId: hash, incarnation: digits }).map(value => encodeIdentity(KEY, value)), sound: ({ clusterId, incarnation }: GroupIdentity) => clusterId.length === 32 && isId(incarnation), decode: (bytes: Uint8Array) => decodeIdentity(KEY, bytes), encode: (value: ReturnType<typeof decodeIdentity>) => encodeIdentity(KEY, value), refuses: [CodecError], canonical: true
+  hardState: {
+    name: 'hard-state', valid: hardState.map(value => encodeHardState(KEY, value)), decode: (bytes: Uint8Array) => decodeHardState(KEY, bytes),
+    encode: (value: ReturnType<typeof decodeHardState>) => encodeHardState(KEY, value), refuses: [CodecError], canonical: true
   },
-  logStart: { name: 'log-start', valid: fc.record({ index: count, term: count, firstRecord: count, previousChecksum: fc.nat(0xffff_ffff) }).map(value => encodeLogStart(KEY, value)), decode: (bytes: Uint8Array) => decodeLogStart(KEY, bytes), encode: (value: ReturnType<typeof decodeLogStart>) => encodeLogStart(KEY, value), refuses: [CodecError], canonical: true },
-  manifest: { name: 'manifest', valid: manifest.map(value => encodeManifest(KEY, value)), sound: ({ id, digest }: SnapshotManifest) => isId(id) && digest.length === 32, decode: (bytes: Uint8Array) => decodeManifest(KEY, bytes), encode: (value: ReturnType<typeof decodeManifest>) => encodeManifest(KEY, value), refuses: [CodecError, ConfigurationError] },
+  identity: {
+    name: 'identity', valid: fc.record({ clusterId: hash, incarnation: digits }).map(value => encodeIdentity(KEY, value)),
+    sound: ({ clusterId, incarnation }: GroupIdentity) => clusterId.length === 32 && isId(incarnation),
+    decode: (bytes: Uint8Array) => decodeIdentity(KEY, bytes), encode: (value: ReturnType<typeof decodeIdentity>) => encodeIdentity(KEY, value),
+    refuses: [CodecError], canonical: true
+  },
+  logStart: {
+    name: 'log-start',
+    valid: fc.record({ index: count, term: count, firstRecord: count, previousChecksum: fc.nat(0xffff_ffff) }).map(value => encodeLogStart(KEY, value)),
+    decode: (bytes: Uint8Array) => decodeLogStart(KEY, bytes), encode: (value: ReturnType<typeof decodeLogStart>) => encodeLogStart(KEY, value),
+    refuses: [CodecError], canonical: true
+  },
+  manifest: {
+    name: 'manifest', valid: manifest.map(value => encodeManifest(KEY, value)), sound: ({ id, digest }: SnapshotManifest) => isId(id) && digest.length === 32,
+    decode: (bytes: Uint8Array) => decodeManifest(KEY, bytes), encode: (value: ReturnType<typeof decodeManifest>) => encodeManifest(KEY, value),
+    refuses: [CodecError, ConfigurationError]
+  },
   row: {
     name: 'kv-row',
-    valid: fc.record({ key: fc.constant(KEY), value: bytesUpTo(200), createRevision: count, modRevision: count, version: count, lease: count, modTime: fc.option(count, { nil: undefined }) }).map(encodeRow),
+    valid: fc.record({
+      key: fc.constant(KEY), value: bytesUpTo(200), createRevision: count, modRevision: count, version: count, lease: count,
+      modTime: fc.option(count, { nil: undefined })
+    }).map(encodeRow),
     decode: (bytes: Uint8Array) => decodeRow(NAMESPACE, KEY, bytes),
     encode: encodeRow,
     refuses: [StoreCorruptError],
@@ -99,10 +117,12 @@ export const diskDecoders = [
   rechecksummed(records.meta, 6, new TextEncoder().encode('kv-meta')),
   decoder({ name: 'kv-changes', valid: kvChanges.map(encodeChanges), decode: decodeChanges, encode: encodeChanges, refuses: [CodecError], canonical: true }),
   decoder({
-    name: 'named-value', valid: bytesUpTo(200).map(value => encodeNamed(KEY, value)), decode: bytes => decodeNamed(KEY, bytes), encode: value => encodeNamed(KEY, value), refuses: [CodecError], canonical: true
+    name: 'named-value', valid: bytesUpTo(200).map(value => encodeNamed(KEY, value)), decode: bytes => decodeNamed(KEY, bytes),
+    encode: value => encodeNamed(KEY, value), refuses: [CodecError], canonical: true
   }),
   decoder({
-    name: 'snapshot-chunk', valid: bytesUpTo(300).map(data => encodeChunk({ hash: sha256(data), data })), decode: bytes => decodeChunk(3, bytes), encode: encodeChunk, refuses: [CodecError], canonical: true
+    name: 'snapshot-chunk', valid: bytesUpTo(300).map(data => encodeChunk({ hash: sha256(data), data })), decode: bytes => decodeChunk(3, bytes),
+    encode: encodeChunk, refuses: [CodecError], canonical: true
   }),
   decoder({
     name: 'sealed-record',
@@ -114,7 +134,10 @@ export const diskDecoders = [
   }),
   decoder(epochs),
   rechecksummed(epochs, 10),
-  decoder({ name: 'formation-record', protobuf: true, valid: formationRecord.map(encodeRecord), decode: bytes => decodeRecord(bytes, NAMESPACE), encode: encodeRecord, refuses: [StoreCorruptError, FormationError] }),
+  decoder({
+    name: 'formation-record', protobuf: true, valid: formationRecord.map(encodeRecord), decode: bytes => decodeRecord(bytes, NAMESPACE), encode: encodeRecord,
+    refuses: [StoreCorruptError, FormationError]
+  }),
   decoder({ name: 'kv-command', valid: kvCommand.map(encodeKvCommand), decode: decodeKvCommand, encode: encodeKvCommand, refuses: [KvCommandError], canonical: true }),
   decoder({
     name: 'kv-result',

@@ -41,7 +41,10 @@ const items = fc.array(count, { maxLength: 6 })
 const queueCommand: fc.Arbitrary<QueueCommand> = fc.oneof(
   fc.record({ type: type('queue-push'), queue, id: bytesUpTo(20), value }, { requiredKeys: ['type', 'queue', 'value'] }),
   fc.record({ type: type('queue-take'), queue, limit: count, visibility: count }),
-  fc.record({ type: type('queue-take'), queue, limit: count, visibility: count, taker: fc.record({ claim: fc.uint8Array({ minLength: 16, maxLength: 16 }), repeated: fc.boolean(), worker: fc.string() }) }),
+  fc.record({
+    type: type('queue-take'), queue, limit: count, visibility: count,
+    taker: fc.record({ claim: fc.uint8Array({ minLength: 16, maxLength: 16 }), repeated: fc.boolean(), worker: fc.string() })
+  }),
   fc.record({ type: fc.constantFrom('queue-ack', 'queue-release'), queue, lease: count, items }),
   fc.record({ type: type('queue-release'), queue, lease: count, items, untried: fc.constant(true) }),
   fc.record({ type: type('queue-ack'), queue, lease: count, items, result }),
@@ -62,7 +65,10 @@ const plainCommand: fc.Arbitrary<KvCommand> = fc.oneof(
   fc.record({ type: type('txn'), compare: fc.array(compare, { maxLength: 4 }), then: fc.array(txnOp, { maxLength: 6 }), else: fc.array(txnOp, { maxLength: 4 }) }),
   fc.record({ type: type('grant'), ttl: count }),
   fc.record({ type: type('revoke'), leases: fc.array(lease, { maxLength: 6 }), expired: fc.boolean() }),
-  fc.record({ type: type('line-join'), claim: fc.uint8Array({ minLength: 16, maxLength: 16 }), ttl: count, withValues: fc.boolean(), peer: fc.constantFrom('', 'peer'), prefix: key.map(rest => Uint8Array.of(0, ...rest)), value }),
+  fc.record({
+    type: type('line-join'), claim: fc.uint8Array({ minLength: 16, maxLength: 16 }), ttl: count, withValues: fc.boolean(), peer: fc.constantFrom('', 'peer'),
+    prefix: key.map(rest => Uint8Array.of(0, ...rest)), value
+  }),
   fc.record({ type: type('line-cancel'), claim: fc.uint8Array({ minLength: 16, maxLength: 16 }), ttl: count }),
   fc.record({ type: type('tick') }),
   fc.record({ type: type('date-tick'), date: fc.integer({ min: 0, max: 2 ** 50 }) }),
@@ -84,7 +90,10 @@ const notOwned: fc.Arbitrary<KvCommand> = fc.oneof(
   {
     weight: 2,
     arbitrary: fc.tuple(lease, count, count, fc.option(fc.uint8Array({ minLength: 1, maxLength: MAX_SESSION_SECRET }), { nil: undefined }), plainCommand)
-      .map(([lease, a, b, secret, command]): KvCommand => ({ type: 'session', lease, sequence: Math.max(a, b), acknowledged: Math.min(a, b), ...(secret === undefined ? {} : { secret }), command: encodeKvCommand(command) }))
+      .map(([lease, a, b, secret, command]): KvCommand => ({
+        type: 'session', lease, sequence: Math.max(a, b), acknowledged: Math.min(a, b), ...(secret === undefined ? {} : { secret }),
+        command: encodeKvCommand(command)
+      }))
   })
 
 /** Commands of all kinds that can be encoded. */
@@ -117,14 +126,18 @@ export const kvResult: fc.Arbitrary<KvResult> = fc.oneof(
   fc.record({ ok, type: type('pushed'), revision: count, sequence: count, fresh: fc.boolean() }),
   fc.record({ ok, type: type('purged'), revision: count, count, next: count }),
   fc.record({ ok, type: type('taken'), revision: count, lease: count, items: fc.array(item, { maxLength: 5 }) }),
-  fc.record({ ok, type: type('taken'), revision: count, lease: count, items: fc.array(item, { maxLength: 5 }), keepsResults: ok }, { requiredKeys: ['ok', 'type', 'revision', 'items', 'keepsResults'] }),
+  fc.record({ ok, type: type('taken'), revision: count, lease: count, items: fc.array(item, { maxLength: 5 }), keepsResults: ok }, {
+    requiredKeys: ['ok', 'type', 'revision', 'items', 'keepsResults']
+  }),
   fc.record({ ok, type: type('taken'), revision: count, items: fc.array(item, { maxLength: 5 }) }),
   fc.constantFrom(...refusals).map((reason): KvResult => ({ ok: false, reason })))
 
 /** Changes as they are in the history, where each row has the revision of its change. */
 export const kvChanges: fc.Arbitrary<KvChange[]> = fc.uniqueArray(fc.tuple(some, fc.array(fc.oneof(
   key.map((key): KvEvent => ({ type: 'delete', key })),
-  fc.record({ key, value, createRevision: count, version: count, lease: count, modTime: fc.option(count, { nil: undefined }) }).map((row): KvEvent => ({ type: 'put', row: { ...row, modRevision: 0 } }))
+  fc.record({ key, value, createRevision: count, version: count, lease: count, modTime: fc.option(count, { nil: undefined }) }).map((row): KvEvent => ({
+    type: 'put', row: { ...row, modRevision: 0 }
+  }))
 ), { maxLength: 4 })), { maxLength: 5, selector: ([revision]) => revision }).map(list => list.sort(([a], [b]) => a - b).map(([revision, events]) => ({
   revision, events: events.map(event => event.type === 'put' ? { type: 'put', row: { ...event.row, modRevision: revision } } : event)
 })))

@@ -33,7 +33,14 @@ async function group (): Promise<GroupStorage> {
   return group
 }
 
-function inbound (snapshots: ReceiverHost): { streams: InboundStreams, host: InboundHost, link: { accept: ReturnType<typeof vi.fn>, onInboundClosed: ReturnType<typeof vi.fn> }, onFrame: ReturnType<typeof vi.fn>, malformed: () => number, clock: ManualClock } {
+function inbound (snapshots: ReceiverHost): {
+  streams: InboundStreams,
+  host: InboundHost,
+  link: { accept: ReturnType<typeof vi.fn>, onInboundClosed: ReturnType<typeof vi.fn> },
+  onFrame: ReturnType<typeof vi.fn>,
+  malformed: () => number,
+  clock: ManualClock
+} {
   const counters = { framesIn: 0, bytesIn: 0, malformed: 0, refusalsOut: 0 }
   const clock = new ManualClock()
   const link = { accept: vi.fn(), onInboundClosed: vi.fn() }
@@ -139,7 +146,9 @@ describe('a snapshot from a peer', () => {
       const from = async function * (next: number): AsyncGenerator<SnapshotChunk> { yield * chunks.slice(next) }
       const offer = decodeLinkFrame(frames[0]).offer
       expect(offer).toBeDefined()
-      const sent = sendSnapshot(on.asStream, { clusterId: new Uint8Array(32), from: 'a.1', to: 'b.1', term: 1, manifest }, from, { signal: new AbortController().signal, clock: new ManualClock(), maxFrameBytes: MAX_FRAME })
+      const sent = sendSnapshot(on.asStream, { clusterId: new Uint8Array(32), from: 'a.1', to: 'b.1', term: 1, manifest }, from, {
+        signal: new AbortController().signal, clock: new ManualClock(), maxFrameBytes: MAX_FRAME
+      })
       const outcome = sent.then(() => undefined, (error: unknown) => error)
       for (const frame of answers) {
         await settle()

@@ -33,7 +33,8 @@ const mutation: fc.Arbitrary<Mutation> = fc.oneof(
     return copy
   }),
   place.map((where): Mutation => bytes => bytes.slice(0, at(where, bytes.length))),
-  fc.tuple(place, fc.uint8Array({ minLength: 1, maxLength: 12 })).map(([where, put]): Mutation => bytes => joined(bytes.subarray(0, at(where, bytes.length)), put, bytes.subarray(at(where, bytes.length)))),
+  fc.tuple(place, fc.uint8Array({ minLength: 1, maxLength: 12 }))
+    .map(([where, put]): Mutation => bytes => joined(bytes.subarray(0, at(where, bytes.length)), put, bytes.subarray(at(where, bytes.length)))),
   fc.tuple(place, place).map(([here, there]): Mutation => (bytes, other) => joined(bytes.subarray(0, at(here, bytes.length)), other.subarray(at(there, other.length)))),
   fc.tuple(place, fc.constantFrom(...liars), fc.boolean()).map(([where, lie, over]): Mutation => bytes => {
     const from = at(where, bytes.length)

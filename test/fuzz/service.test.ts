@@ -59,7 +59,10 @@ describe('a client with invalid responses', () => {
   const strange = fc.tuple(response, name, name, fc.array(name, { maxLength: 3 })).map(([r, a, b, list]): Response => ({
     ...r,
     leader: a,
-    memberList: { members: list.map(peer => ({ peer, incarnation: 'x', voter: true, addresses: [a] })), clusterId: new Uint8Array(3), configurationIndex: 1, term: 1, provisional: false, pending: false, ...(b === '' ? {} : { leader: b }) },
+    memberList: {
+      members: list.map(peer => ({ peer, incarnation: 'x', voter: true, addresses: [a] })), clusterId: new Uint8Array(3), configurationIndex: 1, term: 1,
+      provisional: false, pending: false, ...(b === '' ? {} : { leader: b })
+    },
     proposed: { index: 1, result: r.proposed?.result ?? encodeKvOk(7), refused: r.proposed?.refused ?? [] },
     got: r.got ?? { found: true, value: new Uint8Array(2) },
     rowList: r.rowList ?? { rows: [], more: false },
@@ -114,7 +117,10 @@ describe('the peers in the response of a peer', () => {
         addresses: { own: async () => new Uint8Array(0), learn: async () => false },
         port: { request: async () => ({ id: 1, met: { peers, places, dormant: false } }) }
       })
-      const presence = { namespace: '/raft/fuzz', keys: undefined, clusterId: () => undefined, isForming: () => false, onContact: () => {}, onHost: () => {}, onNamed: (peer: string) => { named.push(peer) } }
+      const presence = {
+        namespace: '/raft/fuzz', keys: undefined, clusterId: () => undefined, isForming: () => false, onContact: () => {}, onHost: () => {},
+        onNamed: (peer: string) => { named.push(peer) }
+      }
       exchange.enter(presence)
       exchange.tell(other.toString(), presence)
       await clock.advance(100)

@@ -16,7 +16,10 @@ const HERE = '/raft/here'
 const OTHER = '/raft/here/other'
 
 type Damage = 'flip' | 'cut' | 'grow' | 'remove' | 'swap' | 'copy'
-const damage = fc.record({ kind: fc.constantFrom<Damage>('flip', 'flip', 'cut', 'grow', 'remove', 'remove', 'swap', 'copy'), record: fc.nat(), with: fc.nat(), at: fc.nat(), bits: fc.integer({ min: 1, max: 255 }) })
+const damage = fc.record({
+  kind: fc.constantFrom<Damage>('flip', 'flip', 'cut', 'grow', 'remove', 'remove', 'swap', 'copy'), record: fc.nat(), with: fc.nat(), at: fc.nat(),
+  bits: fc.integer({ min: 1, max: 255 })
+})
 
 async function rows (on: MemoryOrderedStore, namespace: string): Promise<Array<[Uint8Array, Uint8Array]>> {
   return (await collect(on.range(new KeyLayout(namespace).all))).flat().map(([key, value]) => [new Uint8Array(key), new Uint8Array(value)])

@@ -34,7 +34,9 @@ const MAX_MESSAGE = 2_000
 export function expectRefusal (error: unknown, kinds: readonly ErrorClass[]): void {
   if (!(error instanceof Error) || !kinds.some(kind => error instanceof kind)) throw new Error(`refused with what callers do not expect: ${String(error)}`, { cause: error })
   for (let cause: unknown = error; cause instanceof Error; cause = cause.cause) {
-    if (accidents.some(kind => cause instanceof kind) || /call stack|Invalid (array|string|typed array) length/.test(cause.message)) throw new Error(`refused by accident: ${cause.message}`, { cause: error })
+    if (accidents.some(kind => cause instanceof kind) || /call stack|Invalid (array|string|typed array) length/.test(cause.message)) {
+      throw new Error(`refused by accident: ${cause.message}`, { cause: error })
+    }
   }
   const { message } = error
   check(/\w+ .*\w+/s.test(message), () => `refused without words: ${message}`)

@@ -13,7 +13,9 @@ import { attempt, refused, runs } from './support.js'
 import type { JoinOptions } from '../../src/api/api.js'
 
 const anyText = fc.oneof(fc.string({ unit: 'binary', maxLength: 40 }), fc.string({ maxLength: 40 }), fc.constantFrom('', '__proto__', 'constructor', 'toString', '\0', 'x'.repeat(1_000), '\ud800'))
-const anything = fc.oneof({ weight: 3, arbitrary: fc.anything() }, { weight: 1, arbitrary: anyText }, { weight: 1, arbitrary: fc.constantFrom<unknown>(null, NaN, -1, 0, 1, 2 ** 53, '1', true, [], {}, Object.create(null), Symbol('s'), 10n) })
+const anything = fc.oneof({ weight: 3, arbitrary: fc.anything() }, { weight: 1, arbitrary: anyText }, {
+  weight: 1, arbitrary: fc.constantFrom<unknown>(null, NaN, -1, 0, 1, 2 ** 53, '1', true, [], {}, Object.create(null), Symbol('s'), 10n)
+})
 
 describe('a command line', () => {
   const options = [...new Set(Object.values(commands).flatMap(spec => Object.keys(spec.options)))].flatMap(name => [`--${name}`, `--${name}=1`, `--no-${name}`])
@@ -39,9 +41,13 @@ describe('options of a program', () => {
   /** Returns options with valid names and any values, and sometimes any value at all. */
   const some = (shape: Record<string, fc.Arbitrary<unknown>>): fc.Arbitrary<unknown> => fc.oneof({ weight: 6, arbitrary: fc.record(shape, { requiredKeys: [] }) }, { weight: 1, arbitrary: anything })
   const join = some({
-    bootstrap: some({ timeout: anything, threshold: anything, mode: fc.oneof(anything, fc.constantFrom('auto', 'expect', 'founders')), expect: anything, founders: fc.oneof(anything, fc.array(anything, { maxLength: 3 })) }),
+    bootstrap: some({
+      timeout: anything, threshold: anything, mode: fc.oneof(anything, fc.constantFrom('auto', 'expect', 'founders')), expect: anything,
+      founders: fc.oneof(anything, fc.array(anything, { maxLength: 3 }))
+    }),
     preset: fc.oneof(anything, fc.constant('local')), timeouts: some({ heartbeat: anything, election: anything, request: anything }),
-    snapshots: some({ interval: anything, threshold: anything, trailing: anything, retain: anything }), limits: some({ key: anything, value: anything, command: anything, batch: anything, uncommitted: anything }),
+    snapshots: some({ interval: anything, threshold: anything, trailing: anything, retain: anything }),
+    limits: some({ key: anything, value: anything, command: anything, batch: anything, uncommitted: anything }),
     machine: anything, role: anything, maxVoters: anything, leaseReads: anything
   })
 
@@ -50,7 +56,9 @@ describe('options of a program', () => {
       const resolved = attempt(() => resolveJoinOptions(options as JoinOptions), [InvalidArgumentError])
       if (resolved === refused) return
       const { timings, limits, snapshots, bootstrap, maxVoters, requestMs } = resolved
-      for (const value of [...Object.values(timings), ...Object.values(limits), ...Object.values(snapshots), bootstrap.timeout, bootstrap.threshold, maxVoters, requestMs]) expect(Number.isFinite(value) && value >= 0).toBe(true)
+      for (const value of [...Object.values(timings), ...Object.values(limits), ...Object.values(snapshots), bootstrap.timeout, bootstrap.threshold, maxVoters, requestMs]) {
+        expect(Number.isFinite(value) && value >= 0).toBe(true)
+      }
     }), runs(1_500))
   })
 
@@ -90,7 +98,10 @@ describe('names', () => {
   })
 
   it('of addresses are accepted, skipped or refused', () => {
-    const part = fc.constantFrom('', 'ip4', '127.0.0.1', 'tcp', '4001', 'p2p', '12D3KooWGC6SmnNVLgYMbNVBuBdtKAxVrQFZPGSPKBXZ5EXnTZUe', 'dns4', 'a.b', 'unix', 'ip6', '::1', 'ws', 'p2p-circuit', '99999', 'x', '%2f', 'ip6zone', 'certhash')
+    const part = fc.constantFrom(
+      '', 'ip4', '127.0.0.1', 'tcp', '4001', 'p2p', '12D3KooWGC6SmnNVLgYMbNVBuBdtKAxVrQFZPGSPKBXZ5EXnTZUe', 'dns4', 'a.b', 'unix', 'ip6', '::1', 'ws',
+      'p2p-circuit', '99999', 'x', '%2f', 'ip6zone', 'certhash'
+    )
     const address = fc.oneof(anyText, fc.array(part, { maxLength: 7 }).map(parts => `/${parts.join('/')}`))
     fc.assert(fc.property(fc.array(address, { maxLength: 3 }), list => {
       expect(parseAddresses(list).length).toBeLessThanOrEqual(list.length)

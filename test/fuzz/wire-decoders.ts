@@ -19,7 +19,8 @@ import type { Append, Entry } from '../../src/raft/types.js'
 
 const body = fc.array(message, { maxLength: 5 }).map(messages => encodeGroupMessages(from, to, messages))
 
-const hello = fc.tuple(fc.constantFrom('control' as const, 'log' as const, 'snapshot' as const), fc.nat(9), fc.nat(9), fc.option(hash, { nil: undefined })).map(([lane, major, minor, salt]) => encodeHello(lane, major, minor, salt))
+const hello = fc.tuple(fc.constantFrom('control' as const, 'log' as const, 'snapshot' as const), fc.nat(9), fc.nat(9), fc.option(hash, { nil: undefined }))
+  .map(([lane, major, minor, salt]) => encodeHello(lane, major, minor, salt))
 
 const entries: fc.Arbitrary<Entry[]> = fc.tuple(count, fc.array(fc.record({
   term: fc.nat(3), time: fc.oneof(fc.constant(5), fc.maxSafeNat()), kind: fc.constantFrom('command' as const, 'noop' as const, 'config' as const), data: bytesUpTo(200)

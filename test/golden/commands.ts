@@ -123,8 +123,10 @@ const handlers: Record<string, Handler> = {
   'status': (group, { args }, print) => {
     for (const { id, raft } of named(group, args)) {
       const s = raft.status()
-      print(`${id}: ${s.role} term ${s.term} vote ${s.vote ?? 'none'} leader ${s.leader ?? 'none'} log ${s.firstIndex}..${s.lastIndex} stored ${s.storedIndex} commit ${s.commit} applied ${s.applied} ` +
-        formatConfiguration(s.configuration) + (s.configurationPending ? ' pending' : '') + (s.transferTarget === undefined ? '' : ` transferring to ${s.transferTarget}`) + (s.quiesced ? ' quiesced' : ''))
+      print(`${id}: ${s.role} term ${s.term} vote ${s.vote ?? 'none'} leader ${s.leader ?? 'none'} ` +
+        `log ${s.firstIndex}..${s.lastIndex} stored ${s.storedIndex} commit ${s.commit} applied ${s.applied} ` +
+        formatConfiguration(s.configuration) + (s.configurationPending ? ' pending' : '') +
+          (s.transferTarget === undefined ? '' : ` transferring to ${s.transferTarget}`) + (s.quiesced ? ' quiesced' : ''))
     }
   },
   'progress': (group, { args }, print) => {

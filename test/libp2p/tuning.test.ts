@@ -5,7 +5,10 @@ import { corkSocket, reuseDecoderError } from '../../src/libp2p/tuning.js'
 import { manageWindows, WindowBudget } from '../../src/libp2p/yamux-windows.js'
 
 describe('tuning does not change', () => {
-  const strangers = [undefined, null, 5, 'text', {}, { socket: {}, sendData: () => 1 }, { socket: null, sendData: () => 1 }, { decoder: {} }, { decoder: { lengthDecoder: () => 0, maxDataLength: 5 } }, { _newStream: 5 }]
+  const strangers = [
+    undefined, null, 5, 'text', {}, { socket: {}, sendData: () => 1 }, { socket: null, sendData: () => 1 }, { decoder: {} },
+    { decoder: { lengthDecoder: () => 0, maxDataLength: 5 } }, { _newStream: 5 }
+  ]
 
   it('an unknown object', () => {
     for (const stranger of strangers) {

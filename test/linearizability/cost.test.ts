@@ -14,7 +14,8 @@ function configurations (operations: readonly Operation[]): number {
 describe('the search needs about one configuration for each operation', () => {
   it.each<[string, Partial<Load>]>([
     ['in a simulated run', {}], ['with one key and many clients', { clients: 40, keys: 1 }], ['with many batches', { batches: 0.5 }],
-    ['with half of the outcomes unknown', { unknown: 0.5, batches: 0 }], ['with many deletes of unknown outcome', { unknown: 0.4, deletes: 0.6, batches: 0 }], ['with few values', { values: 3, batches: 0 }]
+    ['with half of the outcomes unknown', { unknown: 0.5, batches: 0 }], ['with many deletes of unknown outcome', { unknown: 0.4, deletes: 0.6, batches: 0 }],
+    ['with few values', { values: 3, batches: 0 }]
   ])('%s', (_, part) => {
     const load = { ...usual, ...part }
     const all = Array.from({ length: 30 }, (_, seed) => configurations(trueHistory(seed, load)))

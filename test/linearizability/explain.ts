@@ -15,7 +15,9 @@ export function explain (operations: readonly Operation[], stuck: Op, placed: Pl
   const shown = keys.slice(0, 4)
   return [
     `Not linearizable: ${stuck.operation.client}'s ${describe(stuck.operation.action)} fits nowhere.`,
-    order.length === 0 ? 'Nothing could be placed before it.' : `The longest order of ${keys.length === 1 ? 'its key' : 'its keys'} that could be built before it (${order.length}${order.length > LAST ? `, the last ${LAST} shown` : ''}):`,
+    order.length === 0
+      ? 'Nothing could be placed before it.'
+      : `The longest order of ${keys.length === 1 ? 'its key' : 'its keys'} that could be built before it (${order.length}${order.length > LAST ? `, the last ${LAST} shown` : ''}):`,
     ...order.slice(-LAST).map(({ client, action }) => `  ${client}: ${describe(action)}`),
     `Then ${shown.map(key => `${quoted(key)} ${isOrIsNot(held.get(key))}`).join(', ')}${why(operations, stuck, order, held)}.`,
     'What went on around it:',

@@ -33,7 +33,10 @@ const good: Array<[string, Operation[]]> = [
   ['a batch that is read completely', history([0, 1, batch({ x: '1', y: '1' })], [2, 3, get('x', '1')], [2, 3, get('y', '1')])],
   ['a batch between two reads', history([0, 9, batch({ x: '1', y: '1' })], [1, 2, get('x')], [3, 4, get('y', '1')], [5, 6, get('x', '1')])],
   ['an unknown batch that is partly overwritten', history([0, never, batch({ x: '1', y: '1' })], [1, 8, set('x', '2')], [9, 10, get('y', '1')], [11, 12, get('x', '2')])],
-  ['an unknown batch with a delete that is partly overwritten', history([0, 1, set('y', '1')], [0, never, batch({ x: '1', y: undefined })], [2, 5, set('x', '2')], [6, 7, get('y')], [8, 9, get('x', '2')])],
+  [
+    'an unknown batch with a delete that is partly overwritten',
+    history([0, 1, set('y', '1')], [0, never, batch({ x: '1', y: undefined })], [2, 5, set('x', '2')], [6, 7, get('y')], [8, 9, get('x', '2')])
+  ],
   ['a batch that must come before another one because of a shared key', history(
     [0, 9, batch({ x: '1', z: '1' })], [0, 9, get('x', '1')], [0, 9, batch({ x: '2', y: '2' })], [1, 2, get('y', '2')], [10, 11, get('x', '2')], [10, 11, get('z', '1')]
   )],
@@ -59,7 +62,10 @@ const bad: Array<[string, Operation[], string]> = [
   ['an unknown write that takes effect twice', history([0, never, set('x', '1')], [1, 2, get('x', '1')], [3, 4, set('x', '2')], [5, 6, get('x', '1')]), 'overwritten'],
   ['an unknown write that is read before its call', history([0, 1, get('x', '1')], [2, never, set('x', '1')]), 'only later'],
   ['an unknown delete that takes effect twice', history([0, 1, set('x', '1')], [0, never, del('x')], [2, 3, get('x', '1')], [4, 5, get('x')], [6, 7, set('x', '2')], [8, 9, get('x')]), 'absent'],
-  ['concurrent writes that readers see in different orders', history([0, 20, set('x', '1')], [0, 20, set('x', '2')], [1, 2, get('x', '1')], [3, 4, get('x', '2')], [5, 6, get('x', '1')]), 'overwritten'],
+  [
+    'concurrent writes that readers see in different orders',
+    history([0, 20, set('x', '1')], [0, 20, set('x', '2')], [1, 2, get('x', '1')], [3, 4, get('x', '2')], [5, 6, get('x', '1')]), 'overwritten'
+  ],
   ['concurrent writes whose order changes between two reads', history([0, 5, set('x', '1')], [1, 2, set('x', '2')], [6, 7, get('x', '1')], [8, 9, get('x', '2')]), 'overwritten'],
   ['a batch that is only partly visible', history([0, 1, batch({ x: '1', y: '1' })], [2, 3, get('x', '1')], [4, 5, get('y')]), 'get "y"'],
   ['a batch that becomes visible key by key', history([0, 9, batch({ x: '1', y: '1' })], [1, 2, get('x', '1')], [3, 4, get('y')]), 'get "y"'],

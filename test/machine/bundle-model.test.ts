@@ -39,7 +39,9 @@ async function changesOf (machine: KvMachine): Promise<unknown[]> {
   return found
 }
 
-it.each([['without', commandLists, 60], ['with', quotaCommandLists, 15]])('commands in bundles, with writes to the store and restarts between them, have the same results as single commands, %s a quota', async (_name, lists, numRuns) => {
+it.each([
+  ['without', commandLists, 60], ['with', quotaCommandLists, 15]
+])('commands in bundles, with writes to the store and restarts between them, have the same results as single commands, %s a quota', async (_name, lists, numRuns) => {
   await fc.assert(fc.asyncProperty(lists, fc.integer(), async (list, seed) => {
     const next = random(seed)
     const store = new MemoryOrderedStore({ pageEntries: 3 })

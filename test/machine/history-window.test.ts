@@ -35,7 +35,8 @@ function keptAlive (changes: readonly KvChange[]): number {
 
 /** Creates a command that writes two bytes or deletes one, after a comparison with a megabyte. */
 const small = (index: number): Entry => entry(index, {
-  type: 'txn', compare: [{ target: 'value', key: bytes('other'), relation: '=', operand: new Uint8Array(MIB) }], then: [], else: [index % 2 === 0 ? { type: 'delete', key: bytes('k') } : { type: 'put', key: bytes('k'), value: bytes('v') }]
+  type: 'txn', compare: [{ target: 'value', key: bytes('other'), relation: '=', operand: new Uint8Array(MIB) }], then: [],
+  else: [index % 2 === 0 ? { type: 'delete', key: bytes('k') } : { type: 'put', key: bytes('k'), value: bytes('v') }]
 })
 
 /** Copies entries into one buffer, like those that a follower receives in one message. */

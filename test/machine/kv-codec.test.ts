@@ -48,7 +48,8 @@ describe('KV commands', () => {
     expect([...encodeKvCommand({ type: 'raise', revision: 300 })]).toEqual([13, 0xac, 2])
     expect([...encodeKvCommand({ type: 'require', version: 2 })]).toEqual([14, 2])
     expect([...encodeKvCommand({ type: 'session', lease: 1, sequence: 3, acknowledged: 2, command: encodeKvCommand(kvDelete('k')) })]).toEqual([9, 1, 3, 2, 0, 2, 0x6b])
-    expect([...encodeKvCommand({ type: 'session', lease: 1, sequence: 3, acknowledged: 2, secret: Uint8Array.of(7, 8), command: encodeKvCommand(kvDelete('k')) })]).toEqual([9, 1, 3, 2, 2, 7, 8, 2, 0x6b])
+    expect([...encodeKvCommand({ type: 'session', lease: 1, sequence: 3, acknowledged: 2, secret: Uint8Array.of(7, 8), command: encodeKvCommand(kvDelete('k')) })])
+      .toEqual([9, 1, 3, 2, 2, 7, 8, 2, 0x6b])
     expect([...encodeKvCommand({
       type: 'import', pushes: [{ type: 'queue-push', queue: 'q', value: v }], txn: { type: 'txn', compare: [], then: [kvPut('k', 'v')], else: [] }
     })]).toEqual([10, 1, 4, 16, 1, 0x71, 0x76, 0, 1, 1, 1, 0x6b, 1, 0x76, 0])
@@ -96,7 +97,9 @@ describe('KV commands', () => {
 
 describe('KV results', () => {
   it('are decoded as they were encoded', () => {
-    for (const revision of [1, 255, 256, 0xffff_ffff, 0x1_0000_0000, 0x1234_5678_9abc, Number.MAX_SAFE_INTEGER]) expect(decodeKvResult(encodeKvOk(revision))).toEqual({ ok: true, type: 'written', revision })
+    for (const revision of [1, 255, 256, 0xffff_ffff, 0x1_0000_0000, 0x1234_5678_9abc, Number.MAX_SAFE_INTEGER]) {
+      expect(decodeKvResult(encodeKvOk(revision))).toEqual({ ok: true, type: 'written', revision })
+    }
     expect(decodeKvResult(encodeKvRefused(Refused.unknownCommand))).toEqual({ ok: false, reason: 'unknown-command' })
     expect(decodeKvResult(encodeKvRefused(Refused.malformed))).toEqual({ ok: false, reason: 'malformed' })
   })
@@ -106,12 +109,16 @@ describe('KV results', () => {
   })
 
   it('are refused if they are invalid', () => {
-    for (const raw of [[], [0], [0, 1, 2], [2], [1], [1, 0], [1, 250], [1, 1, 1], [0, 0xff, 0, 0, 0, 0, 0, 0, 0], [0, 0, 0, 0, 0, 0, 0, 0, 1, 1]]) expect(() => decodeKvResult(Uint8Array.from(raw))).toThrow(CodecError)
+    for (const raw of [[], [0], [0, 1, 2], [2], [1], [1, 0], [1, 250], [1, 1, 1], [0, 0xff, 0, 0, 0, 0, 0, 0, 0], [0, 0, 0, 0, 0, 0, 0, 0, 1, 1]]) {
+      expect(() => decodeKvResult(Uint8Array.from(raw))).toThrow(CodecError)
+    }
   })
 })
 
 describe('KV rows', () => {
-  const row = (key: string, value: Uint8Array, revision: number): KvRow => ({ key: bytes(key), value, createRevision: revision, modRevision: revision + 1, version: 2, lease: 5, modTime: revision + 2 })
+  const row = (key: string, value: Uint8Array, revision: number): KvRow => ({
+    key: bytes(key), value, createRevision: revision, modRevision: revision + 1, version: 2, lease: 5, modTime: revision + 2
+  })
 
   it('are decoded as they were encoded, and refused after any changed bit or under another key', () => {
     const key = bytes('key')

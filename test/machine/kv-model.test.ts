@@ -25,7 +25,9 @@ function expectSound ({ tables }: MemoryView): void {
 const sorted = (rows: Iterable<KvRow>): KvRow[] => [...rows].sort((a, b) => byteString(a.key) < byteString(b.key) ? -1 : 1)
 
 describe('the machine and a simple model of it', () => {
-  it.each([['all commands', commandLists, 150], ['waiting lines', lineCommandLists, 40], ['quotas', quotaCommandLists, 40]])('return the same results and have the same state, for %s', (_name, lists, numRuns) => {
+  it.each([
+    ['all commands', commandLists, 150], ['waiting lines', lineCommandLists, 40], ['quotas', quotaCommandLists, 40]
+  ])('return the same results and have the same state, for %s', (_name, lists, numRuns) => {
     fc.assert(fc.property(lists, list => {
       const [kv, model] = [new MemoryKv(), new KvModel()]
       for (const command of list) {

@@ -36,13 +36,21 @@ function log (seed: number, length: number): Entry[] {
     const d = pick(deep ? 17 : 20)
     if (d < 4) return { type: 'put', key: key(), value: value(i), lease: lease() }
     if (d === 4) return { type: 'delete', key: key() }
-    if (d < 8) return { type: 'txn', compare: next() < 0.3 ? [{ target: 'version', key: key(), relation: '>', operand: pick(3) }] : [], then: Array.from({ length: pick(5) }, () => txnOp(i)), else: Array.from({ length: pick(3) }, () => txnOp(i)) }
+    if (d < 8) return {
+      type: 'txn', compare: next() < 0.3 ? [{ target: 'version', key: key(), relation: '>', operand: pick(3) }] : [],
+      then: Array.from({ length: pick(5) }, () => txnOp(i)), else: Array.from({ length: pick(3) }, () => txnOp(i))
+    }
     if (d === 8 || i < 4) return grant
     if (d === 9) return { type: 'revoke', leases: Array.from({ length: pick(4) }, granted), expired: true }
     if (d === 10) return { type: 'batch', ops: Array.from({ length: pick(5) }, () => ({ type: 'put' as const, key: key(), value: bytes('b'), lease: lease() })) }
     if (d === 11) return next() < 0.3 ? { type: 'compact', revision: Math.max(0, kv.revision - pick(60)) } : grant
     if (d === 12) return { type: 'queue-push', queue: 'q', value: bytes('x'), ...(next() < 0.5 ? { id: bytes('i' + String(pick(6))) } : {}) }
-    if (d === 13) return { type: 'queue-take', queue: 'q', limit: 1 + pick(4), visibility: 1000, ...(i % 3 === 0 ? {} : { taker: { claim: new Uint8Array(16).fill(i % 4), repeated: i % 5 < 2, worker: 'w' } }) }
+    if (d === 13) {
+      return {
+        type: 'queue-take', queue: 'q', limit: 1 + pick(4), visibility: 1000,
+        ...(i % 3 === 0 ? {} : { taker: { claim: new Uint8Array(16).fill(i % 4), repeated: i % 5 < 2, worker: 'w' } })
+      }
+    }
     if (d === 14) return { type: next() < 0.5 ? 'queue-ack' : 'queue-release', queue: 'q', lease: Math.max(1, kv.revision - pick(10)), items: [] }
     if (d === 15) return next() < 0.5 ? { type: 'queue-redrive', queue: 'q', limit: 3 } : { type: 'queue-configure', queue: 'q', maxAttempts: 2, maxLength: 20, dedupe: pick(5) }
     if (d === 16) return { type: 'revoke', leases: Array.from({ length: 5 }, () => Math.max(1, kv.revision - pick(20))), expired: true }
@@ -74,7 +82,9 @@ const history = async (m: KvMachine): Promise<string> => {
   return told(found)
 }
 const told = (found: readonly unknown[]): string =>
-  JSON.stringify(found, (_, v) => v instanceof Uint8Array ? Buffer.from(v).toString('latin1') : v !== null && typeof v === 'object' && !Array.isArray(v) ? Object.fromEntries(Object.entries(v as object).sort()) : v)
+  JSON.stringify(found, (_, v) => v instanceof Uint8Array
+    ? Buffer.from(v).toString('latin1')
+    : v !== null && typeof v === 'object' && !Array.isArray(v) ? Object.fromEntries(Object.entries(v as object).sort()) : v)
 
 const open = async (store: MemoryOrderedStore, options: Partial<KvMachineOptions>): Promise<KvMachine> => {
   const machine = new KvMachine({ store, namespace: '/raft/kv', clock: new ManualTimers(), ...options })

@@ -41,7 +41,9 @@ export const plainCommands = fc.oneof(
   fc.record({ type: type('compact'), revision: fc.nat(40) }), { arbitrary: lineCommand, weight: 4 })
 /** Session commands with few different numbers, so that there are late copies and old acknowledgements. */
 export const sessionCommands = fc.tuple(fc.integer({ min: 1, max: 3 }), fc.nat(5), fc.nat(5), fc.nat(7), plainCommands)
-  .map(([lease, a, b, other, command]): ModelCommand => ({ type: 'session', lease, sequence: Math.max(a, b), acknowledged: Math.min(a, b), ...(other === 0 ? { secret: Uint8Array.of(1) } : {}), command }))
+  .map(([lease, a, b, other, command]): ModelCommand => ({
+    type: 'session', lease, sequence: Math.max(a, b), acknowledged: Math.min(a, b), ...(other === 0 ? { secret: Uint8Array.of(1) } : {}), command
+  }))
 const filled: ModelCommand = { type: 'batch', ops: ['a', 'ab', 'b', 'c'].map(name => ({ type: 'put', key: new Uint8Array(Buffer.from(name)), value: Uint8Array.of(0) })) }
 export const grant: ModelCommand = { type: 'grant', ttl: 1000 }
 /** Lists with little else than commands of waiting lines, so that their rare cases occur. */
@@ -50,7 +52,10 @@ export const lineCommandLists = fc.array(fc.oneof({ arbitrary: lineCommand, weig
 export const commandLists = fc.array(fc.oneof<Array<fc.Arbitrary<ModelCommand>>>(plainCommands, sessionCommands), { maxLength: 40 }).map(list => [grant, grant, grant, filled, ...list])
 const setQuota = fc.record({ type: type('quota-set'), limits: fc.record({ bytes: fc.nat(60), keys: fc.nat(8) }, { requiredKeys: [] }) })
 /** Like {@link commandLists}, with a small quota that changes now and then. */
-export const quotaCommandLists = fc.tuple(setQuota, fc.array(fc.oneof<Array<fc.Arbitrary<ModelCommand>>>(plainCommands, plainCommands, plainCommands, sessionCommands, setQuota), { minLength: 10, maxLength: 25 }))
+export const quotaCommandLists = fc.tuple(
+  setQuota,
+  fc.array(fc.oneof<Array<fc.Arbitrary<ModelCommand>>>(plainCommands, plainCommands, plainCommands, sessionCommands, setQuota), { minLength: 10, maxLength: 25 })
+)
   .map(([first, list]) => [grant, grant, grant, filled, first, ...list])
 
 export const bytesOf = (command: ModelCommand): Uint8Array => encodeKvCommand(command.type === 'session' ? { ...command, command: encodeKvCommand(command.command) } : command)

@@ -19,7 +19,12 @@ const LIMITS = { timeoutMs: 1_000 }
 const key = Uint8Array.of(1)
 
 /** A member whose group has just opened with these learners. `needsLeader` makes a stale read, and returns whether it needed the leader. */
-function opened (learners: string[], clock = new ManualClock()): { kv: LocalKv, configure: (index: number, learners: string[]) => void, apply: (index: number) => void, needsLeader: () => Promise<boolean> } {
+function opened (learners: string[], clock = new ManualClock()): {
+  kv: LocalKv,
+  configure: (index: number, learners: string[]) => void,
+  apply: (index: number) => void,
+  needsLeader: () => Promise<boolean>
+} {
   const status = { configuration: { voters: ['other.1'], outgoing: [], learners, learnersNext: [] }, configurationIndex: 1 }
   const events = new EventTarget()
   const group = Object.assign(events, { self: 'self.2', status: () => status }) as unknown as GroupHandle

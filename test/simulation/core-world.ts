@@ -193,7 +193,10 @@ export class CoreWorld implements Surroundings, WorldView {
         return Math.ceil((this.scheduler.now - healedAt) / TICK_MS)
       }
     }
-    throw new Violation('progress after healing', `no settled group ${Math.round((this.scheduler.now - healedAt) / timeout)} election timeouts after the last fault: ${this.nodes.map(n => this.summary(n)).join('; ')}`)
+    throw new Violation(
+      'progress after healing',
+      `no settled group ${Math.round((this.scheduler.now - healedAt) / timeout)} election timeouts after the last fault: ${this.nodes.map(n => this.summary(n)).join('; ')}`
+    )
   }
 
   private heal (): void {

@@ -309,7 +309,13 @@ describe('rotation of a storage that is in use', () => {
     await opened.group.close()
     await sameEpoch(on)
     const { model } = life
-    const found = await held(on, ring(NEW)) as { initial: { lastIndex: number, prevIndex: number, entries: Array<{ index: number, data: Uint8Array }> }, hardState: HardState, promise: string, rows: unknown, applied: number }
+    const found = await held(on, ring(NEW)) as {
+      initial: { lastIndex: number, prevIndex: number, entries: Array<{ index: number, data: Uint8Array }> },
+      hardState: HardState,
+      promise: string,
+      rows: unknown,
+      applied: number
+    }
     expect(found.hardState).toEqual(model.hardState)
     expect(found.promise).toBe(model.promise)
     expect(found.rows).toEqual([...model.rows].sort(([a], [b]) => a < b ? -1 : 1))

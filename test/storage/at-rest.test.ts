@@ -46,7 +46,8 @@ describe('encryption at rest', () => {
     const rows = await dumpRows(on)
     expect(rows.filter(([, value]) => value[0] !== 0x82).map(([key]) => byteString(key))).toEqual([byteString(keys.epochs)])
     expect(new Set(rows.map(([key]) => kindOf(key)))).toEqual(new Set([
-      'data/m', 'data/r/h', 'data/r/k', 'epochs', 'log/', 'snap/chunk/', 'snap/manifest/', 'stable/named/promise', 'stable/raft/hard-state', 'stable/raft/identity', 'stable/raft/log-start', 'stage/manifest'
+      'data/m', 'data/r/h', 'data/r/k', 'epochs', 'log/', 'snap/chunk/', 'snap/manifest/', 'stable/named/promise', 'stable/raft/hard-state',
+      'stable/raft/identity', 'stable/raft/log-start', 'stage/manifest'
     ]))
   })
 
@@ -73,7 +74,10 @@ describe('encryption at rest', () => {
     }
   })
 
-  it.each(['log/', 'stable/raft/hard-state', 'stable/raft/identity', 'stable/raft/log-start', 'snap/manifest/', 'stage/manifest', 'stable/named/promise', 'data/r/h', 'data/r/k', 'data/m', 'snap/chunk/'])('is damaged, and says so, with another record of its own under %s', async kind => {
+  it.each([
+    'log/', 'stable/raft/hard-state', 'stable/raft/identity', 'stable/raft/log-start', 'snap/manifest/', 'stage/manifest', 'stable/named/promise', 'data/r/h',
+    'data/r/k', 'data/m', 'snap/chunk/'
+  ])('is damaged, and says so, with another record of its own under %s', async kind => {
     const on = new MemoryOrderedStore()
     await populate(on, ring(OLD))
     const rows = await dumpRows(on)

@@ -47,7 +47,9 @@ describe('a leader that is killed while it runs a job', () => {
         if (!witness.running) throw error
         return []
       })
-      if (run?.state === 'done' || run?.state === 'lost' || run?.state === 'failed') return { run, calls: others.flatMap(({ events }) => events.filter(({ event }) => event === 'ran').map(({ detail }) => detail)) }
+      if (run?.state === 'done' || run?.state === 'lost' || run?.state === 'failed') {
+        return { run, calls: others.flatMap(({ events }) => events.filter(({ event }) => event === 'ran').map(({ detail }) => detail)) }
+      }
     }
   }
 

@@ -8,7 +8,8 @@ import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import {
-  createNode, ClosedError, InvalidArgumentError, InvalidNamespaceError, MembershipError, NotAuthorizedError, openNodeStore, NotLeaderError, raft, StoreIdentityError, StoreInUseError, TooLargeError, UnavailableError
+  createNode, ClosedError, InvalidArgumentError, InvalidNamespaceError, MembershipError, NotAuthorizedError, openNodeStore, NotLeaderError, raft,
+  StoreIdentityError, StoreInUseError, TooLargeError, UnavailableError
 } from '../../../src/index.js'
 import { openGroupStorage } from '../../../src/storage/index.js'
 import { COMMAND_PROTOCOL, TRANSPORT_PROTOCOL } from '../../../src/wire/index.js'

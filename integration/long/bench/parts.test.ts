@@ -74,7 +74,14 @@ it('the part groups measures writes to many namespaces and buckets', async () =>
 })
 
 it('the benchmark measures writes, reads and a failover, and prints tables and JSON', async () => {
-  const { stdout } = await promisify(execFile)(process.execPath, [programPath('bench/main.js'), '--only', 'writes', '--only', 'reads', '--only', 'failover', '--seconds', '0.3', '--concurrency', '16', '--warmup', '0.1', '--failovers', '1', '--peers', 'none'], { timeout: 90_000 })
+  const { stdout } = await promisify(execFile)(
+    process.execPath,
+    [
+      programPath('bench/main.js'), '--only', 'writes', '--only', 'reads', '--only', 'failover', '--seconds', '0.3', '--concurrency', '16', '--warmup', '0.1',
+      '--failovers', '1', '--peers', 'none'
+    ],
+    { timeout: 90_000 }
+  )
   const path = /as JSON: (\S+)/.exec(stdout)?.[1] ?? ''
   const { loads, failovers } = JSON.parse(await readFile(path, 'utf8')) as { loads: Array<{ operations: number, errors: object, usage: object }>, failovers: Array<{ outages: number[] }> }
   await rm(path)

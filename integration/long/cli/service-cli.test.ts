@@ -161,7 +161,9 @@ describe('raftmesh', () => {
     expect(await run('bogus')).toMatchObject({ code: 2, err: expect.stringContaining('no command "bogus"') as string })
     expect(JSON.parse((await run('start', '--json')).err)).toMatchObject({ error: { name: 'UsageError' } })
     await using dead = await DeadPorts.open()
-    expect(await run('get', NS, 'k', '--peer', `${dead.address}/p2p/12D3KooWGC6SmnNVLgYMbNVBuBdtKAxVrQFZPGSPKBXZ5EXnTZUe`, '--timeout', '300')).toMatchObject({ code: 1, err: expect.stringContaining('get in /raft/demo gave up') as string })
+    expect(await run('get', NS, 'k', '--peer', `${dead.address}/p2p/12D3KooWGC6SmnNVLgYMbNVBuBdtKAxVrQFZPGSPKBXZ5EXnTZUe`, '--timeout', '300')).toMatchObject({
+      code: 1, err: expect.stringContaining('get in /raft/demo gave up') as string
+    })
   })
 
   it('prints its version for scripts, and its command set beside it', async () => {

@@ -100,7 +100,9 @@ it('a rollback to disks that are far behind keeps every key', async () => {
   // All links to a node pass the proxy.
   const ports = await Promise.all(ALL.map(async machine => await proxy.forward(() => machines.port(machine))))
   const launch = async (some: readonly number[]): Promise<App[]> => {
-    return (await Promise.all(some.map(async machine => await machines.launch([machine], [], THREE, { announce: ports[machine], peers: some === BLUE && machines.apps.length < 3 ? ports.slice(0, 3) : ports })))).flat()
+    return (await Promise.all(some.map(async machine => await machines.launch([machine], [], THREE, {
+      announce: ports[machine], peers: some === BLUE && machines.apps.length < 3 ? ports.slice(0, 3) : ports
+    })))).flat()
   }
   const blue = await launch(BLUE)
   const green = await launch(GREEN)

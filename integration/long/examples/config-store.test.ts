@@ -29,7 +29,8 @@ describe('config-store', () => {
     }
     expect(await example.shell(fields).ended).toMatch(/"proj-1:app-config","version":1}.*"version":2}.*"content":{"setting":"new"},"updatedByUserId":"user-1".*"schemaId":"schema-1".*"version":3}/)
     expect(await example.shell(read).ended).toMatch(/"content":"Sale!","updatedByUserId":"ann","updatedAt":"20.*"configs":\[{"key":"web-shop:banner".*"web-shop:theme"/)
-    expect(await example.shell(versions).ended).toMatch(/"version":3,.*"version":2,"content":{"items":20},"updatedByUserId":"bob".*"differences":\[{"path":"\/items","from":10,"to":20}\].*"key":"web-shop:theme","version":3}/)
+    expect(await example.shell(versions).ended)
+      .toMatch(/"version":3,.*"version":2,"content":{"items":20},"updatedByUserId":"bob".*"differences":\[{"path":"\/items","from":10,"to":20}\].*"key":"web-shop:theme","version":3}/)
     expect(await example.shell(monitor).ended).toMatch(/"node_id":"node3","state":"(Leader|Follower)".*"num_peers":3.*{"status":"ok"}[^]*raft_commit_index{namespace="\/raft\/config\/web-shop"} \d/)
   })
 

@@ -30,7 +30,8 @@ const start = async (name: string): Promise<NodeProcess> => await mesh.start(nam
 async function join (node: NodeProcess, namespace: string, options = auto): Promise<void> { await node.call('join', { namespace, options }) }
 
 async function untilWaiting (node: NodeProcess, namespace: string): Promise<string> {
-  const { detail } = await node.untilEvent('formation', event => event.namespace === namespace && event.phase === 'waiting' && event.detail.includes('bootstrap'), { signal: AbortSignal.timeout(60_000) })
+  const { detail } = await node.untilEvent('formation', event => event.namespace === namespace && event.phase === 'waiting' &&
+    event.detail.includes('bootstrap'), { signal: AbortSignal.timeout(60_000) })
   return (detail as { detail: string }).detail
 }
 
@@ -125,7 +126,8 @@ describe('a wrong option prevents that a second group forms', () => {
   it('a different encryption key: join rejects', async () => {
     const namespace = '/raft/sealed'
     await join(entry, namespace, { ...auto, encryptionKey: generateEncryptionKey() })
-    await expect(join(mesh.node('a'), namespace, { ...auto, encryptionKey: generateEncryptionKey() })).rejects.toThrow(new RegExp(`Cannot join ${namespace}: .* is sealed with key \\w+ on peer ${entry.peer}, but the request was sealed with key`))
+    await expect(join(mesh.node('a'), namespace, { ...auto, encryptionKey: generateEncryptionKey() }))
+      .rejects.toThrow(new RegExp(`Cannot join ${namespace}: .* is sealed with key \\w+ on peer ${entry.peer}, but the request was sealed with key`))
     expect(await mesh.node('a').call('namespaces', null)).not.toContain(namespace)
   })
 

@@ -120,7 +120,9 @@ describe('a group with a key', () => {
     expect(await clusters[0].get('k')).toBeUndefined()
   })
 
-  it.each([['no key', undefined, 'not sealed'], ['another key', other, `sealed with key ${otherId}`]])('refuses a node with %s, with an error that says why, and its plain namespaces continue on the same link', async (_what, key, how) => {
+  it.each([
+    ['no key', undefined, 'not sealed'], ['another key', other, `sealed with key ${otherId}`]
+  ])('refuses a node with %s, with an error that says why, and its plain namespaces continue on the same link', async (_what, key, how) => {
     const before = clusters.map(cluster => cluster.stats().term)
     const intruder = await start(`intruder ${how}`)
     // A peer that responds late refuses the node after `join` has resolved.

@@ -229,7 +229,10 @@ describe('links', () => {
     const [a, b] = [await start(), await start()]
     await linked(a, b)
     const before = b.events.all.length
-    for (const bad of [new Uint8Array([0xff, 0xff, 0xff]), encodeBatches([{ clusterId: new Uint8Array(5), body: new Uint8Array(0) }]), encodeBatches([{ clusterId, body: new Uint8Array([1, 2, 3]) }])]) {
+    for (const bad of [
+      new Uint8Array([0xff, 0xff, 0xff]), encodeBatches([{ clusterId: new Uint8Array(5), body: new Uint8Array(0) }]),
+      encodeBatches([{ clusterId, body: new Uint8Array([1, 2, 3]) }])
+    ]) {
       // Once on a separate connection, and once on the connection of the link.
       const { framed, closed } = await raw(b)
       framed.send([encodeHello('log'), bad])

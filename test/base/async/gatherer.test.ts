@@ -4,7 +4,11 @@ import { ManualClock, settle } from '../../node/support/manual-clock.js'
 
 interface Sent { readonly inputs: readonly string[], readonly options: string, readonly signal: AbortSignal | undefined }
 
-function setup (answer: (inputs: readonly string[]) => Promise<ReadonlyArray<string | Error>>): { clock: ManualClock, sent: Sent[], call: (input: string, kind?: string, signal?: AbortSignal) => Promise<string> } {
+function setup (answer: (inputs: readonly string[]) => Promise<ReadonlyArray<string | Error>>): {
+  clock: ManualClock,
+  sent: Sent[],
+  call: (input: string, kind?: string, signal?: AbortSignal) => Promise<string>
+} {
   const clock = new ManualClock()
   const sent: Sent[] = []
   const gatherer = new Gatherer<string, string, string>({

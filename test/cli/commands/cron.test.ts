@@ -72,7 +72,8 @@ it('cron ls and cron history show skipped ticks with their reason', async () => 
 it('cron history fails for a job that does not exist', async () => {
   const parsed = parseCommand(['cron', 'history', '/raft/simulated', 'j'])
   if (!('command' in parsed)) throw new Error('not a command')
-  const history = async (): Promise<number> => await world.run(jobHistory(client, parsed, { signal: new AbortController().signal, json: false, output: { out: line => { said.push(line) }, err: () => {} } }))
+  const history = async (): Promise<number> =>
+    await world.run(jobHistory(client, parsed, { signal: new AbortController().signal, json: false, output: { out: line => { said.push(line) }, err: () => {} } }))
   await expect(history()).rejects.toThrow(NotFoundError)
   await world.run(client.cron.add({ name: 'j', schedule: '@daily', delivery: 'at-most-once' }))
   expect(await history()).toBe(0)

@@ -47,7 +47,8 @@ describe('raftmesh watch', () => {
     ]
     const { lines } = await run(['watch', '/raft/t', '--json'], interrupt, odd)
     expect(lines.map(line => JSON.parse(line) as unknown)).toEqual([
-      { revision: 4, type: 'set', keyBase64: '/wE=', value: 'ü', version: 1 }, { revision: 5, type: 'set', key: 'ä', valueBase64: 'ww==', version: 1 }, { revision: 6, type: 'delete', keyBase64: '/wE=' }
+      { revision: 4, type: 'set', keyBase64: '/wE=', value: 'ü', version: 1 }, { revision: 5, type: 'set', key: 'ä', valueBase64: 'ww==', version: 1 },
+      { revision: 6, type: 'delete', keyBase64: '/wE=' }
     ])
   })
 

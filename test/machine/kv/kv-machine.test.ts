@@ -35,11 +35,13 @@ describe('KvMachine', () => {
   it('numbers the commands that change something, and refuses unknown ones', async () => {
     const machine = await open(new MemoryOrderedStore())
     const results = await machine.apply([
-      entry(1, kvPut('a', '1')), noop(2), entry(3, Uint8Array.of(77)), entry(4, Uint8Array.of(1, 9)), entry(5, kvDelete('nothing')), entry(6, { type: 'batch', ops: [kvPut('a', '2'), kvPut('b', '1'), kvDelete('a')] })
+      entry(1, kvPut('a', '1')), noop(2), entry(3, Uint8Array.of(77)), entry(4, Uint8Array.of(1, 9)), entry(5, kvDelete('nothing')),
+      entry(6, { type: 'batch', ops: [kvPut('a', '2'), kvPut('b', '1'), kvDelete('a')] })
     ])
     expect(results[1]).toHaveLength(0)
     expect([0, 2, 3, 4, 5].map(i => decodeKvResult(results[i]))).toEqual([
-      { ok: true, type: 'written', revision: 1 }, { ok: false, reason: 'unknown-command' }, { ok: false, reason: 'malformed' }, { ok: true, type: 'written', revision: 1 }, { ok: true, type: 'written', revision: 2 }
+      { ok: true, type: 'written', revision: 1 }, { ok: false, reason: 'unknown-command' }, { ok: false, reason: 'malformed' },
+      { ok: true, type: 'written', revision: 1 }, { ok: true, type: 'written', revision: 2 }
     ])
     expect(await contents(machine)).toEqual([['b', '1']])
     expect(machine.appliedIndex).toBe(6)
@@ -135,7 +137,9 @@ describe('KvMachine', () => {
 
   it('answers a repeated join of a line alike, also after restarts and snapshots', async () => {
     const store = new MemoryOrderedStore()
-    const join = (index: number, n: number): Entry => entry(index, { type: 'line-join', claim: new Uint8Array(16).fill(n), ttl: 1000, withValues: true, peer: 'p', prefix: bytes('\0l'), value: bytes('2') })
+    const join = (index: number, n: number): Entry => entry(index, {
+      type: 'line-join', claim: new Uint8Array(16).fill(n), ttl: 1000, withValues: true, peer: 'p', prefix: bytes('\0l'), value: bytes('2')
+    })
     const first = await open(store)
     const [, answer] = await first.apply([join(1, 1), join(2, 2)])
     await first.close()

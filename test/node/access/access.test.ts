@@ -15,7 +15,10 @@ import type { JoinClaim } from '../../../src/formation/index.js'
 import type { Policy } from '../../../src/node/access/policy.js'
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
-const claim = (peer: string): JoinClaim => ({ namespace: '/raft/t', clusterId: new Uint8Array(32), peer, incarnation: '1', voter: true, addresses: [], nonce: new Uint8Array(16), configurationIndex: 1, byHand: false })
+const claim = (peer: string): JoinClaim => ({
+  namespace: '/raft/t', clusterId: new Uint8Array(32), peer, incarnation: '1', voter: true, addresses: [], nonce: new Uint8Array(16), configurationIndex: 1,
+  byHand: false
+})
 const put = rightsForCommand(toSet('k', 'v'))
 const read = rightsForQuery({ type: 'row', key: bytes('k'), consistency: 'stale', maxAge: 0 })
 const listed: Policy = { ...authorize(emptyPolicy, 'member', 'friend'), admission: 'allow-list' }
@@ -123,8 +126,12 @@ describe('the required rights', () => {
   it.each<[KvCommand, RequiredRight[]]>([
     [toSet('k', 'v', { lease: 3 }), [{ role: 'write', key: bytes('k') }]],
     [toSet('k', 'v', { version: 3 }), [{ role: 'read', key: bytes('k') }, { role: 'write', key: bytes('k') }, { role: 'read', key: bytes('k') }]],
-    [toTxn({ compare: [{ key: 'a', exists: true }], then: [{ type: 'deleteRange', prefix: 'b' }], else: [{ type: 'append', prefix: 'c', value: '' }, { type: 'get', key: 'd' }, { type: 'delete', key: 'e' }] }), [
-      { role: 'read', key: bytes('a') }, { role: 'write', span: { type: 'delete-range', ...span('b') } as KeySpan }, { role: 'write', span: span('c') }, { role: 'read', key: bytes('d') }, { role: 'write', key: bytes('e') }
+    [toTxn({
+      compare: [{ key: 'a', exists: true }], then: [{ type: 'deleteRange', prefix: 'b' }],
+      else: [{ type: 'append', prefix: 'c', value: '' }, { type: 'get', key: 'd' }, { type: 'delete', key: 'e' }]
+    }), [
+      { role: 'read', key: bytes('a') }, { role: 'write', span: { type: 'delete-range', ...span('b') } as KeySpan }, { role: 'write', span: span('c') },
+      { role: 'read', key: bytes('d') }, { role: 'write', key: bytes('e') }
     ]],
     [toTxn({ then: [{ type: 'append', prefix: '', value: '' }] }), [{ role: 'write', span: { from: bytes('') } }]],
     [toTxn({ then: [{ type: 'increment', key: 'n' }, { type: 'scan', prefix: 's' }, { type: 'count', prefix: 'c' }] }), [
@@ -134,7 +141,10 @@ describe('the required rights', () => {
     [{ type: 'revoke', leases: [1], expired: false }, [{ role: 'write', some: 'revoke leases' }]],
     [{ type: 'compact', revision: 1 }, [{ role: 'admin', what: 'compact history' }]],
     [{ type: 'session', lease: 1, sequence: 1, acknowledged: 0, command: encode(toSet('k', 'v')) }, [{ role: 'write', key: bytes('k') }]],
-    [toTxn({ then: [{ type: 'push', queue: 'a', value: 'v' }], else: [{ type: 'ack', item: { queue: 'b', token: 1, sequence: 1 } }] }), ['a', 'b'].map(name => ({ role: 'write', span: span(`\0queue/${name}/\0`) }))],
+    [
+      toTxn({ then: [{ type: 'push', queue: 'a', value: 'v' }], else: [{ type: 'ack', item: { queue: 'b', token: 1, sequence: 1 } }] }),
+      ['a', 'b'].map(name => ({ role: 'write', span: span(`\0queue/${name}/\0`) }))
+    ],
     [{ type: 'queue-limit', queue: 'q', paused: 1 }, [{ role: 'write', span: span('\0queue/q/\0') }]],
     [{ type: 'queue-take', queue: 'q', limit: 1, visibility: 1 }, [{ role: 'write', span: span('\0queue/q/\0') }]],
     [{ type: 'queue-push', queue: 'q', value: bytes('v') }, [{ role: 'write', span: span('\0queue/q/\0') }]]

@@ -22,7 +22,10 @@ const ids = fc.array(fc.constantFrom('ab'.repeat(32), 'cd'.repeat(32)), { maxLen
 const merge = fc.record({ accepts: ids, declines: ids, absorbed: ids, retired: fc.constant('ef'.repeat(32)) }, { requiredKeys: ['accepts', 'declines', 'absorbed'] })
 const rule = fc.tuple(fc.constantFrom('x', 'y', '*'), key, fc.constantFrom(...ROLES))
 const policy = fc.tuple(fc.array(rule, { maxLength: 6 }), fc.array(fc.constantFrom(A, B, 'x'), { maxLength: 4 }), fc.boolean(), fc.boolean(), fc.option(merge, { nil: undefined }))
-  .map(([list, peers, listed, provisional, merge]): Policy => ({ ...(merge === undefined ? {} : { merge }), ...authorize(rules(...list), ...peers), ...(listed ? { admission: 'allow-list' } : {}), ...(provisional ? { provisional } : {}) }))
+  .map(([list, peers, listed, provisional, merge]): Policy => ({
+    ...(merge === undefined ? {} : { merge }), ...authorize(rules(...list), ...peers), ...(listed ? { admission: 'allow-list' } : {}),
+    ...(provisional ? { provisional } : {})
+  }))
 
 describe('roles', () => {
   it('include the roles before them', () => {
@@ -106,7 +109,10 @@ describe('an edit', () => {
 
   it('that deauthorizes a member also removes it from the group', () => {
     const listed = authorize(emptyPolicy, A, B)
-    expect(applyEdit(group(listed), edit(PolicyOp.DEAUTHORIZE, B))).toEqual({ policy: encodePolicy({ ...deauthorize(listed, B), record: { removed: [`${B}.1`], learners: [], absent: {} } }), changes: [{ op: 'remove', member: `${B}.1` }] })
+    expect(applyEdit(group(listed), edit(PolicyOp.DEAUTHORIZE, B))).toEqual({
+      policy: encodePolicy({ ...deauthorize(listed, B), record: { removed: [`${B}.1`], learners: [], absent: {} } }),
+      changes: [{ op: 'remove', member: `${B}.1` }]
+    })
   })
 
   it('that deauthorizes an admin also removes its roles, because otherwise it could authorize itself again', () => {

@@ -138,7 +138,10 @@ describe('ClientFinder', () => {
   it('asks only trusted peers and the members that they name', async () => {
     const { clock, routing, finder, fates, asked, connect } = setup({ connected: [b, c], named: [a], providers: [b, c], trusted: [a] })
     const list = (configurationIndex: number, ...members: PeerId[]): Response => ({
-      id: 1, peerList: { clusterId: new Uint8Array(32).fill(1), configurationIndex, peers: [a, b, c].map(peer => ({ peer: peer.toString(), record: new Uint8Array(0), ageMs: 0, member: members.includes(peer) })) }
+      id: 1, peerList: {
+        clusterId: new Uint8Array(32).fill(1), configurationIndex,
+        peers: [a, b, c].map(peer => ({ peer: peer.toString(), record: new Uint8Array(0), ageMs: 0, member: members.includes(peer) }))
+      }
     })
     fates.set(a, list(1, a, b)).set(b, 'hangs').set(c, list(9, c))
     finder.search()
@@ -161,7 +164,10 @@ describe('ClientFinder', () => {
 
   it('learns about other peers from a response', async () => {
     const { clock, routing, finder, fates } = setup({ connected: [a] })
-    fates.set(a, { id: 1, peerList: { peers: [{ peer: c.toString(), record: new Uint8Array(0), ageMs: 0, member: false }, { peer: self.toString(), record: new Uint8Array(0), ageMs: 0, member: false }], configurationIndex: 0, clusterId: new Uint8Array(0) } })
+    fates.set(a, { id: 1, peerList: {
+      peers: [{ peer: c.toString(), record: new Uint8Array(0), ageMs: 0, member: false }, { peer: self.toString(), record: new Uint8Array(0), ageMs: 0, member: false }],
+      configurationIndex: 0, clusterId: new Uint8Array(0)
+    } })
     finder.search()
     await clock.advance(0)
     expect(routing.peers().map(String)).toEqual([a.toString(), c.toString()])

@@ -1,7 +1,10 @@
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { describe, expect, it, vi } from 'vitest'
-import { BusyError, ClosedError, ForeignClusterError, InvalidArgumentError, NoLeaderError, NotLeaderError, StoreCorruptError, StoreIOError, TooLargeError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError } from '../../../src/errors.js'
+import {
+  BusyError, ClosedError, ForeignClusterError, InvalidArgumentError, NoLeaderError, NotLeaderError, StoreCorruptError, StoreIOError, TooLargeError,
+  UnavailableError, UnknownNamespaceError, UnknownOutcomeError
+} from '../../../src/errors.js'
 import { Client } from '../../../src/node/client/client.js'
 import { resolveClientOptions } from '../../../src/api/options.js'
 import { RequestLostError, UnreachableError } from '../../../src/wire/index.js'
@@ -261,7 +264,9 @@ describe('Client', () => {
 
   it('keeps a lease alive through another member if one hangs, with attempts shorter than the ttl', async () => {
     const kept: Response = { id: 1, leaseList: { leases: [{ id: 7, ttlMs: 900 }], more: false } }
-    const { clock, client, asked } = setup(new Map([[a, [written(7), 'silence' as const, 'silence' as const, 'silence' as const]], [b, [kept, kept, kept, kept]]]), { timeouts: { request: 30_000, attempt: 10_000 } })
+    const { clock, client, asked } = setup(new Map([[a, [written(7), 'silence' as const, 'silence' as const, 'silence' as const]], [b, [kept, kept, kept, kept]]]), {
+      timeouts: { request: 30_000, attempt: 10_000 }
+    })
     const lease = await run(clock, client.lease({ ttl: 900 }))
     await clock.advance(2_000)
     expect(asked.map(({ peer }) => peer).slice(0, 3)).toEqual([a, a, b])

@@ -122,7 +122,8 @@ describe('the reads of a turn', () => {
       return { rows: found.map(row), revision: 3, age: 0, refused: at < 0 ? [] : [{ position: at, failure: { name: 'NotAuthorizedError', message: 'no' } }] }
     }
     const reads = new GatheredReads(backlogContext(clock), send as SendRead, async () => 0)
-    const get = async (key: string, consistency: 'linearizable' | 'stale' = 'linearizable'): Promise<string> => text((await reads.ask({ type: 'row', key: bytes(key), consistency, maxAge: 0 })).row?.value ?? bytes('none'))
+    const get = async (key: string, consistency: 'linearizable' | 'stale' = 'linearizable'): Promise<string> =>
+      text((await reads.ask({ type: 'row', key: bytes(key), consistency, maxAge: 0 })).row?.value ?? bytes('none'))
     const calls = outcomes(['a', 'b', 'x', 'c', 'd'].map(async key => await get(key)))
     const stale = get('e', 'stale')
     await clock.advance(0)

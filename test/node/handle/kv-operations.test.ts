@@ -6,7 +6,9 @@ import { isWithin } from '../../../src/base/bytes.js'
 import { decodeKvCommand } from '../../../src/machine/index.js'
 import { encodeKvResult } from '../../../src/machine/kv/definitions/kv-result.js'
 import { checkCommand, checkKey, checkKvCommand } from '../../../src/api/kv-limits.js'
-import { checkHeld, checkWrite, encode, readTxn, resolveKeys, resolveRead, resolveScan, toBatch, toCompact, toDelete, toDeleteRange, toGrant, toKey, toSet, toTxn } from '../../../src/node/handle/kv-operations.js'
+import {
+  checkHeld, checkWrite, encode, readTxn, resolveKeys, resolveRead, resolveScan, toBatch, toCompact, toDelete, toDeleteRange, toGrant, toKey, toSet, toTxn
+} from '../../../src/node/handle/kv-operations.js'
 import { readResult, readResultOf } from '../../../src/node/protocol/kv-results.js'
 import { defaultLimits } from '../../../src/api/options.js'
 import { toSpan } from '../../../src/node/protocol/spans.js'
@@ -37,7 +39,10 @@ describe('commands', () => {
   })
 
   it('of transactions contain one comparison for each condition', () => {
-    expect(toTxn({ compare: [{ key: 'k', exists: true, version: 2, modRevision: { above: 3, below: 9 }, value: 'v' }, { key: 'l', exists: false, lease: { not: 0 }, createRevision: { is: 5 } }] }).compare).toEqual([
+    expect(toTxn({ compare: [
+      { key: 'k', exists: true, version: 2, modRevision: { above: 3, below: 9 }, value: 'v' },
+      { key: 'l', exists: false, lease: { not: 0 }, createRevision: { is: 5 } }
+    ] }).compare).toEqual([
       { target: 'version', key: utf8('k'), relation: '>', operand: 0 },
       { target: 'version', key: utf8('k'), relation: '=', operand: 2 },
       { target: 'mod', key: utf8('k'), relation: '>', operand: 3 },
@@ -120,7 +125,8 @@ describe('a misspelled option', () => {
 describe('limits', () => {
   it.each<KvCommand>([
     toSet('1234', '12345678'), toBatch([{ type: 'set', key: '1234', value: '12345678' }, { type: 'delete', key: '1' }]), toTxn({ compare: [{ key: '1234', exists: true }] }), toGrant(1_000),
-    { type: 'session', lease: 1, sequence: 1, acknowledged: 0, command: encode(toSet('1234', '12345678')) }, { type: 'queue-push', queue: 'q', value: utf8('12345678') }, { type: 'revoke', leases: [1], expired: false }, toCompact(1)
+    { type: 'session', lease: 1, sequence: 1, acknowledged: 0, command: encode(toSet('1234', '12345678')) },
+    { type: 'queue-push', queue: 'q', value: utf8('12345678') }, { type: 'revoke', leases: [1], expired: false }, toCompact(1)
   ])('accept commands of the maximum size (%#)', command => {
     expect(check(command)).toEqual(command)
   })
@@ -164,19 +170,25 @@ describe('results', () => {
 
   it.each<[RefusalReason, new (message: string) => Error]>([
     ['unknown-command', InvalidArgumentError], ['malformed', InvalidArgumentError], ['no-such-lease', LeaseNotFoundError], ['no-such-session', SessionExpiredError], ['too-many-leases', BusyError],
-    ['lease-full', TooLargeError], ['too-many-keys', TooLargeError], ['too-large', TooLargeError], ['too-many-ranges', TooLargeError], ['session-full', BusyError], ['answer-forgotten', UnknownOutcomeError],
+    ['lease-full', TooLargeError], ['too-many-keys', TooLargeError], ['too-large', TooLargeError], ['too-many-ranges', TooLargeError],
+    ['session-full', BusyError], ['answer-forgotten', UnknownOutcomeError],
     ['future-revision', InvalidArgumentError], ['queue-full', BusyError], ['not-held', LockLostError]
   ])('with the refusal %s throw %o', (reason, kind) => {
     expect(() => readResult(refused(reason))).toThrow(kind)
   })
 
   it('that cannot be decoded are unknown outcomes', () => {
-    for (const bytes of [new Uint8Array(0), Uint8Array.of(99), encodeKvResult({ ok: true, type: 'counted', revision: 1, count: 1 })]) expect(() => readResultOf('written', bytes)).toThrow(UnknownOutcomeError)
+    for (const bytes of [new Uint8Array(0), Uint8Array.of(99), encodeKvResult({ ok: true, type: 'counted', revision: 1, count: 1 })]) {
+      expect(() => readResultOf('written', bytes)).toThrow(UnknownOutcomeError)
+    }
     expect(() => readResultOf('written', Uint8Array.of(1, 1))).toThrow(/unknown-command/)
   })
 
   it('of a transaction match the operations of the request', () => {
-    const command = toTxn({ then: [{ type: 'set', key: 'a', value: '' }, { type: 'delete', key: 'b' }, { type: 'deleteRange', prefix: 'c' }, { type: 'get', key: 'd' }, { type: 'append', prefix: 'e', value: '' }], else: [] })
+    const command = toTxn({ then: [
+      { type: 'set', key: 'a', value: '' }, { type: 'delete', key: 'b' }, { type: 'deleteRange', prefix: 'c' }, { type: 'get', key: 'd' },
+      { type: 'append', prefix: 'e', value: '' }
+    ], else: [] })
     const answer = (results: Extract<KvResult, { type: 'txn' }>['results'], succeeded = true): Uint8Array => encodeKvResult({ ok: true, type: 'txn', revision: 9, succeeded, results })
     const results = [{ type: 'put' }, { type: 'delete', deleted: 0 }, { type: 'delete', deleted: 4 }, { type: 'get', row }, { type: 'append', key: utf8('e1') }] as const
     expect(readTxn(answer(results), command)).toEqual({

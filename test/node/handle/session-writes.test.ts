@@ -1,7 +1,10 @@
 import fc from 'fast-check'
 import { fromString as bytes } from 'uint8arrays/from-string'
 import { describe, expect, it } from 'vitest'
-import { BusyError, ClosedError, GroupFailedError, InvalidArgumentError, NoLeaderError, NotLeaderError, SessionExpiredError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError } from '../../../src/errors.js'
+import {
+  BusyError, ClosedError, GroupFailedError, InvalidArgumentError, NoLeaderError, NotLeaderError, SessionExpiredError, UnavailableError, UnknownNamespaceError,
+  UnknownOutcomeError
+} from '../../../src/errors.js'
 import { decodeKvCommand, encodeKvCommand, runEncoded as runCommand } from '../../../src/machine/kv/definitions/kv-command.js'
 import { MAX_SESSION_ANSWERS } from '../../../src/machine/kv/commands/kv-types.js'
 import { readResultOf } from '../../../src/node/protocol/kv-results.js'

@@ -13,7 +13,9 @@ import type { WatchEvent } from '../../../src/recipes/key-value.js'
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text)
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
 const row = (key: string, revision = 1): KvRow => ({ key: utf8(key), value: utf8('v'), createRevision: revision, modRevision: revision, version: 1, lease: 0 })
-const change = (revision: number, ...keys: string[]): KvChange => ({ revision, events: keys.map(key => key.startsWith('-') ? { type: 'delete', key: utf8(key.slice(1)) } : { type: 'put', row: row(key, revision) }) })
+const change = (revision: number, ...keys: string[]): KvChange => ({
+  revision, events: keys.map(key => key.startsWith('-') ? { type: 'delete', key: utf8(key.slice(1)) } : { type: 'put', row: row(key, revision) })
+})
 const page = (changes: KvChange[], revision: number, skip = 0): Answer<'changes'> => ({ changes, next: { revision, skip } })
 
 type Step = Answer<'changes'> | Error | 'silence'
@@ -167,7 +169,8 @@ describe('the response to a watch', () => {
 
   it.each<[string, KvChange[], WatchPosition]>([
     ['goes back', [], at(4)], ['goes back within a revision', [], at(5)], ['repeats known changes', [change(4, 'b')], at(6)], ['is out of order', [change(7, 'b'), change(6, 'c')], at(8)],
-    ['contains a revision twice', [change(6, 'b'), change(6, 'c')], at(7)], ['has a key outside of the range', [change(6, 'z')], at(7)], ['has a deletion outside of the range', [change(6, '-z')], at(7)],
+    ['contains a revision twice', [change(6, 'b'), change(6, 'c')], at(7)], ['has a key outside of the range', [change(6, 'z')], at(7)],
+    ['has a deletion outside of the range', [change(6, '-z')], at(7)],
     ['continues before its last change', [change(6, 'b')], at(6)], ['continues before its last event', [change(6, 'b', 'c')], at(6, 1)], ['skips an event', [change(6, 'b')], at(6, 2)],
     ['continues within a revision without events', [], at(7, 3)], ['continues before its last revision', [change(6, 'b'), change(8, 'c')], at(7)]
   ])('is refused if it %s', (_, changes, next) => {
@@ -202,7 +205,9 @@ describe('the response to a watch with a compacted history', () => {
 
 describe('the response to a list of leases', () => {
   const peer = peerIdFromString('12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN')
-  const read = (...ids: number[]): Answer<'leases'> => queryCodecs.leases.decodeResponse({ id: 1, leaseList: { leases: ids.map(id => ({ id, ttlMs: 1 })), more: true } }, peer, { type: 'leases', after: 5, limit: 10 })
+  const read = (...ids: number[]): Answer<'leases'> => queryCodecs.leases.decodeResponse(
+    { id: 1, leaseList: { leases: ids.map(id => ({ id, ttlMs: 1 })), more: true } }, peer, { type: 'leases', after: 5, limit: 10 }
+  )
 
   it('must continue after the last page, because otherwise the list would never end', () => {
     expect(read(6, 8)).toEqual({ leases: [{ id: 6, ttl: 1 }, { id: 8, ttl: 1 }], more: true })

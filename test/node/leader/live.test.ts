@@ -225,7 +225,10 @@ describe('a subscription', () => {
     const failing = other.next()
     stop.abort(new ClosedError('the handle is closed'))
     await expect(failing).rejects.toThrow('the handle is closed')
-    for (const lasting of [new NotAuthorizedError('no'), new ForeignClusterError('restored'), new EncryptionKeyError('another key'), new GroupFailedError('stopped'), new StorePoisonedError('the disk is full')]) {
+    for (const lasting of [
+      new NotAuthorizedError('no'), new ForeignClusterError('restored'), new EncryptionKeyError('another key'), new GroupFailedError('stopped'),
+      new StorePoisonedError('the disk is full')
+    ]) {
       const { subscription, fail, clock } = await listening()
       fail(lasting)
       const ended = expect(subscription.next()).rejects.toBe(lasting)

@@ -14,7 +14,9 @@ import type { Answer, WatchPosition } from '../../../src/node/protocol/queries.j
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text)
 const span: KeySpan = { from: utf8('a'), to: utf8('n') }
 const at = (revision: number, skip = 0): WatchPosition => ({ revision, skip })
-const put = (key: string, revision: number, size = 1): KvEvent => ({ type: 'put', row: { key: utf8(key), value: new Uint8Array(size), createRevision: revision, modRevision: revision, version: 1, lease: 0 } })
+const put = (key: string, revision: number, size = 1): KvEvent => ({
+  type: 'put', row: { key: utf8(key), value: new Uint8Array(size), createRevision: revision, modRevision: revision, version: 1, lease: 0 }
+})
 const keyOf = (event: KvEvent): Uint8Array => event.type === 'put' ? event.row.key : event.key
 
 /** The part of the state machine that a feed uses. */

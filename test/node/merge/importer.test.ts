@@ -379,7 +379,8 @@ describe('the import of another group', () => {
 })
 
 describe('the import of items with a priority or a delay', () => {
-  const at = (now: number, command: KvCommand | Uint8Array): Uint8Array => withStamp(PendingWrite.of(command instanceof Uint8Array ? command : encodeKvCommand(command)), () => ({ now, wall: 0, term: 1 }))
+  const at = (now: number, command: KvCommand | Uint8Array): Uint8Array =>
+    withStamp(PendingWrite.of(command instanceof Uint8Array ? command : encodeKvCommand(command)), () => ({ now, wall: 0, term: 1 }))
 
   /** The queue allows four items at a time, and 600 ms are left for `later`. */
   async function scheduled (): Promise<{ winner: Group, loser: Group }> {

@@ -79,7 +79,10 @@ class Member {
 
   says (peers: readonly string[], clusterId: string, more: Partial<GroupFacts> = {}): void {
     for (const peer of peers) {
-      this.answers.set(peer, { clusterId: bytes(clusterId), configurationIndex: 9, settled: true, voters: clusterId === OWN ? own : others, provisional: true, willingness: 1, accepts: [], declines: [], absorbed: [], replaced: [], rules: '', ...more })
+      this.answers.set(peer, {
+        clusterId: bytes(clusterId), configurationIndex: 9, settled: true, voters: clusterId === OWN ? own : others, provisional: true, willingness: 1,
+        accepts: [], declines: [], absorbed: [], replaced: [], rules: '', ...more
+      })
     }
   }
 

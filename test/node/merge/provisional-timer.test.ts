@@ -7,7 +7,15 @@ import { silentLog } from '../../../src/base/log.js'
 import type { GroupHandle } from '../../../src/engine/index.js'
 import type { RaftStatus } from '../../../src/raft/types.js'
 
-interface Setup { turn: { ms: number }, clock: ManualClock, provisionalTimer: ProvisionalTimer, group: GroupHandle, changeMembers: ReturnType<typeof vi.fn>, others: unknown[], state: { policy: string } }
+interface Setup {
+  turn: { ms: number },
+  clock: ManualClock,
+  provisionalTimer: ProvisionalTimer,
+  group: GroupHandle,
+  changeMembers: ReturnType<typeof vi.fn>,
+  others: unknown[],
+  state: { policy: string }
+}
 
 function setup (): Setup {
   const clock = new ManualClock()

@@ -1,5 +1,8 @@
 import { describe, expect, it, vi } from 'vitest'
-import { BusyError, ClosedError, ForeignClusterError, MembershipError, NoLeaderError, NotAuthorizedError, NotLeaderError, StorePoisonedError, UnavailableError, UnknownNamespaceError, UnknownOutcomeError } from '../../../src/errors.js'
+import {
+  BusyError, ClosedError, ForeignClusterError, MembershipError, NoLeaderError, NotAuthorizedError, NotLeaderError, StorePoisonedError, UnavailableError,
+  UnknownNamespaceError, UnknownOutcomeError
+} from '../../../src/errors.js'
 import { HandleClosedError, NoPeerError, retryRequest } from '../../../src/node/protocol/retry.js'
 import { RequestLostError, UnreachableError } from '../../../src/wire/index.js'
 import { ManualClock } from '../support/manual-clock.js'

@@ -203,7 +203,9 @@ describe('configuration', () => {
         const value = `${i}.${n}`
         try {
           const entry = await one.get('k')
-          const { version } = entry === undefined ? await one.create('k', value) : n % 4 === 3 ? await one.delete('k', { expectedVersion: entry.version }) : await one.update('k', value, { expectedVersion: entry.version })
+          const { version } = entry === undefined
+            ? await one.create('k', value)
+            : n % 4 === 3 ? await one.delete('k', { expectedVersion: entry.version }) : await one.update('k', value, { expectedVersion: entry.version })
           expect(written.has(version)).toBe(false)
           written.set(version, n % 4 === 3 && entry !== undefined ? '' : value)
           n++

@@ -15,7 +15,10 @@ afterEach(async () => {
 const states = async (): Promise<RunState[]> => (await world.run(leader.cron.history('j'))).map(({ state }) => state).reverse()
 
 describe('a handler', () => {
-  it.each<[string, unknown]>([['an object without a prototype', Object.create(null)], ['an error whose message is no string', Object.assign(new Error(), { message: 404 })], ['nothing', undefined]])('that throws %s has failed', async (_, thrown) => {
+  it.each<[string, unknown]>([
+    ['an object without a prototype', Object.create(null)], ['an error whose message is no string', Object.assign(new Error(), { message: 404 })],
+    ['nothing', undefined]
+  ])('that throws %s has failed', async (_, thrown) => {
     await world.run(leader.cron.add(job()))
     await world.run(world.work(world.client(), 'j', () => { throw thrown as Error }))
     await world.advance(30_500)

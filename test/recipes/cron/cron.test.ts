@@ -103,8 +103,10 @@ describe('jobs', () => {
 
   it('are refused if an option is invalid', async () => {
     const wrong: unknown[] = [
-      { name: '' }, { name: 'a\0b' }, { delivery: undefined }, { delivery: 'twice' }, { schedule: 'often' }, { schedule: { every: 5 } }, { schedule: { every: 1_000, at: 5 } }, { schedule: { at: NaN } },
-      { schedule: '0 0 31 2 *' }, { timeZone: 'Mars/Phobos', schedule: '* * * * *' }, { timeZone: 'Europe/Berlin' }, { timeZone: 'UTC', schedule: { at: 5 } }, { missed: 'some' }, { overlap: 'no' }, { retries: { tries: 3 } }, { history: -1 }, { grace: 0 }, { data: 7 }, { every: 5 }
+      { name: '' }, { name: 'a\0b' }, { delivery: undefined }, { delivery: 'twice' }, { schedule: 'often' }, { schedule: { every: 5 } },
+      { schedule: { every: 1_000, at: 5 } }, { schedule: { at: NaN } },
+      { schedule: '0 0 31 2 *' }, { timeZone: 'Mars/Phobos', schedule: '* * * * *' }, { timeZone: 'Europe/Berlin' }, { timeZone: 'UTC', schedule: { at: 5 } },
+      { missed: 'some' }, { overlap: 'no' }, { retries: { tries: 3 } }, { history: -1 }, { grace: 0 }, { data: 7 }, { every: 5 }
     ]
     for (const changes of wrong) await expect(world.run(leader.cron.add(job(changes as NewJob))), JSON.stringify(changes)).rejects.toThrow(InvalidArgumentError)
     await expect(leader.cron.add(job({ data: new Uint8Array(65_537) }))).rejects.toThrow(TooLargeError)
@@ -114,7 +116,9 @@ describe('jobs', () => {
 
   it('are not changed if a new option is invalid', async () => {
     await world.run(leader.cron.add(job({ schedule: '* * * * *', timeZone: 'Europe/Berlin' })))
-    for (const changes of [{ schedule: '0 0 31 2 *' }, { schedule: { every: 5_000 }, timeZone: 'UTC' }, { timeZone: 'Mars/Phobos' }, { delivery: 'twice' as 'at-most-once' }]) await expect(world.run(leader.cron.update('j', changes))).rejects.toThrow(InvalidArgumentError)
+    for (const changes of [{ schedule: '0 0 31 2 *' }, { schedule: { every: 5_000 }, timeZone: 'UTC' }, { timeZone: 'Mars/Phobos' }, { delivery: 'twice' as 'at-most-once' }]) {
+      await expect(world.run(leader.cron.update('j', changes))).rejects.toThrow(InvalidArgumentError)
+    }
     expect(await world.run(leader.cron.get('j'))).toMatchObject({ schedule: '* * * * *', version: 1 })
     // A time zone belongs to a cron expression, and is removed with it.
     await world.run(leader.cron.update('j', { schedule: { every: 5_000 } }))
@@ -477,7 +481,8 @@ describe('a plan', () => {
     const run = (tick: number, state: RunState): [number, SeenRun] => [tick, { ...at({ state, failures: 0, losses: 0, worker: 7, job: 1, claimedAt: 0 }), seenAt: 0 }]
     const definition = newDefinition({ name: 'j', schedule: { at: 5 }, delivery: 'at-most-once', overlap: 'allow' }, 0)
     const of = (concurrency: number): Plan => plan({
-      job: at(definition), ticks: { next: () => undefined }, progress: at({ cursor: 10, skipped: 0 }), runs: new Map([run(1, 'running'), run(2, 'claimed')]), workers: new Map([[7, at({ concurrency })], [8, at({ concurrency: 1 })]])
+      job: at(definition), ticks: { next: () => undefined }, progress: at({ cursor: 10, skipped: 0 }), runs: new Map([run(1, 'running'), run(2, 'claimed')]),
+      workers: new Map([[7, at({ concurrency })], [8, at({ concurrency: 1 })]])
     }, { wall: 20, now: 20, random: () => 0 })
     expect([...of(0).runs]).toEqual([[2, expect.objectContaining({ state: 'claimed', worker: 8 })]])
     expect([...of(0).gone]).toEqual([])

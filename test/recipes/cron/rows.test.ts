@@ -19,7 +19,9 @@ it.each(['{}', '[]', 'null', '{"concurrency":"all"}', 'x'])('an invalid row of a
   expect(world.calls).toHaveLength(6)
 })
 
-it.each(['{}', '[]', 'x', '{"state":"running"}', '{"state":"off","failures":0,"losses":0}', '{"state":"waiting","failures":-1,"losses":0}'])('an invalid row of a run counts as ended, also at a time that is yet to come: %s', async value => {
+it.each([
+  '{}', '[]', 'x', '{"state":"running"}', '{"state":"off","failures":0,"losses":0}', '{"state":"waiting","failures":-1,"losses":0}'
+])('an invalid row of a run counts as ended, also at a time that is yet to come: %s', async value => {
   await world.run(leader.cron.add({ name: 'j', schedule: { every: 10_000 }, delivery: 'at-most-once', overlap: 'skip' }))
   const start = await world.start('j')
   await world.run(leader.set(row('run', 'j', 7), value))

@@ -82,7 +82,9 @@ describe('cron expressions', () => {
   })
 
   it('are refused if they are invalid', () => {
-    for (const expression of ['', '* * * *', '99 * * * *', '* * * * * * *', '2025-01-01T00:00:00', 'every day', '@sometimes']) expect(() => { checkCron(expression, 'UTC') }, expression).toThrow(InvalidArgumentError)
+    for (const expression of ['', '* * * *', '99 * * * *', '* * * * * * *', '2025-01-01T00:00:00', 'every day', '@sometimes']) {
+      expect(() => { checkCron(expression, 'UTC') }, expression).toThrow(InvalidArgumentError)
+    }
     expect(() => { checkCron('@sometimes', 'UTC') }).toThrow(/names are @yearly/)
     for (const name of ['@yearly', '@monthly', '@weekly', '@daily', '@hourly']) checkCron(name, 'UTC')
     expect(() => { checkCron('* * * * *', 'Mars/Phobos') }).toThrow(/time zone "Mars\/Phobos"/)
@@ -112,10 +114,14 @@ describe('intervals and single times', () => {
 })
 
 describe('the last ticks', () => {
-  const schedules: StoredSchedule[] = [{ every: 1_000 }, { every: 61_000 }, { at: 90_000 }, { cron: '*/7 * * * * *', timeZone: 'UTC' }, { cron: '*/11 20-21 * * * *', timeZone: 'UTC' }, { cron: '*/13 * * * *', timeZone: 'Europe/Berlin' }]
+  const schedules: StoredSchedule[] = [
+    { every: 1_000 }, { every: 61_000 }, { at: 90_000 }, { cron: '*/7 * * * * *', timeZone: 'UTC' }, { cron: '*/11 20-21 * * * *', timeZone: 'UTC' },
+    { cron: '*/13 * * * *', timeZone: 'Europe/Berlin' }
+  ]
 
   it('are the same as when all ticks are counted', () => {
-    fc.assert(fc.property(fc.constantFrom(...schedules), fc.integer({ min: 0, max: 4_000_000 }), fc.integer({ min: 0, max: 2_000_000 }), fc.integer({ min: 1, max: 12 }), (schedule, after, length, most) => {
+    const [afters, lengths] = [fc.integer({ min: 0, max: 4_000_000 }), fc.integer({ min: 0, max: 2_000_000 })]
+    fc.assert(fc.property(fc.constantFrom(...schedules), afters, lengths, fc.integer({ min: 1, max: 12 }), (schedule, after, length, most) => {
       const ticks = ticksOf(schedule)
       const all: number[] = []
       for (let tick = ticks.next(after); tick !== undefined && tick <= after + length; tick = ticks.next(tick)) all.push(tick)

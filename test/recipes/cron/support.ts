@@ -57,7 +57,9 @@ export class CronWorld extends World {
     const signal = new AbortController().signal
     const context: RecipeContext = {
       keepRenewing: () => { throw new Error('Cron gets its leases from kv') },
-      kv: client, live: client, clock: client.process, random: () => this.random.next(), log, signal, newId: () => '0'.repeat(16), keepLease: async () => { throw new Error('not for a scheduler') }, run: async () => { throw new Error('not for cron') }, waitForItems: async () => { throw new Error('not for cron') } }
+      kv: client, live: client, clock: client.process, random: () => this.random.next(), log, signal, newId: () => '0'.repeat(16), keepLease: async () => {
+        throw new Error('not for a scheduler')
+      }, run: async () => { throw new Error('not for cron') }, waitForItems: async () => { throw new Error('not for cron') } }
     const scheduler = new CronScheduler(context, sight)
     this.schedulers.push(scheduler)
     return scheduler

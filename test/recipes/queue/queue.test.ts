@@ -139,7 +139,11 @@ describe('queue', () => {
     const client = world.client()
     for (let i = 0; i < 3; i++) for (const item of await world.run(q.pop({ limit: 2 }))) await world.run(item.release())
     client.fate = what => {
-      if (what === 'queue-retry' && (client.sent.get(what) ?? 0) > 1) world.group.kv.apply({ type: 'queue-release', queue: 'q', lease: world.group.kv.apply({ type: 'queue-take', queue: 'q', limit: 1, visibility: 1_000 }).revision, items: [] })
+      if (what === 'queue-retry' && (client.sent.get(what) ?? 0) > 1) {
+        world.group.kv.apply({
+          type: 'queue-release', queue: 'q', lease: world.group.kv.apply({ type: 'queue-take', queue: 'q', limit: 1, visibility: 1_000 }).revision, items: []
+        })
+      }
       return 'done'
     }
     expect(await world.run(client.queue('q').deadLetters.redrive())).toBe(6)
@@ -258,7 +262,9 @@ describe('queue', () => {
     const q = client.queue('q')
     for (const name of ['', 'a\0b', 'x'.repeat(256), 'q\uD800']) expect(() => client.queue(name)).toThrow(InvalidArgumentError)
     for (const id of ['', 'x'.repeat(256), 'x\uDBFF', 7 as never]) await expect(q.push('x', { id })).rejects.toBeInstanceOf(InvalidArgumentError)
-    for (const options of [{ limit: 0 }, { limit: 101 }, { visibility: 1 }, { wait: -1 }, { wait: NaN }, { timeout: 1 } as never]) await expect(q.pop(options)).rejects.toBeInstanceOf(InvalidArgumentError)
+    for (const options of [{ limit: 0 }, { limit: 101 }, { visibility: 1 }, { wait: -1 }, { wait: NaN }, { timeout: 1 } as never]) {
+      await expect(q.pop(options)).rejects.toBeInstanceOf(InvalidArgumentError)
+    }
     await expect(q.consume(() => {}, { concurrency: 0 })).rejects.toBeInstanceOf(InvalidArgumentError)
     await expect(world.run(q.configure({ maxLength: 0 }))).rejects.toBeInstanceOf(InvalidArgumentError)
     const misspelt = { Signal: undefined } as never

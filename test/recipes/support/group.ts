@@ -106,7 +106,10 @@ export class SimGroup {
         if (ttl > 0) this.extend(id, ttl)
         return { id, ttl }
       })
-      case 'leaseStatus': return { ttl: this.kv.leases().get(query.lease) ?? 0, remaining: Math.max(0, (this.deadlines.get(query.lease) ?? 0) - this.clock.now()), keys: this.kv.rows().filter(row => row.lease === query.lease).map(({ key }) => key) }
+      case 'leaseStatus': return {
+        ttl: this.kv.leases().get(query.lease) ?? 0, remaining: Math.max(0, (this.deadlines.get(query.lease) ?? 0) - this.clock.now()),
+        keys: this.kv.rows().filter(row => row.lease === query.lease).map(({ key }) => key)
+      }
       case 'leases': {
         const found = [...this.kv.leases()].map(([id, ttl]) => ({ id, ttl })).filter(({ id }) => id > query.after).sort((a, b) => a.id - b.id)
         return { leases: found.slice(0, query.limit), more: found.length > query.limit }

@@ -21,7 +21,10 @@ export class World {
   constructor (readonly seed = 1) { this.random = new Random(seed) }
 
   client (): SimClient {
-    const client = new SimClient({ clock: this.clock, group: this.group, random: () => this.random.next(), delay: () => 1 + Math.floor(this.random.next() * this.slowness), self: `node ${this.clients.length + 1}` })
+    const client = new SimClient({
+      clock: this.clock, group: this.group, random: () => this.random.next(), delay: () => 1 + Math.floor(this.random.next() * this.slowness),
+      self: `node ${this.clients.length + 1}`
+    })
     this.clients.push(client)
     return client
   }

@@ -104,7 +104,8 @@ describe('a client without rights', () => {
       const client = triangle.client(triangle.cutOff)
       triangle.await('it may write', async () => await client.set('k', 'v'))
       triangle.await('its role is removed', async () => { await hostOf(triangle.leader).cluster.setRole('*', 'none') })
-      const errors = triangle.await('its requests are refused', async () => (await Promise.allSettled([client.set('k', 'w'), client.get('k')])).map(result => result.status === 'rejected' ? (result.reason as Error).name : 'allowed'))
+      const errors = triangle.await('its requests are refused', async () =>
+        (await Promise.allSettled([client.set('k', 'w'), client.get('k')])).map(result => result.status === 'rejected' ? (result.reason as Error).name : 'allowed'))
       expect(errors).toEqual(['NotAuthorizedError', 'NotAuthorizedError'])
     })
   })

@@ -28,7 +28,10 @@ function drawMergePlan (random: Random): Plan {
     nodes: 2 * size,
     clients: 2,
     // Provisional groups, like those that mode `auto` founds.
-    namespaces: ['east', 'west'].map((half, n) => ({ ...template, name: NAME, group: `${NAME} ${half}`, mode: 'auto' as const, provisional: true, founders: Array.from({ length: size }, (_, i) => n * size + i), late: [], learners: [] })),
+    namespaces: ['east', 'west'].map((half, n) => ({
+      ...template, name: NAME, group: `${NAME} ${half}`, mode: 'auto' as const, provisional: true,
+      founders: Array.from({ length: size }, (_, i) => n * size + i), late: [], learners: []
+    })),
     founded: true,
     faultsFromStart: true,
     meetAfterMs: random.int(0, 2_000),
@@ -133,6 +136,8 @@ function checkWrites (world: World, members: readonly SimNode[], acknowledged: r
   const prefixes = ['', ...[...losers].map(id => Buffer.from(quarantinePrefix(id)).toString('latin1'))]
   for (const { key, value } of acknowledged) {
     if (late.has(rows.get(key) ?? '')) continue
-    if (!prefixes.some(prefix => rows.get(prefix + key) === value)) throw new Violation('every acknowledged write is in the result or in quarantine', `${key} is ${rows.get(key) ?? 'gone'}, and ${value} was acknowledged`)
+    if (!prefixes.some(prefix => rows.get(prefix + key) === value)) {
+      throw new Violation('every acknowledged write is in the result or in quarantine', `${key} is ${rows.get(key) ?? 'gone'}, and ${value} was acknowledged`)
+    }
   }
 }

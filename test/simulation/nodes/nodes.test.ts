@@ -33,7 +33,9 @@ describe('whole nodes with faults', () => {
 
   it('that break a promise are reported with their seed and a smaller failing run', async () => {
     const failing = inMacrotask(() => runNodes(1, { oracles: world => [new AppliesNoMoreThan(world)] }))
-    await expect(failing).rejects.toThrow(/nobody applies much: n\d applied \d+[^]*npm run test:sim -- --suite nodes --seed 1[^]*Made smaller in \d+ runs: \d nodes, 1 groups, 1 clients, 1 keys, \d+ ms of no faults/)
+    await expect(failing).rejects.toThrow(
+      /nobody applies much: n\d applied \d+[^]*npm run test:sim -- --suite nodes --seed 1[^]*Made smaller in \d+ runs: \d nodes, 1 groups, 1 clients, 1 keys, \d+ ms of no faults/
+    )
   })
 })
 

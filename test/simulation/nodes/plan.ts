@@ -67,7 +67,8 @@ export interface Plan {
 }
 
 export const faultKinds = [
-  'crash', 'crashAll', 'restart', 'pause', 'partition', 'oneWay', 'slow', 'reset', 'stall', 'diskError', 'wipe', 'bitFlip', 'lostBlock', 'remove', 'removeUnheard', 'transfer', 'clockJump', 'snapshot', 'foreign',
+  'crash', 'crashAll', 'restart', 'pause', 'partition', 'oneWay', 'slow', 'reset', 'stall', 'diskError', 'wipe', 'bitFlip', 'lostBlock', 'remove',
+  'removeUnheard', 'transfer', 'clockJump', 'snapshot', 'foreign',
   'stoppedRow', 'runningRow', 'olderCopy', 'verify', 'vote', 'comeback'
 ] as const
 export type FaultKind = typeof faultKinds[number]

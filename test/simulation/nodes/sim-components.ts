@@ -111,7 +111,10 @@ export class SimComponents {
     const { node, world } = this
     // Log only the first line. The stack trace depends on which code V8 has compiled, so it differs between runs.
     const tell = (...args: unknown[]): void => { if (world.tracing) world.trace(`${node.name} ${component}: ${args.map(arg => String(arg).split('\n', 1)[0]).join(' ')}`) }
-    return Object.assign((..._args: unknown[]) => {}, { error: tell, failure: ({ message, error }: Failure) => { tell(message, error) }, trace: () => {}, enabled: false, newScope: (name: string) => this.log(name) }) as unknown as Logger
+    return Object.assign((..._args: unknown[]) => {}, {
+      error: tell, failure: ({ message, error }: Failure) => { tell(message, error) }, trace: () => {}, enabled: false,
+      newScope: (name: string) => this.log(name)
+    }) as unknown as Logger
   }
 }
 
@@ -120,7 +123,9 @@ const addressOf = (node: SimNode): Multiaddr => addresses[node.machine]
 export const addresses: readonly Multiaddr[] = Array.from({ length: MAX_NODES }, (_, i) => multiaddr(`/ip4/127.0.0.1/tcp/${4_001 + i}`))
 
 /** The signed address records, by identity and machine. Created once, like the keys. */
-const records: ReadonlyArray<readonly Uint8Array[]> = await Promise.all(identities.map(async ({ privateKey }) => await Promise.all(addresses.map(async address => await signRecord(privateKey, [address], 1n)))))
+const records: ReadonlyArray<readonly Uint8Array[]> = await Promise.all(
+  identities.map(async ({ privateKey }) => await Promise.all(addresses.map(async address => await signRecord(privateKey, [address], 1n))))
+)
 
 /** Returns the signed address record of a node. */
 export function recordOf (node: SimNode): Uint8Array { return records[identities.indexOf(node.identity)][node.machine] }

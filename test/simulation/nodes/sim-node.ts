@@ -170,7 +170,10 @@ export class SimNode {
     const clusterId = new Uint8Array(createHash('sha256').update(plan.group).digest())
     const incarnation = (node: SimNode): string => `${node.index}`.padStart(16, '0')
     const storage = await openGroupStorage(this.disk.store, plan.name)
-    await storage.create({ clusterId, incarnation: incarnation(this) }, genesisEntry(founders.map(node => memberId(node.peer, incarnation(node))), plan.provisional === true ? encodePolicy(provisionalPolicy) : undefined))
+    await storage.create(
+      { clusterId, incarnation: incarnation(this) },
+      genesisEntry(founders.map(node => memberId(node.peer, incarnation(node))), plan.provisional === true ? encodePolicy(provisionalPolicy) : undefined)
+    )
   }
 
   /** Kills the process at once. */

@@ -20,7 +20,10 @@ export function simulatedNetwork (world: World, node: SimNode, components: RaftC
   const connections = { opened: (peer: string) => new SimConnection(world, node, peer) } as unknown as CommandConnections
   return {
     links,
-    port: new CommandStreams(connections, deadlines, node.identity.peerId, async body => await serve(node.hosts, node.shared, body, { peer: node.peer }), namespace => node.hosts.get(namespace)?.options.keys),
+    port: new CommandStreams(
+      connections, deadlines, node.identity.peerId, async body => await serve(node.hosts, node.shared, body, { peer: node.peer }),
+      namespace => node.hosts.get(namespace)?.options.keys
+    ),
     addresses: new AddressNotes(components, life.clock),
     keyRings: undefined,
     dialer: undefined,

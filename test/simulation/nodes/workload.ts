@@ -92,7 +92,9 @@ export class Workload {
         // Calls of one turn travel together, and each must still have its own result.
         const calls = Array.from({ length: this.random.pick(BURSTS) }, () => this.draw())
         const consistency = namespace.leaseReads && this.random.chance(0.5) ? 'lease' : 'linearizable'
-        Promise.all(calls.map(async call => await this.call(node, namespace, target, call, consistency))).then(again, (error: Error) => { this.world.fail('a call ends as documented', `${calls.map(({ type }) => type).join(', ')} in ${namespace.name} by ${node.name}: ${error.stack ?? error.message}`) })
+        Promise.all(calls.map(async call => await this.call(node, namespace, target, call, consistency))).then(again, (error: Error) => {
+          this.world.fail('a call ends as documented', `${calls.map(({ type }) => type).join(', ')} in ${namespace.name} by ${node.name}: ${error.stack ?? error.message}`)
+        })
       })
     }
     again()

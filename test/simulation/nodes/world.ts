@@ -320,7 +320,11 @@ export class World {
   protected describe (): string {
     return this.nodes.filter(node => !node.isClient).map(node => `${node.name} ${node.up ? '' : 'down '}${[...node.hosts.values()].map(host => {
       const status = host.group?.status()
-      return `${host.namespace}: ${host.state} of ${host.leader === undefined ? 'nobody' : this.nodeOf(host.leader.toString())?.name ?? 'a stranger'}${status === undefined ? '' : ` term ${status.term} ${status.role} last ${status.lastIndex} commit ${status.commit} applied ${status.applied} voters ${status.configuration.voters.length} learners ${status.configuration.learners.length}`}`
+      const leader = host.leader === undefined ? 'nobody' : this.nodeOf(host.leader.toString())?.name ?? 'a stranger'
+      const state = `${host.namespace}: ${host.state} of ${leader}`
+      if (status === undefined) return state
+      return `${state} term ${status.term} ${status.role} last ${status.lastIndex} commit ${status.commit} applied ${status.applied} ` +
+        `voters ${status.configuration.voters.length} learners ${status.configuration.learners.length}`
     }).join(', ')}`).join('; ')
   }
 }

@@ -68,6 +68,9 @@ function same (a: readonly MemberId[], b: readonly MemberId[]): boolean {
 }
 
 function show ({ voters, outgoing, learners, learnersNext }: Configuration): string {
-  return [`voters ${voters.join(',')}`, outgoing.length > 0 && `outgoing ${outgoing.join(',')}`, learners.length > 0 && `learners ${learners.join(',')}`, learnersNext.length > 0 && `next learners ${learnersNext.join(',')}`]
+  return [
+    `voters ${voters.join(',')}`, outgoing.length > 0 && `outgoing ${outgoing.join(',')}`, learners.length > 0 && `learners ${learners.join(',')}`,
+    learnersNext.length > 0 && `next learners ${learnersNext.join(',')}`
+  ]
     .filter(part => part !== false).join(' ')
 }

@@ -15,6 +15,9 @@ import { StateMachineSafety } from './state-machine-safety.js'
 
 /** Returns all oracles. The run itself checks the progress after healing. */
 export function oracles (world: WorldView): Oracle[] {
-  const all = [ElectionSafety, ElectedByQuorum, LogMatching, LeaderCompleteness, StateMachineSafety, CommitOrder, Durability, AcknowledgedWrites, LeasePromise, ConfirmedReads, LinearizableReads, ConfigurationSafety, Answered]
+  const all = [
+    ElectionSafety, ElectedByQuorum, LogMatching, LeaderCompleteness, StateMachineSafety, CommitOrder, Durability, AcknowledgedWrites, LeasePromise,
+    ConfirmedReads, LinearizableReads, ConfigurationSafety, Answered
+  ]
   return all.map(OracleClass => new OracleClass(world))
 }

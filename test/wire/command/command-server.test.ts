@@ -78,7 +78,8 @@ describe('the streams of a peer', () => {
       { ...base, id: 5, propose: { command: bytes, kv: true } }
     ]
     stream.deliver(joinFrames([encodeCommandHello(), encodeFrame(CommandFrame.codec(), { requests, responses: [], cancels: [] })]))
-    const kept = waiting.flatMap(({ get, scan, changes, publish, propose }) => [get?.key, scan?.from, scan?.to, changes?.from, changes?.to, publish?.data, propose?.command]).filter(found => found !== undefined)
+    const kept = waiting.flatMap(({ get, scan, changes, publish, propose }) => [get?.key, scan?.from, scan?.to, changes?.from, changes?.to, publish?.data, propose?.command])
+      .filter(found => found !== undefined)
     expect(kept.map(found => [[...found], found.buffer.byteLength])).toEqual(Array.from({ length: 7 }, () => [[1, 2, 3], 3]))
     await server.close()
   })

@@ -25,7 +25,9 @@ describe('the keys of a stream, and a box', () => {
     const salt = new Uint8Array([...ends.openerSalt, ...ends.acceptorSalt])
     expect(hex(key.derive(ends.use, salt, ['/raft/cron', 'alice', 'bob', 'opener to acceptor']))).toBe('c5a1b93f9272b5eba4ebc6dfe027a8ab95c52837b3f8dadcb923d5a0afc741ac')
     expect(hex(key.derive(ends.use, salt, ['/raft/cron', 'alice', 'bob', 'acceptor to opener']))).toBe('3eb46a73c9c5668745060cadfeec73ea22d92afa22901f7deca543db65c44abc')
-    expect(hex(encodeFields([ends.use, 'opener to acceptor', '/raft/cron', key.idBytes, cluster]))).toBe('0000001372616674206c696e6b2c206c6f67206c616e65000000126f70656e657220746f206163636570746f720000000a2f726166742f63726f6e00000008caf248e82d31451900000020cccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccc')
+    expect(hex(encodeFields([ends.use, 'opener to acceptor', '/raft/cron', key.idBytes, cluster])))
+      .toBe('0000001372616674206c696e6b2c206c6f67206c616e65000000126f70656e657220746f206163636570746f720000000a2f726166742f63726f6e00000008caf248e82d31451900000020' +
+      'cccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccc')
     const { alice } = pair()
     expect(hex(alice.seal('/raft/cron', key, bytes('first'), cluster).sealed)).toBe('978cfb6b66be60118efd69b38db2813c09768532d0')
     const second = alice.seal('/raft/cron', key, bytes('second'), cluster)

@@ -16,7 +16,10 @@ const frame: fc.Arbitrary<CommandFrame> = fc.record({
     id: count, namespace: text, forwarded: fc.boolean(), timeoutMs: fc.nat(2 ** 31),
     get: fc.option(fc.record({ key, consistency: fc.constantFrom(Consistency.LINEARIZABLE, Consistency.LEASE, Consistency.STALE) }), { nil: undefined }),
     propose: fc.option(fc.record({ command: key, kv: fc.boolean() }), { nil: undefined }),
-    changeMembers: fc.option(fc.record({ changes: fc.array(fc.record({ op: fc.constantFrom(ChangeOp.ADD_VOTER, ChangeOp.ADD_LEARNER, ChangeOp.REMOVE), peer: text, incarnation: text }), { maxLength: 3 }), expectedIndex: fc.option(count, { nil: undefined }) }), { nil: undefined }),
+    changeMembers: fc.option(fc.record({
+      changes: fc.array(fc.record({ op: fc.constantFrom(ChangeOp.ADD_VOTER, ChangeOp.ADD_LEARNER, ChangeOp.REMOVE), peer: text, incarnation: text }), { maxLength: 3 }),
+      expectedIndex: fc.option(count, { nil: undefined })
+    }), { nil: undefined }),
     meet: fc.option(fc.record({ places: fc.array(key, { maxLength: 3 }), reports: fc.array(key, { maxLength: 3 }), record: key }), { nil: undefined })
   }), { maxLength: 5 }),
   responses: fc.array(fc.record({

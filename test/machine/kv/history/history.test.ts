@@ -111,7 +111,8 @@ describe.each([
       await machine.apply(log.slice(at, at + 20))
       await machine.flush()
     }
-    const chunks = async (): Promise<number> => (await collect(store.range({ gte: new KvKeys(NAMESPACE).table(1, 'history'), lt: new KvKeys(NAMESPACE).table(1, 'row'), keysOnly: true }))).flat().length
+    const chunks = async (): Promise<number> =>
+      (await collect(store.range({ gte: new KvKeys(NAMESPACE).table(1, 'history'), lt: new KvKeys(NAMESPACE).table(1, 'row'), keysOnly: true }))).flat().length
     const before = await chunks()
     await machine.apply([entry(201, { type: 'compact', revision: 150 })])
     await expect(machine.changes({ span: ALL, from: 150, maxBytes: 100 })).rejects.toThrow(CompactedError)
@@ -185,13 +186,16 @@ describe('applying', () => {
   it('has the same results for pages of any size, from memory and from the store', async () => {
     const log = randomLog(11, 600)
     const extra: KvCommand[] = [
-      { type: 'grant', ttl: 5_000 }, { type: 'txn', compare: [], then: [{ type: 'delete-range', from: bytes('k1'), to: bytes('k2') }, { type: 'append', prefix: bytes('log/'), value: bytes('x') }], else: [] }
+      { type: 'grant', ttl: 5_000 },
+      { type: 'txn', compare: [], then: [{ type: 'delete-range', from: bytes('k1'), to: bytes('k2') }, { type: 'append', prefix: bytes('log/'), value: bytes('x') }], else: [] }
     ]
     const [lease] = await open(new MemoryOrderedStore()).then(async machine => {
       await machine.apply([...log.slice(0, 20), entry(21, Uint8Array.of(250)), ...log.slice(21, 39), entry(40, extra[0])])
       return machine.leases().keys()
     })
-    const all = log.map((one, i) => i % 40 === 39 ? entry(one.index, extra[(i / 40 | 0) % 2]) : i % 40 === 20 ? entry(one.index, { type: 'put', key: bytes(`leased${i}`), value: bytes('v'), lease }) : i === 510 ? entry(one.index, { type: 'revoke', leases: [lease], expired: true }) : one)
+    const all = log.map((one, i) => i % 40 === 39 ? entry(one.index, extra[(i / 40 | 0) % 2]) : i % 40 === 20
+      ? entry(one.index, { type: 'put', key: bytes(`leased${i}`), value: bytes('v'), lease })
+      : i === 510 ? entry(one.index, { type: 'revoke', leases: [lease], expired: true }) : one)
     const states: string[] = []
     const answers: string[] = []
     for (const { step, flushRows } of [{ step: 1, flushRows: 1e6 }, { step: 600, flushRows: 1e6 }, { step: 100, flushRows: 5 }, { step: 33, flushRows: 1 }]) {
@@ -231,7 +235,10 @@ describe('applying', () => {
       await machine.apply([entry(1, {
         type: 'txn',
         compare: keys.map(key => ({ target: 'version', key, relation: '=', operand: 0 })),
-        then: [...keys.map(key => ({ type: 'put' as const, key, value: bytes('v') })), ...Array.from({ length: ranges }, (_, i) => ({ type: 'delete-range' as const, from: bytes(`r${i}`), to: bytes(`r${i}x`) }))],
+        then: [
+          ...keys.map(key => ({ type: 'put' as const, key, value: bytes('v') })),
+          ...Array.from({ length: ranges }, (_, i) => ({ type: 'delete-range' as const, from: bytes(`r${i}`), to: bytes(`r${i}x`) }))
+        ],
         else: []
       })])
       expect((await keysIn(machine, 'c')).length).toBe(200)
@@ -245,7 +252,10 @@ describe('applying', () => {
     await machine.apply([entry(1, { type: 'batch', ops: Array.from({ length: 100 }, (_, i) => kvPut(`k${100 + i}`, '')) })])
     await machine.flush()
     const range = (from: string, limit?: number): TxnOp => ({ type: 'delete-range', from: bytes(from), to: bytes('l'), ...(limit === undefined ? {} : { limit }) })
-    const [result] = await machine.apply([entry(2, { type: 'txn', compare: [], then: [kvDelete('k101'), kvPut('k1005', ''), range('k', 3), kvPut('k100', ''), range('k', 4), range('k150', 10), range('k140', 15)], else: [] })])
+    const [result] = await machine.apply([entry(2, {
+      type: 'txn', compare: [],
+      then: [kvDelete('k101'), kvPut('k1005', ''), range('k', 3), kvPut('k100', ''), range('k', 4), range('k150', 10), range('k140', 15)], else: []
+    })])
     expect(decodeKvResult(result)).toMatchObject({ ok: true, results: [{ deleted: 1 }, {}, { deleted: 3 }, {}, { deleted: 4 }, { deleted: 10 }, { deleted: 15 }] })
     expect((await keysIn(machine, 'k')).map(text)).toEqual([...Array.from({ length: 34 }, (_, i) => `k${106 + i}`), ...Array.from({ length: 35 }, (_, i) => `k${165 + i}`)])
   })

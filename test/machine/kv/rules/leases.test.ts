@@ -15,7 +15,9 @@ const grant = (ttl = 1000): number => kv.apply({ type: 'grant', ttl }).revision
 const put = (key: string, lease: number): KvOp => ({ type: 'put', key: bytes(key), value: bytes('v'), lease })
 const revoke = (...leases: number[]) => kv.apply({ type: 'revoke', leases, expired: false })
 const keys = (): string[] => kv.rows().map(({ key }) => Buffer.from(key).toString())
-const held = (lease: number): string[] => [...kv.view.records('attached', { from: leaseKey(lease), to: leaseKey(lease + 1), limit: Infinity })].map(({ key }) => Buffer.from(keyOfAttached(key)).toString())
+const held = (lease: number): string[] => [
+  ...kv.view.records('attached', { from: leaseKey(lease), to: leaseKey(lease + 1), limit: Infinity })
+].map(({ key }) => Buffer.from(keyOfAttached(key)).toString())
 /** Returns the number of keys in the record of a lease. */
 const count = (lease: number): number | undefined => {
   const value = kv.view.record('lease', leaseKey(lease))
@@ -117,7 +119,8 @@ describe('a lease', () => {
     kv.apply(put('one-more', other))
     const before = kv.view.state()
     expect(kv.apply(put('one-more', lease)).result).toEqual({ ok: false, reason: 'lease-full' })
-    expect(kv.apply({ type: 'txn', compare: [], then: [kvPut('x', ''), { type: 'append', prefix: bytes('p'), value: bytes(''), lease }], else: [] }).result).toEqual({ ok: false, reason: 'lease-full' })
+    expect(kv.apply({ type: 'txn', compare: [], then: [kvPut('x', ''), { type: 'append', prefix: bytes('p'), value: bytes(''), lease }], else: [] }).result)
+      .toEqual({ ok: false, reason: 'lease-full' })
     expect(kv.view.state()).toBe(before)
     expect(kv.apply(put('k7', lease)).result.ok).toBe(true)
     expect(kv.apply({ type: 'batch', ops: [kvDelete('k7'), put('one-more', lease)] }).result.ok).toBe(true)

@@ -278,7 +278,10 @@ describe('queues', () => {
   it('recognize only the keys of taken items as such', () => {
     expect(takenItem(keys.item('taken', 7))).toMatchObject({ sequence: 7 })
     expect(takenItem(keys.item('taken', 7))?.keys.prefix).toEqual(keys.prefix)
-    const others = [keys.item('ready', 7), keys.counters, keys.id(bytes('t')), keys.prefix, bytes('\0queue/'), bytes('\0queue/q'), bytes('t'), Uint8Array.of(...keys.item('taken', 7), 0), keys.item('taken', 7).subarray(0, -1)]
+    const others = [
+      keys.item('ready', 7), keys.counters, keys.id(bytes('t')), keys.prefix, bytes('\0queue/'), bytes('\0queue/q'), bytes('t'),
+      Uint8Array.of(...keys.item('taken', 7), 0), keys.item('taken', 7).subarray(0, -1)
+    ]
     for (const key of others) expect(takenItem(key)).toBeUndefined()
   })
 
@@ -367,7 +370,10 @@ describe('queues', () => {
   })
 })
 
-const step = fc.record({ kind: fc.constantFrom('push', 'push', 'push-id', 'take', 'claim', 'claim', 'ack', 'ack-all', 'release', 'untried', 'expire', 'redrive', 'discard', 'configure'), a: fc.nat(11), b: fc.nat(3) })
+const step = fc.record({
+  kind: fc.constantFrom('push', 'push', 'push-id', 'take', 'claim', 'claim', 'ack', 'ack-all', 'release', 'untried', 'expire', 'redrive', 'discard', 'configure'),
+  a: fc.nat(11), b: fc.nat(3)
+})
 
 function commandOf (kind: string, a: number, b: number, leases: readonly number[]): QueueCommand | { type: 'revoke', leases: number[], expired: boolean } {
   const lease = leases[Math.max(0, leases.length - 1 - b)]

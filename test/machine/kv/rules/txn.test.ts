@@ -108,7 +108,8 @@ describe('a transaction', () => {
     kv.apply(kvPut('p/1', 'x'))
     const get = (key: string): TxnOp => ({ type: 'get', key: bytes(key) })
     expect(results(txn([
-      kvPut('p/2', 'y'), kvPut('p/2', 'z'), get('p/2'), kvDelete('p/1'), get('p/1'), kvDelete('p/1'), { type: 'delete-range', from: bytes('p/'), to: bytes('p0') }, get('p/2'), kvPut('p/2', 'again'), get('p/2')
+      kvPut('p/2', 'y'), kvPut('p/2', 'z'), get('p/2'), kvDelete('p/1'), get('p/1'), kvDelete('p/1'),
+      { type: 'delete-range', from: bytes('p/'), to: bytes('p0') }, get('p/2'), kvPut('p/2', 'again'), get('p/2')
     ]))).toMatchObject([
       { type: 'put' }, { type: 'put' }, { row: { version: 2, value: bytes('z') } }, { type: 'delete', deleted: 1 }, { row: undefined }, { type: 'delete', deleted: 0 },
       { type: 'delete', deleted: 1 }, { row: undefined }, { type: 'put' }, { row: { version: 1, createRevision: 2, value: bytes('again') } }
@@ -127,7 +128,11 @@ describe('a transaction', () => {
     for (const key of ['a', 'b', 'c', 'd', 'e']) kv.apply(kvPut(key, ''))
     expect(results(txn([{ type: 'delete-range', from: bytes('b'), to: bytes('e'), limit: 2 }]))).toEqual([{ type: 'delete', deleted: 2 }])
     expect(keys(kv)).toEqual(['a', 'd', 'e'])
-    expect(results(txn([{ type: 'delete-range', from: bytes('b'), to: bytes('b') }, { type: 'delete-range', from: bytes('x'), to: bytes('a') }, { type: 'delete-range', from: bytes('a'), limit: 0 }]))).toEqual([0, 0, 0].map(deleted => ({ type: 'delete', deleted })))
+    expect(results(txn([
+      { type: 'delete-range', from: bytes('b'), to: bytes('b') }, { type: 'delete-range', from: bytes('x'), to: bytes('a') },
+      { type: 'delete-range', from: bytes('a'), limit: 0 }
+    ])))
+      .toEqual([0, 0, 0].map(deleted => ({ type: 'delete', deleted })))
     expect(results(txn([{ type: 'delete-range', from: bytes('b') }]))).toEqual([{ type: 'delete', deleted: 2 }])
     expect(keys(kv)).toEqual(['a'])
   })

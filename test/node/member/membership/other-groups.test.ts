@@ -18,7 +18,8 @@ function setup (): Setup {
   const changes: string[][] = []
   const state: Setup['state'] = { own }
   const groups = new OtherGroups(clock, {
-    clusterId: () => state.own, members: () => ['member'], ask: peer => { asked.push(peer) }, invite: peer => { asked.push(`${peer} back`) }, onOtherGroups: () => { changes.push(groups.list.map(({ clusterId }) => clusterId)) }
+    clusterId: () => state.own, members: () => ['member'], ask: peer => { asked.push(peer) }, invite: peer => { asked.push(`${peer} back`) },
+    onOtherGroups: () => { changes.push(groups.list.map(({ clusterId }) => clusterId)) }
   })
   open = groups
   return { clock, groups, asked, changes, state }

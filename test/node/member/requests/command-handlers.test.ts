@@ -1,5 +1,8 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest'
-import { BusyError, ForeignClusterError, GroupFailedError, InvalidArgumentError, NoLeaderError, NotAuthorizedError, StorePoisonedError, TooLargeError, UnavailableError, UnknownNamespaceError } from '../../../../src/errors.js'
+import {
+  BusyError, ForeignClusterError, GroupFailedError, InvalidArgumentError, NoLeaderError, NotAuthorizedError, StorePoisonedError, TooLargeError,
+  UnavailableError, UnknownNamespaceError
+} from '../../../../src/errors.js'
 import { Access } from '../../../../src/node/access/access.js'
 import { emptyPolicy, encodePolicy, EVERYBODY, setRole } from '../../../../src/node/access/policy.js'
 import { handleRequest } from '../../../../src/node/member/requests/command-handlers.js'
@@ -43,7 +46,8 @@ interface Fields { policy?: string, member?: object, membership?: object, kv?: o
 function fake ({ policy, ...fields }: Fields = {}): Fake {
   const operations = {
     arrivals: new ArrivalOrder() as never,
-    propose: vi.fn(async (write: PendingWrite) => write.settle({ index: 5, result: Uint8Array.of(1) })), latest: vi.fn(async () => ({ index: 9, revision: 7 })), changeMembers: vi.fn(async () => 6), transfer: vi.fn(async () => {}),
+    propose: vi.fn(async (write: PendingWrite) => write.settle({ index: 5, result: Uint8Array.of(1) })), latest: vi.fn(async () => ({ index: 9, revision: 7 })),
+    changeMembers: vi.fn(async () => 6), transfer: vi.fn(async () => {}),
     admit: vi.fn(async () => ({ clusterId: new Uint8Array(32) })),
     callLeader: vi.fn(async ({ here }: { here: (group: unknown) => Promise<unknown> }) => await here(member.group))
   }
@@ -153,12 +157,17 @@ describe('handleRequest', () => {
 
   it('refuses single commands of a bundle, and proposes the others as one', async () => {
     const policy = encodePolicy(setRole(setRole(emptyPolicy, 'weak', new Uint8Array(0), 'read'), 'weak', utf8('mine/'), 'write'))
-    const { host, operations } = fake({ policy, kv: { readable: async () => ({ kv: { leaseOwner: () => undefined, leaseKeys: async (lease: number) => [utf8(lease === 7 ? 'theirs' : 'mine/x')] } }) } })
+    const { host, operations } = fake({
+      policy,
+      kv: { readable: async () => ({ kv: { leaseOwner: () => undefined, leaseKeys: async (lease: number) => [utf8(lease === 7 ? 'theirs' : 'mine/x')] } }) }
+    })
     const [mine, theirs, big, wrong] = [encode(toSet('mine/a', '1')), encode(toSet('theirs', '1')), encode(toSet('mine/'.padEnd(5_000), '')), Uint8Array.of(99)]
     const [leased, stolen] = [8, 7].map(lease => encode(toSet('mine/b', '1', { lease })))
     const send = async (peer: string, ...commands: Uint8Array[]): Promise<Response['proposed']> =>
       (await handleRequest(host, request({ propose: { command: encodeBundle(commands), kv: true } }), { peer })).proposed
-    operations.propose.mockImplementationOnce(async (write: PendingWrite) => write.settle({ index: 5, result: Uint8Array.of(1), refused: [{ position: 1, failure: { name: 'BusyError', message: 'full' } }] }))
+    operations.propose.mockImplementationOnce(async (write: PendingWrite) => write.settle({
+      index: 5, result: Uint8Array.of(1), refused: [{ position: 1, failure: { name: 'BusyError', message: 'full' } }]
+    }))
     const answer = await send('weak', theirs, mine, big, stolen, wrong, leased, mine)
     expect(operations.propose).toHaveBeenCalledWith(writeOf(encodeBundle([mine, leased, mine])), true, expect.anything())
     expect(answer?.refused.map(({ position, failure }) => [position, failure?.name])).toEqual([
@@ -235,7 +244,9 @@ describe('handleRequest', () => {
 
   it('distinguishes an empty value from a missing key', async () => {
     const { host, state, readable } = fake()
-    expect(await handleRequest(host, request({ get: { key: utf8('k'), consistency: Consistency.STALE } }), asker)).toEqual({ got: { found: true, value: utf8('value'), facts, freshness: { revision: 12, ageMs: 3 } } })
+    expect(await handleRequest(host, request({ get: { key: utf8('k'), consistency: Consistency.STALE } }), asker)).toEqual({
+      got: { found: true, value: utf8('value'), facts, freshness: { revision: 12, ageMs: 3 } }
+    })
     expect(readable).toHaveBeenLastCalledWith(expect.objectContaining({ consistency: 'stale' }), expect.anything())
     state.rowNow.mockReturnValueOnce({ ...facts, key: utf8('k'), value: new Uint8Array(0) })
     expect(await handleRequest(host, request({ get: { key: utf8('k'), consistency: Consistency.LINEARIZABLE } }), asker)).toMatchObject({ got: { found: true, value: new Uint8Array(0) } })
@@ -268,7 +279,8 @@ describe('handleRequest', () => {
       return { rows: [], more: false, revision: 12 }
     })
     Object.assign(state, { leases: () => new Map([[1, 1_000]]) })
-    const scan = async (peer: string): Promise<unknown> => await handleRequest(host, request({ scan: { from: utf8('a'), limit: 10, keysOnly: true, reverse: false, consistency: Consistency.STALE } }), { peer })
+    const scan = async (peer: string): Promise<unknown> =>
+      await handleRequest(host, request({ scan: { from: utf8('a'), limit: 10, keysOnly: true, reverse: false, consistency: Consistency.STALE } }), { peer })
     const list = async (peer: string): Promise<unknown> => await handleRequest(host, request({ listLeases: { after: 0, limit: 1 } }), { peer })
     const first = [scan('guest'), scan('guest')]
     await vi.waitFor(() => { expect(ends).toHaveLength(2) })
@@ -316,7 +328,8 @@ describe('handleRequest', () => {
 
   it('reads each lease that a stranger revokes once, and stops after the maximum number of keys', async () => {
     const { host, operations, leaseKeys } = withLeases()
-    const revoke = async (...leases: number[]): Promise<unknown> => await handleRequest(host, request({ propose: { command: encode({ type: 'revoke', leases, expired: false }), kv: true } }), { peer: 'stranger' })
+    const revoke = async (...leases: number[]): Promise<unknown> =>
+      await handleRequest(host, request({ propose: { command: encode({ type: 'revoke', leases, expired: false }), kv: true } }), { peer: 'stranger' })
     await revoke(3, 3, 4, 3)
     expect(leaseKeys.mock.calls.map(([lease]) => lease)).toEqual([3, 4])
     await revoke(10_000)
@@ -400,7 +413,10 @@ describe('handleRequest', () => {
       member: { group: { clusterId: new Uint8Array(32), propose: async ([command]: Uint8Array[]) => [{ index: kv.revision + 1, result: kv.apply(command).answer }] } },
       node: { clock: systemClock, deadlines: new Deadlines(systemClock) }
     })
-    Object.assign(made.host, { operations: new MemberOperations({ ...made.host, guest: () => made.host.guest, revision: () => undefined, scrubber: () => undefined, stamp: write => write.bytes, checkDestroy: async () => {}, datesCheckedAfter: () => undefined }) })
+    Object.assign(made.host, { operations: new MemberOperations({
+      ...made.host, guest: () => made.host.guest, revision: () => undefined, scrubber: () => undefined, stamp: write => write.bytes,
+      checkDestroy: async () => {}, datesCheckedAfter: () => undefined
+    }) })
     const send = async (peer: string, command = grant): Promise<KvResult> => {
       const { proposed } = await handleRequest(made.host, request({ propose: { command, kv: true } }), { peer })
       return decodeKvResult(proposed?.result ?? new Uint8Array(0))
@@ -470,8 +486,14 @@ describe('handleRequest', () => {
 
   it('tells peers without read access only about the leader and themselves', async () => {
     const peers = ['12D3KooWJWoaqZhDaoEFshF7Rh1bpY9ohihFhzcW6d69Lr2NASuq', '12D3KooWRndVhVZPCiQwHBBBdg769GyrPUW13zxwqQyf9r3ANaba', '12D3KooWK99VoVxNE7XzyBwXEzW7xhK7Gpv85r9F3V3fyKSUKPH5']
-    const status = { configuration: { voters: peers.map(peer => `${peer}.1`).sort(), outgoing: [], learners: [], learnersNext: [] }, configurationIndex: 7, configurationPending: false, term: 3, leader: `${peers[0]}.1` }
-    const { host } = fake({ member: { group: { status: () => status, clusterId: new Uint8Array(32), self: `${peers[1]}.1` } }, policy: encodePolicy(setRole(emptyPolicy, '*', new Uint8Array(0), 'none')) })
+    const status = {
+      configuration: { voters: peers.map(peer => `${peer}.1`).sort(), outgoing: [], learners: [], learnersNext: [] }, configurationIndex: 7,
+      configurationPending: false, term: 3, leader: `${peers[0]}.1`
+    }
+    const { host } = fake({
+      member: { group: { status: () => status, clusterId: new Uint8Array(32), self: `${peers[1]}.1` } },
+      policy: encodePolicy(setRole(emptyPolicy, '*', new Uint8Array(0), 'none'))
+    })
     const told = async (peer: string): Promise<unknown> => (await handleRequest(host, request({ members: {} }), { peer })).memberList?.members.map(member => member.peer).sort()
     expect(await told('guest')).toEqual([peers[0]])
     expect(await told(peers[2])).toEqual([peers[0], peers[2]].sort())

@@ -9,7 +9,10 @@ import type { MemberState } from '../../../../src/node/member/member-state.js'
 import type { RequestBody } from '../../../../src/wire/index.js'
 import type { Logger, PeerId } from '@libp2p/interface'
 
-const [self, leader, other] = ['12D3KooWJWoaqZhDaoEFshF7Rh1bpY9ohihFhzcW6d69Lr2NASuq', '12D3KooWRndVhVZPCiQwHBBBdg769GyrPUW13zxwqQyf9r3ANaba', '12D3KooWK99VoVxNE7XzyBwXEzW7xhK7Gpv85r9F3V3fyKSUKPH5'].map(id => peerIdFromString(id))
+const [self, leader, other] = [
+  '12D3KooWJWoaqZhDaoEFshF7Rh1bpY9ohihFhzcW6d69Lr2NASuq', '12D3KooWRndVhVZPCiQwHBBBdg769GyrPUW13zxwqQyf9r3ANaba',
+  '12D3KooWK99VoVxNE7XzyBwXEzW7xhK7Gpv85r9F3V3fyKSUKPH5'
+].map(id => peerIdFromString(id))
 const ELECTION_MS = 1_000
 const CLUSTER = Uint8Array.of(1)
 

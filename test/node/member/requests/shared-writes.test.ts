@@ -108,7 +108,9 @@ describe('writes that reach a follower together', () => {
     ])
   })
 
-  it.each([{ origin: 'two' }, { origin: undefined }, { timeoutMs: 200 }, { leaseOwner: 'one' }, { forwarded: true }, { asIntermediary: true }, { forward: false }])('share none with %j', async other => {
+  it.each([
+    { origin: 'two' }, { origin: undefined }, { timeoutMs: 200 }, { leaseOwner: 'one' }, { forwarded: true }, { asIntermediary: true }, { forward: false }
+  ])('share none with %j', async other => {
     const { forwards, sent, clock } = follower()
     void forwards.propose(PendingWrite.of(a), ONE)
     void forwards.propose(PendingWrite.of(b), { ...ONE, ...other })
@@ -128,7 +130,10 @@ describe('writes that reach a follower together', () => {
   it('can be given up one by one', async () => {
     const { forwards, sent, clock } = follower()
     const [early, late] = [new AbortController(), new AbortController()]
-    const ends = Promise.allSettled([forwards.propose(PendingWrite.of(a), { ...ONE, signal: early.signal }), forwards.propose(PendingWrite.of(b), { ...ONE, signal: late.signal }), forwards.propose(PendingWrite.of(c), ONE)])
+    const ends = Promise.allSettled([
+      forwards.propose(PendingWrite.of(a), { ...ONE, signal: early.signal }), forwards.propose(PendingWrite.of(b), { ...ONE, signal: late.signal }),
+      forwards.propose(PendingWrite.of(c), ONE)
+    ])
     early.abort('early')
     await clock.advance(0)
     expect(sent).toMatchObject([{ command: encodeBundle([b, c]), options: { signal: undefined } }])

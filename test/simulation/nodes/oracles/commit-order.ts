@@ -24,7 +24,9 @@ export class CommitOrder extends NodeOracle {
     if (group === undefined) return
     const hint = this.hints.get(`${node.name} ${namespace}`)
     const commit = this.look(node, group)
-    if (hint !== undefined && group.self.endsWith(`.${hint.incarnation}`) && commit < hint.commit) this.fail(`${node.name} opened ${namespace} as committed up to ${commit}; its disk says ${hint.commit}`)
+    if (hint !== undefined && group.self.endsWith(`.${hint.incarnation}`) && commit < hint.commit) {
+      this.fail(`${node.name} opened ${namespace} as committed up to ${commit}; its disk says ${hint.commit}`)
+    }
   }
 
   override landed (node: SimNode, namespace: string, image: Image, entries: readonly Entry[]): void {

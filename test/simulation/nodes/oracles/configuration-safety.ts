@@ -51,7 +51,9 @@ export class ConfigurationSafety extends NodeOracle {
     const latest = this.committedChanges.get(hex(group.clusterId))?.findLast(({ index }) => index <= commit)
     if (latest === undefined || configurationIndex > commit) return
     if (configurationIndex < latest.index || (configurationIndex === latest.index && show(configuration) !== latest.configuration)) {
-      this.fail(`${group.self} has committed up to ${commit}, and stands by the configuration of ${configurationIndex}, ${show(configuration)}; the group by that of ${latest.index}, ${latest.configuration}`)
+      this.fail(
+        `${group.self} has committed up to ${commit}, and stands by the configuration of ${configurationIndex}, ${show(configuration)}; the group by that of ${latest.index}, ${latest.configuration}`
+      )
     }
   }
 
@@ -78,7 +80,8 @@ export class ConfigurationSafety extends NodeOracle {
     if (storedIndex !== lastIndex || image.lastIndex !== lastIndex) return
     const latest = [...image.configurations.values()].at(-1)
     if (latest === undefined ? configurationIndex > image.start : configurationIndex !== latest.index || show(configuration) !== show(decodeConfiguration(latest.data))) {
-      this.fail(`${group.self} of ${group.namespace} stands by the configuration of ${configurationIndex}, ${show(configuration)}; the latest in its log is ${latest === undefined ? `before ${image.start}` : `that of ${latest.index}`}`)
+      this.fail(`${group.self} of ${group.namespace} stands by the configuration of ${configurationIndex}, ${show(configuration)}; ` +
+        `the latest in its log is ${latest === undefined ? `before ${image.start}` : `that of ${latest.index}`}`)
     }
   }
 }

@@ -21,7 +21,9 @@ export class Durability extends NodeOracle {
     const before = this.synced.get(key)
     if (before?.incarnation === identity.incarnation) {
       if (hard.term < before.hard.term) this.fail(`${key}: term ${before.hard.term} became ${hard.term}`)
-      if (hard.term === before.hard.term && before.hard.vote !== undefined && hard.vote !== before.hard.vote) this.fail(`${key}: the vote of term ${hard.term} for ${before.hard.vote} became one for ${hard.vote ?? 'nobody'}`)
+      if (hard.term === before.hard.term && before.hard.vote !== undefined && hard.vote !== before.hard.vote) {
+        this.fail(`${key}: the vote of term ${hard.term} for ${before.hard.vote} became one for ${hard.vote ?? 'nobody'}`)
+      }
     }
     if (synced) this.synced.set(key, { incarnation: identity.incarnation, hard, lastIndex })
   }

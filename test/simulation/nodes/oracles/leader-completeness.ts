@@ -29,7 +29,11 @@ export class LeaderCompleteness extends NodeOracle {
       const entry = committed.get(index)
       if (entry === undefined || entry.term >= term) continue
       const own = image.entries.get(index)
-      if (own?.term !== entry.term) this.fail(`${node.name} leads term ${term} of ${namespace} without the committed entry ${index} of term ${entry.term} (it has ${own === undefined ? 'nothing' : `term ${own.term}`} there)`)
+      if (own?.term !== entry.term) {
+        this.fail(
+          `${node.name} leads term ${term} of ${namespace} without the committed entry ${index} of term ${entry.term} (it has ${own === undefined ? 'nothing' : `term ${own.term}`} there)`
+        )
+      }
     }
   }
 }

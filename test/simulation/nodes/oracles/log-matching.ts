@@ -21,7 +21,9 @@ export class LogMatching extends NodeOracle {
       if (known === undefined) this.known.set(key, { sum: stored.sum, previous })
       else {
         if (known.sum !== stored.sum) this.fail(`${node.name} holds another entry ${index} of term ${term} of ${namespace} than others do`)
-        if (previous !== 0 && known.previous !== 0 && known.previous !== previous) this.fail(`before entry ${index} of term ${term} of ${namespace} ${node.name} has one of term ${previous}, others of term ${known.previous}`)
+        if (previous !== 0 && known.previous !== 0 && known.previous !== previous) {
+          this.fail(`before entry ${index} of term ${term} of ${namespace} ${node.name} has one of term ${previous}, others of term ${known.previous}`)
+        }
         if (known.previous === 0) known.previous = previous
       }
     }

@@ -73,7 +73,9 @@ export class QueueOrder extends NodeOracle {
     const holders = new Map<string | undefined, number>()
     for (const [sequence, { pendingId }] of before) {
       const now = after.get(sequence)
-      if (now !== undefined && now.pendingId !== (now.table === 'taken' ? undefined : pendingId)) this.fail(`item ${sequence} had the pending id ${pendingId}, and is ${now.table} with ${now.pendingId} ${at}`)
+      if (now !== undefined && now.pendingId !== (now.table === 'taken' ? undefined : pendingId)) {
+        this.fail(`item ${sequence} had the pending id ${pendingId}, and is ${now.table} with ${now.pendingId} ${at}`)
+      }
       if (pendingId !== undefined) holders.set(pendingId, sequence)
     }
     if (command?.type !== 'txn' || !result.ok || result.type !== 'txn') return
@@ -82,7 +84,9 @@ export class QueueOrder extends NodeOracle {
       if (operation.type !== 'push' || done.type !== 'push' || operation.pendingId === undefined) continue
       const name = nameOf(operation.pendingId)
       const holder = holders.get(name)
-      if (holder !== (done.fresh ? undefined : done.sequence) || after.get(done.sequence)?.pendingId !== name) this.fail(`the pending id ${name} belongs to item ${holder}, and its push returns ${JSON.stringify(done)} ${at}`)
+      if (holder !== (done.fresh ? undefined : done.sequence) || after.get(done.sequence)?.pendingId !== name) {
+        this.fail(`the pending id ${name} belongs to item ${holder}, and its push returns ${JSON.stringify(done)} ${at}`)
+      }
       holders.set(name, done.sequence)
     }
   }
@@ -113,7 +117,9 @@ export class QueueOrder extends NodeOracle {
   private checkPushes ({ command, result }: Step, after: Items, blocked: ReadonlySet<number>, at: string): void {
     const check = (sequence: number, { priority, delay, at: date }: { priority: number, delay: number, at?: number }): void => {
       const item = after.get(sequence)
-      if (item?.table !== (delay > 0 || date !== undefined || blocked.has(sequence) ? 'delayed' : 'ready') || item.priority !== priority) this.fail(`what was pushed as ${sequence} with priority ${priority} and delay ${delay} is ${JSON.stringify(item)} ${at}`)
+      if (item?.table !== (delay > 0 || date !== undefined || blocked.has(sequence) ? 'delayed' : 'ready') || item.priority !== priority) {
+        this.fail(`what was pushed as ${sequence} with priority ${priority} and delay ${delay} is ${JSON.stringify(item)} ${at}`)
+      }
     }
     if (!result.ok) return
     if (command?.type === 'queue-push' && result.type === 'pushed' && result.fresh) check(result.sequence, { priority: 0, delay: 0 })

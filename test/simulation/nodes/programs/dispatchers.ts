@@ -107,7 +107,9 @@ export class Dispatchers extends Program {
     for (const [i, { sent }] of limited.entries()) {
       from = Math.max(from, sent)
       const next = limited.at(i + ledger.rate)
-      if (next !== undefined && next.received < from + this.atLeast(ledger.period)) fail(`${ledger.rate + 1} items were taken from ${from} to ${next.received}, and the limit is ${ledger.rate} in ${ledger.period} ms`)
+      if (next !== undefined && next.received < from + this.atLeast(ledger.period)) {
+        fail(`${ledger.rate + 1} items were taken from ${from} to ${next.received}, and the limit is ${ledger.rate} in ${ledger.period} ms`)
+      }
     }
   }
 

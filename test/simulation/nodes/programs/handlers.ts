@@ -47,14 +47,20 @@ export class Handlers extends Program {
   override judge (replay: LogReplay, { group }: NamespacePlan): void {
     const done = new Map<number, { readonly lease: number, readonly at: number }>()
     for (const { command, result, revision } of replay.steps.values()) {
-      if (command?.type === 'queue-ack' && command.queue === QUEUE && result.ok) for (const sequence of command.items) if (!done.has(sequence)) done.set(sequence, { lease: command.lease, at: revision })
+      if (command?.type === 'queue-ack' && command.queue === QUEUE && result.ok) {
+        for (const sequence of command.items) if (!done.has(sequence)) done.set(sequence, { lease: command.lease, at: revision })
+      }
     }
     for (const { group: of, value, sequence } of this.pushed) {
       if (of === group && !done.has(sequence)) this.fail(`item ${sequence} of ${group} (${value}) was pushed, is not there in the end, and nobody has acked it`)
     }
     for (const { group: of, sequence, token, who } of this.acked) {
       const ack = done.get(sequence)
-      if (of === group && ack?.lease !== token) this.fail(`${who} was told that its ack of item ${sequence} of ${group} (token ${token}) was done, and the log has ${ack === undefined ? 'none' : `one of ${ack.lease} at ${ack.at}`}`)
+      if (of === group && ack?.lease !== token) {
+        this.fail(
+          `${who} was told that its ack of item ${sequence} of ${group} (token ${token}) was done, and the log has ${ack === undefined ? 'none' : `one of ${ack.lease} at ${ack.at}`}`
+        )
+      }
     }
   }
 
@@ -98,7 +104,9 @@ export class Handlers extends Program {
   private async finish (holder: Holder): Promise<void> {
     const { item, place: { node, life }, group } = holder
     const dice = this.random.next()
-    this.trace(() => `${node.name} ${group} has had item ${item.sequence} (token ${item.token}), and ${dice < 0.15 ? 'extends it' : dice > 0.9 ? 'forgets it' : dice > 0.8 ? 'gives it back' : 'acks it'}`)
+    this.trace(
+      () => `${node.name} ${group} has had item ${item.sequence} (token ${item.token}), and ${dice < 0.15 ? 'extends it' : dice > 0.9 ? 'forgets it' : dice > 0.8 ? 'gives it back' : 'acks it'}`
+    )
     if (dice < 0.15) await item.extend()
     if (dice > 0.9) return
     if (dice > 0.8) {
@@ -119,7 +127,9 @@ export class Handlers extends Program {
       if (other.group !== group || other.item.sequence !== item.sequence) continue
       // The response to an earlier take may come late. Its item must show then that it is lost.
       const isLate = other.item.token > item.token && !isSure(holder)
-      if (other.item.token >= item.token && !isLate) this.fail(`${place.node.name} has item ${item.sequence} of ${group} with the token ${item.token}, and ${other.place.node.name} had it before with ${other.item.token}`)
+      if (other.item.token >= item.token && !isLate) {
+        this.fail(`${place.node.name} has item ${item.sequence} of ${group} with the token ${item.token}, and ${other.place.node.name} had it before with ${other.item.token}`)
+      }
       if (isSure(holder) && isSure(other)) this.fail(`${place.node.name} (token ${item.token}) has item ${item.sequence} of ${group}, and so does ${other.place.node.name} (token ${other.item.token})`)
     }
     this.holders.add(holder)

@@ -16,6 +16,9 @@ export const programKinds = ['versions', 'watchers', 'lockers', 'writers', 'hand
 /** No plan draws the reporters. They have a suite of their own. */
 export type ProgramKind = typeof programKinds[number] | 'reporters'
 
-const makers: Readonly<Record<ProgramKind, new (world: World) => Program>> = { versions: Versions, watchers: Watchers, lockers: Lockers, writers: Writers, handlers: Handlers, timekeepers: Timekeepers, readers: Readers, expirers: Expirers, dispatchers: Dispatchers, pollers: Pollers, reporters: Reporters }
+const makers: Readonly<Record<ProgramKind, new (world: World) => Program>> = {
+  versions: Versions, watchers: Watchers, lockers: Lockers, writers: Writers, handlers: Handlers, timekeepers: Timekeepers, readers: Readers,
+  expirers: Expirers, dispatchers: Dispatchers, pollers: Pollers, reporters: Reporters
+}
 
 export const programsOf = (world: World, kinds: readonly ProgramKind[]): Program[] => kinds.map(kind => new makers[kind](world))

@@ -69,7 +69,9 @@ export class JobLog {
     if (!may.includes(is.state)) this.fail(what)
     if (was?.state === 'running' && !isOver(is) && this.definition(revision).delivery === 'at-most-once') this.fail(`${what} again, of an at-most-once job`)
     if (was?.state === 'claimed' && is.state === 'running' && was.worker !== is.worker) this.fail(`${what}, by ${is.worker}; it was for ${was.worker}`)
-    if ((is.state === 'claimed' || is.state === 'running') && this.replay.rowAt(workerKey(this.job, is.worker ?? 0), revision) === undefined) this.fail(`${what}, for the worker ${is.worker}, whose lease has ended`)
+    if ((is.state === 'claimed' || is.state === 'running') && this.replay.rowAt(workerKey(this.job, is.worker ?? 0), revision) === undefined) {
+      this.fail(`${what}, for the worker ${is.worker}, whose lease has ended`)
+    }
   }
 
   private checkTurns (revision: number): void {

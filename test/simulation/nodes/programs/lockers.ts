@@ -84,7 +84,9 @@ export class Lockers extends Program {
     this.taken.push(holder)
     const others = [...this.holders].filter(other => other.name === name && other.group === group && isSure(other))
     this.trace(() => `${holder.who} holds ${name} in ${group}, token ${held.token}; so do ${others.map(({ who, token }) => `${who} (${token})`).join(', ') || 'no others'}`)
-    if (isSure(holder) && others.length >= (name === LOCK ? 1 : PERMITS)) this.fail(`${holder.who} (token ${holder.token}) holds ${name} in ${group}, and so do ${others.map(({ who, token }) => `${who} (token ${token})`).join(' and ')}`)
+    if (isSure(holder) && others.length >= (name === LOCK ? 1 : PERMITS)) {
+      this.fail(`${holder.who} (token ${holder.token}) holds ${name} in ${group}, and so do ${others.map(({ who, token }) => `${who} (token ${token})`).join(' and ')}`)
+    }
     this.holders.add(holder)
     return holder
   }
@@ -101,7 +103,11 @@ export class Lockers extends Program {
     const own = line.find(stay => stay.from === token)
     if (own === undefined) this.fail(`${who} was given ${name} in ${group} with the token ${token}, and nobody came to the line at that revision`)
     const ahead = line.filter(stay => stay.from < token && stay.to > seen)
-    if (ahead.length >= most) this.fail(`${who} was given ${name} in ${group} with the token ${token} by revision ${seen}, and there were still ${ahead.map(({ from, to }) => `${from} (until ${to})`).join(', ')}`)
+    if (ahead.length >= most) {
+      this.fail(
+        `${who} was given ${name} in ${group} with the token ${token} by revision ${seen}, and there were still ${ahead.map(({ from, to }) => `${from} (until ${to})`).join(', ')}`
+      )
+    }
   }
 
   private checkFenced (replay: LogReplay, group: string): void {

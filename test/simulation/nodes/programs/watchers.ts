@@ -118,7 +118,9 @@ export class Watchers extends Program {
     const replay = this.world.watch.replayOf(reader.group)
     // This member may have applied entries that are on no disk yet.
     if (compacted < reader.position) this.fail(`${reader.who} at revision ${reader.position} of ${reader.group} was told that history up to ${compacted} is compacted, which it does not need`)
-    else if (replay.revision === replay.applied.highest && compacted > replay.compacted) this.fail(`${reader.who} was told that history of ${reader.group} up to ${compacted} is compacted, and the log says ${replay.compacted}`)
+    else if (replay.revision === replay.applied.highest && compacted > replay.compacted) {
+      this.fail(`${reader.who} was told that history of ${reader.group} up to ${compacted} is compacted, and the log says ${replay.compacted}`)
+    }
     this.trace(() => `${reader.who} at ${reader.position} of ${reader.group}: compacted up to ${compacted}`)
   }
 
@@ -137,7 +139,10 @@ export class Watchers extends Program {
       .flatMap(({ revision, events }) => events.filter(event => inSpan(event, span)).map(event => `${revision}: ${eventText(event)}`))
     const wrong = events.findIndex((event, i) => event !== expected[i])
     const at = wrong === -1 && events.length < expected.length ? events.length : wrong
-    if (at !== -1) this.fail(`${who} watched ${JSON.stringify(range)} of ${group} from revision ${from} to ${position}; event ${at + 1} of ${expected.length} is ${expected[at] ?? 'none'}, and it was told ${events[at] ?? 'nothing'}`)
+    if (at !== -1) {
+      this.fail(`${who} watched ${JSON.stringify(range)} of ${group} from revision ${from} to ${position}; ` +
+        `event ${at + 1} of ${expected.length} is ${expected[at] ?? 'none'}, and it was told ${events[at] ?? 'nothing'}`)
+    }
   }
 }
 
