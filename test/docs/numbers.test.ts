@@ -36,7 +36,7 @@ describe('the numbers in the manual are those of the code', () => {
   })
 
   it('for the versions of formats and protocols', () => {
-    const rows = rowsOf(page('operations.md'), 'what', 'number now')
+    const rows = rowsOf(page('upgrades.md'), 'what', 'number now')
     expect(Object.fromEntries(rows.map(([what, number]) => [what, number]))).toEqual({
       'requests of clients and members': `${COMMAND_MAJOR}.${COMMAND_MINOR}`,
       'Raft messages': `${MAJOR}.${MINOR}`,

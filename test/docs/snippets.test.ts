@@ -6,8 +6,9 @@ import { program, root, strictest } from './program.js'
 /** Declarations that the snippets of all pages may use. */
 const given = `
 import type { Client, Cluster, Pool, RaftNode } from 'raftmesh'
+import type { SpawnedNode } from 'raftmesh/spawn'
 declare global {
-  const node: RaftNode
+  const node: RaftNode & Pick<SpawnedNode, 'serveHttp'>
   const cluster: Cluster
   const cron: Cluster
   const client: Client
@@ -16,11 +17,15 @@ declare global {
   const signal: AbortSignal
   const command: Uint8Array
   const bill: string
+  const KEY: string
   // Functions of the reader's own program.
   const apply: Own, handle: Own, makeReport: Own, ship: Own, show: Own, startBackup: Own, stopWorking: Own
   type Own = (...given: unknown[]) => void
 }
 `
+
+/** The module of the tutorial. It is JavaScript, and `integration/long/docs/tutorial.test.ts` runs it. */
+const shop = "declare module '*/shop.mjs'"
 
 /** TS2355: a function must return a value. Snippets may leave out the body of a function. */
 const LEFT_OUT = 2355
@@ -30,7 +35,7 @@ interface Snippet { readonly where: string, readonly path: string, readonly text
 async function snippets (): Promise<Snippet[]> {
   const guide = (await readdir(`${root}docs/guide`)).map(name => `docs/guide/${name}`)
   const found: Snippet[] = []
-  for (const page of ['README.md', 'docs/security.md', ...guide]) {
+  for (const page of ['README.md', 'docs/operations.md', 'docs/security.md', ...guide]) {
     const text = await readFile(root + page, 'utf8')
     for (const { index, 1: code = '' } of text.matchAll(/^```(?:ts|js)\n([^]*?)^```$/mg)) {
       // Helia is too large for a dependency. `integration/long/api/helia.test.ts` installs it, and compiles that snippet.
@@ -46,7 +51,8 @@ describe('the code in the README and the guide', () => {
   it('compiles with the strictest settings', async () => {
     const all = await snippets()
     expect(all.length).toBeGreaterThan(10)
-    const whole = program({ [`${root}test/docs/given.ts`]: given, ...Object.fromEntries(all.map(({ path, text }) => [path, text])) }, { ...strictest, experimentalDecorators: true })
+    const declarations = { [`${root}test/docs/given.ts`]: given, [`${root}test/docs/shop.d.ts`]: shop }
+    const whole = program({ ...declarations, ...Object.fromEntries(all.map(({ path, text }) => [path, text])) }, { ...strictest, experimentalDecorators: true })
     const wrong = all.flatMap(({ where, path }) => {
       const file = whole.getSourceFile(path)
       return [...whole.getSyntacticDiagnostics(file), ...whole.getSemanticDiagnostics(file)].filter(({ code }) => code !== LEFT_OUT).map(({ messageText, start = 0 }) => {

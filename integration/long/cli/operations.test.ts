@@ -159,8 +159,7 @@ describe('the page about operations', { timeout: 280_000 }, () => {
   })
 
   it('takes a backup, and restores it', async () => {
-    const [backup = ''] = commands('Backup')
-    const [restore = ''] = commands('Restore')
+    const [backup = '', restore = ''] = commands('Backup and restore').flatMap(block => block.split('\n'))
     const [first] = machines
     expect(await first.run(backup)).toMatch(/as of revision \d+ to orders\.backup .*sealed with key/)
     expect(await first.run(restore)).toContain('as /raft/restored')

@@ -1,24 +1,21 @@
 import { randomBytes } from 'node:crypto'
-import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
+import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { afterEach, expect, it, vi } from 'vitest'
 import { findFreePorts } from '../../../examples/shared/free-ports.js'
 import { firstProgram, killPrograms, start } from '../../api/readme-programs.js'
 import { runCli } from '../../support/cli-process.js'
 import { LocalNodes } from '../../support/local-nodes.js'
+import { readPage, writeShop } from './shop-project.js'
 
-const root = fileURLToPath(new URL('../../..', import.meta.url))
 const WAIT = { timeout: 90_000, interval: 100 }
 /** The reader's own work. It ends a moment after the process has got SIGTERM. */
-const SHIP = `
-async function ship (sequence, signal) {
-  console.log('shipping', sequence)
+const SHIP = `async function ship (id, signal) {
+  console.log('shipping', id)
   await new Promise(resolve => process.once('SIGTERM', () => setTimeout(resolve, 300)))
   signal.throwIfAborted()
-  console.log('shipped', sequence)
-}
-`
+  console.log('shipped', id)
+}`
 
 afterEach(async () => {
   await killPrograms()
@@ -28,10 +25,11 @@ afterEach(async () => {
 it('replaces the processes of the page on deploying by probes and SIGTERM alone, and finishes each item once', async () => {
   await using nodes = await LocalNodes.start([])
   const { directory } = nodes
-  await mkdir(join(directory, 'node_modules'))
-  await symlink(root, join(directory, 'node_modules/raftmesh'), 'junction')
-  const page = await readFile(join(root, 'docs/guide/deploying.md'), 'utf8')
-  await writeFile(join(directory, 'app.mjs'), firstProgram(page).replace('listen(Number(PORT))', "listen(0, '127.0.0.1', () => console.log('probes', probes.address().port))") + SHIP)
+  await writeShop(directory, (await readPage('tutorial.md')).replace(/^async function ship [^]*?^\}$/m, SHIP))
+  const code = firstProgram(await readPage('guide/deploying.md'))
+    .replace('listen(Number(PORT))', "listen(0, '127.0.0.1', () => console.log('probes', probes.address().port))")
+    .replace('listen(Number(SHOP_PORT))', "listen(0, '127.0.0.1')")
+  await writeFile(join(directory, 'app.mjs'), code)
   const first = await findFreePorts()
   const peers = [1, 2, 3].map(i => `127.0.0.1:${first + i}`)
   const encryptionKey = randomBytes(32).toString('base64')
@@ -58,8 +56,8 @@ it('replaces the processes of the page on deploying by probes and SIGTERM alone,
   const apps = [await run(peers[0]), await run(peers[1]), await run(peers[2])]
   await Promise.all(apps.map(untilReady))
   const client = (await nodes.add('client', { dataDir: undefined, bootstrap: peers })).client('/raft/shop', { encryptionKey })
-  const queue = client.queue('orders')
-  for (const order of ['a', 'b', 'c', 'd']) await queue.push(order)
+  const queue = client.json().queue('orders')
+  for (const id of [1, 2, 3, 4]) await queue.push({ id })
   const taken = await Promise.all(apps.map(async ({ until }) => (await until(/shipping (\d+)/))[1]))
 
   await terminate(apps[0])
