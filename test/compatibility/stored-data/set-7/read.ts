@@ -8,7 +8,7 @@ import type { Raftmesh } from '../../old-version.js'
 /** Leaves out the fields that depend on the time of the call. */
 const withoutTimes = ({ dueIn: _dueIn, age: _age, ...entry }: QueueItemStatus): object => entry
 
-async function readQueue (queue: Queue): Promise<object> {
+export async function readQueue (queue: Queue): Promise<object> {
   const lists = await Promise.all((['ready', 'delayed', 'taken', 'dead'] as const).map(async state => await queue.list(state)))
   return { counts: await queue.counts(), items: [...lists.flat(), ...await queue.finished.list()].map(withoutTimes) }
 }

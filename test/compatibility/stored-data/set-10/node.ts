@@ -1,0 +1,62 @@
+import { createReadStream } from 'node:fs'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Ledger } from '../../ledger.js'
+import { root } from '../../old-version.js'
+import { copyDirectory } from '../nodes.js'
+import { readQueue } from '../set-7/read.js'
+import { toJson } from '../read.js'
+import type { Cluster, RaftNode } from '../../../../src/index.js'
+import type { Raftmesh } from '../../old-version.js'
+
+export const DATA = join(root, 'test/fixtures/set-10/data')
+/** `backups` has a backup of each namespace of `stopped`. */
+export const FIXTURES = ['stopped', 'killed', 'backups'] as const
+export type Fixture = typeof FIXTURES[number]
+
+/** `jobs` has the built-in KV. The others have a {@link Ledger}, which only `wrapped` has in `ExactlyOnce`. */
+export const NAMESPACES = ['bare', 'wrapped', 'jobs'] as const
+export type Namespace = typeof NAMESPACES[number]
+
+export interface Host { readonly clusters: Record<Namespace, Cluster>, readonly ledgers: Record<'bare' | 'wrapped', Ledger> }
+
+export const backupPath = (name: Namespace): string => join(DATA, 'backups', `${name}.backup`)
+
+export async function startNode (raftmesh: Raftmesh, dataDir: string): Promise<RaftNode> {
+  return await raftmesh.createNode({ dataDir, listen: ['/ip4/127.0.0.1/tcp/0'] })
+}
+
+/** With the mode `join`, the node founds no group, so data that was not read cannot pass for an empty group. */
+export async function joinAll (raftmesh: Raftmesh, node: RaftNode, mode: 'force' | 'join'): Promise<Host> {
+  const ledgers = { bare: new Ledger(), wrapped: new Ledger() }
+  const options = { preset: 'local', bootstrap: { mode } } as const
+  const clusters = {
+    bare: await node.join('/raft/bare', { ...options, machine: ledgers.bare }),
+    wrapped: await node.join('/raft/wrapped', { ...options, machine: new raftmesh.ExactlyOnce(ledgers.wrapped) }),
+    jobs: await node.join('/raft/jobs', options)
+  }
+  return { clusters, ledgers }
+}
+
+/** Runs a node on a temporary copy of a fixture. It has not joined anything yet. */
+export async function openFixture (raftmesh: Raftmesh, fixture: Fixture): Promise<{ readonly node: RaftNode } & AsyncDisposable> {
+  const directory = await mkdtemp(join(tmpdir(), 'raftmesh-stored-data-'))
+  const dataDir = join(directory, 'node')
+  if (fixture !== 'backups') await copyDirectory(join(DATA, fixture), dataDir)
+  else for (const name of NAMESPACES) await raftmesh.restoreGroup(createReadStream(backupPath(name)), { dataDir, namespace: `/raft/${name}` })
+  const node = await startNode(raftmesh, dataDir)
+  return {
+    node,
+    [Symbol.asyncDispose]: async () => {
+      await node.stop()
+      await rm(directory, { recursive: true })
+    }
+  }
+}
+
+/** Returns what a program can read of the namespaces, as JSON data. */
+export async function readContent ({ clusters, ledgers }: Host): Promise<object> {
+  for (const name of NAMESPACES) await clusters[name].barrier()
+  return toJson({ bare: ledgers.bare.entries, wrapped: ledgers.wrapped.entries, reports: await readQueue(clusters.jobs.queue('reports')) }) as object
+}
