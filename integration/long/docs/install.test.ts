@@ -186,16 +186,22 @@ describe.each(['git', 'tarball'] as const)('an install from %s into an empty fol
       expect(names(required)).toEqual(names(await import(join(root, entry.replace('raftmesh', 'src'), 'index.ts')) as object))
     })
 
-    it('has all declarations of its types', async () => {
+    it.each(['types.mts', 'types.cts'])('has all declarations of its types for %s', async file => {
       const imports = entries.map((entry, i) => `export * as entry${i} from '${entry}'`)
-      await writeFile(join(app, 'types.mts'), [...imports, "import { createNode } from 'raftmesh'", 'await createNode({ dataDir: 1 })'].join('\n'))
+      await writeFile(join(app, file), [...imports, "import { createNode } from 'raftmesh'", 'void createNode({ dataDir: 1 })'].join('\n'))
       const flags = ['--noEmit', '--strict', '--module', 'nodenext', '--target', 'esnext', '--types', 'node']
-      const printed = await run(app, join(root, 'node_modules/.bin/tsc'), ...flags, '--typeRoots', join(root, 'node_modules/@types'), 'types.mts')
+      const printed = await run(app, join(root, 'node_modules/.bin/tsc'), ...flags, '--typeRoots', join(root, 'node_modules/@types'), file)
         .catch((error: { stdout: string }) => error.stdout)
-      const errors = printed.split('\n').filter(line => /^(types\.mts|node_modules\/raftmesh\/|error)/.test(line))
+      const errors = printed.split('\n').filter(line => /^(types\.[cm]ts|node_modules\/raftmesh\/|error)/.test(line))
       expect(errors).toEqual([expect.stringContaining("Type 'number' is not assignable to type 'string'")])
     })
   })
+})
+
+it('passes publint and attw', async () => {
+  const printed = await run(clone, 'npm', 'run', 'check:package', '--', join(directory, `raftmesh-${manifest.version}.tgz`))
+    .catch((error: { stdout: string, stderr: string }) => { throw new Error(error.stdout + error.stderr) })
+  for (const entry of entries) expect(printed).toContain(`"${entry}"`)
 })
 
 it('is the same package from git and from a tarball', async () => {
