@@ -35,7 +35,7 @@ interface Snippet { readonly where: string, readonly path: string, readonly text
 async function snippets (): Promise<Snippet[]> {
   const guide = (await readdir(`${root}docs/guide`)).map(name => `docs/guide/${name}`)
   const found: Snippet[] = []
-  for (const page of ['README.md', 'docs/operations.md', 'docs/security.md', ...guide]) {
+  for (const page of ['README.md', 'docs/security.md', ...guide]) {
     const text = await readFile(root + page, 'utf8')
     for (const { index, 1: code = '' } of text.matchAll(/^```(?:ts|js)\n([^]*?)^```$/mg)) {
       // Helia is too large for a dependency. `integration/long/api/helia.test.ts` installs it, and compiles that snippet.

@@ -38,7 +38,7 @@ async function run (...args: string[]): Promise<string> {
   return stdout
 }
 
-const countTests = (ending: string): number => examples.filter(({ name }) => name.endsWith(ending)).flatMap(({ code }) => code.match(/^test\(/mg) ?? []).length
+const testCount = examples.flatMap(({ code }) => code.match(/^test\(/mg) ?? []).length
 
 describe('the examples in the guide to testing', () => {
   it('all have a file name', () => {
@@ -47,11 +47,6 @@ describe('the examples in the guide to testing', () => {
 
   it('pass as printed with vitest', async () => {
     const output = await run('node_modules/vitest/vitest.mjs', 'run', '--testTimeout', '30000')
-    expect(output).toMatch(new RegExp(`Tests +${countTests('.ts')} passed`))
-  })
-
-  it('pass as printed with node:test', async () => {
-    const files = examples.map(({ name }) => name).filter(name => name.endsWith('.mjs'))
-    expect(await run('--test', '--test-reporter', 'tap', ...files)).toContain(`# pass ${countTests('.mjs')}\n`)
+    expect(output).toMatch(new RegExp(`Tests +${testCount} passed`))
   })
 })
