@@ -4,7 +4,7 @@ import { leaveRoom } from './disk.js'
 import { NAMESPACE } from './serving.js'
 import type { NodeEvents } from '../../test/support/node-api.js'
 import type { Member } from './member.js'
-import type { Mend, Way } from './network.js'
+import type { Mend, Network, Way } from './network.js'
 import type { Fault } from './plan.js'
 import type { World } from './world.js'
 
@@ -56,7 +56,12 @@ async function partition (world: World, fault: Of<'partition'>, members: readonl
   await Promise.all(mends.map(async mend => { await mend() }))
 }
 
-function breakUp (world: World, { shape, delayMs, loss, kbit, clients }: Of<'partition'>, members: readonly Member[]): Array<Promise<Mend>> {
+type Named = ReadonlyArray<{ readonly name: string }>
+
+/** Begins a partition around some members. */
+export function breakUp (
+  world: { network: Network, members: Named, outsiders: Named }, { shape, delayMs, loss, kbit, clients }: Of<'partition'>, members: Named
+): Array<Promise<Mend>> {
   const { network, outsiders } = world
   const inside = members.map(({ name }) => name)
   const each = (act: (name: string) => Promise<Mend>): Array<Promise<Mend>> => inside.map(act)

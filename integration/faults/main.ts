@@ -7,13 +7,20 @@ import { figure, ms, table } from '../../test/support/table.js'
 import { NamespacesMissing } from './namespace-network.js'
 import { help, parseOptions, UsageError } from './options.js'
 import { run } from './run.js'
-import type { FaultOptions } from './options.js'
+import { levelsOf } from './shop/judge.js'
+import { runShop } from './shop/run.js'
+import type { FaultOptions, ShopOptions } from './options.js'
 import type { Report } from './run.js'
 
 const print = (line: string): void => { process.stdout.write(`${line}\n`) }
 
+const list = (counts: ReadonlyMap<string, number>): string => [...counts].map(([name, count]) => `${name} ${figure(count)}`).join(', ') || 'none'
+
+function countEach (names: readonly string[]): Map<string, number> {
+  return new Map([...new Set(names)].map(name => [name, names.filter(other => other === name).length]))
+}
+
 function summary (report: Report): string {
-  const list = (counts: ReadonlyMap<string, number>): string => [...counts].map(([name, count]) => `${name} ${figure(count)}`).join(', ') || 'none'
   const { ok, refused, unknown } = report.operations
   return table(['', ''], [
     ['operations done', figure(ok)],
@@ -41,6 +48,25 @@ async function main (options: FaultOptions): Promise<void> {
   process.exitCode = 1
 }
 
+async function mainOfShop (options: ShopOptions): Promise<void> {
+  const { timeline: { requests, faults, alerts, usage, violations, longestRecoveryMs }, orders, results, kept } = await runShop(options, print)
+  print(`\n${table(['', ''], [
+    ['orders acknowledged', figure(orders)],
+    ['results read', figure(results)],
+    ['requests of customers', list(countEach(requests.map(({ outcome }) => outcome)))],
+    ['faults', list(countEach(faults.map(({ title }) => title)))],
+    ['alerts', list(countEach(alerts.map(({ title }) => title)))],
+    ['longest time from peace until the shop serves', ms(longestRecoveryMs)],
+    ...levelsOf(usage).map(({ replica, what, thirds }) => [`${what} of ${replica}, in each third of its life`, thirds.map(value => figure(value)).join(' / ')])
+  ])}\n`)
+  print(`seed ${options.seed}: ${violations.length} violation${violations.length === 1 ? '' : 's'}. The timeline is in ${options.page}`)
+  if (kept === undefined) return
+  print(`\n${violations.map(({ text }) => text).join('\n\n')}\n\nThe ledger and the logs are kept in ${kept}`)
+  const release = options.release === undefined ? '' : ` --release ${options.release}`
+  print(`Again: npm run test:faults -- --shop --minutes ${options.ms / 60_000} --seed ${options.seed} --only ${options.kinds.join(',')}${release}`)
+  process.exitCode = 1
+}
+
 // process.exit() runs the exit handlers, which end the nodes.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   process.once(signal, () => {
@@ -52,7 +78,7 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
 try {
   const options = parseOptions(process.argv.slice(2))
   if (options === undefined) print(help)
-  else await main(options)
+  else await ('page' in options ? mainOfShop(options) : main(options))
 } catch (error) {
   process.stderr.write(`${error instanceof UsageError ? `${error.message}\n\n${help}` : error instanceof NamespacesMissing ? error.message : String((error as Error).stack)}\n`)
   process.exitCode = error instanceof UsageError || error instanceof NamespacesMissing ? 2 : 1

@@ -79,9 +79,9 @@ export class NamespaceNetwork implements Network {
   }
 
   async node (name: string): Promise<NodePlace> {
-    const { address, enter } = await this.#connect(name)
+    const { address, enter, namespace } = await this.#connect(name)
     const listen = `/ip4/${address}/tcp/${PORT}`
-    return { listen, announce: listen, localAddress: address, execPath: enter }
+    return { listen, announce: listen, localAddress: address, execPath: enter, namespace }
   }
 
   async client (name: string): Promise<Place> {

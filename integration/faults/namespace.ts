@@ -4,9 +4,11 @@ import type { ChildProcess } from 'node:child_process'
 
 /** Limit for a command. Each takes milliseconds, but the machine may be busy. */
 const PATIENCE_MS = 30_000
+/** Changing the propagation would need the right to mount. A user namespace passes no mount to the outside anyway. */
+const UNSHARED = ['--net', '--mount', '--propagation', 'unchanged']
 
 /**
- * A network namespace without a name, which exists as long as a process is in it. That process reads from a pipe of this one, so it ends
+ * A network namespace without a name and with mounts of its own, which exists as long as a process is in it. That process reads from a pipe of this one, so it ends
  * when this process ends, even after SIGKILL.
  *
  * It belongs to a user namespace in which this user is root. So it needs no privileges, and the kernel refuses changes outside of it, even
@@ -20,8 +22,8 @@ export class Namespace implements AsyncDisposable {
   /** Creates a namespace. With `beside`, it is in the same user namespace as that one, so that a link can connect them. */
   static async create (beside?: Namespace): Promise<Namespace> {
     const [program, ...args] = beside === undefined
-      ? ['unshare', '--user', '--map-root-user', '--net', '--', 'cat']
-      : [...beside.entrance, 'unshare', '--net', '--', 'cat']
+      ? ['unshare', '--user', '--map-root-user', ...UNSHARED, '--', 'cat']
+      : [...beside.entrance, 'unshare', ...UNSHARED, '--', 'cat']
     const keeper = spawn(program, args, { stdio: ['pipe', 'pipe', 'pipe'] })
     let complaint = ''
     keeper.stderr.setEncoding('utf8').on('data', (text: string) => { complaint += text })
@@ -40,7 +42,9 @@ export class Namespace implements AsyncDisposable {
   get pid (): number { return this.keeper.pid ?? -1 }
 
   /** Prefix that runs a command in this namespace. The prefix replaces itself with the command, in the same process. */
-  get entrance (): readonly [string, ...string[]] { return ['nsenter', '--target', String(this.pid), '--user', '--preserve-credentials', '--net', '--'] }
+  get entrance (): readonly [string, ...string[]] {
+    return ['nsenter', '--target', String(this.pid), '--user', '--preserve-credentials', '--net', '--mount', '--wd', '--']
+  }
 
   /** Runs a command. Commands run one after the other, because adding a rule again must not overtake its removal. */
   async run (command: readonly string[], input = ''): Promise<string> {

@@ -1,3 +1,4 @@
+import type { Namespace } from './namespace.js'
 import type { Shape } from './plan.js'
 
 /** Ends a fault. Other faults that overlap with it continue. A second call does nothing. */
@@ -18,6 +19,8 @@ export interface NodePlace extends Place {
   readonly listen: string
   /** Multiaddr that others dial. */
   readonly announce: string
+  /** The namespace that `execPath` enters, where a test can mount a disk. */
+  readonly namespace?: Namespace
 }
 
 export interface Way { readonly from: string, readonly to: string }

@@ -71,13 +71,23 @@ function drawFault (random: Random, kind: Kind, { nodes, shapes }: PlanOptions):
     case 'pause':
       // Either shorter than the election timeout, or much longer.
       return { kind, victims: victims(random, random.pick([1, 1, 1, majority]), nodes), forMs: random.chance(0.4) ? random.int(50, 400) : random.int(1_500, 4_000) }
-    case 'partition': {
-      const shape = random.pick(shapes)
-      const count = shape === 'isolate' ? random.int(1, majority) : 1
-      return { kind, victims: victims(random, count, nodes), shape, forMs: random.int(300, 4_000), delayMs: random.int(20, 250), clients: random.pick(['all', 'victims', 'rest'] as const), ...quality(random, shape) }
-    }
+    case 'partition': return drawPartition(random, { nodes, shapes })
     case 'disk': return { kind, victims: one, forMs: random.int(0, 1_500), room: random.int(0, 32_768) }
     case 'restart': return { kind, victims: victims(random, random.pick([1, nodes]), nodes), forMs: random.int(0, 500) }
+  }
+}
+
+export function drawPartition (random: Random, { nodes, shapes }: Omit<PlanOptions, 'kinds'>): Extract<Fault, { kind: 'partition' }> {
+  const shape = random.pick(shapes)
+  const count = shape === 'isolate' ? random.int(1, Math.floor(nodes / 2) + 1) : 1
+  return {
+    kind: 'partition',
+    victims: victims(random, count, nodes),
+    shape,
+    forMs: random.int(300, 4_000),
+    delayMs: random.int(20, 250),
+    clients: random.pick(['all', 'victims', 'rest'] as const),
+    ...quality(random, shape)
   }
 }
 

@@ -1,8 +1,13 @@
 /** Evaluates the part of Prometheus' query language that the shipped alert rules use. Throws for everything else. */
 import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { root } from '../../test/compatibility/old-version.js'
 
-export const alertsFile = readFileSync(new URL('../../examples/monitoring/alerts.yml', import.meta.url), 'utf8')
-export const alertRules = [...alertsFile.matchAll(/- alert: (\w+)\n +expr: (.+)/g)].map(([, name, expression]) => ({ name, expression }))
+export const alertsFile = readFileSync(join(root, 'examples/monitoring/alerts.yml'), 'utf8')
+export const alertRules = [...alertsFile.matchAll(/- alert: (\w+)\n +expr: (.+)\n(?: +#.*\n)*(?: +for: (\d+)([sm])\n)?/g)].map(match => {
+  const [, name, expression, count = '0', unit] = match
+  return { name, expression, forMs: Number(count) * (unit === 'm' ? 60_000 : 1_000) }
+})
 
 export type Labels = Readonly<Record<string, string>>
 export interface Sample { readonly labels: Labels, readonly value: number }
@@ -32,7 +37,7 @@ export function firingAlerts (scrapes: readonly Scrape[]): string[] {
 }
 
 /** Returns the result at the last scrape. A range covers all scrapes, and `increase` does not extrapolate. */
-function evaluate (expression: string, scrapes: readonly Scrape[]): Sample[] {
+export function evaluate (expression: string, scrapes: readonly Scrape[]): Sample[] {
   const of = (part: string): Sample[] => evaluate(part, scrapes)
   // From the operator that binds least.
   const forms: ReadonlyArray<[RegExp, (...parts: string[]) => Sample[]]> = [

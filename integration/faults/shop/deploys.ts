@@ -1,0 +1,91 @@
+/** Deploys, by the probe alone, and the ones that go wrong. */
+import { randomBytes } from 'node:crypto'
+import { setTimeout as pause } from 'node:timers/promises'
+import type { ShopFault } from './plan.js'
+import type { Release } from './releases.js'
+import type { Replica } from './replica.js'
+import type { ShopWorld } from './world.js'
+
+/** Time for which the platform tries a version that does not work. */
+const TRIAL_MS = 25_000
+/** A group protects the majority of the voters that have run for a minute. */
+const OLD_MS = 65_000
+
+async function restart ({ platform }: ShopWorld, replica: Replica, release: Release): Promise<void> {
+  await platform.stop([replica])
+  replica.release = release
+  await platform.deploy([replica])
+}
+
+/** Upgrades the first replica, takes that back, and then upgrades all. */
+export async function upgrade (world: ShopWorld, { random }: ShopFault): Promise<void> {
+  const replicas = random.shuffle(world.platform.replicas)
+  const old = replicas[0].release
+  await restart(world, replicas[0], world.release)
+  await restart(world, replicas[0], old)
+  for (const replica of replicas) await restart(world, replica, world.release)
+}
+
+export async function rolling (world: ShopWorld, { random }: ShopFault): Promise<void> {
+  const { platform, release, timeline } = world
+  const keepsDisks = random.chance(0.5)
+  timeline.journal.say(`  with ${keepsDisks ? 'the same' : 'empty'} disks`)
+  for (const replica of random.shuffle(platform.replicas)) {
+    if (keepsDisks) { await restart(world, replica, release); continue }
+    await platform.deploy(await platform.create(1, release))
+    await platform.remove([replica])
+  }
+}
+
+export async function blueGreen ({ platform, release }: ShopWorld): Promise<void> {
+  const blue = [...platform.replicas]
+  await platform.deploy(await platform.create(3, release))
+  await platform.remove(blue)
+}
+
+/** After a blue-green deploy, the old replicas return with their outdated disks. */
+export async function rollback ({ platform, release }: ShopWorld, { random }: ShopFault): Promise<void> {
+  const [blue, green] = [[...platform.replicas], await platform.create(3, release)]
+  await platform.deploy(green)
+  await platform.stop(blue)
+  await pause(random.int(2_000, 15_000))
+  await platform.deploy(blue)
+  await platform.remove(green)
+}
+
+/** Goes up to five or six replicas, down to two or three at once, and back to three. */
+export async function scale ({ platform, release, timeline }: ShopWorld, { random }: ShopFault): Promise<void> {
+  const [most, fewest] = [random.int(5, 6), random.int(2, 3)]
+  timeline.journal.say(`  to ${most} replicas, and then to ${fewest}`)
+  await platform.deploy(await platform.create(most - 3, release))
+  await pause(random.int(0, 15_000))
+  await platform.remove(random.shuffle(platform.replicas).slice(fewest))
+  await pause(random.int(0, 5_000))
+  await platform.deploy(await platform.create(3 - fewest, release))
+}
+
+/** The new replicas must not get ready, or the platform would stop the old ones. */
+export async function wrongKey ({ platform, release, timeline }: ShopWorld): Promise<void> {
+  const green = await platform.create(3, release, randomBytes(32).toString('base64'))
+  platform.start(green)
+  const endsAt = performance.now() + TRIAL_MS
+  while (performance.now() < endsAt && !green.some(({ isReady }) => isReady)) await pause(100)
+  if (green.some(({ isReady }) => isReady)) timeline.violation('a replica with a wrong key is ready')
+  await platform.remove(green)
+}
+
+/** The new replicas die soon after each start, and lose their disks. Then the platform gives up on them. */
+export async function crashLoop ({ platform, release, ledger }: ShopWorld, { random }: ShopFault): Promise<void> {
+  await pause(Math.max(0, (ledger.last('started')?.at ?? 0) + OLD_MS - Date.now()))
+  const green = await platform.create(3, release)
+  platform.start(green)
+  const endsAt = performance.now() + TRIAL_MS
+  await Promise.all(green.map(async replica => {
+    const own = random.fork()
+    while (performance.now() < endsAt) {
+      await pause(own.int(6_000, 12_000))
+      await replica.crash(async () => { await replica.machine.wipe() })
+    }
+  }))
+  await platform.remove(green, 'SIGKILL')
+}
