@@ -27,7 +27,7 @@ export interface BackupHeader {
   readonly clusterId: string
   /** The last revision in the backup. Absent for a state machine of the program's own. */
   readonly revision?: number | undefined
-  /** ISO 8601. */
+  /** When the backup began, in ISO 8601. It has every write that was acknowledged before that time. */
   readonly createdAt: string
   /** The settings that a pool's directory has for the namespace. Absent outside a pool, and if an older member has served the backup. */
   readonly poolSettings?: object | undefined

@@ -34,10 +34,14 @@ export interface BackupInit {
   readonly keys: KeyRing | undefined
   /** Takes a snapshot that contains everything that was committed before the call. */
   readonly takeSnapshot: () => Promise<SnapshotReader>
+  /** When the snapshot was requested, in ms since 1970, if it is taken already. */
+  readonly requestedAt?: number
 }
 
 /** Takes a backup of a namespace. Returns the file as a stream. */
-export async function * backupStream ({ namespace, keys, takeSnapshot }: BackupInit): AsyncGenerator<Uint8Array> {
+export async function * backupStream ({ namespace, keys, takeSnapshot, requestedAt }: BackupInit): AsyncGenerator<Uint8Array> {
+  // A snapshot can take minutes, and lacks the writes of that time.
+  const createdAt = new Date(requestedAt ?? Date.now()).toISOString()
   const { clusterId, manifest, poolSettings, chunk, roundTripMs = 0, close } = await takeSnapshot()
   try {
     const first = manifest.chunks === 0 ? undefined : await chunk(0)
@@ -46,7 +50,6 @@ export async function * backupStream ({ namespace, keys, takeSnapshot }: BackupI
       if (first !== undefined) yield first
       yield * readAhead(chunk, { from: 1, to: manifest.chunks, roundTripMs })
     }
-    const createdAt = new Date().toISOString()
     yield * encodeBackup({ namespace, clusterId, createdAt, revision, poolSettings }, manifest, chunks(), keys)
   } finally {
     close?.()

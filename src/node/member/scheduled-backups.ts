@@ -77,7 +77,8 @@ function makerOf (parts: MemberParts, open: OpenGroup, options: ResolvedBackupOp
     try {
       onProgress()
       const poolSettings = parts.options.poolSettings?.()
-      const stream = backupStream({ namespace, keys, takeSnapshot: async () => ({ ...snapshot, poolSettings, close: () => {} }) })
+      const reader = { ...snapshot, poolSettings, close: (): void => {} }
+      const stream = backupStream({ namespace, keys, takeSnapshot: async () => reader, requestedAt: at })
       const stored = await store.add(stream, { keys, signal, onProgress, onActivity: onProgress })
       return { at, settings, index: stored.index, revision: stored.revision, bytes: stored.bytes, path: store.locate(stored) }
     } finally {
