@@ -1,5 +1,4 @@
 import { judgeFences, judgeJobs, judgeLevels, judgeLosses, judgeOrders, judgeTicks, levelsOf } from './judge.js'
-import { until } from './until.js'
 import { SERVICE_MS } from './world.js'
 import type { ShopWorld } from './world.js'
 
@@ -7,7 +6,7 @@ import type { ShopWorld } from './world.js'
 export async function audit (world: ShopWorld): Promise<void> {
   const { customers, platform: { replicas: [replica] }, timeline, ledger, lost } = world
   await customers.stop()
-  await until('all jobs have ended', SERVICE_MS, async () => await replica.call('backlog', {}) === 0)
+  await timeline.expect('all jobs have ended', SERVICE_MS, async () => await replica.call('backlog', {}) === 0)
   // Before the books, which must have every write that is noted.
   const entries = [...ledger.entries]
   const books = await replica.call('books', {}, SERVICE_MS)

@@ -1,3 +1,4 @@
+import { until } from './until.js'
 import type { Journal } from '../journal.js'
 
 /** All times are ms since 1970, which the replicas use too. `to` is Infinity until the end. */
@@ -34,6 +35,14 @@ export class Timeline {
     this.violations.push({ at: Date.now(), text })
     this.journal.say(`VIOLATION: ${text.split('\n', 1)[0]}`)
     this.journal.note('run', text)
+  }
+
+  /** Like `until`, but a test that passes late is only a violation, and the run goes on. It rejects after five times the limit. */
+  async expect (what: string, limitMs: number, test: () => boolean | Promise<boolean>): Promise<void> {
+    await until(what, limitMs, test).catch(async (error: Error) => {
+      this.violation(error.message)
+      await until(`${what}, at last`, 4 * limitMs, test)
+    })
   }
 
   /** Returns whether something had failed, or the shop had not yet recovered from that, at some time between these two. */

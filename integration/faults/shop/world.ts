@@ -5,7 +5,6 @@ import { Ledger } from './ledger.js'
 import { Machine } from './machine.js'
 import { Monitor } from './monitor.js'
 import { Platform } from './platform.js'
-import { until } from './until.js'
 import type { Receipt } from './customers.js'
 import type { Lost } from './judge.js'
 import type { Release } from './releases.js'
@@ -71,17 +70,17 @@ export class ShopWorld implements AsyncDisposable {
   /** Resolves when each replica has taken an order and shown its result, the lock has a holder that writes, and the cron job has caught up. */
   async untilServing (): Promise<void> {
     const began = Date.now()
-    const { platform, customers, ledger } = this
+    const { platform, customers, ledger, timeline } = this
     await Promise.all([
       ...platform.replicas.map(async replica => {
         const order = customers.next(`owner-${replica.name}`)
         let receipt: Receipt | undefined
-        await until(`${replica.name} is ready, takes an order and has its result`, SERVICE_MS, async () => {
+        await timeline.expect(`${replica.name} is ready, takes an order and has its result`, SERVICE_MS, async () => {
           return replica.isReady && await customers.hasResult(replica, receipt ??= await customers.order(replica, order))
         })
       }),
-      until('the lock has a holder that writes', SERVICE_MS, () => (ledger.last('stock')?.at ?? 0) > began),
-      until('the cron job has caught up', SERVICE_MS, () => (ledger.last('tick')?.tick ?? 0) > began)
+      timeline.expect('the lock has a holder that writes', SERVICE_MS, () => (ledger.last('stock')?.at ?? 0) > began),
+      timeline.expect('the cron job has caught up', SERVICE_MS, () => (ledger.last('tick')?.tick ?? 0) > began)
     ])
   }
 

@@ -42,7 +42,7 @@ export async function waitForSale (shop: Handle, count: number, ms: number, clos
   const orders = shop.json().queue<string>('orders')
   const { sequence } = await orders.push({ id: `${sale}/0`, customer: sale, workMs: 0 }, { delay: ms })
   const signal = AbortSignal.any([closing, AbortSignal.timeout(ms + 45_000)])
-  const revision = 1 + await shop.set('carts', 'open')
+  const revision = (await shop.set('carts', 'open')).revision
   const waits = Promise.allSettled(Array.from({ length: count }).flatMap((_, i) => [
     orders.result(sequence, { signal }),
     (async () => { for await (const _event of await shop.watch({ key: `carts/${i}`, revision, signal })) return })()
