@@ -59,6 +59,8 @@ export interface BackupScheduleInit {
   /** Returns the ids of all members. */
   readonly members: () => readonly string[]
   readonly hasLeader: () => boolean
+  /** Returns false until this member has caught up after its start. It leaves the backups to others meanwhile. */
+  readonly isCaughtUp: () => boolean
   readonly version: () => StateVersion
   readonly exchange: (peer: string, report: BackupReport, signal: AbortSignal) => Promise<BackupReport>
   /** Undefined on a member without the option. It only keeps track of the others' backups. */
@@ -394,7 +396,7 @@ export class BackupSchedule implements ScheduledBackups {
   }
 
   get #mayMake (): boolean { return this.init.maker?.isWanted() === true && this.init.members().includes(this.init.self) }
-  get #isAble (): boolean { return this.#mayMake && this.#failure === undefined && this.init.hasLeader() }
+  get #isAble (): boolean { return this.#mayMake && this.#failure === undefined && this.init.hasLeader() && this.init.isCaughtUp() }
 
   #report (isDue: boolean): BackupReport {
     const record: BackupRecord | undefined = this.#record

@@ -43,6 +43,7 @@ export function scheduleBackups (parts: MemberParts, open: OpenGroup): BackupSch
     clusterId: hex(group.clusterId),
     members: () => allMembers(group.status().configuration),
     hasLeader: () => member.leader !== undefined,
+    isCaughtUp: () => parts.catchingUp === undefined,
     version: () => versionOf(open),
     exchange: async (peer, backupReport, signal) => {
       const response = await membership.peers.request(peer, { backupReport }, signal, REPORT_MS)

@@ -22,6 +22,7 @@ class Group {
   state = { index: 1, revision: 0, settings: 'none' }
   /** The states of members that do not follow any more. */
   readonly behind = new Map<string, Group['state']>()
+  readonly catchingUp = new Set<string>()
   hasLeader = true
   basis = 'first key'
   takesMs = 100
@@ -63,6 +64,7 @@ class Group {
       clock: this.clock, random: () => 0.5, log: silentLog, self: `${peer}.1`, clusterId: 'c0',
       members: () => this.members.map(member => `${member}.1`),
       hasLeader: () => this.hasLeader,
+      isCaughtUp: () => !this.catchingUp.has(peer),
       version: () => this.behind.get(peer) ?? this.state,
       exchange: async (other, report) => {
         this.messages++
@@ -79,7 +81,10 @@ class Group {
       everyMs: EVERY,
       isWanted: () => true,
       basis: () => this.basis,
-      barrier: async () => this.behind.delete(peer),
+      barrier: async () => {
+        if (this.catchingUp.has(peer)) throw new Error('this member is still catching up')
+        this.behind.delete(peer)
+      },
       make: async signal => {
         const [state, at] = [this.state, this.clock.wall()]
         await pause(this.clock, this.takesMs, signal)
@@ -116,6 +121,15 @@ describe('the schedule of backups', () => {
     expect(group.made.map(({ at }) => at - group.made[0].at)).toEqual([0, EVERY, 2 * EVERY, 3 * EVERY])
     expect(new Set(group.made.map(({ peer }) => peer)).size).toBe(1)
     expect([group.prunes, group.states]).toEqual([4, ['pending']])
+  })
+
+  it('reports no failure because the first member is catching up after its start, and lets the next one make the backup', async () => {
+    const group = await Group.start()
+    const first = group.maker
+    group.catchingUp.add(first)
+    group.open(first)
+    await group.writeFor(EVERY + MINUTE)
+    expect([group.made.length, group.maker === first, group.warnings]).toEqual([2, false, []])
   })
 
   it('reports overdue backups also after the clock was set back', async () => {
