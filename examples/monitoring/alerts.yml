@@ -62,6 +62,8 @@ groups:
 
       - alert: RaftManyLeaderChanges
         expr: max by (namespace, exported_namespace) (increase(raft_leadership_changes_total[15m])) > 5
+        # As long as the range, so that one burst does not count. A deploy and its rollback hand leadership over about six times.
+        for: 15m
         labels: { severity: warning }
         annotations:
           summary: '{{ or $labels.exported_namespace $labels.namespace }} changes its leader again and again'

@@ -73,6 +73,16 @@ it('an alert fires when its expression has held for its time, and begins again a
   expect([scrape(0, 0), scrape(29, 0), scrape(30, 0), scrape(31, 1), scrape(32, 0)]).toEqual([[], [], ['RaftNoLeader'], [], []])
 })
 
+it('the changes of leader in a deploy and its rollback call nobody, but changes that go on do', () => {
+  const fires = (changesAt: (minute: number) => number): boolean => {
+    const alerts = new Alerts()
+    return Array.from({ length: 40 }, (_, minute) => minute).some(minute => {
+      return alerts.add(minute * 60_000, parseMetrics(`raft_leadership_changes_total{namespace="a"} ${changesAt(minute)}`, {})).size > 0
+    })
+  }
+  expect([fires(minute => Math.min(2 * minute, 8)), fires(minute => minute >> 1)]).toEqual([false, true])
+})
+
 it('a seed fixes the episodes, which have every kind and at most one failure beside a deploy', () => {
   const draw = (seed: number): ShopKind[][] => {
     const plan = shopEpisodes(new Random(seed), SHOP_KINDS)

@@ -88,7 +88,9 @@ export class Monitor implements AsyncDisposable {
 
   #mayFire (alert: string): boolean {
     if (alert !== 'RaftManyLeaderChanges') return (this.#allowed.get(alert) ?? 0) >= Date.now()
-    // The run has the deploys and failures of a week within the range of this rule. One of them, or load alone, must not make it fire.
-    return this.timeline.faults.filter(({ movesLeader, servedAt }) => movesLeader && servedAt > Date.now() - RANGE_MS).length > 1
+    // A long run does change the leader again and again. One burst of deploys, or load alone, must not make this rule fire.
+    return [Date.now(), Date.now() - RANGE_MS].every(end => {
+      return this.timeline.faults.some(({ movesLeader, from, servedAt }) => movesLeader && from < end && servedAt > end - RANGE_MS)
+    })
   }
 }
