@@ -63,7 +63,6 @@ export default defineConfig({
   },
   overrides: [
     { files: ['src/cli/**', 'bench/**', 'demo/**', 'examples/**'], rules: { 'no-console': 'off' } },
-    { files: ['integration/faults/{judge.test,plan}.ts'], rules: { 'eslint-js/max-len': 'off' } },
     // Nest injects by the classes of a constructor's parameters, so their imports must exist at run time.
     { files: ['integration/long/nestjs/app/**'], rules: { 'typescript/consistent-type-imports': 'off' } },
     {

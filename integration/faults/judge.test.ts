@@ -88,12 +88,15 @@ describe('the plan', () => {
 
 describe('the options of a run', () => {
   it('are parsed', () => {
-    expect(parseOptions(['--minutes', '0.5', '--seed', '9', '--nodes', '5', '--only', 'pause,kill', '--network', 'proxy'])).toEqual({ ms: 30_000, seed: 9, nodes: 5, kinds: ['kill', 'pause'], network: 'proxy' })
+    expect(parseOptions(['--minutes', '0.5', '--seed', '9', '--nodes', '5', '--only', 'pause,kill', '--network', 'proxy']))
+      .toEqual({ ms: 30_000, seed: 9, nodes: 5, kinds: ['kill', 'pause'], network: 'proxy' })
     expect(parseOptions([])).toMatchObject({ ms: 60_000, nodes: 3, kinds: KINDS, network: 'auto' })
     expect(parseOptions(['--help'])).toBeUndefined()
   })
 
-  it.each([['--minutes', '0'], ['--minutes', 'x'], ['--seed', '1.5'], ['--seed', ''], ['--nodes', '4'], ['--only', 'flood'], ['--only', ''], ['--network', 'wifi'], ['--what'], ['extra']])('refuse %s %s', (...argv) => {
+  it.each([
+    ['--minutes', '0'], ['--minutes', 'x'], ['--seed', '1.5'], ['--seed', ''], ['--nodes', '4'], ['--only', 'flood'], ['--only', ''], ['--network', 'wifi'], ['--what'], ['extra']
+  ])('refuse %s %s', (...argv) => {
     expect(() => parseOptions(argv.filter(arg => arg !== undefined))).toThrow(UsageError)
   })
 })

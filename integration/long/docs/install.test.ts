@@ -1,16 +1,13 @@
-import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { cp, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
-import { promisify } from 'node:util'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { checkQuickStart, firstProgram, killPrograms, readme, start } from '../../api/readme-programs.js'
+import { copyWorkingTree, runInProject as run } from '../../support/projects.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
-/** Without the variables that `npm run` sets, which describe this project and not the new one. */
-const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(npm_(package|lifecycle|config_local)_|INIT_CWD$)/.test(name)))
 
 const manifest = JSON.parse(await readFile(join(root, 'package.json'), 'utf8')) as {
   version: string, exports: Record<string, string | Record<string, string>>, peerDependencies?: Record<string, string>
@@ -21,11 +18,6 @@ const entries = Object.keys(manifest.exports).filter(path => path !== './package
 let directory: string
 /** A repository with the files of the working tree. Packing replaces `dist`, which other tests use. */
 let clone: string
-
-/** Runs a command, and resolves with its standard output. */
-async function run (cwd: string, command: string, ...args: string[]): Promise<string> {
-  return (await promisify(execFile)(command, args, { cwd, env })).stdout
-}
 
 /** Runs the code as an ES module, and resolves with the JSON that it prints. */
 async function evaluate (cwd: string, code: string): Promise<unknown> {
@@ -40,8 +32,7 @@ async function filesIn (folder: string): Promise<string[]> {
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), 'raftmesh-install-'))
   clone = join(directory, 'raftmesh')
-  const files = (await run(root, 'git', 'ls-files', '-z', '--cached', '--others', '--exclude-standard')).split('\0')
-  for (const file of files) if (file !== '' && existsSync(join(root, file))) await cp(join(root, file), join(clone, file))
+  await copyWorkingTree(clone)
   await run(clone, 'git', 'init')
   await run(clone, 'git', 'add', '--all')
   await run(clone, 'git', '-c', 'user.name=test', '-c', 'user.email=test@example.com', '-c', 'commit.gpgsign=false', 'commit', '-qm', 'Test')
