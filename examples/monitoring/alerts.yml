@@ -145,6 +145,15 @@ groups:
           summary: The backups of {{ or $labels.exported_namespace $labels.namespace }} are overdue or failing
           description: '"raftmesh status" shows the last backup and the last failure. See docs/guide/backups.md.'
 
+      - alert: RaftBackupsStopped
+        expr: max by (namespace, exported_namespace) (max_over_time(raft_backup_overdue[1440m])) and max by (namespace, exported_namespace) (raft_is_leader == 1) unless max by (namespace, exported_namespace) (raft_backup_overdue)
+        # Members without the option report nothing once all of them have been down together.
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: No member of {{ or $labels.exported_namespace $labels.namespace }} makes backups any more
+          description: A deploy or a rollback has probably lost the option "backups". If you meant that, this alert ends after a day.
+
       - alert: RaftPoolBackupsBehind
         expr: max by (pool) (raft_pool_backups_behind) > 0
         for: 10m

@@ -45,6 +45,10 @@ export function evaluate (expression: string, scrapes: readonly Scrape[]): Sampl
       const keys = new Set(of(left).map(keyOf))
       return [...of(left), ...of(right).filter(sample => !keys.has(keyOf(sample)))]
     }],
+    [/^(.+) unless (.+)$/, (left, right) => {
+      const keys = new Set(of(right).map(keyOf))
+      return of(left).filter(sample => !keys.has(keyOf(sample)))
+    }],
     [/^(.+) and (.+)$/, (left, right) => {
       const keys = new Set(of(right).map(keyOf))
       return of(left).filter(sample => keys.has(keyOf(sample)))
@@ -58,6 +62,7 @@ export function evaluate (expression: string, scrapes: readonly Scrape[]): Sampl
       })
     }],
     [/^(min|max) by \(([\w, ]+)\) \((.+)\)$/, (name, names, inner) => aggregate(of(inner), names, name === 'min' ? Math.min : Math.max)],
+    [/^max_over_time\((\w+)\[\d+m\]\)$/, name => highest(scrapes.flatMap(scrape => select(scrape, { __name__: name })))],
     [/^increase\((\w+)\[\d+m\]\)$/, name => increase(scrapes.flatMap(scrape => select(scrape, { __name__: name })))],
     [/^(\w+)(?:\{(\w+="[^"]*")\})?$/, (name, labels) => select(scrapes.at(-1) ?? [], { __name__: name, ...labelsOf(labels) })]
   ]
@@ -84,6 +89,11 @@ function aggregate (samples: readonly Sample[], names: string, combine: (...valu
     groups.set(keyOf(sample), { labels: sample.labels, value: combine(sample.value, (groups.get(keyOf(sample)) ?? sample).value) })
   }
   return [...groups.values()]
+}
+
+/** Returns the highest sample of each series. */
+function highest (samples: readonly Sample[]): Sample[] {
+  return [...new Map(samples.toSorted((a, b) => a.value - b.value).map(sample => [keyOf(sample), sample])).values()]
 }
 
 /** `samples`: oldest first. A counter that falls has started again at 0. */

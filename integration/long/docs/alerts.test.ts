@@ -254,6 +254,15 @@ const situations: Record<string, () => Promise<void>> = {
     await expect.poll(alerts, wait).toEqual(['RaftBackupOverdue /raft/saved'])
   },
 
+  RaftBackupsStopped: async () => {
+    const clusters = await form('/raft/forgotten', () => ({ backups: { to: join(directory, 'earlier-backups') } }))
+    await expect.poll(() => clusters[0].stats().backups?.state, wait).toBe('current')
+    expect(await alerts()).toEqual([])
+    await Promise.all(clusters.map(async cluster => { await cluster.close() }))
+    await Promise.all(targets.map(async ({ node }) => await node.join('/raft/forgotten', { preset: 'local' })))
+    await expect.poll(alerts, wait).toEqual(['RaftBackupsStopped /raft/forgotten'])
+  },
+
   RaftPoolBackupsBehind: async () => {
     const to = join(directory, 'a-file')
     await writeFile(to, 'not a directory')

@@ -1,5 +1,7 @@
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import { rm, writeFile } from 'node:fs/promises'
+import { connect } from 'node:net'
 import { join } from 'node:path'
 import { afterEach, expect, it, vi } from 'vitest'
 import { findFreePorts } from '../../../examples/shared/free-ports.js'
@@ -28,7 +30,7 @@ it('replaces the processes of the page on deploying by probes and SIGTERM alone,
   await writeShop(directory, (await readPage('tutorial.md')).replace(/^async function ship [^]*?^\}$/m, SHIP))
   const code = firstProgram(await readPage('guide/deploying.md'))
     .replace('listen(Number(PORT))', "listen(0, '127.0.0.1', () => console.log('probes', probes.address().port))")
-    .replace('listen(Number(SHOP_PORT))', "listen(0, '127.0.0.1')")
+    .replace('listen(Number(SHOP_PORT))', "listen(0, '127.0.0.1', () => console.log('customers', server.address().port))")
   await writeFile(join(directory, 'app.mjs'), code)
   const first = await findFreePorts()
   const peers = [1, 2, 3].map(i => `127.0.0.1:${first + i}`)
@@ -60,7 +62,13 @@ it('replaces the processes of the page on deploying by probes and SIGTERM alone,
   for (const id of [1, 2, 3, 4]) await queue.push({ id })
   const taken = await Promise.all(apps.map(async ({ until }) => (await until(/shipping (\d+)/))[1]))
 
-  await terminate(apps[0])
+  // A connection that is never idle, like those of a busy proxy.
+  const busy = connect(Number((await apps[0].until(/customers (\d+)/))[1]), '127.0.0.1')
+  busy.write('PUT /busy HTTP/1.1\r\nHost: shop\r\nContent-Length: 1\r\n\r\n')
+  await once(busy, 'data')
+  const stopping = terminate(apps[0])
+  await vi.waitFor(async () => { expect(await apps[0].probe('/ready')).toBe(503) }, WAIT)
+  await stopping
   await apps[0].until(new RegExp(`shipped ${taken[0]}`))
   const fresh = await run(peers[0])
   await untilReady(fresh)

@@ -26,20 +26,21 @@ noteStalls()
 const { node, url } = await start()
 note({ type: 'started', nodePid: 'pid' in node ? node.pid : process.pid })
 
+const closing = new AbortController()
 const probes = createServer((request, response) => {
-  if (request.url !== '/metrics') response.writeHead(node.isReady() ? 200 : 503).end()
+  if (request.url !== '/metrics') response.writeHead(node.isReady() && !closing.signal.aborted ? 200 : 503).end()
   // The run cannot reach the ports of this network namespace.
   else void fetch(`${url}/metrics`).then(async metrics => await metrics.text()).then(text => response.end(text), () => response.writeHead(502).end())
 }).listen(settings.probeSocket)
 
 const cluster = await node.join(namespace, { encryptionKey: key, bootstrap: { mode: 'expect', expect: 3 }, backups })
 
-const closing = new AbortController()
 const server = createServer(routes(cluster, closing.signal)).listen(settings.socket)
 
 async function shutDown (): Promise<void> {
   note({ type: 'closing' })
   closing.abort()
+  setTimeout(() => { server.closeAllConnections() }, 5_000)
   await new Promise(resolve => server.close(resolve))
   await node.shutdown({ grace: '10s' })
   probes.close()
