@@ -237,6 +237,15 @@ export interface GroupStorage {
    * incarnation in the group of that cluster id.
    */
   setAside: (options: { reason: string, at: number, rejoin?: Uint8Array }) => Promise<void>
+  /** Whether this membership has got neither a log entry nor a snapshot. */
+  readonly isEmpty: boolean
+  /**
+   * Ends a membership that is empty, and keeps nothing of it, so that it takes no place from data that was set aside. The next one is new
+   * in the group `rejoin`. Without `rejoin`, it is the one that was set aside last, which must have been the one before this.
+   *
+   * This closes the storage: open it again.
+   */
+  abandon: (rejoin: Uint8Array | undefined) => Promise<void>
   /** Data of earlier memberships, newest first. */
   readonly setAsideData: readonly SetAside[]
   /** Deletes the data of one earlier membership, or of all. */

@@ -264,14 +264,16 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     options.signal?.throwIfAborted()
     await checkNotDeleted(stored, this.options, this.node.deletions)
     const reopen = async (): Promise<GroupStorage> => await this.#openStorage(store)
-    const storage = this.#storage = await storageOfChosenGroup(stored, { options: this.options, now: clock.wall(), newId, reopen })
+    const warn = (message: string): void => { this.node.warn(message, 'waiting') }
+    const storage = this.#storage = await storageOfChosenGroup(stored, { options: this.options, now: clock.wall(), newId, reopen, warn })
     this.member.groupId = storage.identity?.clusterId
     await this.membership.start(storage)
     // A node with an identity never forms again, or it could found a second group beside its own.
     if (storage.identity !== undefined) {
       const mark = await readDamageMark(storage)
       if (mark?.isFinal === true) throw mark.damage
-      const detail = `continues in cluster ${hex(storage.identity.clusterId).slice(0, 8)} with the data on this disk`
+      const data = storage.isEmpty ? 'without data so far' : 'with the data on this disk'
+      const detail = `continues in cluster ${hex(storage.identity.clusterId).slice(0, 8)} ${data}`
       this.formationEvents.report({ phase: 'restored', detail, elapsedMs: 0 })
       this.member.isRestarted = true
       await this.#openGroup(storage, { scrubsAll: mark !== undefined })

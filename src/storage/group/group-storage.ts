@@ -125,6 +125,7 @@ class DiskGroupStorage implements GroupStorage, DamagedStorage {
 
   get identity (): GroupIdentity | undefined { return this.#identity }
   get base (): SnapshotMeta | undefined { return this.#snapshots.base }
+  get isEmpty (): boolean { return this.base === undefined && this.logBytes === 0 }
   get logBytes (): number { return this.#log.bytes }
   logBytesAfter (index: number): number { return this.#log.bytesAfter(index) }
   logTailStart (latest: number, maxBytes: number): number { return this.#log.tailStart(latest, maxBytes) }
@@ -251,6 +252,16 @@ class DiskGroupStorage implements GroupStorage, DamagedStorage {
     // The next storage that is opened will seal this data, and two vaults must not work on it.
     await this.#sealed?.close()
     await this.#setAside.add(this.slot, { clusterId: hex(identity.clusterId), incarnation: identity.incarnation, at, reason }, rejoin)
+  }
+
+  async abandon (rejoin: Uint8Array | undefined): Promise<void> {
+    if (!this.isEmpty) throw new Error(`${this.namespace} has data on this node, which must be set aside`)
+    await this.close()
+    const ops = await new Slots(this.#store, this.namespace).reuse(this.slot, rejoin)
+    for await (const page of this.#store.range({ ...this.#keys.all, keysOnly: true })) {
+      for (const [key] of page) ops.push({ type: 'del', key })
+    }
+    await this.#store.batch(ops, { sync: true })
   }
 
   async dropSetAside (incarnation?: string): Promise<void> { await this.#setAside.drop(incarnation) }

@@ -71,6 +71,17 @@ export class Slots {
     ], { sync: true })
   }
 
+  /** Returns the operations that begin `slot` again for the group `rejoin`, or else put the slot before it back into use. */
+  async reuse (slot: number, rejoin: Uint8Array | undefined): Promise<StoreOp[]> {
+    if (rejoin !== undefined) return [{ type: 'put', key: this.#current, value: encodeCurrent(this.#current, { slot, rejoin }) }]
+    const before = (await this.old()).at(0)
+    if (before?.slot !== slot - 1 || before.isDropped) throw new Error(`The previous data of ${this.namespace} is not kept on this node`)
+    return [
+      { type: 'put', key: this.#current, value: encodeCurrent(this.#current, { slot: before.slot }) },
+      { type: 'del', key: this.#keyOf(before.slot) }
+    ]
+  }
+
   /**
    * Marks data for deletion. The caller calls `forget` when the data is deleted. Until then, the next start finds the mark and continues.
    */

@@ -6,20 +6,40 @@ import type { ResolvedJoinOptions } from '../../../api/options.js'
 import type { Deletions, GroupStorage } from '../../../storage/index.js'
 
 export interface ChosenGroupPorts {
-  readonly options: Pick<ResolvedJoinOptions, 'clusterId' | 'keepsOtherGroup' | 'machine'>
+  readonly options: Pick<ResolvedJoinOptions, 'binding' | 'clusterId' | 'keepsOtherGroup' | 'machine' | 'poolSettings'>
   /** Wall-clock time, in ms. */
   readonly now: number
   readonly newId: () => string
   readonly reopen: () => Promise<GroupStorage>
+  readonly warn: (message: string) => void
 }
+
+/** Stored with the data, and followed by the chosen id. */
+const REASON = 'this node was told to join cluster '
 
 /**
  * Returns the storage of the group that an operator has chosen with the option `clusterId`. Data of another group is set aside, and this
- * node joins the chosen one as a new member.
+ * node joins the chosen one as a new member. The id may be a mistake, so the choice can be taken back until that group has sent anything.
  */
-export async function storageOfChosenGroup (
-  storage: GroupStorage, { options: { clusterId, keepsOtherGroup, machine }, now, newId, reopen }: ChosenGroupPorts
-): Promise<GroupStorage> {
+export async function storageOfChosenGroup (stored: GroupStorage, ports: ChosenGroupPorts): Promise<GroupStorage> {
+  const storage = await switchGroup(stored, ports)
+  const left = groupToReturnTo(storage, ports)
+  if (left !== undefined && storage.identity !== undefined) {
+    ports.warn(`${storage.namespace} has no data on this node until it has joined cluster ${hex(storage.identity.clusterId)}, which the ` +
+      `option clusterId (--cluster) has chosen. Its earlier data is set aside. To get it back instead, start with the cluster id ${left}`)
+  }
+  return storage
+}
+
+/** Returns the id of the group that this node has left for a chosen one, while it has nothing of that one. A pool chooses by itself. */
+function groupToReturnTo ({ isEmpty, setAsideData }: GroupStorage, { options }: ChosenGroupPorts): string | undefined {
+  const last = setAsideData.at(0)
+  const isOfPool = options.binding !== undefined || options.poolSettings !== undefined
+  return isEmpty && !isOfPool && last?.reason.startsWith(REASON) === true ? last.clusterId : undefined
+}
+
+async function switchGroup (storage: GroupStorage, ports: ChosenGroupPorts): Promise<GroupStorage> {
+  const { options: { clusterId, keepsOtherGroup, machine }, now, newId, reopen } = ports
   const { identity } = storage
   if (clusterId === undefined || (identity !== undefined && hex(identity.clusterId) === clusterId)) return storage
   const rejoin = fromString(clusterId, 'base16')
@@ -35,8 +55,11 @@ export async function storageOfChosenGroup (
       `has no reset(): give it one, or clear that state, to join cluster ${clusterId}`)
   }
   await machine?.reset?.()
-  await storage.setAside({ reason: `this node was told to join cluster ${clusterId}`, at: now, rejoin })
-  await storage.close()
+  const left = groupToReturnTo(storage, ports)
+  if (left === undefined) {
+    await storage.setAside({ reason: REASON + clusterId, at: now, rejoin })
+    await storage.close()
+  } else await storage.abandon(left === clusterId ? undefined : rejoin)
   return await reopen()
 }
 
