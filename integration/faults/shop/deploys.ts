@@ -1,6 +1,7 @@
 /** Deploys, by the probe alone, and the ones that go wrong. */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
+import { SERVICE_MS } from './world.js'
 import type { ShopFault } from './plan.js'
 import type { Release } from './releases.js'
 import type { Replica } from './replica.js'
@@ -15,6 +16,11 @@ async function restart ({ platform }: ShopWorld, replica: Replica, release: Rele
   await platform.stop([replica])
   replica.release = release
   await platform.deploy([replica])
+}
+
+/** On a busy machine, a trial could otherwise end before its nodes exist. */
+async function untilStarted ({ timeline, ledger }: ShopWorld, replica: Replica): Promise<void> {
+  await timeline.expect(`the node of ${replica.name} has started`, SERVICE_MS, () => ledger.last('started', ({ pid }) => pid === replica.pid) !== undefined)
 }
 
 /** Upgrades the first replica, takes that back, and then upgrades all. */
@@ -65,9 +71,11 @@ export async function scale ({ platform, release, timeline }: ShopWorld, { rando
 }
 
 /** The new replicas must not get ready, or the platform would stop the old ones. */
-export async function wrongKey ({ platform, release, timeline }: ShopWorld): Promise<void> {
+export async function wrongKey (world: ShopWorld): Promise<void> {
+  const { platform, release, timeline } = world
   const green = await platform.create(3, release, randomBytes(32).toString('base64'))
   platform.start(green)
+  await Promise.all(green.map(async replica => { await untilStarted(world, replica) }))
   const endsAt = performance.now() + TRIAL_MS
   while (performance.now() < endsAt && !green.some(({ isReady }) => isReady)) await pause(100)
   if (green.some(({ isReady }) => isReady)) timeline.violation('a replica with a wrong key is ready')
@@ -75,7 +83,8 @@ export async function wrongKey ({ platform, release, timeline }: ShopWorld): Pro
 }
 
 /** The new replicas die soon after each start, and lose their disks. Then the platform gives up on them. */
-export async function crashLoop ({ platform, release, ledger }: ShopWorld, { random }: ShopFault): Promise<void> {
+export async function crashLoop (world: ShopWorld, { random }: ShopFault): Promise<void> {
+  const { platform, release, ledger } = world
   await pause(Math.max(0, (ledger.last('started')?.at ?? 0) + OLD_MS - Date.now()))
   const green = await platform.create(3, release)
   platform.start(green)
@@ -83,7 +92,8 @@ export async function crashLoop ({ platform, release, ledger }: ShopWorld, { ran
   await Promise.all(green.map(async replica => {
     const own = random.fork()
     while (performance.now() < endsAt) {
-      await pause(own.int(6_000, 12_000))
+      await untilStarted(world, replica)
+      await pause(own.int(4_000, 12_000))
       await replica.crash(async () => { await replica.machine.wipe() })
     }
   }))
