@@ -224,6 +224,32 @@ describe('a group of which two of three nodes are destroyed', { timeout: 280_000
   })
 })
 
+describe('a group that works', () => {
+  it('keeps its data if somebody recovers it from the disk of a retired node', async () => {
+    const options: JoinOptions = { preset: 'local', minVoters: 1, encryptionKey: generateEncryptionKey() }
+    const retired = await start('a')
+    await (await retired.join(NS, { ...options, ...alone })).set('stock', '99')
+    const node = await start('b', 0, [retired])
+    const production = await node.join(NS, { ...options, bootstrap: { mode: 'join' } })
+    await production.ready(soon())
+    await stop(retired)
+    await production.set('stock', '96', soon())
+    const { clusterId } = production
+
+    // As after a deploy to other machines, the retired node does not reach the present voters.
+    await stop(node)
+    await recoverGroup({ dataDir: join(directory, 'a'), namespace: NS, keys: new KeyRing(options.encryptionKey as string), confirm: async () => true })
+    const again = await start('b')
+    const restarted = await again.join(NS, options)
+    await restarted.waitForLeader(soon())
+    const said: string[] = []
+    restarted.addEventListener('formation', ({ detail }) => { said.push(detail.detail) })
+    await (await start('a', 0, [again])).join(NS, options)
+    await expect.poll(() => restarted.clusterId !== clusterId || said.join().includes('both stay until you decide'), { timeout: 60_000 }).toBe(true)
+    expect([restarted.clusterId, await restarted.getText('stock')]).toEqual([clusterId, '96'])
+  })
+})
+
 describe('an encrypted group that has a checkpoint and no snapshot', () => {
   it('can be recovered, and gives its keys to a new member', async () => {
     const encryptionKey = generateEncryptionKey()

@@ -52,12 +52,14 @@ export interface MergerInit extends OtherGroupReaderInit {
  * Makes one group of two that have the same name, by the rules in formation/pure/merge.ts. Every member looks at the other groups while any
  * are in sight. The leader commits what its group does next. Each member moves by itself once the other group has the state of its group.
  *
- * Nothing is remembered here, and no peer can ask for anything: a member acts on what a majority of the other group's voters has committed.
+ * Nothing is stored here, and no peer can ask for anything: a member acts on what a majority of the other group's voters has committed.
  */
 export class Merger {
   readonly #repeater: Repeater
   readonly #reader: OtherGroupReader
   #absorbed: ((clusterId: Uint8Array) => void) | undefined
+  /** Groups that claim to replace this one, which has gone on without them. */
+  readonly #outlived = new LazySet<string>()
   readonly #reported = new LazySet<string>()
 
   constructor (private readonly init: MergerInit) {
@@ -155,6 +157,7 @@ export class Merger {
     const { clusterId } = other.facts
     const step = nextStep(this.#factsOf(group, group.status().configuration), other.facts)
     if (step === 'move') {
+      if (this.#hasOutlived(group, other)) return this.#report('none', clusterId, OUTLIVED)
       if (!this.#isReplaced(group, other) && !await this.#hasRetired(group, clusterId, signal)) return
       this.#report(step, clusterId)
       this.#absorbed?.(fromString(clusterId, 'base16'))
@@ -196,6 +199,18 @@ export class Merger {
       this.#report('none', facts.clusterId, `it does not pass the admission rules of this group: ${(error as Error).message}`)
       return false
     }
+  }
+
+  /**
+   * Whether the other group was recovered from the disk of a node that does not vote here, while this group has a leader. That disk is
+   * probably a retired one, and this group was never lost. A later election must not change the answer.
+   */
+  #hasOutlived (group: GroupHandle, { facts, voters }: Proven): boolean {
+    if (facts.replaced?.includes(hex(group.clusterId)) !== true) return false
+    const { leader, committedConfiguration: { voters: own, outgoing } } = group.status()
+    const isAtWork = leader !== undefined && ![...own, ...outgoing].some(voter => voters.includes(peerPart(voter)))
+    if (isAtWork && this.#outlived.size < MAX_REPORTED) this.#outlived.add(facts.clusterId)
+    return isAtWork || this.#outlived.has(facts.clusterId)
   }
 
   /**
@@ -249,6 +264,8 @@ export class Merger {
     this.init.onProgress(text)
   }
 }
+
+const OUTLIVED = 'it was recovered from a node that has no vote here, and this group works. So both stay until you decide'
 
 const STEP_TEXTS: Readonly<Record<Step, string>> = {
   none: 'nothing is to be done',
