@@ -53,10 +53,18 @@ function printError (error: unknown): void {
   for (const line of errorLines(error, own.includes('--json'))) output.err(line)
 }
 
+/** Returns the errors in their order. If a clean-up fails after an error, `await using` wraps both without a message. */
+function errorsIn (error: unknown): unknown[] {
+  if (!(error instanceof Error && error.name === 'SuppressedError')) return [error]
+  const { suppressed, error: later } = error as Error & { suppressed: unknown, error: unknown }
+  return [...new Set([...errorsIn(suppressed), later])]
+}
+
 const argv = process.argv.slice(2)
 // Until the command has ended. If nothing kept the process alive any more, it would end early, and must not look successful.
 process.exitCode = 1
 main(argv).then(code => { process.exitCode = code }, (error: unknown) => {
-  printError(error)
-  process.exitCode = exitCode(error)
+  const errors = errorsIn(error)
+  errors.forEach(printError)
+  process.exitCode = exitCode(errors[0])
 })
