@@ -20,7 +20,9 @@ async function restart ({ platform }: ShopWorld, replica: Replica, release: Rele
 
 /** On a busy machine, a trial could otherwise end before its nodes exist. */
 async function untilStarted ({ timeline, ledger }: ShopWorld, replica: Replica): Promise<void> {
-  await timeline.expect(`the node of ${replica.name} has started`, SERVICE_MS, () => ledger.last('started', ({ pid }) => pid === replica.pid) !== undefined)
+  await timeline.expect(`the node of ${replica.name} has started`, SERVICE_MS, () => {
+    return ledger.last('started', ({ pid }) => pid === replica.pid) !== undefined
+  })
 }
 
 /** Upgrades the first replica, takes that back, and then upgrades all. */
@@ -74,6 +76,7 @@ export async function scale ({ platform, release, timeline }: ShopWorld, { rando
 export async function wrongKey (world: ShopWorld): Promise<void> {
   const { platform, release, timeline } = world
   const green = await platform.create(3, release, randomBytes(32).toString('base64'))
+  for (const replica of green) replica.mayFail = true
   platform.start(green)
   await Promise.all(green.map(async replica => { await untilStarted(world, replica) }))
   const endsAt = performance.now() + TRIAL_MS

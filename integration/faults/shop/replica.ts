@@ -35,6 +35,8 @@ export class Replica {
   release: Release
   /** The result of the last probe. */
   isReady = false
+  /** Whether its settings are wrong, so that its process may end by itself. */
+  mayFail = false
   #child: Child<unknown> | undefined
   #isEndExpected = false
   #holds = 0
@@ -128,7 +130,7 @@ export class Replica {
     void child.exited.then(({ code, signal }) => {
       const end = `${name} has ended with ${signal ?? `exit code ${code}`}`
       timeline.journal.note('platform', `${end}\n${child.output}`.trim())
-      if (!this.#isEndExpected && !timeline.hadFailure(Date.now())) timeline.violation(`${end}, although nothing had failed\n${child.output}`)
+      if (!this.#isEndExpected && !this.mayFail && !timeline.hadFailure(Date.now())) timeline.violation(`${end}, although nothing had failed\n${child.output}`)
     })
     return child
   }

@@ -67,7 +67,8 @@ export async function drill (world: ShopWorld, { random }: ShopFault): Promise<v
 /** All machines are lost while customers order. One new replica gets the last backup, and two start empty. */
 export async function totalLoss (world: ShopWorld, { random }: ShopFault): Promise<void> {
   const { platform, customers, release, backups } = world
-  await backedUpAt(world)
+  const [{ at: opened }] = customers.receipts
+  await until('a backup has the first order', OVERDUE_MS, async () => await backedUpAt(world) > opened)
   await pause(random.int(3_000, 10_000))
   await Promise.all([customers.stop(), platform.remove([...platform.replicas], 'SIGKILL')])
   world.lost = { from: await backedUpAt(world), to: Date.now() }
