@@ -14,7 +14,8 @@ groups:
           description: Nothing can be written. A majority of the voters is down, or cannot reach each other.
 
       - alert: RaftNoFaultTolerance
-        expr: min by (namespace, exported_namespace) (raft_fault_tolerance >= 0) == 0 and max by (namespace, exported_namespace) (raft_voters) > 2
+        expr: min by (namespace, exported_namespace) (raft_fault_tolerance >= 0) == 0 and max by (namespace, exported_namespace) (max_over_time(raft_voters[10080m])) > 2
+        # The voters of the last week count, because a group removes a dead one after a day, and a restore begins with one.
         # A value below 0 may be only the view of a node that is cut off. RaftNoLeader reports a lost majority.
         for: 2m
         labels: { severity: warning }

@@ -285,8 +285,11 @@ const situations: Record<string, () => Promise<void>> = {
   },
 
   RaftNoFaultTolerance: async () => {
-    await form('/raft/pair')
+    const [first] = await form('/raft/pair')
     await targets[2].node.stop()
+    await expect.poll(alerts, wait).toEqual(['RaftNoFaultTolerance /raft/pair'])
+    await first.removeServer(targets[2].node.peerId)
+    await expect.poll(() => first.members().length, wait).toBe(2)
     await expect.poll(alerts, wait).toEqual(['RaftNoFaultTolerance /raft/pair'])
   },
 

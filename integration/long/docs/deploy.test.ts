@@ -126,5 +126,6 @@ describe('the update script for Kubernetes', () => {
 
   it('replaces all pods of a healthy group', () => { expect(deletedPods('nothing')).toEqual(['2', '1', '0']) })
   it('deletes no pod while the group cannot lose one', () => { expect(deletedPods('raftmesh ready')).toEqual([]) })
+  it('deletes no pod of a group that has shrunk to two voters', () => { expect(deletedPods('safe-to-stop')).toEqual([]) })
   it('stops at a pod that does not become ready', () => { expect(deletedPods('condition=Ready')).toEqual(['2']) })
 })
