@@ -12,9 +12,11 @@ const TRIAL_MS = 25_000
 /** A group protects the majority of the voters that have run for a minute. */
 const OLD_MS = 65_000
 
-async function restart ({ platform }: ShopWorld, replica: Replica, release: Release): Promise<void> {
+async function restart (world: ShopWorld, replica: Replica, release: Release): Promise<void> {
+  const { platform } = world
   await platform.stop([replica])
   replica.release = release
+  replica.mayFail = release !== world.release
   await platform.deploy([replica])
 }
 

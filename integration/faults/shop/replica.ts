@@ -35,7 +35,7 @@ export class Replica {
   release: Release
   /** The result of the last probe. */
   isReady = false
-  /** Whether its settings are wrong, so that its process may end by itself. */
+  /** Whether its process may end by itself, because it has wrong settings, or a release that is not judged. */
   mayFail = false
   #child: Child<unknown> | undefined
   #isEndExpected = false

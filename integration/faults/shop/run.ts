@@ -72,7 +72,9 @@ async function live (world: ShopWorld, old: Release | undefined, { kinds, ms }: 
   const { platform, customers } = world
   const alone = (kind: ShopKind, own: Random): ShopFault[] => [{ kind, afterMs: 0, mayTakeMajority: true, random: own }]
   const [first, last] = [alone('upgrade', random.fork()), alone('total-loss', random.fork())]
-  await platform.deploy(await platform.create(3, old ?? world.release))
+  const replicas = await platform.create(3, old ?? world.release)
+  for (const replica of replicas) replica.mayFail = old !== undefined
+  await platform.deploy(replicas)
   await world.untilServing()
   customers.start()
   const endsAt = performance.now() + ms
