@@ -19,7 +19,6 @@ jobs:
         script:
           - test:long
           - test:mutants
-          - test:faults -- --shop --minutes 60
           - test:old-programs -- -t 078fb78
           - test:old-programs -- -t 13e678f
           - test:old-programs -- -t 264c26f

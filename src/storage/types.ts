@@ -240,12 +240,12 @@ export interface GroupStorage {
   /** Whether this membership has got neither a log entry nor a snapshot. */
   readonly isEmpty: boolean
   /**
-   * Ends a membership that is empty, and keeps nothing of it, so that it takes no place from data that was set aside. The next one is new
-   * in the group `rejoin`. Without `rejoin`, it is the one that was set aside last, which must have been the one before this.
+   * Ends a membership that is empty, and keeps nothing of it, so that it takes no place from data that was set aside. If the membership
+   * before it was in the group `rejoin`, and its data is kept, that one goes on. Otherwise a new one begins in that group.
    *
    * This closes the storage: open it again.
    */
-  abandon: (rejoin: Uint8Array | undefined) => Promise<void>
+  abandon: (rejoin: Uint8Array) => Promise<void>
   /** Data of earlier memberships, newest first. */
   readonly setAsideData: readonly SetAside[]
   /** Deletes the data of one earlier membership, or of all. */

@@ -254,7 +254,7 @@ class DiskGroupStorage implements GroupStorage, DamagedStorage {
     await this.#setAside.add(this.slot, { clusterId: hex(identity.clusterId), incarnation: identity.incarnation, at, reason }, rejoin)
   }
 
-  async abandon (rejoin: Uint8Array | undefined): Promise<void> {
+  async abandon (rejoin: Uint8Array): Promise<void> {
     if (!this.isEmpty) throw new Error(`${this.namespace} has data on this node, which must be set aside`)
     await this.close()
     const ops = await new Slots(this.#store, this.namespace).reuse(this.slot, rejoin)

@@ -1,4 +1,4 @@
-import { concat, prefixRange } from '../../base/bytes.js'
+import { concat, hex, prefixRange } from '../../base/bytes.js'
 import { StoreIdentityError } from '../../errors.js'
 import { CodecError, Reader, readU32, withChecksum, u32, verifyChecksum, Writer } from '../../base/codec.js'
 import { decodeStored } from '../damage.js'
@@ -71,11 +71,12 @@ export class Slots {
     ], { sync: true })
   }
 
-  /** Returns the operations that begin `slot` again for the group `rejoin`, or else put the slot before it back into use. */
-  async reuse (slot: number, rejoin: Uint8Array | undefined): Promise<StoreOp[]> {
-    if (rejoin !== undefined) return [{ type: 'put', key: this.#current, value: encodeCurrent(this.#current, { slot, rejoin }) }]
+  /** Returns the operations that give `slot` to the group `rejoin`, or put the slot before it back into use if that is the group's. */
+  async reuse (slot: number, rejoin: Uint8Array): Promise<StoreOp[]> {
     const before = (await this.old()).at(0)
-    if (before?.slot !== slot - 1 || before.isDropped) throw new Error(`The previous data of ${this.namespace} is not kept on this node`)
+    if (before?.slot !== slot - 1 || before.isDropped || before.clusterId !== hex(rejoin)) {
+      return [{ type: 'put', key: this.#current, value: encodeCurrent(this.#current, { slot, rejoin }) }]
+    }
     return [
       { type: 'put', key: this.#current, value: encodeCurrent(this.#current, { slot: before.slot }) },
       { type: 'del', key: this.#keyOf(before.slot) }

@@ -55,11 +55,10 @@ async function switchGroup (storage: GroupStorage, ports: ChosenGroupPorts): Pro
       `has no reset(): give it one, or clear that state, to join cluster ${clusterId}`)
   }
   await machine?.reset?.()
-  const left = groupToReturnTo(storage, ports)
-  if (left === undefined) {
+  if (groupToReturnTo(storage, ports) === undefined) {
     await storage.setAside({ reason: REASON + clusterId, at: now, rejoin })
     await storage.close()
-  } else await storage.abandon(left === clusterId ? undefined : rejoin)
+  } else await storage.abandon(rejoin)
   return await reopen()
 }
 
