@@ -44,7 +44,5 @@ export async function fillDisk (world: ShopWorld, fault: ShopFault): Promise<voi
   const replica = victims(world, fault).find(({ machine }) => machine.canFill)
   world.timeline.journal.say(replica === undefined ? '  SKIPPED: no replica has a small disk' : `  ${replica.name}: ${room} bytes are left`)
   if (replica === undefined) return
-  const free = await replica.machine.fill(room)
-  await world.monitor.untilPaged(['RaftDiskShort', 'RaftNodeDown', 'RaftGroupFailed'], ['RaftNoFaultTolerance'])
-  await free()
+  await replica.machine.fill(room, world.monitor.untilPaged(['RaftDiskShort', 'RaftNodeDown', 'RaftGroupFailed'], ['RaftNoFaultTolerance']))
 }

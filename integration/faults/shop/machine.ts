@@ -1,11 +1,13 @@
 import { execFile } from 'node:child_process'
-import { mkdir, rm, statfs } from 'node:fs/promises'
+import { mkdir, open, rm, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import type { Network, NodePlace } from '../network.js'
 
 /** A node keeps a twentieth of this free. */
 const SMALL_DISK = '1g'
+const BLOCK_BYTES = 16 << 20
 
 /** A place on the network with a disk, where one replica after the other runs. */
 export class Machine {
@@ -27,12 +29,22 @@ export class Machine {
 
   async wipe (): Promise<void> { await rm(this.fromOutside(this.dataDir), { recursive: true, force: true }) }
 
-  /** Fills the disk, as the log of another program would. Returns a function that frees the space. */
-  async fill (leaveBytes: number): Promise<() => Promise<void>> {
+  /** Keeps the disk filled until `during` has ended, as the log of another program would. It also takes the space that the node frees. */
+  async fill (leaveBytes: number, during: Promise<void>): Promise<void> {
     const filler = this.fromOutside(join(this.disk, 'filler'))
-    const { bavail, bsize } = await statfs(this.fromOutside(this.disk))
-    await promisify(execFile)('fallocate', ['--length', String(bavail * bsize - leaveBytes), filler])
-    return async () => { await rm(filler) }
+    await using file = await open(filler, 'w')
+    const block = Buffer.alloc(BLOCK_BYTES)
+    const ended = during.then(() => true)
+    do {
+      const { bavail, bsize } = await statfs(filler)
+      for (let left = bavail * bsize - leaveBytes; left > 0; left -= BLOCK_BYTES) {
+        await file.write(block, 0, Math.min(left, BLOCK_BYTES)).catch((error: NodeJS.ErrnoException) => {
+          // The node has been faster.
+          if (error.code !== 'ENOSPC') throw error
+        })
+      }
+    } while (!await Promise.race([ended, pause(500, false)]))
+    await rm(filler)
   }
 
   /** Runs a script with Node, and resolves with what it prints. */
