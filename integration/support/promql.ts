@@ -41,18 +41,9 @@ export function evaluate (expression: string, scrapes: readonly Scrape[]): Sampl
   const of = (part: string): Sample[] => evaluate(part, scrapes)
   // From the operator that binds least.
   const forms: ReadonlyArray<[RegExp, (...parts: string[]) => Sample[]]> = [
-    [/^(.+) or (.+)$/, (left, right) => {
-      const keys = new Set(of(left).map(keyOf))
-      return [...of(left), ...of(right).filter(sample => !keys.has(keyOf(sample)))]
-    }],
-    [/^(.+) unless (.+)$/, (left, right) => {
-      const keys = new Set(of(right).map(keyOf))
-      return of(left).filter(sample => !keys.has(keyOf(sample)))
-    }],
-    [/^(.+) and (.+)$/, (left, right) => {
-      const keys = new Set(of(right).map(keyOf))
-      return of(left).filter(sample => keys.has(keyOf(sample)))
-    }],
+    [/^(.+) or (.+)$/, (left, right) => [...of(left), ...of(right).filter(isAmong(of(left), false))]],
+    [/^(.+) unless (.+)$/, (left, right) => of(left).filter(isAmong(of(right), false))],
+    [/^(.+) and (.+)$/, (left, right) => of(left).filter(isAmong(of(right), true))],
     [/^(.+) (==|<|>|>=) (-?[\d.]+)$/, (left, operator, limit) => of(left).filter(({ value }) => COMPARISONS[operator](value, Number(limit)))],
     [/^(.+) - on \(([\w, ]+)\) group_right \(\) (.+)$/, (left, names, right) => {
       const ones = new Map(of(left).map(one => [keyOf(keep(one, names)), one.value]))
@@ -71,6 +62,12 @@ export function evaluate (expression: string, scrapes: readonly Scrape[]): Sampl
     if (found !== null) return run(...found.slice(1))
   }
   throw new SyntaxError(`Cannot evaluate "${expression}": add its form to integration/support/promql.ts`)
+}
+
+/** Returns a filter for the samples whose labels are among those of `others`, or with `wanted` false, for those whose labels are not. */
+function isAmong (others: readonly Sample[], wanted: boolean): (sample: Sample) => boolean {
+  const keys = new Set(others.map(keyOf))
+  return sample => keys.has(keyOf(sample)) === wanted
 }
 
 function select (scrape: Scrape, wanted: Labels): Sample[] {

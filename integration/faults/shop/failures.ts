@@ -3,11 +3,9 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { breakUp } from '../inject.js'
 import { describeFault, drawPartition } from '../plan.js'
 import { victims } from './loads.js'
+import { namesOf } from './replica.js'
 import type { ShopFault } from './plan.js'
-import type { Replica } from './replica.js'
 import type { ShopWorld } from './world.js'
-
-const namesOf = (replicas: readonly Replica[]): string => replicas.map(({ name }) => name).join(', ')
 
 export async function kill (world: ShopWorld, fault: ShopFault): Promise<void> {
   const [count, ms] = [fault.random.pick([1, 1, 2, Infinity]), fault.random.int(0, 8_000)]

@@ -5,7 +5,7 @@ import type { Books, Entry } from './app/types.js'
 import type { Receipt } from './customers.js'
 import type { Usage } from './timeline.js'
 
-/** The time from the last backup until the loss of every disk. What happened in it may be lost. */
+/** The time from the last backup until the loss of every disk. Writes of that time may be lost. */
 export interface Lost { readonly from: number, readonly to: number }
 
 /** Returns one violation for all cases of a kind. */
@@ -88,7 +88,7 @@ export function judgeLosses (entries: readonly Entry[], hadFailure: (from: numbe
 
 /** A shorter life is mostly warm-up. */
 const LONG_LIFE_MS = 30 * 60_000
-/** What the last third of a life may use beyond the middle third: a tenth, and this much. */
+/** Allowed growth from the middle third of a process's life to the last, in addition to 10 %. In bytes, or descriptors. */
 const SLACK = { memory: 16e6, descriptors: 4, disk: 16e6 } as const
 
 export interface Level { readonly replica: string, readonly what: keyof typeof SLACK, readonly thirds: readonly number[] }

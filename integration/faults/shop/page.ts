@@ -1,4 +1,5 @@
 /** Draws a run as one SVG page. */
+import { percentile } from '../../../test/support/table.js'
 import { SHOP_KINDS } from './plan.js'
 import type { Request, Span, Timeline, Usage } from './timeline.js'
 
@@ -90,7 +91,7 @@ export function drawPage ({ began, faults, alerts, requests, usage, violations }
   }
   if (violations.length > 0) sheet.row('violations', violations.map(({ at }) => ({ from: at, to: at, color: COLORS.red })))
 
-  const quantile = (share: number) => (bucket: Request[]): number => bucket.map(({ ms }) => ms).sort((a, b) => a - b)[Math.floor(share * (bucket.length - 1))]
+  const quantile = (share: number) => (bucket: Request[]): number => percentile(bucket.map(({ ms }) => ms).sort((a, b) => a - b), share)
   sheet.chart('An order, in ms', [
     { name: 'slowest', color: COLORS.amber, values: sheet.figures(done, quantile(1)) },
     { name: 'median', color: COLORS.blue, values: sheet.figures(done, quantile(0.5)) }

@@ -1,4 +1,4 @@
-import { Replica } from './replica.js'
+import { namesOf, Replica } from './replica.js'
 import type { Settings } from './app/types.js'
 import type { Machine } from './machine.js'
 import type { Release } from './releases.js'
@@ -41,7 +41,7 @@ export class Platform implements AsyncDisposable {
   /** Starts replicas, and waits for their probes. */
   async deploy (replicas: readonly Replica[]): Promise<void> {
     this.start(replicas)
-    await this.init.timeline.expect(`${replicas.map(({ name }) => name).join(', ')} ready`, READY_MS, () => replicas.every(({ isReady }) => isReady))
+    await this.init.timeline.expect(`${namesOf(replicas)} ready`, READY_MS, () => replicas.every(({ isReady }) => isReady))
   }
 
   /** Stops replicas at the same moment. They keep their disks, so they can be started again. */

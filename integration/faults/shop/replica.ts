@@ -30,6 +30,8 @@ export interface ReplicaInit {
   readonly onReady?: (replica: Replica, startedAt: number) => void
 }
 
+export const namesOf = (replicas: readonly Replica[]): string => replicas.map(({ name }) => name).join(', ')
+
 /** One copy of the shop under a supervisor, which probes it and starts it again when it has ended. */
 export class Replica {
   release: Release

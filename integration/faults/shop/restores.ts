@@ -13,7 +13,7 @@ import type { ShopWorld } from './world.js'
 /** After this time, the metrics call a backup overdue. */
 const OVERDUE_MS = 2 * BACKUP_EVERY_MS + 30_000
 
-/** Returns the newest backup of the group that was there first, by the names of the files alone. */
+/** Returns the newest backup of a group, or of any group. It reads only the names of the files, so the product cannot mislead it. */
 async function lastBackup ({ backups }: ShopWorld, cluster?: string): Promise<{ at: number, cluster: string }> {
   const files = (await readdir(backups.to, { recursive: true })).filter(path => path.endsWith('.backup') && path.includes(cluster ?? ''))
   const found = files.map(path => ({
@@ -30,7 +30,7 @@ async function raftmesh ({ release, key, timeline }: ShopWorld, machine: Machine
 }
 
 /** Returns the time of production's last backup, and checks its age. */
-export async function backedUpAt (world: ShopWorld): Promise<number> {
+async function backedUpAt (world: ShopWorld): Promise<number> {
   await until('there is a backup', OVERDUE_MS, async () => { world.cluster ??= (await lastBackup(world)).cluster; return true })
   const { at } = await lastBackup(world, world.cluster)
   const age = Date.now() - at

@@ -9,13 +9,13 @@ export interface FaultSpan extends Span {
   readonly isFailure: boolean
   /** Whether it stops, starts or disconnects replicas, which can change the leader. */
   readonly movesLeader: boolean
-  /** When the shop served again after its episode. */
+  /** Time at which the shop served again after the episode of this fault. */
   servedAt: number
 }
 
 export interface Request { readonly at: number, readonly ms: number, readonly outcome: 'ok' | 'refused' | 'unknown' }
 
-/** What one start of a replica uses, together with the process of its node. */
+/** One measurement of the resources of a replica's process and of its node's process. */
 export interface Usage { readonly at: number, readonly replica: string, readonly pid: number, readonly memory: number, readonly descriptors: number, readonly disk: number }
 
 /** Everything that has happened in a run. */

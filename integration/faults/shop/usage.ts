@@ -14,7 +14,7 @@ function ifGone<T> (fallback: T): (error: NodeJS.ErrnoException) => T {
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0)
 
-/** Returns what a replica uses, or undefined if it does not run or the system has no /proc. */
+/** Returns the resources that a replica uses, or undefined if it does not run or the system has no /proc. */
 export async function measureUsage ({ name, pid, machine }: Replica, ledger: Ledger): Promise<Usage | undefined> {
   const started = ledger.last('started', entry => entry.pid === pid)
   if (started === undefined) return undefined

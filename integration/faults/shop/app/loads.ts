@@ -1,4 +1,4 @@
-/** What makes a replica busy. */
+/** Work that overloads a replica: blocking handlers, hashing, floods of writes, and waiting callers. */
 import { pbkdf2 } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import { promisify } from 'node:util'

@@ -1,4 +1,4 @@
-/** What the shop and the run tell each other. */
+/** Settings, notes and responses that pass between the shop and the run. */
 
 export interface Settings {
   readonly name: string
@@ -30,7 +30,7 @@ export interface Order {
   readonly workMs: number
 }
 
-/** What a replica has done or seen outside the namespace. */
+/** An event that a replica records outside the namespace. */
 export type Note =
   | { readonly type: 'started', readonly nodePid: number }
   | { readonly type: 'closing' }
