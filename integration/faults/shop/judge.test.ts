@@ -5,6 +5,8 @@ import { parseOptions, UsageError } from '../options.js'
 import { Alerts } from './alerts.js'
 import { judgeFences, judgeJobs, judgeLevels, judgeLosses, judgeOrders, judgeTicks, levelsOf } from './judge.js'
 import { DEPLOYS, FAILURES, SHOP_KINDS, shopEpisodes } from './plan.js'
+import { runShop } from './run.js'
+import type { ShopOptions } from '../options.js'
 import type { Books, Entry, Note } from './app/types.js'
 import type { ShopKind } from './plan.js'
 
@@ -100,4 +102,9 @@ it('the options of the shop and of bare nodes do not mix', () => {
   for (const argv of [['--shop', '--nodes', '5'], ['--page', 'a.svg'], ['--only', 'flood'], ['--shop', '--only', 'pause']]) {
     expect(() => parseOptions(argv)).toThrow(UsageError)
   }
+})
+
+it.each([['--page', 'no-such-folder/shop.svg'], ['--release', 'no-such-commit']])('a wrong %s is refused before the run', async (name, value) => {
+  const options = parseOptions(['--shop', '--page', 'shop.svg', name, value]) as ShopOptions
+  await expect(runShop(options, () => {})).rejects.toThrow(new RegExp(`^${name} `))
 })

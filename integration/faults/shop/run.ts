@@ -1,11 +1,12 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { access, constants, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { hasCommit, SET_7_RELEASE } from '../../../test/compatibility/old-version.js'
 import { Random } from '../../../test/simulation/random.js'
 import { Journal } from '../journal.js'
 import { openNetwork } from '../open-network.js'
+import { UsageError } from '../options.js'
 import { audit } from './audit.js'
 import { blueGreen, crashLoop, rollback, rolling, scale, upgrade, wrongKey } from './deploys.js'
 import { fillDisk, kill, outage, partition } from './failures.js'
@@ -38,6 +39,7 @@ export interface ShopReport {
 
 /** Installs the shop, takes it through the faults of a seed, judges it, and draws the page. */
 export async function runShop (options: ShopOptions, print: (line: string) => void): Promise<ShopReport> {
+  await checkOptions(options)
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-shop-'))
   const skip = (why: string): false => { print(`SKIPPED: ${why}`); return false }
   const upgrades = options.kinds.includes('upgrade') && options.release === undefined &&
@@ -65,6 +67,12 @@ export async function runShop (options: ShopOptions, print: (line: string) => vo
   const kept = timeline.violations.length > 0 ? directory : undefined
   if (kept === undefined) await rm(directory, { recursive: true, force: true })
   return { timeline, orders: world.customers.receipts.length, results: world.customers.results, kept }
+}
+
+/** The page is written last, so a wrong path would cost the verdict of the whole run. */
+async function checkOptions ({ page, release }: ShopOptions): Promise<void> {
+  await access(dirname(page), constants.W_OK).catch((error: Error) => { throw new UsageError(`--page needs a folder that can be written: ${error.message}`) })
+  if (release !== undefined && !await hasCommit(release)) throw new UsageError(`--release takes a commit of this clone, got "${release}"`)
 }
 
 /** Rejects if the shop does not serve again, because nothing can be judged after that. */
