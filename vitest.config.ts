@@ -34,7 +34,10 @@ export default defineConfig({
       {
         // No real network, clock or disk (storage tests use a temporary directory). The files share their modules: loading them anew for each file
         // took half of the time.
-        test: { name: 'unit', alias, include: ['test/**/*.test.ts'], exclude: ['test/simulation/**'], isolate: false, pool: 'threads', maxWorkers: 2, testTimeout: 120_000 }
+        test: {
+          name: 'unit', alias, include: ['test/**/*.test.ts'], exclude: ['test/simulation/**'], setupFiles: 'test/support/property-seed.ts', isolate: false,
+          pool: 'threads', maxWorkers: 2, testTimeout: 120_000
+        }
       },
       {
         // zlib must be replaced before any source file is loaded, whichever test file a worker runs first.

@@ -4,12 +4,9 @@ import { expect } from 'vitest'
 
 const asked = Number(process.env.FUZZ_RUNS)
 
-/**
- * Returns the number of runs, with a fixed seed, so that each run of the suite is the same. FUZZ_RUNS sets another number, and uses random
- * seeds.
- */
-export function runs (count: number): { numRuns: number, seed?: number } {
-  return Number.isSafeInteger(asked) && asked > 0 ? { numRuns: asked } : { numRuns: count, seed: 20_260_117 }
+/** Returns the number of runs of a property. FUZZ_RUNS sets another number. */
+export function runs (count: number): { numRuns: number } {
+  return { numRuns: Number.isSafeInteger(asked) && asked > 0 ? asked : count }
 }
 
 /** Returns the number of repetitions for tests that are not properties. FUZZ_RUNS can increase it. */

@@ -10,5 +10,5 @@ export default defineConfig({
     enforce: 'pre',
     load: id => id === MUTANT_FILE && MUTANT_SOURCE !== undefined ? readFileSync(MUTANT_SOURCE, 'utf8') : undefined
   }],
-  test: { include: ['test/**/*.test.ts'], pool: 'threads', maxWorkers: 1, testTimeout: 30_000 }
+  test: { include: ['test/**/*.test.ts'], setupFiles: 'test/support/property-seed.ts', pool: 'threads', maxWorkers: 1, testTimeout: 30_000 }
 })

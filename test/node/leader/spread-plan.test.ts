@@ -81,11 +81,20 @@ describe('all nodes together', () => {
     }), { numRuns: 100 })
   })
 
-  it('end with a difference of at most one, if there are many groups', () => {
-    fc.assert(fc.property(placement(5, 60), placement => {
+  it('stop at a difference of two, if the busiest node leads no group in which the least busy one votes', () => {
+    const groups = [[0, 1, 2], [0, 1, 2], [1, 2, 3], [2, 3, 0]].map(voters => ({ voters, leader: 0 }))
+    const world = new World({ nodes: 4, groups })
+    world.settle([0, 1, 2, 3])
+    expect(world.loads).toEqual([2, 1, 1, 0])
+  })
+
+  it('nearly always end with a difference of at most one, if there are many groups', () => {
+    const differences = fc.sample(placement(5, 60), { numRuns: 300, seed: 1, unbiased: true }).map(placement => {
       const world = new World(placement)
       world.settle([0, 1, 2, 3, 4])
-      expect(Math.max(...world.loads) - Math.min(...world.loads)).toBeLessThanOrEqual(1)
-    }), { numRuns: 50 })
+      return Math.max(...world.loads) - Math.min(...world.loads)
+    })
+    expect(Math.max(...differences)).toBeLessThanOrEqual(2)
+    expect(differences.filter(difference => difference === 2).length).toBeLessThanOrEqual(differences.length / 100)
   })
 })
