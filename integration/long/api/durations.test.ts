@@ -202,7 +202,10 @@ const OPTIONS: Record<string, Array<[option: string, use: Use]>> = {
     ['grace', async (grace, name) => { await runsJob(name, { grace }) }],
     ['timeout', async (timeout, name) => { await runsJob(name, { timeout }) }]
   ],
-  'recipes/import/import-entries.ts': [['ttl', async (ttl, key) => { await stays(key, importEntries(client, Readable.from([{ key, value: '', ttl }]))) }]],
+  'recipes/import/import-entries.ts': [
+    ['ttl', async (ttl, key) => { await stays(key, importEntries(client, Readable.from([{ key, value: '', ttl }]))) }],
+    ['ttl', async (ttl, key) => { await stays(key, importEntries(client, Readable.from([{ key: `${key}/permanent`, value: '', ttl: null }, { key, value: '', ttl }]))) }]
+  ],
   'recipes/key-value.ts': [
     ['maxAge', async maxAge => await client.get('key', { consistency: 'bounded', maxAge })],
     ['barrier', async barrier => await client.get('key', { barrier })],
