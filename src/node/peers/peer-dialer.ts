@@ -10,6 +10,7 @@ import { relaysOf } from '../health/relays.js'
 import { isCircuit, isLoopback } from './addresses.js'
 import { DialRace } from './dial-race.js'
 import { MAX_ADDRESSES } from './peer-record.js'
+import { TakenAddresses } from './taken-addresses.js'
 import { dropOldest } from '../../base/drop-oldest.js'
 import type { Path } from './dial-race.js'
 import type { RaftComponents } from './raft-components.js'
@@ -90,6 +91,7 @@ export class PeerDialer implements Dialer {
   readonly settings: DialSettings
   readonly #dials = new Map<string, Dial>()
   readonly #failures = new Map<string, DialFailure>()
+  readonly #taken: TakenAddresses
   readonly #stopping = new AbortController()
 
   readonly #onUpdate = ({ detail: { peer } }: Libp2pEvents['peer:update']): void => {
@@ -101,11 +103,13 @@ export class PeerDialer implements Dialer {
     if (usableConnections([connection]).length === 0) return
     const peer = connection.remotePeer
     this.#failures.delete(peer.toString())
+    this.#taken.forget(peer.toString())
     for (const dial of this.#dialsOf(peer, connection.direct ? ['any', 'direct', 'back'] : ['any'])) this.#end(dial, connection)
   }
 
   constructor (private readonly components: DialComponents, private readonly clock: Clock) {
     this.settings = dialSettings(components.connectionManager)
+    this.#taken = new TakenAddresses(clock)
     setMaxListeners(0, this.#stopping.signal)
     components.events.addEventListener('peer:update', this.#onUpdate)
     components.events.addEventListener('connection:open', this.#onConnection)
@@ -228,7 +232,12 @@ export class PeerDialer implements Dialer {
     if (address.getComponents().length === 0 || (goal !== 'any' && isCircuit(address))) return []
     const name = address.toString()
     const rank = isCircuit(address) ? this.#circuitRank(peer, address) : directRank
-    return [{ name, rank, address: name, open: async (signal, onAnswer) => { await this.#open(peer, address, signal, onAnswer) } }]
+    const open: Path['open'] = async (signal, onAnswer) => {
+      const dial = async (): Promise<void> => { await this.#open(peer, address, signal, onAnswer) }
+      // A peer that asks to be dialled back has just said where it is.
+      await (goal === 'back' ? dial() : this.#taken.dialUnlessTaken(peer.toString(), name, dial))
+    }
+    return [{ name, rank, address: name, open }]
   }
 
   /** A peer that is connected is dialled because its connection is silent. Then the relay of that connection is the last choice. */

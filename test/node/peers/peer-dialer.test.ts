@@ -228,6 +228,50 @@ it('a dial ends when its last caller gives up, or when the node stops', async ()
   expect(world.dials[1].signal.aborted).toBe(true)
 })
 
+describe('an address at which another peer answers', () => {
+  const OTHER_PEER = Object.assign(new Error('Unexpected Peer'), { name: 'EncryptionFailedError' })
+
+  /** Dials each second, as a link might. Returns the seconds at which the address was really tried. */
+  async function dialFor (seconds: number, error: Error): Promise<number[]> {
+    const before = world.dials.length
+    for (let second = 0; second < seconds; second++) {
+      const opening = open()
+      await world.pass()
+      world.dials.at(-1)?.refuse(error)
+      expect(String(await opening)).toContain(`${PUBLIC}: ${error.message}`)
+      await world.pass(1_000)
+    }
+    return world.dials.slice(before).map(({ at }) => at / 1_000)
+  }
+
+  beforeEach(() => { world.store(peer, [PUBLIC]) })
+
+  it('is tried more and more rarely, but at least once in a minute', async () => {
+    expect(await dialFor(200, OTHER_PEER)).toEqual([0, 5, 15, 35, 75, 135, 195])
+  })
+
+  it('is the only kind that pauses', async () => {
+    expect(await dialFor(3, Object.assign(new Error('read ECONNRESET'), { name: 'EncryptionFailedError' }))).toEqual([0, 1, 2])
+  })
+
+  it('does not hold up a new address of the peer, a dial of the other peer, or a dial back', async () => {
+    await dialFor(1, OTHER_PEER)
+    world.store(peer, [PUBLIC, PRIVATE])
+    world.store(relay, [PUBLIC])
+    void open()
+    await world.pass()
+    for (const dial of [dialer.openConnection(relay), dialer.dialBack(peer, [multiaddr(PUBLIC)])]) dial.catch(() => {})
+    await world.pass()
+    expect(world.tried()).toEqual([PUBLIC, PRIVATE, PUBLIC, PUBLIC])
+  })
+
+  it('is tried at once after the peer has been connected', async () => {
+    await dialFor(1, OTHER_PEER)
+    await world.connect(peer, PUBLIC).close()
+    expect(await dialFor(1, OTHER_PEER)).toEqual([1])
+  })
+})
+
 describe('a peer without an address', () => {
   it('is dialled as soon as somebody has named its address, although the DHT still searches for it', async () => {
     const opening = open()

@@ -18,7 +18,7 @@ export interface MockDial {
   readonly signal: AbortSignal
   readonly answer: () => void
   readonly connect: (limits?: object) => Connection
-  readonly refuse: () => void
+  readonly refuse: (error?: Error) => void
 }
 
 /** The libp2p components that a dialer uses, without any socket. */
@@ -105,7 +105,7 @@ export class DialWorld {
         signal,
         at: this.clock.now() - this.#start,
         answer: () => { onProgress(new Event('upgrader:encrypt-outbound-connection')) },
-        refuse: () => { reject(new Error('refused')) },
+        refuse: (error = new Error('refused')) => { reject(error) },
         connect: limits => {
           const connection = this.connect(peer, address, { limits, direction: 'outbound' })
           resolve(connection)
