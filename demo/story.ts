@@ -154,7 +154,7 @@ export class Story {
     const back = await this.#start(name, survivors.slice(0, 1).map(node => node.address), [address.replace(/\/p2p\/.*/, '')])
     promise(back.peer === victim.peer, `${name} came back as another peer`)
     await Promise.all(NAMESPACES.map(async namespace => { await back.call('join', { namespace, options: joinOptions }) }))
-    await soon(`${name} to catch up`, PATIENCE, back.call('barrier', { namespace: DEMO }))
+    await soon(`${name} to catch up`, PATIENCE, back.call('ready', { namespace: DEMO, timeoutMs: PATIENCE }))
     const caughtUpAt = now()
     timeline.say(name, `has caught up ${ms(caughtUpAt - restartedAt)} after its start`)
     await stream.stop()
