@@ -23,7 +23,8 @@ async function formGroup (network: RoutedNetwork, servers: readonly Host[], home
 }
 
 async function expectAgreement (writer: CliNode, reader: CliNode, value: string): Promise<void> {
-  expect(await writer.run('set', NAMESPACE, 'key', value, '--timeout', '40s')).toMatchObject({ code: 0 })
+  const { code, err } = await writer.run('set', NAMESPACE, 'key', value, '--timeout', '40s')
+  expect(code, err).toBe(0)
   expect(await reader.run('get', NAMESPACE, 'key', '--timeout', '40s')).toMatchObject({ code: 0, out: value })
 }
 
