@@ -1,5 +1,7 @@
-import { expect, it } from 'vitest'
+import { join } from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
 import { generateEncryptionKey } from '../../src/index.js'
+import { CliNode } from '../support/cli-process.js'
 import { LocalNodes } from '../support/local-nodes.js'
 import type { Cluster, JoinOptions } from '../../src/index.js'
 
@@ -30,6 +32,26 @@ it.each([undefined, generateEncryptionKey()])('a node gets its data back after s
     await back.set('stock', String(99 - round))
   }
   expect(await (await restart({})).getText('stock')).toBe('97')
+})
+
+it('`raftmesh start` names the way back', async () => {
+  await using nodes = await LocalNodes.start(['a'])
+  const cluster = await nodes.all[0].join(NAMESPACE, { preset: 'local', bootstrap: { mode: 'force' } })
+  await cluster.set('stock', '99')
+  await nodes.all.pop()?.stop()
+  const node = new CliNode(join(nodes.directory, 'a'), ['--namespace', NAMESPACE, '--cluster', idOf(1), '--listen', '/ip4/127.0.0.1/tcp/0'])
+  onTestFinished(async () => { await node.kill() })
+  await expect.poll(() => node.errors, { timeout: 60_000 }).toContain(`start with the cluster id ${cluster.clusterId}`)
+  await node.kill()
+})
+
+it('a node that has never had data sets none aside', async () => {
+  await using nodes = await LocalNodes.start([])
+  for (const clusterId of [idOf(1), idOf(2)]) {
+    const cluster = await (await nodes.add('a')).join(NAMESPACE, { preset: 'local', clusterId })
+    expect([cluster.state(), cluster.stats().setAside ?? []]).toEqual(['joining', []])
+    await nodes.all.pop()?.stop()
+  }
 })
 
 it('the old data stays aside once the chosen group has taken the node in', async () => {

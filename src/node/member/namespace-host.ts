@@ -264,7 +264,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     options.signal?.throwIfAborted()
     await checkNotDeleted(stored, this.options, this.node.deletions)
     const reopen = async (): Promise<GroupStorage> => await this.#openStorage(store)
-    const warn = (message: string): void => { this.node.warn(message, 'waiting') }
+    const warn = (message: string): void => { this.node.warn(message, 'chosenGroup') }
     const storage = this.#storage = await storageOfChosenGroup(stored, { options: this.options, now: clock.wall(), newId, reopen, warn })
     this.member.groupId = storage.identity?.clusterId
     await this.membership.start(storage)

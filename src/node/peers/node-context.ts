@@ -117,7 +117,7 @@ export interface NodeContext {
   /** Knows the stalled disks, and the nodes that do not reach each other. Undefined without a data directory. */
   readonly health: NodeHealth | undefined
   /** Reports trouble that an operator must know of, also if no logging is turned on. */
-  readonly warn: (message: string, kind?: 'damage' | 'repair' | 'skipped' | 'split' | 'waiting') => void
+  readonly warn: (message: string, kind?: 'chosenGroup' | 'damage' | 'repair' | 'skipped' | 'split' | 'waiting') => void
   /** The names of this node and of the other members. */
   readonly names: NodeNames
   /** Announces the namespaces of this node in the DHT, and finds others there. */

@@ -24,7 +24,8 @@ const CODES = {
   late: 'RAFTMESH_LATE',
   split: 'RAFTMESH_SPLIT',
   skipped: 'RAFTMESH_COMMANDS_SKIPPED',
-  waiting: 'RAFTMESH_WAITING'
+  waiting: 'RAFTMESH_WAITING',
+  chosenGroup: 'RAFTMESH_WAITING'
 } as const
 
 export type WarningKind = keyof typeof CODES

@@ -55,7 +55,8 @@ async function switchGroup (storage: GroupStorage, ports: ChosenGroupPorts): Pro
       `has no reset(): give it one, or clear that state, to join cluster ${clusterId}`)
   }
   await machine?.reset?.()
-  if (groupToReturnTo(storage, ports) === undefined) {
+  const hadData = !storage.isEmpty || storage.setAsideData.length > 0
+  if (hadData && groupToReturnTo(storage, ports) === undefined) {
     await storage.setAside({ reason: REASON + clusterId, at: now, rejoin })
     await storage.close()
   } else await storage.abandon(rejoin)
