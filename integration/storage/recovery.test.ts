@@ -225,28 +225,67 @@ describe('a group of which two of three nodes are destroyed', { timeout: 280_000
 })
 
 describe('a group that works', () => {
-  it('keeps its data if somebody recovers it from the disk of a retired node', async () => {
-    const options: JoinOptions = { preset: 'local', minVoters: 1, encryptionKey: generateEncryptionKey() }
-    const retired = await start('a')
-    await (await retired.join(NS, { ...options, ...alone })).set('stock', '99')
-    const node = await start('b', 0, [retired])
-    const production = await node.join(NS, { ...options, bootstrap: { mode: 'join' } })
-    await production.ready(soon())
+  const encryptionKey = generateEncryptionKey()
+  const options: JoinOptions = { preset: 'local', minVoters: 1, encryptionKey }
+  const recover = async (name: string): Promise<unknown> => {
+    return await recoverGroup({ dataDir: join(directory, name), namespace: NS, keys: new KeyRing(encryptionKey), confirm: async () => true })
+  }
+
+  /** Starts a member, which founds the group if it knows no node. Resolves when it is ready. */
+  async function member (name: string, listen: number, known: readonly RaftNode[]): Promise<[RaftNode, Cluster]> {
+    const node = await start(name, listen, known)
+    const cluster = await node.join(NS, { ...options, bootstrap: { mode: known.length === 0 ? 'force' : 'join' } })
+    await cluster.ready(soon())
+    return [node, cluster]
+  }
+
+  it('is not recovered while a voter runs at another address than its disk knows', async () => {
+    const port = await findFreePorts()
+    const [a, first] = await member('a', port, [])
+    const others = [await member('b', port + 1, [a]), await member('c', port + 2, [a])]
+    await until(first, () => first.members().filter(({ voter, addresses }) => voter && addresses.length > 0).length === 3)
+    for (const node of [a, ...others.map(([node]) => node)]) await stop(node)
+    await (await start('b', port + 2)).join(NS, options)
+    await expect(recover('a')).rejects.toThrow(/is not lost: with this node, 2 of its 3 voters/)
+  })
+
+  it('is not recovered while a later voter has the address of a member', async () => {
+    const port = await findFreePorts()
+    const [a] = await member('a', port, [])
+    const [b] = await member('b', port + 1, [a])
+    await stop(a)
+    const [c] = await member('c', port + 2, [b])
+    await stop(b)
+    await stop(c)
+    await member('c', port + 1, [])
+    await expect(recover('a')).rejects.toThrow(/is not lost: it has other voters now, and 1 of these 1 respond/)
+  })
+
+  it('keeps its data if somebody recovers it from the disk of a retired node, even after a restart without a leader', async () => {
+    const [retired] = await member('a', 0, [])
+    const [b, production] = await member('b', 0, [retired])
     await stop(retired)
+    const others = [await member('c', 0, [b]), await member('d', 0, [b])]
+    await until(production, () => production.members().filter(({ voter }) => voter).length === 3)
     await production.set('stock', '96', soon())
     const { clusterId } = production
+    const expectToStay = async (cluster: Cluster): Promise<void> => {
+      const said: string[] = []
+      cluster.addEventListener('formation', ({ detail }) => { said.push(detail.detail) })
+      await until(cluster, () => cluster.clusterId !== clusterId || said.join().includes('both stay until you decide'))
+      expect([cluster.clusterId, await cluster.getText('stock', { consistency: 'stale' })]).toEqual([clusterId, '96'])
+    }
 
     // As after a deploy to other machines, the retired node does not reach the present voters.
-    await stop(node)
-    await recoverGroup({ dataDir: join(directory, 'a'), namespace: NS, keys: new KeyRing(options.encryptionKey as string), confirm: async () => true })
-    const again = await start('b')
-    const restarted = await again.join(NS, options)
-    await restarted.waitForLeader(soon())
-    const said: string[] = []
-    restarted.addEventListener('formation', ({ detail }) => { said.push(detail.detail) })
-    await (await start('a', 0, [again])).join(NS, options)
-    await expect.poll(() => restarted.clusterId !== clusterId || said.join().includes('both stay until you decide'), { timeout: 60_000 }).toBe(true)
-    expect([restarted.clusterId, await restarted.getText('stock')]).toEqual([clusterId, '96'])
+    await stop(b)
+    await recover('a')
+    const recovered = await start('a', 0, others.map(([node]) => node))
+    await Promise.all([...others.map(async ([, cluster]) => { await expectToStay(cluster) }), recovered.join(NS, options)])
+    await others[0][1].barrier(soon())
+
+    for (const node of [recovered, ...others.map(([node]) => node)]) await stop(node)
+    const lonely = await start('c')
+    await Promise.all([expectToStay(await lonely.join(NS, options)), start('a', 0, [lonely]).then(async node => await node.join(NS, options))])
   })
 })
 

@@ -8,7 +8,9 @@ export type { Absence, FormationPhase, Gap } from './pure/core-types.js'
 export type { EntryPoint } from './pure/entries.js'
 export type { WitnessedPeer } from './pure/witnesses.js'
 export { GREETING_MS } from './pure/timings.js'
-export { afterCancel, factsAfterImport, factsOfSuccessor, nextMergeFacts, nextStep, noMerge, prove, WILLINGNESS } from './pure/merge.js'
+export {
+  afterCancel, factsAfterImport, factsAfterOutliving, factsOfSuccessor, nextMergeFacts, nextStep, noMerge, prove, WILLINGNESS
+} from './pure/merge.js'
 export type { GroupFacts, MergeFacts, Proven, Step, Willingness, Witness } from './pure/merge.js'
 export { clusterIdOf } from './pure/proposal.js'
 export { Candidates } from './candidates.js'

@@ -8,7 +8,7 @@ import { identityOf, openExistingStore } from './node-identity.js'
 import { foundFromCopy, lastEntry } from '../node/successor/from-copy.js'
 import { highestRevision, openStoredGroup } from '../node/successor/stored-group.js'
 import { newIdentity } from '../node/successor/successor.js'
-import { askVoters } from './voters.js'
+import { askMembers } from './ask-members.js'
 import { dataPath } from '../storage/directory/data-path.js'
 import type { StoredGroup } from '../node/successor/stored-group.js'
 import type { KeyRing } from '../crypto/index.js'
@@ -89,23 +89,30 @@ async function inspectForRecovery ({ dataDir, namespace, keys, signal }: Recover
     const { initial } = group
     const clusterId = hex(clusterIdOf(group))
     const self = await identityOf(store)
-    const { voters: current = [], outgoing = [] } = initial.configurations.at(-1)?.configuration ?? {}
+    const { voters: current = [], outgoing = [], learners = [] } = initial.configurations.at(-1)?.configuration ?? {}
     const voters = [...new Set([...current, ...outgoing].map(peerOf))]
     const known = await storedAddresses(store.store)
-    const others = new Map(voters.filter(peer => peer !== self).map(peer => [peer, known.get(peer) ?? []]))
-    const reports = await askVoters({ namespace, keys, voters: others, signal })
+    const others = [...voters, ...learners.map(peerOf)].filter(peer => peer !== self)
+    const reports = await askMembers({ namespace, keys, members: new Map(others.map(peer => [peer, known.get(peer) ?? []])), signal })
     const successor = reports.find(({ replaced }) => replaced.includes(clusterId))
     if (successor !== undefined) {
       throw new ConflictError(`${namespace} was recovered already, as cluster ${successor.clusterId}: ` +
         'start this node, and it joins that group')
     }
-    const reached = reports.filter(report => report.clusterId === clusterId).map(({ peer }) => peer)
+    const running = reports.filter(report => report.clusterId === clusterId)
+    const runs = (peer: string): boolean => running.some(report => report.peer === peer)
+    const reached = voters.filter(peer => peer !== self && runs(peer))
     const present = new Set([self, ...reached])
     const isQuorum = (half: readonly MemberId[]): boolean => 2 * half.filter(member => present.has(peerOf(member))).length > half.length
     if (isQuorum(current) && (outgoing.length === 0 || isQuorum(outgoing))) {
       const count = voters.filter(peer => present.has(peer)).length
       throw new ConflictError(`${namespace} is not lost: with this node, ${count} of its ${voters.length} voters are there. ` +
         'Start this node, and the group goes on')
+    }
+    const later = running.find(report => 2 * report.voters.filter(runs).length > report.voters.length)?.voters
+    if (later !== undefined) {
+      throw new ConflictError(`${namespace} is not lost: it has other voters now, and ${later.filter(runs).length} of these ` +
+        `${later.length} respond. This disk is outdated: start this node, and it catches up`)
     }
     // This scrubs the rows. The operator must learn of damage before confirming, and choose another node.
     if (group.isKv) await highestRevision(store.store, group)

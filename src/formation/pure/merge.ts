@@ -14,7 +14,10 @@
 export interface MergeFacts {
   /** Groups whose state this group will import once they retire. While there are any, this group does not retire itself. */
   readonly accepts: readonly string[]
-  /** Groups that have accepted this one, but into which it will never retire, because it has become the winner since. */
+  /**
+   * Groups that this one never gives way to. Either they have accepted it, and it has become the winner since. Or they claim to replace it,
+   * and it has gone on without them.
+   */
   readonly declines: readonly string[]
   /** Groups whose state this group has imported, and those that they had absorbed before. */
   readonly absorbed: readonly string[]
@@ -105,10 +108,8 @@ function wantedStep (own: GroupFacts, other: GroupFacts): Step {
 
 /** Returns the facts that `own` commits for its next step, or undefined if it commits none. */
 export function nextMergeFacts (own: GroupFacts, other: GroupFacts): MergeFacts | undefined {
-  const { accepts, declines, absorbed, replaced, retired } = own
-  const facts = {
-    accepts, declines, absorbed, ...(replaced === undefined ? {} : { replaced }), ...(retired === undefined ? {} : { retired })
-  }
+  const facts = mergeFactsOf(own)
+  const { accepts, declines } = facts
   switch (nextStep(own, other)) {
     case 'accept': return { ...facts, accepts: [...accepts, other.clusterId] }
     case 'withdraw': return { ...facts, accepts: without(accepts, other.clusterId) }
@@ -116,6 +117,17 @@ export function nextMergeFacts (own: GroupFacts, other: GroupFacts): MergeFacts 
     case 'retire': return { ...facts, retired: other.clusterId }
     default: return undefined
   }
+}
+
+/** Returns the facts with which `own` declines a group that claims to replace it. Undefined if it has done so, or has no room for that. */
+export function factsAfterOutliving (own: MergeFacts, clusterId: string): MergeFacts | undefined {
+  const { declines } = own
+  if (declines.includes(clusterId) || declines.length >= MAX_DECLINES) return undefined
+  return { ...mergeFactsOf(own), declines: [...declines, clusterId] }
+}
+
+function mergeFactsOf ({ accepts, declines, absorbed, replaced, retired }: MergeFacts): MergeFacts {
+  return { accepts, declines, absorbed, ...(replaced === undefined ? {} : { replaced }), ...(retired === undefined ? {} : { retired }) }
 }
 
 /** Returns the facts that `own` commits once it has all of the other's state, or undefined if they are committed already. */

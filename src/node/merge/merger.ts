@@ -3,7 +3,7 @@ import { Repeater } from '../../base/async/repeater.js'
 import { MembershipError } from '../../errors.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { hex } from '../../base/bytes.js'
-import { factsAfterImport, nextMergeFacts, nextStep, noMerge, WILLINGNESS } from '../../formation/index.js'
+import { factsAfterImport, factsAfterOutliving, nextMergeFacts, nextStep, noMerge, WILLINGNESS } from '../../formation/index.js'
 import { adoptQuota, importState, raiseRevision } from './importer.js'
 import { OtherGroupReader } from './other-group-reader.js'
 import { policyOf } from '../access/policy-edits.js'
@@ -58,7 +58,7 @@ export class Merger {
   readonly #repeater: Repeater
   readonly #reader: OtherGroupReader
   #absorbed: ((clusterId: Uint8Array) => void) | undefined
-  /** Groups that claim to replace this one, which has gone on without them. */
+  /** Groups that claim to replace this one, which has gone on without them. It covers the time until the leader has committed that. */
   readonly #outlived = new LazySet<string>()
   readonly #reported = new LazySet<string>()
 
@@ -157,9 +157,13 @@ export class Merger {
     const { clusterId } = other.facts
     const step = nextStep(this.#factsOf(group, group.status().configuration), other.facts)
     if (step === 'move') {
-      if (this.#hasOutlived(group, other)) return this.#report('none', clusterId, OUTLIVED)
-      if (!this.#isReplaced(group, other) && !await this.#hasRetired(group, clusterId, signal)) return
-      this.#report(step, clusterId)
+      const isReplaced = this.#isReplaced(group, other)
+      if (this.#hasOutlived(group, other)) {
+        if (isReplaced && this.init.isLeading()) await this.#commit(group, [], own => factsAfterOutliving(own, clusterId))
+        return this.#report('none', clusterId, OUTLIVED)
+      }
+      if (!isReplaced && !await this.#hasRetired(group, clusterId, signal)) return
+      this.#report(step, clusterId, isReplaced ? REPLACED : undefined)
       this.#absorbed?.(fromString(clusterId, 'base16'))
       this.#absorbed = undefined
       return
@@ -203,11 +207,12 @@ export class Merger {
 
   /**
    * Whether the other group was recovered from the disk of a node that does not vote here, while this group has a leader. That disk is
-   * probably a retired one, and this group was never lost. A later election must not change the answer.
+   * probably a retired one, and this group was never lost. The leader commits that answer, so that no election or restart changes it.
    */
   #hasOutlived (group: GroupHandle, { facts, voters }: Proven): boolean {
     if (facts.replaced?.includes(hex(group.clusterId)) !== true) return false
-    const { leader, committedConfiguration: { voters: own, outgoing } } = group.status()
+    const { leader, configuration, committedConfiguration: { voters: own, outgoing } } = group.status()
+    if (this.#factsOf(group, configuration).declines.includes(facts.clusterId)) return true
     const isAtWork = leader !== undefined && ![...own, ...outgoing].some(voter => voters.includes(peerPart(voter)))
     if (isAtWork && this.#outlived.size < MAX_REPORTED) this.#outlived.add(facts.clusterId)
     return isAtWork || this.#outlived.has(facts.clusterId)
@@ -266,6 +271,7 @@ export class Merger {
 }
 
 const OUTLIVED = 'it was recovered from a node that has no vote here, and this group works. So both stay until you decide'
+const REPLACED = 'it replaces this group after a restore or recovery. This node joins it, and sets its data aside, with any later writes'
 
 const STEP_TEXTS: Readonly<Record<Step, string>> = {
   none: 'nothing is to be done',

@@ -1,0 +1,62 @@
+import { setMaxListeners } from 'node:events'
+import { peerIdFromString } from '@libp2p/peer-id'
+import { CODE_P2P } from '@multiformats/multiaddr'
+import { hex } from '../base/bytes.js'
+import { createNode } from '../node/service/create-node.js'
+import { COMMAND_PROTOCOL } from '../wire/index.js'
+import { requestConnection } from '../node/client/request-connection.js'
+import { isCircuit } from '../node/peers/addresses.js'
+import { dialPeer } from '../node/service/raft-service.js'
+import type { KeyRing } from '../crypto/index.js'
+import type { Connection } from '@libp2p/interface'
+import type { Multiaddr } from '@multiformats/multiaddr'
+
+/** Longest wait for the response of a member, in ms. */
+const RESPONSE_MS = 5_000
+
+export interface MembersInit {
+  readonly namespace: string
+  readonly keys: KeyRing | undefined
+  /** Addresses of the other members, by peer id. */
+  readonly members: ReadonlyMap<string, readonly Multiaddr[]>
+  readonly signal?: AbortSignal | undefined
+}
+
+/** Response of a node about its group. Cluster ids are in hex, and voters are peer ids. */
+export interface MemberReport {
+  readonly peer: string
+  readonly clusterId: string
+  readonly voters: readonly string[]
+  readonly replaced: readonly string[]
+}
+
+/**
+ * Asks members which group they are in, from a node of its own. Leaves out those that do not respond. It also asks any other node that has
+ * one of their addresses now, because a deploy swaps addresses, or gives them to new members.
+ */
+export async function askMembers ({ namespace, keys, members, signal }: MembersInit): Promise<MemberReport[]> {
+  await using node = await createNode({ signal })
+  const limit = AbortSignal.any([AbortSignal.timeout(RESPONSE_MS), ...(signal === undefined ? [] : [signal])])
+  setMaxListeners(0, limit)
+  const reports = new Map<string, MemberReport>()
+  const ask = async (dial: () => Promise<Connection>): Promise<void> => {
+    try {
+      const dialled = await dial()
+      const peer = dialled.remotePeer.toString()
+      await using connection = requestConnection(await dialled.newStream(COMMAND_PROTOCOL, { signal: limit }), peer, node.peerId.toString())
+      const request = { namespace, forwarded: false, timeoutMs: RESPONSE_MS, readGroupFacts: {} }
+      const { groupFacts: facts } = await connection.request(request, { signal: limit, keys })
+      if (facts !== undefined) reports.set(peer, { peer, clusterId: hex(facts.clusterId), voters: facts.voters, replaced: facts.replaced })
+    } catch {
+      signal?.throwIfAborted()
+    }
+  }
+  const direct = [...members.values()].flat().filter(address => !isCircuit(address)).map(address => address.decapsulateCode(CODE_P2P))
+  const dials = [
+    ...[...members].map(([peer, addresses]) => async () => await dialPeer(node.raft, peerIdFromString(peer), { addresses, signal: limit })),
+    ...[...new Map(direct.map(address => [address.toString(), address])).values()]
+      .map(address => async () => await node.libp2p.dial(address, { signal: limit }))
+  ]
+  await Promise.all(dials.map(ask))
+  return [...reports.values()]
+}
