@@ -174,7 +174,9 @@ export class NamespaceNetwork implements Network {
  * because a paused process could not notice that.
  */
 export function enterScript ({ entrance }: Namespace): string {
-  return `#!/bin/sh\nexec ${entrance.join(' ')} setpriv --pdeathsig KILL '${process.execPath.replaceAll("'", "'\\''")}' "$@"\n`
+  const node = `'${process.execPath.replaceAll("'", "'\\''")}'`
+  // Entering the namespace of the mounts changes the working directory.
+  return `#!/bin/sh\nexec ${entrance.join(' ')} env --chdir="$PWD" setpriv --pdeathsig KILL ${node} "$@"\n`
 }
 
 const keyOf = ({ from, to }: Way): string => `${from} ${to}`
