@@ -155,7 +155,7 @@ describe('with members down', () => {
   })
 
   it('a barrier without a majority fails after its own timeout', async () => {
-    await nodes.all[followers[1]].stop()
+    for (const follower of followers) await nodes.all[follower].stop()
     const last = clusters.find((_, i) => !followers.includes(i)) as Cluster
     await expect(last.get('key', { barrier: 300 })).rejects.toThrow(UnavailableError)
     await expect(last.get('key', { barrier: 300, consistency: 'stale' })).rejects.toThrow(/\b\d{1,3} ms/)

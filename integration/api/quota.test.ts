@@ -82,7 +82,7 @@ describe('a quota', () => {
       expect([refused.status, await refused.json()]).toMatchObject([507, { error: { name: 'QuotaExceededError', outcome: 'refused' } }])
       expect(await http.status('/v1/quota', { method: 'DELETE', token })).toBe(403)
       expect(await http.json('/v1/quota', { token })).toEqual({ limits: { bytes: 262_144 }, usage: { bytes: 200_012, keys: 2 }, counting: false })
-      expect(await (await http.call('/metrics')).text()).toContain(`raft_usage_bytes{namespace="${NS}"} 200012\n`)
+      await expect.poll(async () => await (await http.call('/metrics')).text()).toContain(`raft_usage_bytes{namespace="${NS}"} 200012\n`)
       expect((await http.call('/v1/kv/anna/1', { method: 'DELETE', token })).ok).toBe(true)
       expect((await write('3')).ok).toBe(true)
     } finally {
