@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { describeNode } from '../../../src/node/peers/describe-node.js'
 import { inMacrotask } from '../../../test/simulation/nodes/drain.js'
 import { runStory } from '../../../test/simulation/nodes/everyday/run.js'
 import { IDLE_MS } from '../../../test/simulation/nodes/platform/deployment.js'
@@ -20,6 +21,9 @@ function untilAllSay (triangle: Triangle, faultTolerance: number, faults?: strin
   return scheduler.now - began
 }
 
+/** Returns a running node as a fault names it. */
+const described = (node: SimNode): string => hostOf(node).cluster.members().filter(({ self }) => self).map(describeNode).join()
+
 function wait (triangle: Triangle, ms: number): void { triangle.world.await('time passes', 2 * ms, async () => { await triangle.world.sleep(ms) }) }
 
 /** Kills a node, and returns whether another one can still write. */
@@ -34,7 +38,7 @@ const whyNotReady = (triangle: Triangle, ready: () => Promise<void>): string => 
 }
 
 describe('a follower with a frozen disk', () => {
-  const stalled = ({ name }: SimNode): string[] => [`node ${name} has a disk that does not finish its writes`]
+  const stalled = (node: SimNode): string[] => [`node ${described(node)} has a disk that does not finish its writes`]
 
   function frozen (ms: number): Triangle {
     const triangle = new Triangle()
@@ -119,7 +123,7 @@ describe.each([['connections are refused', false], ['packets vanish', true]])('t
     wait(triangle, 10_000)
     triangle.cut(between, cutOff, quiet)
     const [a, b] = [between, cutOff].sort((x, y) => x.peer < y.peer ? -1 : 1)
-    const fault = `nodes ${a.name} and ${b.name} do not reach each other`
+    const fault = `nodes ${described(a)} and ${described(b)} do not reach each other`
     expect(untilAllSay(triangle, 0, [fault])).toBeLessThan(7_000)
     expect(whyNotReady(triangle, async () => { await triangle.cluster.ready({ timeout: 1_000 }) })).toContain(fault)
     return triangle
