@@ -2,13 +2,14 @@ import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { readFile, rm } from 'node:fs/promises'
 import { createServer } from 'node:http'
+import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
 import { GoProgram } from '../../../bench/support/go-program.js'
 import { hasWrk, measureHttp } from '../../../bench/support/http-load.js'
 import { ETCD_HTTP } from '../../../bench/systems/etcd-system.js'
 import { buildHttpLoad } from '../../../bench/systems/peers.js'
-import { programPath } from '../../../test/support/program.js'
+import { root } from '../../api/linked-project.js'
 import { hasGo } from '../../support/go.js'
 import type { CallerResult } from '../../../bench/scenarios/callers.js'
 import type { CallCost } from '../../../bench/scenarios/calls.js'
@@ -18,9 +19,12 @@ import type { AddressInfo } from 'node:net'
 
 interface Report { readonly calls: CallCost[], readonly callers: CallerResult[], readonly groups: GroupsResult[], readonly overload: OverloadResult[] }
 
+/** The build that `npm run bench` runs. A bundle would not show which functions are in `src/`. */
+const MAIN = join(root, 'dist/bench/main.js')
+
 async function bench (...flags: string[]): Promise<Report> {
   const shortest = ['--seconds', '0.5', '--rounds', '1', '--warmup', '0.5', '--keys', '100']
-  const { stdout } = await promisify(execFile)(process.execPath, [programPath('bench/main.js'), ...shortest, ...flags])
+  const { stdout } = await promisify(execFile)(process.execPath, [MAIN, ...shortest, ...flags])
   const path = /as JSON: (\S+)/.exec(stdout)?.[1] ?? ''
   onTestFinished(async () => { await rm(path) })
   return JSON.parse(await readFile(path, 'utf8')) as Report
@@ -77,7 +81,7 @@ it('the benchmark measures writes, reads and a failover, and prints tables and J
   const { stdout } = await promisify(execFile)(
     process.execPath,
     [
-      programPath('bench/main.js'), '--only', 'writes', '--only', 'reads', '--only', 'failover', '--seconds', '0.3', '--concurrency', '16', '--warmup', '0.1',
+      MAIN, '--only', 'writes', '--only', 'reads', '--only', 'failover', '--seconds', '0.3', '--concurrency', '16', '--warmup', '0.1',
       '--failovers', '1', '--peers', 'none'
     ],
     { timeout: 90_000 }
