@@ -1,6 +1,8 @@
 import { setMaxListeners } from 'node:events'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { CODE_P2P } from '@multiformats/multiaddr'
+import { systemClock } from '../base/async/clock.js'
+import { LinkedSignal } from '../base/async/signals.js'
 import { hex } from '../base/bytes.js'
 import { createNode } from '../node/service/create-node.js'
 import { COMMAND_PROTOCOL } from '../wire/index.js'
@@ -36,7 +38,9 @@ export interface MemberReport {
  */
 export async function askMembers ({ namespace, keys, members, signal }: MembersInit): Promise<MemberReport[]> {
   await using node = await createNode({ signal })
-  const limit = AbortSignal.any([AbortSignal.timeout(RESPONSE_MS), ...(signal === undefined ? [] : [signal])])
+  using linked = new LinkedSignal([signal])
+  linked.limit(systemClock, RESPONSE_MS, () => new Error(`no response within ${RESPONSE_MS} ms`))
+  const limit = linked.signal
   setMaxListeners(0, limit)
   const reports = new Map<string, MemberReport>()
   const ask = async (dial: () => Promise<Connection>): Promise<void> => {
