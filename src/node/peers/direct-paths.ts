@@ -19,7 +19,7 @@ const CHANGE_MS = 1_000
 export interface DirectPathsInit {
   readonly components: Pick<RaftComponents, 'connectionManager' | 'events'>
   readonly dialer: Pick<PeerDialer, 'dialDirect' | 'openAnother'>
-  /** Sends no new requests over this connection. */
+  /** Sends no new requests and Raft messages over this connection. */
   readonly leave: (connection: Connection) => void
   readonly clock: Clock
   readonly random: () => number
@@ -79,8 +79,8 @@ export class DirectPaths {
   }
 
   /**
-   * Moves new requests from a silent relay to other paths, if there are any. Its connections stay open, because the relay may only be
-   * paused, and then still delivers the responses that are due.
+   * Moves new requests and lanes from a silent relay to other paths, if there are any. Its connections stay open, because the relay may
+   * only be paused, and then still delivers the responses that are due.
    */
   bypass (relay: PeerId): void {
     const { dialer, leave, log } = this.init

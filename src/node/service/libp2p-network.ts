@@ -12,6 +12,7 @@ import type { GroupKeyRings, NamespaceKeys, Request, Response } from '../../wire
 import type { RequestSender } from '../member/requests/command-handlers.js'
 import type { NodeContext } from '../peers/node-context.js'
 import type { DialComponents, DialFailure } from '../peers/peer-dialer.js'
+import type { Connection } from '@libp2p/interface'
 
 export interface Libp2pNetworkInit extends
   Pick<NodeContext, 'components' | 'clock' | 'random' | 'deadlines'>, Pick<ResolvedInit, 'limits' | 'advertise' | 'entryPoints'> {
@@ -63,7 +64,8 @@ export class Libp2pNetwork implements NodeNetwork {
       bootstrapPeers: () => init.entryPoints?.().flatMap(({ peer }) => peer ?? []) ?? [],
       isMember: peer => links.isMember(peer)
     })
-    this.directPaths = new DirectPaths({ components, dialer, clock, random, log, leave: relayed => { connections.leave(relayed) } })
+    const leave = (relayed: Connection): void => { for (const user of [connections, links]) user.leave(relayed) }
+    this.directPaths = new DirectPaths({ components, dialer, clock, random, log, leave })
     this.server = new CommandServer(components, serve, { ...requests, partial, keys, maxStreams: limits.streams })
     this.advertised = new AdvertisedNamespaces(init.advertise, [this.server, links])
   }

@@ -184,6 +184,9 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
     for (const peer of this.#wantedPeers) if (!before.has(peer)) this.#hold(peer)
   }
 
+  /** Moves this node's lanes from a relayed connection that is probably dead. */
+  leave (connection: Connection): void { this.#links.get(connection.remotePeer.toString())?.leave(connection) }
+
   /** Returns whether the peer is a member of one of this node's groups. */
   isMember (peer: string): boolean {
     return this.#wantedPeers.has(peer)

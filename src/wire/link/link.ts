@@ -166,6 +166,18 @@ export class Link {
     else if (this.#held || this.#inbound.size > 0) this.#connect()
   }
 
+  /**
+   * Moves this node's lanes from a relayed connection that is probably dead. The link cannot notice that by itself while it hears the
+   * peer on another connection.
+   */
+  leave (connection: Connection): void {
+    // Silence shows on the connection of the peer's lanes. And lanes move to a direct connection by themselves, without a gap.
+    if (this.#inbound.get('control')?.connection === connection || this.#canBeDirect) return
+    const lanes = [this.control, this.log].filter(lane => lane.connection === connection)
+    for (const lane of lanes) lane.detach(new Error('its relay is silent'))
+    if (lanes.length > 0) this.#connect()
+  }
+
   /** Called when the last connection to the peer has closed. */
   onDisconnect (): void {
     if (this.#closed) return
@@ -266,9 +278,11 @@ export class Link {
 
   get #isRelayed (): boolean { return this.control.connection?.direct === false || this.log.connection?.direct === false }
 
+  get #canBeDirect (): boolean { return this.#isRelayed && this.host.connections(this.peerId).at(0)?.direct === true }
+
   /** Returns the lanes that are closed, or that run through a relay although there is a direct connection. */
   #lanesToOpen (): OutLane[] {
-    const canBeDirect = this.#isRelayed && this.host.connections(this.peerId).at(0)?.direct === true
+    const canBeDirect = this.#canBeDirect
     return [this.control, this.log].filter(lane => !lane.attached || (canBeDirect && lane.connection?.direct === false))
   }
 

@@ -111,8 +111,9 @@ describe('a link with relayed connections', () => {
       }, { interval: 5 })
     }
     await runsOn(first)
-    link.accept('control', theirLane(), first)
-    return { clock, link, first, connect, runsOn, downs, [Symbol.asyncDispose]: async () => { await link.close(AbortSignal.timeout(10)) } }
+    const firstLane = theirLane()
+    link.accept('control', firstLane, first)
+    return { clock, link, first, firstLane, connect, runsOn, downs, [Symbol.asyncDispose]: async () => { await link.close(AbortSignal.timeout(10)) } }
   }
 
   it('moves its lanes to a new direct connection, and stays up', async () => {
@@ -142,6 +143,25 @@ describe('a link with relayed connections', () => {
     test.link.tick(0)
     await test.runsOn(second as Connection)
     expect(test.first.status).toBe('aborted')
+  })
+
+  it('moves its lanes from a silent relay, although it hears the peer through another', async () => {
+    await using test = await linked(false)
+    const theirs = test.connect(false)
+    // The peer's old lane was reset, so the new one does not show that it has moved.
+    test.link.onInboundClosed('control', test.firstLane)
+    test.link.accept('control', theirLane(), theirs)
+    await test.runsOn(test.first)
+    test.link.leave(test.first)
+    await test.runsOn(theirs)
+    expect([test.link.up, test.downs, test.first.status]).toEqual([true, [], 'open'])
+  })
+
+  it('keeps its lanes beside those of the peer until the peer is silent', async () => {
+    await using test = await linked(false)
+    test.connect(false)
+    test.link.leave(test.first)
+    expect([test.link.control.attached, test.link.log.attached]).toEqual([true, true])
   })
 
   it('keeps its relay if the silent peer was only busy', async () => {
