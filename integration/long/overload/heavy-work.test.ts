@@ -5,6 +5,7 @@ import { DEFAULT_PRESET, presets } from '../../../src/api/presets.js'
 import { createNode } from '../../../src/index.js'
 import { harmTo, latencyOf } from '../../support/overload/bystander.js'
 import { OverloadGroup } from '../../support/overload/overload-group.js'
+import { BYSTANDER } from './expectations.js'
 import type { Client } from '../../../src/index.js'
 import type { OverloadProcess } from '../../support/overload/overload-group.js'
 
@@ -88,7 +89,7 @@ describe('a bystander keeps its lock, job and cron ticks, and the leader its ter
     const connect = (): Client => node.raft.client(group.namespace, { peers: group.addresses.map(one => multiaddr(one)), timeouts: { request: 300_000 } })
     const members = group.mesh.nodes as OverloadProcess[]
     const longestTurn = async (): Promise<number> => Math.max(...await Promise.all(members.map(async member => await member.call('longestTurn', null))))
-    const endObservation = await group.observe()
+    const endObservation = await group.observe(BYSTANDER)
     await longestTurn()
     const [worker, onlooker] = [connect(), connect()]
     await WORK[name](worker, members[0])
