@@ -64,8 +64,10 @@ describe.skipIf(missing !== undefined)(`direct paths between homes${missing === 
     await expectAgreement(nodes[0], nodes[1], 'through the first relay')
     // A stopped process closes no connection, like a machine that has lost its power.
     relays.get(relay)?.signal('SIGSTOP')
-    // A write has an unknown outcome until the node has noticed the silence. A read is retried, so it waits for the new path.
     expect(await nodes[0].run('get', NAMESPACE, 'key', '--timeout', '40s')).toMatchObject({ code: 0, out: 'through the first relay' })
+    // A read needs only the lanes. If both ends have dialled, writes may use another relay, and the node may not have noticed its silence yet.
+    const { code, err } = await nodes[0].run('set', NAMESPACE, 'other', 'early', '--timeout', '40s')
+    if (code !== 0) expect(err).toContain('it may have happened')
     await expectAgreement(nodes[0], nodes[1], 'through the other relay')
 
     await network.forward(hosts[0])
