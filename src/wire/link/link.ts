@@ -69,6 +69,8 @@ export class Link {
   readonly log: OutLane
   /** The peer's lanes, by {@link laneKey}. */
   readonly #inbound = new Map<string, { framed: FramedStream, connection: Connection }>()
+  /** Connections that are probably dead. */
+  readonly #suspects = new WeakSet<Connection>()
   readonly #backoff: Backoff
   #held = false
   #closed = false
@@ -171,6 +173,7 @@ export class Link {
    * peer on another connection.
    */
   leave (connection: Connection): void {
+    this.#suspects.add(connection)
     // Silence shows on the connection of the peer's lanes. And lanes move to a direct connection by themselves, without a gap.
     if (this.#inbound.get('control')?.connection === connection || this.#canBeDirect) return
     const lanes = [this.control, this.log].filter(lane => lane.connection === connection)
@@ -354,7 +357,8 @@ export class Link {
   async #openLanes (signal: AbortSignal): Promise<void> {
     const open = this.host.connections(this.peerId)
     const theirs = this.#inbound.get('control')?.connection
-    const connection = open.find(c => c === theirs && c.direct === open[0].direct) ?? open[0] ?? await this.#dial(signal)
+    const shared = open.find(c => c === theirs && c.direct === open[0].direct && !this.#suspects.has(c))
+    const connection = shared ?? open[0] ?? await this.#dial(signal)
     const opened = await Promise.allSettled(this.#lanesToOpen().map(async lane => {
       const stream = await connection.newStream(TRANSPORT_PROTOCOL, { signal, runOnLimitedConnection: this.host.runOnLimitedConnection })
       if (this.#closed) {

@@ -157,6 +157,17 @@ describe('a link with relayed connections', () => {
     expect([test.link.up, test.downs, test.first.status]).toEqual([true, [], 'open'])
   })
 
+  it("does not move its lanes to the peer's connection if that has the same silent relay", async () => {
+    await using test = await linked(false)
+    const theirs = test.connect(false)
+    test.link.onInboundClosed('control', test.firstLane)
+    test.link.accept('control', theirLane(), theirs)
+    const working = test.connect(false)
+    for (const silent of [theirs, test.first]) test.link.leave(silent)
+    await test.runsOn(working)
+    expect(test.link.up).toBe(true)
+  })
+
   it('keeps its lanes beside those of the peer until the peer is silent', async () => {
     await using test = await linked(false)
     test.connect(false)
