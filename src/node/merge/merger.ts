@@ -29,6 +29,8 @@ const MAX_REPORTED = 16
 
 export interface MergerInit extends OtherGroupReaderInit {
   readonly options: Pick<ResolvedJoinOptions, 'keys' | 'machine' | 'onSplit'>
+  /** Cluster id in hex that an operator has chosen for this node. */
+  readonly chosen: string | undefined
   readonly access: Pick<Access, 'checkJoin' | 'holdsAll'>
   /** The group of this node. Undefined while it is not open. */
   readonly group: () => GroupHandle | undefined
@@ -37,6 +39,8 @@ export interface MergerInit extends OtherGroupReaderInit {
   readonly isLeading: () => boolean
   /** The other groups in sight. */
   readonly otherGroups: () => readonly OtherGroup[]
+  /** Peers that may host the namespace, in any group. */
+  readonly candidates: () => readonly string[]
   /** Returns a row of this group's KV as this member has applied it. */
   readonly ownRow: (key: Uint8Array, signal: AbortSignal) => Promise<KvRow | undefined>
   /** Whether this group has a quota, as this member has applied it. */
@@ -58,7 +62,7 @@ export class Merger {
   readonly #repeater: Repeater
   readonly #reader: OtherGroupReader
   #absorbed: ((clusterId: Uint8Array) => void) | undefined
-  /** Groups that claim to replace this one, which has gone on without them. It covers the time until the leader has committed that. */
+  /** Groups that claim to replace this one, which has gone on without them. It covers the time until this node's log says so. */
   readonly #outlived = new LazySet<string>()
   readonly #reported = new LazySet<string>()
 
@@ -162,6 +166,7 @@ export class Merger {
         if (isReplaced && this.init.isLeading()) await this.#commit(group, [], own => factsAfterOutliving(own, clusterId))
         return this.#report('none', clusterId, OUTLIVED)
       }
+      if (await this.#staysWithOwn(group, other, signal)) return
       if (!isReplaced && !await this.#hasRetired(group, clusterId, signal)) return
       this.#report(step, clusterId, isReplaced ? REPLACED : undefined)
       this.#absorbed?.(fromString(clusterId, 'base16'))
@@ -210,12 +215,39 @@ export class Merger {
    * probably a retired one, and this group was never lost. The leader commits that answer, so that no election or restart changes it.
    */
   #hasOutlived (group: GroupHandle, { facts, voters }: Proven): boolean {
-    if (facts.replaced?.includes(hex(group.clusterId)) !== true) return false
+    if (!claimsToReplace(facts, group)) return false
     const { leader, configuration, committedConfiguration: { voters: own, outgoing } } = group.status()
     if (this.#factsOf(group, configuration).declines.includes(facts.clusterId)) return true
     const isAtWork = leader !== undefined && ![...own, ...outgoing].some(voter => voters.includes(peerPart(voter)))
-    if (isAtWork && this.#outlived.size < MAX_REPORTED) this.#outlived.add(facts.clusterId)
+    if (isAtWork) this.#noteOutlived(facts.clusterId)
     return isAtWork || this.#outlived.has(facts.clusterId)
+  }
+
+  #noteOutlived (clusterId: string): void { if (this.#outlived.size < MAX_REPORTED) this.#outlived.add(clusterId) }
+
+  /**
+   * Whether this node must stay although the other group claims to replace its own. The log of a new member, or of one that was away, lacks
+   * the decision of its group, so it asks the others. A new member also leaves the decision to the voters while a majority of them is there.
+   */
+  async #staysWithOwn (group: GroupHandle, { facts: other }: Proven, signal: AbortSignal): Promise<boolean> {
+    if (!claimsToReplace(other, group)) return false
+    const { self, chosen, candidates, otherGroups } = this.init
+    const own = hex(group.clusterId)
+    const { leader, configuration: { voters } } = group.status()
+    const isNew = voters.length === 0
+    if (isNew && chosen === own) {
+      this.#report('none', other.clusterId, CHOSEN)
+      return true
+    }
+    const strangers = new Set([self, ...otherGroups().flatMap(({ peers }) => peers)])
+    const peers = new Set(isNew ? candidates() : [leader ?? [], voters].flat().map(peerPart))
+    const witnesses = await this.#reader.ask([...peers].filter(peer => !strangers.has(peer)), signal)
+    const fellows = witnesses.filter(({ facts }) => facts.clusterId === own)
+    if (fellows.some(({ facts }) => facts.declines.includes(other.clusterId))) {
+      this.#noteOutlived(other.clusterId)
+      return true
+    }
+    return isNew && await this.#reader.prove(own, fellows.map(({ peer }) => peer), signal) !== undefined
   }
 
   /**
@@ -224,7 +256,7 @@ export class Merger {
    * all of its voters have the encryption key of the namespace.
    */
   #isReplaced (group: GroupHandle, { facts, voters }: Proven): boolean {
-    if (facts.replaced?.includes(hex(group.clusterId)) !== true) return false
+    if (!claimsToReplace(facts, group)) return false
     const { voters: own, outgoing, learners } = group.status().committedConfiguration
     const known = new Set([...own, ...outgoing, ...learners].map(peerPart))
     return this.init.options.keys !== undefined || voters.some(peer => known.has(peer))
@@ -270,6 +302,9 @@ export class Merger {
   }
 }
 
+const claimsToReplace = ({ replaced }: GroupFacts, group: GroupHandle): boolean => replaced?.includes(hex(group.clusterId)) === true
+
+const CHOSEN = 'it replaces the group that the option clusterId (--cluster) has chosen. To join it instead, start without that option'
 const OUTLIVED = 'it was recovered from a node that has no vote here, and this group works. So both stay until you decide'
 const REPLACED = 'it replaces this group after a restore or recovery. This node joins it, and sets its data aside, with any later writes'
 

@@ -34,10 +34,12 @@ class Member {
   readonly commit = vi.fn(async (_changes: unknown, { policy }: { policy: string }) => { this.policy = policy })
   readonly merger: Merger
   policy = encodePolicy(provisionalPolicy)
+  /** The voters in this member's log. */
+  voters = own
   readonly stopping = new AbortController()
 
-  constructor () {
-    const configuration = (): object => ({ voters: own.map(peer => `${peer}.1`), outgoing: [], learners: [], learnersNext: [], policy: this.policy })
+  constructor (chosen?: string) {
+    const configuration = (): object => ({ voters: this.voters.map(peer => `${peer}.1`), outgoing: [], learners: [], learnersNext: [], policy: this.policy })
     const status = (): object => ({ configuration: configuration(), committedConfiguration: configuration(), configurationIndex: 4, configurationPending: false })
     const group = { clusterId: bytes(OWN), status, changeMembers: this.commit } as unknown as GroupHandle
     const leader: LeaderEditsInit = {
@@ -54,6 +56,8 @@ class Member {
       ...leader,
       self: own[0],
       options: { machine: undefined, onSplit: undefined },
+      chosen,
+      candidates: () => [...others, ...own],
       group: () => group,
       groupId: () => bytes(OWN),
       isLeading: () => true,
@@ -154,6 +158,38 @@ describe('a member that sees another group', () => {
     member.says(others, OTHER, { provisional: false, absorbed: [OWN], replaced: [OWN], voters: [survivor] })
     await member.look()
     expect(member.moved).toHaveBeenCalledExactlyOnceWith(bytes(OTHER))
+  })
+
+  describe('which claims to replace its own', () => {
+    const claim = (voters: string[]): void => { member.says(others.concat(voters), OTHER, { absorbed: [OWN], replaced: [OWN], voters }) }
+
+    it('stays if it has missed that its group declined the claim, also when the others go away again', async () => {
+      claim([own[1]])
+      member.says([own[2]], OWN, { declines: [OTHER] })
+      await member.look()
+      member.answers.delete(own[2])
+      await member.look()
+      expect(member.moved).not.toHaveBeenCalled()
+    })
+
+    it('as a new member, moves only once the majority of its voters is gone', async () => {
+      member.voters = []
+      claim(others)
+      member.says(own.slice(1), OWN)
+      await member.look()
+      expect(member.moved).not.toHaveBeenCalled()
+      member.answers.delete(own[2])
+      await member.look()
+      expect(member.moved).toHaveBeenCalledOnce()
+    })
+
+    it('as a new member, stays with the group that an operator has chosen', async () => {
+      member = new Member(OWN)
+      member.voters = []
+      claim(others)
+      await member.look()
+      expect(member.moved).not.toHaveBeenCalled()
+    })
   })
 
   it('lets an operator cancel a merge only if no member of the other group responds', async () => {

@@ -31,11 +31,15 @@ export async function storageOfChosenGroup (stored: GroupStorage, ports: ChosenG
   return storage
 }
 
-/** Returns the id of the group that this node has left for a chosen one, while it has nothing of that one. A pool chooses by itself. */
+/** Returns the id of the group that this node has left for a chosen one, while it has nothing of that one. */
 function groupToReturnTo ({ isEmpty, setAsideData }: GroupStorage, { options }: ChosenGroupPorts): string | undefined {
   const last = setAsideData.at(0)
-  const isOfPool = options.binding !== undefined || options.poolSettings !== undefined
-  return isEmpty && !isOfPool && last?.reason.startsWith(REASON) === true ? last.clusterId : undefined
+  return isEmpty && !isOfPool(options) && last?.reason.startsWith(REASON) === true ? last.clusterId : undefined
+}
+
+/** Returns whether a pool has chosen the cluster id, and not an operator. */
+export function isOfPool ({ binding, poolSettings }: Pick<ResolvedJoinOptions, 'binding' | 'poolSettings'>): boolean {
+  return binding !== undefined || poolSettings !== undefined
 }
 
 async function switchGroup (storage: GroupStorage, ports: ChosenGroupPorts): Promise<GroupStorage> {

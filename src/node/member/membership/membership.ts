@@ -5,6 +5,7 @@ import { NotAuthorizedError } from '../../../errors.js'
 import { successor } from '../../../engine/index.js'
 import { pause } from '../../../base/async/signals.js'
 import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
+import { isOfPool } from './chosen-group.js'
 import { CommandSets } from './command-sets.js'
 import { Departures } from './departures.js'
 import { GroupHealth, safetyFromWire, safetyOnWire } from './group-health.js'
@@ -493,7 +494,9 @@ export class Membership {
       group: () => member.group,
       groupId: () => member.groupId,
       isLeading: () => member.leading,
+      chosen: isOfPool(options) ? undefined : options.clusterId,
       otherGroups: () => this.peers.otherGroups.list,
+      candidates: () => this.peers.candidates.candidates(),
       editPolicy: this.editPolicy,
       onProgress: detail => { this.#report('merging', detail) }
     })
