@@ -12,7 +12,7 @@ import { readPeerId } from '../../src/offline/node-identity.js'
 import { recoverGroup } from '../../src/offline/recover.js'
 import { restoreGroup } from '../../src/offline/restore.js'
 import { bytes, openLevel } from '../../test/storage/support.js'
-import type { Cluster, Command, JoinOptions, RaftNode, Row, StateMachine } from '../../src/index.js'
+import type { Cluster, Command, CreateNodeOptions, JoinOptions, RaftNode, Row, StateMachine } from '../../src/index.js'
 
 const NS = '/raft/orders'
 const alone: JoinOptions = { preset: 'local', bootstrap: { mode: 'force' } }
@@ -28,8 +28,8 @@ afterEach(async () => {
   await rm(directory, { recursive: true, force: true })
 })
 
-async function start (name: string, listen = 0, known: readonly RaftNode[] = []): Promise<RaftNode> {
-  const node = await createNode({ dataDir: join(directory, name), listen: [`/ip4/127.0.0.1/tcp/${listen}`], bootstrap: known.flatMap(other => other.addresses()) })
+async function start (name: string, listen = 0, known: readonly RaftNode[] = [], more: CreateNodeOptions = {}): Promise<RaftNode> {
+  const node = await createNode({ dataDir: join(directory, name), listen: [`/ip4/127.0.0.1/tcp/${listen}`], bootstrap: known.flatMap(other => other.addresses()), ...more })
   nodes.add(node)
   return node
 }
@@ -227,8 +227,8 @@ describe('a group of which two of three nodes are destroyed', { timeout: 280_000
 describe('a group that works', () => {
   const encryptionKey = generateEncryptionKey()
   const options: JoinOptions = { preset: 'local', minVoters: 1, encryptionKey }
-  const recover = async (name: string): Promise<unknown> => {
-    return await recoverGroup({ dataDir: join(directory, name), namespace: NS, keys: new KeyRing(encryptionKey), confirm: async () => true })
+  const recover = async (name: string, confirm = async () => true): Promise<unknown> => {
+    return await recoverGroup({ dataDir: join(directory, name), namespace: NS, keys: new KeyRing(encryptionKey), confirm })
   }
 
   /** Starts a member, which founds the group if it knows no node. Resolves when it is ready. */
@@ -247,6 +247,43 @@ describe('a group that works', () => {
     for (const node of [a, ...others.map(([node]) => node)]) await stop(node)
     await (await start('b', port + 2)).join(NS, options)
     await expect(recover('a')).rejects.toThrow(/is not lost: with this node, 2 of its 3 voters/)
+  })
+
+  it('is not recovered while a voter refuses the question, or after one has come back during the confirmation', async () => {
+    const port = await findFreePorts()
+    const [a, first] = await member('a', port, [])
+    const others = [await member('b', port + 1, [a]), await member('c', port + 2, [a])]
+    await until(first, () => first.members().filter(({ voter, addresses }) => voter && addresses.length > 0).length === 3)
+    for (const node of [a, ...others.map(([node]) => node)]) await stop(node)
+
+    const full = await start('b', port + 1, [], { limits: { connections: 1 } })
+    const keys = new KeyRing(encryptionKey)
+    await full.join(NS, { ...options, encryptionKey: keys })
+    const visitor = await start('visitor')
+    await visitor.libp2p.dial(full.libp2p.getMultiaddrs())
+    await expect(recover('a')).rejects.toThrow(/may not be lost.*at its limit of connections/)
+    await stop(full)
+
+    const rotated = await start('b', port + 1)
+    await rotated.join(NS, { ...options, encryptionKey: keys })
+    const { id } = keys.current
+    keys.use(keys.add(generateEncryptionKey()))
+    keys.drop(id)
+    await expect(recover('a')).rejects.toThrow(/may not be lost.*it has another encryption key/)
+    await stop(rotated)
+
+    const comeBack = async (): Promise<boolean> => Boolean(await (await start('c', port + 2)).join(NS, options))
+    await expect(recover('a', comeBack)).rejects.toThrow(/is not lost: with this node, 2 of its 3 voters/)
+  })
+
+  it('is not recovered while its voters run behind a relay that needs the key', async () => {
+    const closed = await findFreePorts()
+    const relay = await start('relay', 0, [], { relay: { encryptionKey } })
+    const hidden = await Promise.all(['a', 'b'].map(async name => await start(name, 0, [relay], { announce: [`/ip4/127.0.0.1/tcp/${closed}`] })))
+    const [cluster] = await Promise.all(hidden.map(async node => await node.join(NS, { encryptionKey, bootstrap: { mode: 'expect', expect: 2 } })))
+    await until(cluster, () => cluster.members().filter(({ voter, addresses }) => voter && addresses.join().includes('p2p-circuit')).length === 2)
+    await stop(hidden[0])
+    await expect(recover('a')).rejects.toThrow(/is not lost: with this node, 2 of its 2 voters/)
   })
 
   it('is not recovered while a later voter has the address of a member', async () => {
@@ -283,7 +320,10 @@ describe('a group that works', () => {
     await Promise.all([...others.map(async ([, cluster]) => { await expectToStay(cluster) }), recovered.join(NS, options)])
     await others[0][1].barrier(soon())
 
-    for (const node of [recovered, ...others.map(([node]) => node)]) await stop(node)
+    const [newcomer, joined] = await member('e', 0, [others[0][0]])
+    expect([joined.clusterId, await joined.getText('stock', soon())]).toEqual([clusterId, '96'])
+
+    for (const node of [recovered, newcomer, ...others.map(([node]) => node)]) await stop(node)
     const lonely = await start('c')
     await Promise.all([expectToStay(await lonely.join(NS, options)), start('a', 0, [lonely]).then(async node => await node.join(NS, options))])
   })

@@ -2,7 +2,7 @@ import { raceSignal } from 'race-signal'
 import { systemClock } from '../base/async/clock.js'
 import { LinkedSignal, timeLimit } from '../base/async/signals.js'
 import { InvalidArgumentError, UnavailableError, UnknownNamespaceError } from '../errors.js'
-import { createNode } from '../node/service/create-node.js'
+import { createNode, relayServiceOf } from '../node/service/create-node.js'
 import { commandPort } from '../node/service/raft-service.js'
 import { endsAtRelay, isCircuit, namedPeer, peerOfAddress } from '../node/peers/addresses.js'
 import { nameResolver } from '../node/peers/dns-names.js'
@@ -16,7 +16,6 @@ import { readToken } from './token.js'
 import { checkAddress } from '../api/address.js'
 import { nodeRequest } from '../node/protocol/requests.js'
 import type { Client, RaftNode } from '../api/api.js'
-import type { RelayService } from '../node/relay/relay-service.js'
 import type { CommandPort } from '../node/protocol/requests.js'
 import type { Parsed } from './command.js'
 import type { ClientInit, OneNode, ReachedNode } from './reached-node.js'
@@ -73,7 +72,7 @@ export class RemoteNode implements ReachedNode {
 
   async client (namespace: string, init: ClientInit): Promise<Client> {
     const { operatorToken } = this
-    this.#relays.addKeys(init.encryptionKey)
+    relayServiceOf(this.node).addKeys(init.encryptionKey)
     await this.#checkHosted(namespace, init)
     const { encryptionKey, timeoutMs } = init
     return this.node.client(namespace, {
@@ -87,7 +86,7 @@ export class RemoteNode implements ReachedNode {
 
   readonly ask: ReachedNode['ask'] = async (body, { timeoutMs, signal }) => {
     // The request needs no key, but a relay may.
-    if (isCircuit(this.peers[0] as Multiaddr)) this.#relays.addKeys(await keyRing(this.parsed))
+    if (isCircuit(this.peers[0] as Multiaddr)) relayServiceOf(this.node).addKeys(await keyRing(this.parsed))
     const limit = AbortSignal.any([signal, timeLimit(systemClock, timeoutMs)])
     const stream = await this.node.libp2p.dialProtocol(this.peers[0] as Multiaddr, COMMAND_PROTOCOL, { signal: limit })
     await using connection = requestConnection(stream, this.peerId.toString(), this.node.peerId.toString())
@@ -96,8 +95,6 @@ export class RemoteNode implements ReachedNode {
   }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.node.stop() }
-
-  get #relays (): RelayService { return this.node.libp2p.services['raftRelays'] as RelayService }
 
   /** Returns the nodes that respond at the bare addresses now. After a restore, a node with another peer id may be there. */
   async #presentPeers (signal: AbortSignal): Promise<Multiaddr[]> {

@@ -4,13 +4,14 @@ import { CODE_P2P } from '@multiformats/multiaddr'
 import { systemClock } from '../base/async/clock.js'
 import { LinkedSignal } from '../base/async/signals.js'
 import { hex } from '../base/bytes.js'
-import { createNode } from '../node/service/create-node.js'
-import { COMMAND_PROTOCOL } from '../wire/index.js'
+import { EncryptionKeyError, factsOf } from '../errors.js'
+import { createNode, relayServiceOf } from '../node/service/create-node.js'
+import { COMMAND_PROTOCOL, RequestLostError } from '../wire/index.js'
 import { requestConnection } from '../node/client/request-connection.js'
 import { isCircuit } from '../node/peers/addresses.js'
 import { dialPeer } from '../node/service/raft-service.js'
 import type { KeyRing } from '../crypto/index.js'
-import type { Connection } from '@libp2p/interface'
+import type { Connection, PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
 /** Longest wait for the response of a member, in ms. */
@@ -32,27 +33,45 @@ export interface MemberReport {
   readonly replaced: readonly string[]
 }
 
+export interface MemberReports {
+  readonly reports: readonly MemberReport[]
+  /** Nodes that run, but have not said which group they are in, and why. By peer id. */
+  readonly untold: ReadonlyMap<string, string>
+}
+
 /**
- * Asks members which group they are in, from a node of its own. Leaves out those that do not respond. It also asks any other node that has
- * one of their addresses now, because a deploy swaps addresses, or gives them to new members.
+ * Asks members which group they are in, from a node of its own. Leaves out those that it cannot reach, and those that have no group. It also
+ * asks any other node that has one of their addresses now, because a deploy swaps addresses, or gives them to new members.
  */
-export async function askMembers ({ namespace, keys, members, signal }: MembersInit): Promise<MemberReport[]> {
-  await using node = await createNode({ signal })
+export async function askMembers ({ namespace, keys, members, signal }: MembersInit): Promise<MemberReports> {
+  const met = new Set<string>()
+  // A node at its limit of connections completes the handshake, but the dial fails.
+  const denyOutboundEncryptedConnection = (peer: PeerId): boolean => {
+    met.add(peer.toString())
+    return false
+  }
+  await using node = await createNode({ signal, libp2p: { connectionGater: { denyOutboundEncryptedConnection } } })
+  relayServiceOf(node).addKeys(keys)
   using linked = new LinkedSignal([signal])
   linked.limit(systemClock, RESPONSE_MS, () => new Error(`no response within ${RESPONSE_MS} ms`))
   const limit = linked.signal
   setMaxListeners(0, limit)
   const reports = new Map<string, MemberReport>()
+  const refusals = new Map<string, unknown>()
   const ask = async (dial: () => Promise<Connection>): Promise<void> => {
+    let peer: string | undefined
     try {
       const dialled = await dial()
-      const peer = dialled.remotePeer.toString()
-      await using connection = requestConnection(await dialled.newStream(COMMAND_PROTOCOL, { signal: limit }), peer, node.peerId.toString())
+      const stream = await dialled.newStream(COMMAND_PROTOCOL, { signal: limit })
+      peer = dialled.remotePeer.toString()
+      await using connection = requestConnection(stream, peer, node.peerId.toString())
       const request = { namespace, forwarded: false, timeoutMs: RESPONSE_MS, readGroupFacts: {} }
       const { groupFacts: facts } = await connection.request(request, { signal: limit, keys })
-      if (facts !== undefined) reports.set(peer, { peer, clusterId: hex(facts.clusterId), voters: facts.voters, replaced: facts.replaced })
-    } catch {
+      if (facts === undefined) refusals.set(peer, undefined)
+      else reports.set(peer, { peer, clusterId: hex(facts.clusterId), voters: facts.voters, replaced: facts.replaced })
+    } catch (error) {
       signal?.throwIfAborted()
+      if (peer !== undefined && !(error instanceof RequestLostError)) refusals.set(peer, error)
     }
   }
   const direct = [...members.values()].flat().filter(address => !isCircuit(address)).map(address => address.decapsulateCode(CODE_P2P))
@@ -62,5 +81,12 @@ export async function askMembers ({ namespace, keys, members, signal }: MembersI
       .map(address => async () => await node.libp2p.dial(address, { signal: limit }))
   ]
   await Promise.all(dials.map(ask))
-  return [...reports.values()]
+  const untold = new Map<string, string>()
+  for (const peer of met) {
+    if (reports.has(peer)) continue
+    const refusal = refusals.get(peer)
+    if (!refusals.has(peer)) untold.set(peer, 'it is busy, or at its limit of connections')
+    else if (refusal instanceof EncryptionKeyError && factsOf(refusal).isBlank !== true) untold.set(peer, 'it has another encryption key')
+  }
+  return { reports: [...reports.values()], untold }
 }

@@ -12,6 +12,7 @@ import { askMembers } from './ask-members.js'
 import { dataPath } from '../storage/directory/data-path.js'
 import type { StoredGroup } from '../node/successor/stored-group.js'
 import type { KeyRing } from '../crypto/index.js'
+import type { NodeStore } from '../storage/index.js'
 import type { MemberId } from '../raft/types.js'
 import type { AbortOptions } from '../base/async/signals.js'
 
@@ -65,6 +66,8 @@ export async function recoverGroup (options: RecoverOptions): Promise<Recovered 
     throw new StoreCorruptError(`${error.message}. Recover the group on another node, or restore a backup`, { cause: error })
   })
   if (!await confirm(facts)) return undefined
+  // Voters may have come back while the person decided.
+  await withGroup(options, async (store, group) => await checkLost(options, store, group))
   signal?.throwIfAborted()
   const copy = `${resolve(dataDir)}.before-recovery-${new Date().toISOString().replaceAll(':', '-')}`
   await copyDataDirectory(dataDir, copy)
@@ -82,45 +85,70 @@ export async function recoverGroup (options: RecoverOptions): Promise<Recovered 
   }
 }
 
-async function inspectForRecovery ({ dataDir, namespace, keys, signal }: RecoverOptions): Promise<RecoveryFacts> {
+/** Opens the group without changing its format, and closes it after `use`. */
+async function withGroup<T> (
+  { dataDir, namespace, keys, signal }: RecoverOptions, use: (store: NodeStore, group: StoredGroup) => Promise<T>
+): Promise<T> {
   await using store = await openExistingStore(dataDir, { signal, keepFormat: true })
   const group = await openStoredGroup(store, namespace, keys)
   try {
-    const { initial } = group
-    const clusterId = hex(clusterIdOf(group))
-    const self = await identityOf(store)
-    const { voters: current = [], outgoing = [], learners = [] } = initial.configurations.at(-1)?.configuration ?? {}
-    const voters = [...new Set([...current, ...outgoing].map(peerOf))]
-    const known = await storedAddresses(store.store)
-    const others = [...voters, ...learners.map(peerOf)].filter(peer => peer !== self)
-    const reports = await askMembers({ namespace, keys, members: new Map(others.map(peer => [peer, known.get(peer) ?? []])), signal })
-    const successor = reports.find(({ replaced }) => replaced.includes(clusterId))
-    if (successor !== undefined) {
-      throw new ConflictError(`${namespace} was recovered already, as cluster ${successor.clusterId}: ` +
-        'start this node, and it joins that group')
-    }
-    const running = reports.filter(report => report.clusterId === clusterId)
-    const runs = (peer: string): boolean => running.some(report => report.peer === peer)
-    const reached = voters.filter(peer => peer !== self && runs(peer))
-    const present = new Set([self, ...reached])
-    const isQuorum = (half: readonly MemberId[]): boolean => 2 * half.filter(member => present.has(peerOf(member))).length > half.length
-    if (isQuorum(current) && (outgoing.length === 0 || isQuorum(outgoing))) {
-      const count = voters.filter(peer => present.has(peer)).length
-      throw new ConflictError(`${namespace} is not lost: with this node, ${count} of its ${voters.length} voters are there. ` +
-        'Start this node, and the group goes on')
-    }
-    const later = running.find(report => 2 * report.voters.filter(runs).length > report.voters.length)?.voters
-    if (later !== undefined) {
-      throw new ConflictError(`${namespace} is not lost: it has other voters now, and ${later.filter(runs).length} of these ` +
-        `${later.length} respond. This disk is outdated: start this node, and it catches up`)
-    }
-    // This scrubs the rows. The operator must learn of damage before confirming, and choose another node.
-    if (group.isKv) await highestRevision(store.store, group)
-    const last = await lastEntry(group)
-    return { clusterId, voters, reached, lastIndex: last.index, lastWrite: new Date(last.time) }
+    return await use(store, group)
   } finally {
     await group.storage.close()
   }
+}
+
+async function inspectForRecovery (options: RecoverOptions): Promise<RecoveryFacts> {
+  return await withGroup(options, async (store, group) => {
+    const facts = await checkLost(options, store, group)
+    // This scrubs the rows. The operator must learn of damage before confirming, and choose another node.
+    if (group.isKv) await highestRevision(store.store, group)
+    const last = await lastEntry(group)
+    return { ...facts, lastIndex: last.index, lastWrite: new Date(last.time) }
+  })
+}
+
+/** @throws ConflictError if the group can go on, or has a successor already */
+async function checkLost (
+  { namespace, keys, signal }: RecoverOptions, store: NodeStore, group: StoredGroup
+): Promise<Pick<RecoveryFacts, 'clusterId' | 'voters' | 'reached'>> {
+  const clusterId = hex(clusterIdOf(group))
+  const self = await identityOf(store)
+  const { voters: current = [], outgoing = [], learners = [] } = group.initial.configurations.at(-1)?.configuration ?? {}
+  const voters = [...new Set([...current, ...outgoing].map(peerOf))]
+  const known = await storedAddresses(store.store)
+  const others = [...voters, ...learners.map(peerOf)].filter(peer => peer !== self)
+  const members = new Map(others.map(peer => [peer, known.get(peer) ?? []]))
+  const { reports, untold } = await askMembers({ namespace, keys, members, signal })
+  const successor = reports.find(({ replaced }) => replaced.includes(clusterId))
+  if (successor !== undefined) {
+    throw new ConflictError(`${namespace} was recovered already, as cluster ${successor.clusterId}: ` +
+      'start this node, and it joins that group')
+  }
+  const running = reports.filter(report => report.clusterId === clusterId)
+  const runs = (peer: string): boolean => running.some(report => report.peer === peer)
+  const reached = voters.filter(peer => peer !== self && runs(peer))
+  const isQuorum = (peers: readonly string[]): boolean => {
+    const isMajorityOf = (half: readonly MemberId[]): boolean => 2 * half.filter(id => peers.includes(peerOf(id))).length > half.length
+    return isMajorityOf(current) && (outgoing.length === 0 || isMajorityOf(outgoing))
+  }
+  const present = [self, ...reached]
+  if (isQuorum(present)) {
+    const count = voters.filter(peer => present.includes(peer)).length
+    throw new ConflictError(`${namespace} is not lost: with this node, ${count} of its ${voters.length} voters are there. ` +
+      'Start this node, and the group goes on')
+  }
+  const later = running.find(report => 2 * report.voters.filter(runs).length > report.voters.length)?.voters
+  if (later !== undefined) {
+    throw new ConflictError(`${namespace} is not lost: it has other voters now, and ${later.filter(runs).length} of these ` +
+      `${later.length} respond. This disk is outdated: start this node, and it catches up`)
+  }
+  if (isQuorum([...present, ...untold.keys()])) {
+    const reasons = voters.filter(peer => untold.has(peer)).map(peer => `${peer}: ${untold.get(peer)}`).join('; ')
+    throw new ConflictError(`${namespace} may not be lost: enough of its voters run, but some do not say which group they are in ` +
+      `(${reasons}). Start this node with the keys of the group. If the group does not go on, stop those nodes and recover again`)
+  }
+  return { clusterId, voters, reached }
 }
 
 const clusterIdOf = ({ storage }: StoredGroup): Uint8Array => storage.identity?.clusterId as Uint8Array

@@ -45,9 +45,10 @@ async function runRecover (parsed: Parsed, { signal, output }: RunContext): Prom
 }
 
 function warning (namespace: string, { clusterId, voters, reached, lastIndex, lastWrite }: RecoveryFacts): string[] {
+  const written = lastWrite.getTime() === 0 ? '' : `, which was written at ${lastWrite.toISOString()}`
   return [
     `${namespace}, cluster ${clusterId}: besides this node, ${reached.length} of its ${voters.length} voters respond.`,
-    `The log of this node ends at index ${lastIndex}, which was written at ${lastWrite.toISOString()}.`,
+    `The log of this node ends at index ${lastIndex}${written}.`,
     'Everything that the others have acknowledged after that is lost.',
     'If another node of the group is left, compare with "raftmesh inspect" there, and recover the one whose log has the higher last term,',
     'or with the same last term the higher last index.',

@@ -116,6 +116,9 @@ export async function createNode (options: CreateNodeOptions = {}): Promise<Raft
   }
 }
 
+/** Returns the relay service of a node from {@link createNode}. */
+export function relayServiceOf ({ libp2p }: RaftNodeApi): RelayService { return libp2p.services['raftRelays'] as RelayService }
+
 interface Parts {
   options: CreateNodeOptions
   store?: NodeStore
