@@ -40,8 +40,8 @@ export interface MemberReports {
 }
 
 /**
- * Asks members which group they are in, from a node of its own. Leaves out those that it cannot reach, and those that have no group. It also
- * asks any other node that has one of their addresses now, because a deploy swaps addresses, or gives them to new members.
+ * Asks members which group they are in, from a node of its own. Leaves out those that it cannot reach, and those that have no group. It
+ * also asks any other node that has one of their addresses now, because a deploy swaps addresses, or gives them to new members.
  */
 export async function askMembers ({ namespace, keys, members, signal }: MembersInit): Promise<MemberReports> {
   const met = new Set<string>()

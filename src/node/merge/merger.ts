@@ -227,7 +227,7 @@ export class Merger {
 
   /**
    * Whether this node must stay although the other group claims to replace its own. The log of a new member, or of one that was away, lacks
-   * the decision of its group, so it asks the others. A new member also leaves the decision to the voters while a majority of them is there.
+   * the decision of its group, so it asks the others. A new member also stays while a majority of the voters is there to decide.
    */
   async #staysWithOwn (group: GroupHandle, { facts: other }: Proven, signal: AbortSignal): Promise<boolean> {
     if (!claimsToReplace(other, group)) return false
@@ -235,10 +235,6 @@ export class Merger {
     const own = hex(group.clusterId)
     const { leader, configuration: { voters } } = group.status()
     const isNew = voters.length === 0
-    if (isNew && chosen === own) {
-      this.#report('none', other.clusterId, CHOSEN)
-      return true
-    }
     const strangers = new Set([self, ...otherGroups().flatMap(({ peers }) => peers)])
     const peers = new Set(isNew ? candidates() : [leader ?? [], voters].flat().map(peerPart))
     const witnesses = await this.#reader.ask([...peers].filter(peer => !strangers.has(peer)), signal)
@@ -247,7 +243,10 @@ export class Merger {
       this.#noteOutlived(other.clusterId)
       return true
     }
-    return isNew && await this.#reader.prove(own, fellows.map(({ peer }) => peer), signal) !== undefined
+    if (!isNew) return false
+    if (await this.#reader.prove(own, fellows.map(({ peer }) => peer), signal) !== undefined) return true
+    if (chosen === own) this.#report('none', other.clusterId, CHOSEN)
+    return chosen === own
   }
 
   /**
