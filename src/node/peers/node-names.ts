@@ -58,15 +58,19 @@ export class NodeNames {
   readonly #wanted = new Map<string, NameSource>()
   readonly #asking = new Set<string>()
   readonly #stopping = new AbortController()
+  readonly #onConnect = ({ detail }: Libp2pEvents['peer:connect']): void => { this.#start(detail.toString()) }
 
   constructor (private readonly init: NodeNamesInit) {
-    const { signal } = this.#stopping
     // Each running exchange adds a listener.
-    setMaxListeners(0, signal)
-    init.components.events.addEventListener('peer:connect', ({ detail }) => { this.#start(detail.toString()) }, { signal })
+    setMaxListeners(0, this.#stopping.signal)
+    // Not with the option `signal`: Node would keep this node in memory until it is stopped, and a crashed node of a simulation never is.
+    init.components.events.addEventListener('peer:connect', this.#onConnect)
   }
 
-  stop (): void { this.#stopping.abort() }
+  stop (): void {
+    this.init.components.events.removeEventListener('peer:connect', this.#onConnect)
+    this.#stopping.abort()
+  }
 
   /** Returns undefined if the name is not known, or if the node has none. */
   nameOf (peer: string): string | undefined { return this.#isSelf(peer) ? this.init.name : this.#known.get(peer)?.name }

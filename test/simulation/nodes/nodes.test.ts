@@ -9,6 +9,7 @@ import { runNodes, traceDigest } from './run.js'
 import { SimDisk } from './sim-disk.js'
 import { hostOf, Triangle } from './triangle.js'
 import { World } from './world.js'
+import { collectGarbage } from '../../support/collect-garbage.js'
 import { Random } from '../random.js'
 import type { FaultKind } from './plan.js'
 import type { SimNode } from './sim-node.js'
@@ -29,6 +30,18 @@ describe('whole nodes with faults', () => {
     const once = await digests()
     expect(await digests()).toEqual(once)
     expect(new Set(once).size).toBe(once.length)
+  })
+
+  it('leave nothing in memory, so that a worker can run thousands of seeds', async () => {
+    const world = await inMacrotask(() => {
+      const ended = new World(6, {})
+      ended.run()
+      return new WeakRef(ended)
+    })
+    await expect.poll(() => {
+      collectGarbage()
+      return world.deref() !== undefined
+    }, { timeout: 20_000 }).toBe(false)
   })
 
   it('that break a promise are reported with their seed and a smaller failing run', async () => {
