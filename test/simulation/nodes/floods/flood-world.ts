@@ -78,6 +78,9 @@ export class FloodWorld extends World {
     this.await('the groups are ready', PART_MS, async () => {
       await Promise.all(this.members.flatMap(node => [...node.hosts.values()].map(async ({ cluster }) => { await cluster.ready() })))
     })
+    // A node that leads both groups hands one over, also without a flood.
+    const leaders = (): SimNode[] => this.members.filter(node => [...node.hosts.values()].some(({ leading }) => leading))
+    this.until('the leaders are spread', PART_MS, () => leaders().length === this.plan.namespaces.length)
     for (const node of this.members) {
       const hosts = [...node.hosts.values()]
       // Each command of the flood and of the bystander makes a revision.
