@@ -1,7 +1,10 @@
 import { describe, expect, it } from 'vitest'
+import { WHOLE_TURN_WORK } from '../../../src/node/handle/backlog.js'
+import { latencyOf } from '../../support/overload/bystander.js'
 import { OverloadGroup } from '../../support/overload/overload-group.js'
 import { BYSTANDER, expectTrueOutcomes, expectUnharmed } from './expectations.js'
 import type { FloodReport } from '../../support/overload/flood.js'
+import type { OverloadProcess } from '../../support/overload/overload-group.js'
 
 const CALLS = 200_000
 /** A leader whose own program blocks it for this long hands over, because it serves nobody. */
@@ -36,4 +39,17 @@ describe.each([
     const { acknowledged, errors } = await burst(patient, 600_000)
     expect({ acknowledged, errors }).toEqual({ acknowledged: CALLS, errors: {} })
   })
+})
+
+it('bursts that just fit into one bundle each, from all members and four clients, harm nobody', async ({ annotate }) => {
+  await using group = await OverloadGroup.start()
+  const senders = [...group.mesh.nodes as OverloadProcess[], ...await Promise.all(Array.from({ length: 4 }, async () => await group.client()))]
+  const endObservation = await group.observe(BYSTANDER)
+  const reports = await Promise.all(senders.map(async sender => {
+    return await sender.call('flood', { namespace: group.namespace, operation: 'set', name: sender.name, shape: { count: WHOLE_TURN_WORK } })
+  }))
+  const observation = await endObservation()
+  await annotate(`slowest quiet write: ${Math.round(latencyOf(observation.writes, 1))} ms`)
+  expectUnharmed(observation)
+  expect(reports.map(({ acknowledged }) => acknowledged)).toEqual(senders.map(() => WHOLE_TURN_WORK))
 })

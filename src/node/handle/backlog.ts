@@ -21,7 +21,7 @@ const RESERVE = { ms: 3_000, latencies: 4 }
 /** Part of its timeout that a call with a priority may wait. */
 const URGENT_PART = 9 / 10
 /** The calls of a turn with more work are sent in parts, because nothing else is applied during a bundle. */
-const WHOLE_TURN_WORK = 4_096
+export const WHOLE_TURN_WORK = 4_096
 const PART = { work: 128, calls: 64 }
 /** Rejecting a whole burst in one turn would block the process, which may be the leader's. */
 const REFUSALS_PER_TURN = 2_048

@@ -9,7 +9,7 @@ export interface FloodPlan {
   readonly source: typeof SOURCES[number]
   readonly shape: typeof SHAPES[number]
   readonly operation: 'set' | 'push'
-  /** Time that a member needs to apply one command. It is several times that of a real one, so that a flood needs fewer calls. */
+  /** Time that a member needs to apply one command. It is many times that of a real one, so that a flood needs fewer calls. */
   readonly applyMs: number
   /** The calls of an open loop as a multiple of the capacity, and those of a burst as a multiple of what fits into the default timeout. */
   readonly excess: number

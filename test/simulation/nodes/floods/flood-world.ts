@@ -1,5 +1,6 @@
 import { latencyOf, startBystander } from '../../../../integration/support/overload/bystander.js'
 import { flood } from '../../../../integration/support/overload/flood.js'
+import { WHOLE_TURN_WORK } from '../../../../src/node/handle/backlog.js'
 import { planOf } from '../everyday/setting.js'
 import { Violation } from '../oracle.js'
 import { Thread } from '../thread.js'
@@ -104,7 +105,9 @@ export class FloodWorld extends World {
   private shapeFor (senders: number): FloodShape {
     const { shape, excess, applyMs } = this.floodPlan
     const perMs = excess / applyMs / senders
-    return shape === 'open loop' ? { rate: 1_000 * perMs, ms: LOOP_MS } : { count: Math.round(perMs * this.plan.requestMs) }
+    if (shape === 'open loop') return { rate: 1_000 * perMs, ms: LOOP_MS }
+    // A smaller burst is one bundle, which takes seconds only at the simulated speed. A test with real processes covers it.
+    return { count: Math.max(WHOLE_TURN_WORK + 1, Math.round(perMs * this.plan.requestMs)) }
   }
 
   private async send (node: SimNode, shape: FloodShape): Promise<FloodReport> {
