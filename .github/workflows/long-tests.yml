@@ -17,7 +17,9 @@ jobs:
       fail-fast: false
       matrix:
         script:
-          - test:long
+          # The two parts of test:long. Together, they could exceed the time limit.
+          - test:sim -- --long --jobs 4
+          - test:long-files
           - test:mutants
           - test:old-programs -- -t 078fb78
           - test:old-programs -- -t 13e678f
