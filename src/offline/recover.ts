@@ -2,6 +2,7 @@ import { resolve } from 'node:path'
 import { hex } from '../base/bytes.js'
 import { ConflictError, StoreCorruptError } from '../errors.js'
 import { storedAddresses } from '../node/peers/address-book.js'
+import { isQuorum } from '../raft/quorum.js'
 import { copyDataDirectory } from '../storage/index.js'
 import { peerOf } from '../wire/index.js'
 import { identityOf, openExistingStore } from './node-identity.js'
@@ -13,7 +14,6 @@ import { dataPath } from '../storage/directory/data-path.js'
 import type { StoredGroup } from '../node/successor/stored-group.js'
 import type { KeyRing } from '../crypto/index.js'
 import type { NodeStore } from '../storage/index.js'
-import type { MemberId } from '../raft/types.js'
 import type { AbortOptions } from '../base/async/signals.js'
 
 export interface RecoverOptions extends AbortOptions {
@@ -128,12 +128,9 @@ async function checkLost (
   const running = reports.filter(report => report.clusterId === clusterId)
   const runs = (peer: string): boolean => running.some(report => report.peer === peer)
   const reached = voters.filter(peer => peer !== self && runs(peer))
-  const isQuorum = (peers: readonly string[]): boolean => {
-    const isMajorityOf = (half: readonly MemberId[]): boolean => 2 * half.filter(id => peers.includes(peerOf(id))).length > half.length
-    return isMajorityOf(current) && (outgoing.length === 0 || isMajorityOf(outgoing))
-  }
+  const areEnough = (peers: readonly string[]): boolean => isQuorum({ voters: current, outgoing }, id => peers.includes(peerOf(id)))
   const present = [self, ...reached]
-  if (isQuorum(present)) {
+  if (areEnough(present)) {
     const count = voters.filter(peer => present.includes(peer)).length
     throw new ConflictError(`${namespace} is not lost: with this node, ${count} of its ${voters.length} voters are there. ` +
       'Start this node, and the group goes on')
@@ -143,7 +140,7 @@ async function checkLost (
     throw new ConflictError(`${namespace} is not lost: it has other voters now, and ${later.filter(runs).length} of these ` +
       `${later.length} respond. This disk is outdated: start this node, and it catches up`)
   }
-  if (isQuorum([...present, ...untold.keys()])) {
+  if (areEnough([...present, ...untold.keys()])) {
     const reasons = voters.filter(peer => untold.has(peer)).map(peer => `${peer}: ${untold.get(peer)}`).join('; ')
     throw new ConflictError(`${namespace} may not be lost: enough of its voters run, but some do not say which group they are in ` +
       `(${reasons}). Start this node with the keys of the group. If the group does not go on, stop those nodes and recover again`)

@@ -1,5 +1,5 @@
 import { fail } from './assert.js'
-import type { MemberId } from './types.js'
+import type { Configuration, MemberId } from './types.js'
 
 /** Returns the smallest number that is more than half of `members`. */
 export const majority = (members: number): number => Math.floor(members / 2) + 1
@@ -10,6 +10,11 @@ export const majority = (members: number): number => Math.floor(members / 2) + 1
  */
 export function faultTolerance (voters: readonly MemberId[], answers: (member: MemberId) => boolean): number {
   return voters.filter(answers).length - majority(voters.length)
+}
+
+/** Returns whether the members that count are a majority. A joint configuration needs a majority of both its halves. */
+export function isQuorum ({ voters, outgoing }: Pick<Configuration, 'voters' | 'outgoing'>, counts: (id: MemberId) => boolean): boolean {
+  return faultTolerance(voters, counts) >= 0 && (outgoing.length === 0 || faultTolerance(outgoing, counts) >= 0)
 }
 
 /**

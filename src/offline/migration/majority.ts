@@ -1,9 +1,9 @@
 import { hex } from '../../base/bytes.js'
 import { ConflictError } from '../../errors.js'
+import { isQuorum } from '../../raft/quorum.js'
 import { memberId, peerOf } from '../../wire/index.js'
 import type { MigrationReport, NamespaceMigration } from './report.js'
 import type { Predecessor } from './types.js'
-import type { MemberId } from '../../raft/types.js'
 
 type Candidate = Pick<Predecessor, 'identity' | 'configuration' | 'lastTerm' | 'lastIndex'>
 
@@ -44,8 +44,7 @@ export function checkMajority (namespace: string, self: string, own: Candidate, 
       `index ${newest.lastIndex}. Keep it on that node, and follow that group here`)
   }
 
-  const isMajority = (half: readonly MemberId[]): boolean => 2 * half.filter(member => present.has(member)).length > half.length
-  if (isMajority(voters) && (outgoing.length === 0 || isMajority(outgoing))) return
+  if (isQuorum({ voters, outgoing }, member => present.has(member))) return
   const missing = [...all].filter(member => !present.has(member)).map(peerOf)
   throw refuse([
     `only the logs of ${present.size} of its ${all.size} voters are known, and another one may have acknowledged writes that they lack`,

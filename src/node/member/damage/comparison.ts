@@ -1,6 +1,7 @@
 import { backoffMs } from '../../../base/async/backoff.js'
 import { pause } from '../../../base/async/signals.js'
 import { messageOf } from '../../../errors.js'
+import { isQuorum } from '../../../raft/quorum.js'
 import { corruptError } from '../../../storage/index.js'
 import { memberId, peerOf } from '../../../wire/index.js'
 import { allMembers } from '../../protocol/group-view.js'
@@ -64,12 +65,9 @@ async function digestOf (ports: ComparisonPorts, member: MemberId, index: number
 /** Digests of the members that have responded. Empty text: the member offers none. */
 export type Digests = ReadonlyMap<MemberId, string>
 
-/** Returns the digest that a majority of the voters has, if there is one. A joint configuration needs a majority of both its halves. */
-export function majorityDigest ({ voters, outgoing }: Configuration, digests: Digests): string | undefined {
-  const hasMajority = (half: readonly MemberId[], digest: string): boolean => {
-    return 2 * half.filter(voter => digests.get(voter) === digest).length > half.length
-  }
-  return offered(digests).find(digest => hasMajority(voters, digest) && (outgoing.length === 0 || hasMajority(outgoing, digest)))
+/** Returns the digest that a majority of the voters has, if there is one. */
+export function majorityDigest (configuration: Configuration, digests: Digests): string | undefined {
+  return offered(digests).find(digest => isQuorum(configuration, voter => digests.get(voter) === digest))
 }
 
 /** Returns the result of a comparison at the mark with this index. */
