@@ -239,22 +239,24 @@ describe('a group that works', () => {
     return [node, cluster]
   }
 
-  it('is not recovered while a voter runs at another address than its disk knows', async () => {
+  /** Leaves the disks of a, b and c. Resolves with the first of their ports. */
+  async function threeStoppedVoters (): Promise<number> {
     const port = await findFreePorts()
     const [a, first] = await member('a', port, [])
     const others = [await member('b', port + 1, [a]), await member('c', port + 2, [a])]
     await until(first, () => first.members().filter(({ voter, addresses }) => voter && addresses.length > 0).length === 3)
     for (const node of [a, ...others.map(([node]) => node)]) await stop(node)
+    return port
+  }
+
+  it('is not recovered while a voter runs at another address than its disk knows', async () => {
+    const port = await threeStoppedVoters()
     await (await start('b', port + 2)).join(NS, options)
     await expect(recover('a')).rejects.toThrow(/is not lost: with this node, 2 of its 3 voters/)
   })
 
   it('is not recovered while a voter refuses the question, or after one has come back during the confirmation', async () => {
-    const port = await findFreePorts()
-    const [a, first] = await member('a', port, [])
-    const others = [await member('b', port + 1, [a]), await member('c', port + 2, [a])]
-    await until(first, () => first.members().filter(({ voter, addresses }) => voter && addresses.length > 0).length === 3)
-    for (const node of [a, ...others.map(([node]) => node)]) await stop(node)
+    const port = await threeStoppedVoters()
 
     const full = await start('b', port + 1, [], { limits: { connections: 1 } })
     const keys = new KeyRing(encryptionKey)
