@@ -30,32 +30,41 @@ export const layers = {
   'recipes': { uses: ['machine'], rooms: ['key-value.ts', 'shared', 'lock', 'queue', 'cron', 'config', 'event-log', 'import', '.'] },
   'api': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes'] },
   'pool': { uses: ['raft', 'crypto', 'backup', 'recipes', 'api'], rooms: ['.', 'restore', 'workers', 'pool.ts'] },
+  'protocol': { uses: ['raft', 'crypto', 'wire', 'machine', 'engine', 'formation', 'recipes', 'api'] },
+  'access': { uses: ['raft', 'wire', 'machine', 'formation', 'api', 'protocol'] },
+  'net': { uses: ['crypto', 'libp2p', 'storage', 'wire', 'formation', 'api', 'protocol'], rooms: ['peers', 'relay/pb', 'relay', 'bootstrap', '.'] },
+  'handle': { uses: ['wire', 'machine', 'recipes', 'api', 'protocol'], rooms: ['kv-operations.ts', 'json', '.'] },
+  'kv-service': { uses: ['raft', 'wire', 'machine', 'engine', 'recipes', 'api', 'protocol', 'access', 'net', 'handle'], rooms: ['leader', 'local'] },
+  'client': { uses: ['crypto', 'wire', 'formation', 'backup', 'recipes', 'api', 'protocol', 'access', 'net', 'handle'] },
   'node': {
-    uses: ['raft', 'crypto', 'libp2p', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes', 'api', 'pool'],
+    uses: [
+      'raft', 'crypto', 'libp2p', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes', 'api', 'pool', 'protocol', 'access', 'net', 'handle',
+      'kv-service', 'client'
+    ],
     rooms: [
-      'protocol', 'access', 'successor', 'space', 'health', 'backups', 'peers', 'relay/pb', 'relay', 'leader', 'merge', 'handle', 'local-kv',
-      'member/member-state.ts', 'member/membership', 'member/damage', 'member/requests', 'member', 'client', 'service'
+      'successor', 'space', 'health', 'backups', 'context', 'leader', 'merge', 'member/member-state.ts', 'member/membership', 'member/damage', 'member/requests',
+      'member', 'service'
     ]
   },
   'offline': {
-    uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'formation', 'backup', 'recipes', 'api', 'node'],
+    uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'formation', 'backup', 'recipes', 'api', 'net', 'client', 'node'],
     rooms: ['.', 'migration', 'format-1', 'inspect.ts', 'migrate.ts']
   },
   'deprecated.ts': { uses: ['crypto', 'recipes'] },
   'index.ts': {
-    uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes', 'api', 'node', 'offline', 'deprecated.ts']
+    uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes', 'api', 'net', 'node', 'offline', 'deprecated.ts']
   },
   'gateway': {
-    uses: ['machine', 'engine', 'recipes', 'api', 'node', 'index.ts'],
+    uses: ['machine', 'engine', 'recipes', 'api', 'protocol', 'access', 'net', 'kv-service', 'node', 'index.ts'],
     rooms: ['dashboard', '.', 'endpoints', 'gateway.ts', 'server.ts', 'index.ts']
   },
-  'spawn': { uses: ['crypto', 'recipes', 'api', 'node', 'gateway'] },
+  'spawn': { uses: ['crypto', 'recipes', 'api', 'protocol', 'access', 'handle', 'client', 'node', 'gateway'] },
   'keyv': { uses: ['recipes'] },
   'nestjs': { uses: ['recipes', 'node', 'index.ts', 'spawn'] },
   'node-cron': { uses: ['recipes'] },
   'testing': { uses: ['recipes', 'api', 'node'] },
   'cli': {
-    uses: ['crypto', 'storage', 'wire', 'machine', 'backup', 'recipes', 'api', 'pool', 'node', 'offline', 'gateway'],
+    uses: ['crypto', 'storage', 'wire', 'machine', 'backup', 'recipes', 'api', 'pool', 'protocol', 'net', 'client', 'node', 'offline', 'gateway'],
     rooms: ['.', 'commands', 'args.ts', 'help.ts', 'environment.ts', 'main.ts']
   }
 }
@@ -71,5 +80,6 @@ export const fences = [
   }),
   { path: 'base/memory/free.ts', only: ['wire/', 'storage/', 'libp2p/'], why: 'a freed buffer reads as empty, without an error' },
   { path: 'offline/format-1/', only: ['offline/format-1/', 'offline/migrate.ts'], why: 'only the migration reads format 1' },
-  { path: 'wire/link/', only: ['wire/link/', 'wire/index.ts', 'engine/', 'formation/', 'node/', 'offline/', 'index.ts'], why: 'commands do not know links' }
+  { path: 'client/', only: ['client/', 'node/service/', 'offline/', 'spawn/', 'cli/'], why: 'a member does not know clients: the assembly gives it one' },
+  { path: 'wire/link/', only: ['wire/link/', 'wire/index.ts', 'engine/', 'formation/', 'net/', 'node/', 'offline/', 'index.ts'], why: 'commands do not know links' }
 ]

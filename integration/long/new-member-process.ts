@@ -2,11 +2,11 @@
 import { cluster, node, served } from '../../test/support/node-process.js'
 import { ExactlyOnce } from '../../src/index.js'
 import { encodeKvCommand } from '../../src/machine/index.js'
-import { readResult } from '../../src/node/protocol/kv-results.js'
+import { readResult } from '../../src/protocol/kv-results.js'
 import { addLedger, KV } from './ledger-member.js'
 import { writeAsHolder } from './lock-holder.js'
 import type { NewMemberMethods } from './ledger-member.js'
-import type { KvHandle } from '../../src/node/handle/handle.js'
+import type { KvHandle } from '../../src/handle/handle.js'
 
 const methods: NewMemberMethods = {
   verify: async namespace => await cluster(namespace).verify(),

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { systemClock } from '../base/async/clock.js'
 import { InvalidArgumentError } from '../errors.js'
 import { resolveClientOptions } from '../api/options.js'
-import { Client } from '../node/client/client.js'
+import { Client } from '../client/client.js'
 import { commandLog } from './logger.js'
 import type { ClientInit, OneNode } from './reached-node.js'
 

@@ -1,7 +1,7 @@
 import { UnavailableError } from '../errors.js'
 import type { Client, RaftNode } from '../api/api.js'
 import type { KeyRing } from '../crypto/index.js'
-import type { CommandPort } from '../node/protocol/requests.js'
+import type { CommandPort } from '../protocol/requests.js'
 import type { Request, Response } from '../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
 

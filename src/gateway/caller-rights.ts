@@ -1,6 +1,6 @@
 import { NotAuthorizedError } from '../errors.js'
 import { toBytes } from '../base/arguments.js'
-import { atLeast, roleAt } from '../node/access/policy.js'
+import { atLeast, roleAt } from '../access/policy.js'
 import { HttpError } from './http-errors.js'
 import type { NamespaceCall } from './endpoint.js'
 

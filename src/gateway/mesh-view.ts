@@ -1,5 +1,5 @@
 import { fitAdvice } from '../api/advice.js'
-import { mainAddress } from '../node/peers/describe-node.js'
+import { mainAddress } from '../net/peers/describe-node.js'
 import type { GatewayNode } from './options.js'
 import type { GroupEvent, ServedNamespaces } from './served-namespaces.js'
 import type { Client, Cluster, ClusterStats, DiskStats, QuotaStatus } from '../api/api.js'

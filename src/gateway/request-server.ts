@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { InvalidArgumentError } from '../errors.js'
 import { defaultLimits } from '../api/options.js'
-import { expiryOf, principalOf } from '../node/access/tokens.js'
+import { expiryOf, principalOf } from '../access/tokens.js'
 import { accepts } from './accepts.js'
 import { parseJsonBody, readBody } from './body.js'
 import { bearerOf } from './callers.js'

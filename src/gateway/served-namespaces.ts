@@ -1,4 +1,4 @@
-import { isToken } from '../node/access/policy.js'
+import { isToken } from '../access/policy.js'
 import type { ServedPools } from './served-pools.js'
 import type { Clock } from '../base/async/clock.js'
 import type { Cluster, Raft } from '../api/api.js'

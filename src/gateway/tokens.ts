@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { InvalidArgumentError } from '../errors.js'
-import { expiryOf, principalOf, TOKEN_PREFIX } from '../node/access/tokens.js'
+import { expiryOf, principalOf, TOKEN_PREFIX } from '../access/tokens.js'
 
 export interface TokenInfo {
   /** Identifies the token without giving it away: label, end and hash. */

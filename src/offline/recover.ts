@@ -1,7 +1,7 @@
 import { resolve } from 'node:path'
 import { hex } from '../base/bytes.js'
 import { ConflictError, StoreCorruptError } from '../errors.js'
-import { storedAddresses } from '../node/peers/address-book.js'
+import { storedAddresses } from '../net/peers/address-book.js'
 import { isQuorum } from '../raft/quorum.js'
 import { copyDataDirectory } from '../storage/index.js'
 import { peerOf } from '../wire/index.js'

@@ -1,12 +1,12 @@
 import { checkKey, checkKvCommand } from '../api/kv-limits.js'
-import { GuardedEmitter } from '../node/protocol/guarded-emitter.js'
+import { GuardedEmitter } from '../base/guarded-emitter.js'
 import { PipedHandle } from './piped-handle.js'
 import type { HandleState, PipedHandleInit } from './piped-handle.js'
 import type { ClusterReport } from './protocol.js'
 import type { Cluster, ClusterEvents, ClusterState, ClusterStats, GroupPolicy, Member, NodeStats, QuotaStatus } from '../api/api.js'
-import type { AskOptions, ProposeOptions } from '../node/handle/handle.js'
-import type { Proposed } from '../node/protocol/proposed.js'
-import type { Answer, Query, QueryType } from '../node/protocol/queries.js'
+import type { AskOptions, ProposeOptions } from '../handle/handle.js'
+import type { Proposed } from '../protocol/proposed.js'
+import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { PeerId } from '@libp2p/interface'
 
 export interface PipedClusterInit extends PipedHandleInit, Pick<Cluster, 'isEncrypted' | 'limits'> {

@@ -1,6 +1,6 @@
 import type { Client, Cluster, NodeStats, RaftNode } from '../api/api.js'
 import type { Logger } from '../api/logger.js'
-import type { Starting } from '../node/handle/pipe-end.js'
+import type { Starting } from '../handle/pipe-end.js'
 
 /** The child tells of changes after this time at the latest, in ms, unless it has thousands of handles. */
 export const REPORT_MS = 250

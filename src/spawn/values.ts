@@ -4,7 +4,7 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { isMultiaddr, multiaddr } from '@multiformats/multiaddr'
 import { copyOf } from '../base/bytes.js'
 import * as errors from '../errors.js'
-import * as retries from '../node/protocol/retry.js'
+import * as retries from '../protocol/retry.js'
 
 /** A value that the structured clone keeps as it is, and that nobody changes any more. It is neither searched nor copied. */
 export class Plain<T> { constructor (readonly value: T) {} }

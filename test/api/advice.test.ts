@@ -5,7 +5,7 @@ import { errorLines } from '../../src/cli/output.js'
 import { resolveJoinOptions } from '../../src/api/options.js'
 import { EncryptionKeyError, errorFromWire, MembershipError, withAdvice } from '../../src/errors.js'
 import { failureOf } from '../../src/wire/index.js'
-import { HandleClosedError } from '../../src/node/protocol/retry.js'
+import { HandleClosedError } from '../../src/protocol/retry.js'
 import { describeTemporary, errorResponse } from '../../src/gateway/http-errors.js'
 import type { JoinOptions } from '../../src/api/api.js'
 
@@ -76,7 +76,7 @@ describe('advice', () => {
   })
 
   it('leaves no call or key option in the messages that peers send', () => {
-    const folders = ['wire', 'formation', 'pool', 'storage/at-rest', 'node/access', 'node/protocol', 'node/member/requests']
+    const folders = ['wire', 'formation', 'pool', 'storage/at-rest', 'access', 'protocol', 'node/member/requests']
     const texts = folders.flatMap(folder => filesIn(`src/${folder}/`)).flatMap(textsOf)
     for (const audience of ['cli', 'http'] as const) {
       expect(texts.map(text => fitAdvice(text, audience)).filter(text => /(?<!\)\.\w*)\w\((\)|')|encryptionKey/.test(text))).toEqual([])

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { prometheusMetrics } from '../../src/gateway/metrics.js'
-import { emptyStats } from '../../src/node/protocol/group-view.js'
+import { emptyStats } from '../../src/protocol/group-view.js'
 import { poolReading } from '../gateway/pool-reading.js'
 import { someWork, workMetrics } from '../gateway/work-reading.js'
 import { root } from './program.js'

@@ -10,7 +10,7 @@ import { COMMAND_MAJOR, COMMAND_MINOR } from '../../src/wire/command/commands.js
 import { MAJOR, MINOR } from '../../src/wire/link/link-frames.js'
 import { DEFAULT_RESERVE } from '../../src/node/space/disk-gauge.js'
 import { DEFAULT_REPLICAS, resolvePoolOptions } from '../../src/pool/options.js'
-import { TRACK_MS } from '../../src/node/client/member-tracker.js'
+import { TRACK_MS } from '../../src/client/member-tracker.js'
 import { RESTART_WAIT_MS } from '../../src/node/member/requests/restart-wait.js'
 import { root } from './program.js'
 import { namesIn, numbersIn, page, rowsOf } from './tables.js'

@@ -3,7 +3,7 @@ import { Callers } from '../../src/gateway/callers.js'
 import { describeConnection } from '../../src/gateway/connection.js'
 import { resolveGatewayOptions } from '../../src/gateway/options.js'
 import { createToken } from '../../src/gateway/tokens.js'
-import { principalOf } from '../../src/node/access/tokens.js'
+import { principalOf } from '../../src/access/tokens.js'
 import { ManualClock } from '../formation/clock.js'
 import type { Connection } from '../../src/gateway/connection.js'
 

@@ -1,8 +1,8 @@
 import { Registry } from 'prom-client'
 import { addWorkMetrics } from '../../src/gateway/work-metrics.js'
-import { QueueActivity } from '../../src/node/leader/queue-activity.js'
-import { READ_WORK } from '../../src/node/leader/work-reading.js'
-import type { WorkReading } from '../../src/node/leader/work-reading.js'
+import { QueueActivity } from '../../src/kv-service/leader/queue-activity.js'
+import { READ_WORK } from '../../src/kv-service/leader/work-reading.js'
+import type { WorkReading } from '../../src/kv-service/leader/work-reading.js'
 
 const { outcomes, waiting, handling } = new QueueActivity()
 

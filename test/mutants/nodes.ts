@@ -275,7 +275,7 @@ export const storage = [
 ]
 
 export const clients = [
-  ...inFile('src/node/handle/gathered-writes.ts', [
+  ...inFile('src/handle/gathered-writes.ts', [
     {
       name: 'bundle-sent-again',
       bug: 'A bundle of writes is sent again after its response was lost, so it is applied twice',
@@ -296,7 +296,7 @@ export const clients = [
       seeds: 20
     }
   ]),
-  ...inFile('src/node/protocol/refused-items.ts', [
+  ...inFile('src/protocol/refused-items.ts', [
     {
       name: 'refusal-spoils-neighbours',
       bug: 'One refused command of a bundle refuses all others',
@@ -309,10 +309,10 @@ export const clients = [
       bug: 'The error of a refused command is given to the wrong caller',
       find: 'all.splice(item.position, 0, ',
       replace: 'all.splice(item.position + 1, 0, ',
-      caughtBy: 'test/node/handle/gathered-writes.test.ts'
+      caughtBy: 'test/handle/gathered-writes.test.ts'
     }
   ]),
-  ...inFile('src/node/protocol/retry.ts', [
+  ...inFile('src/protocol/retry.ts', [
     {
       name: 'unknown-write-retried',
       bug: 'A client repeats a write with an unknown outcome',

@@ -160,7 +160,7 @@ export const reads = [
       caughtBy: 'test/wire/link/link.test.ts'
     }
   ]),
-  ...inFile('src/node/local-kv/local-kv.ts', [
+  ...inFile('src/kv-service/local/local-kv.ts', [
     {
       name: 'stale-read-of-empty-store',
       bug: 'A member that was removed and has joined again answers a stale read from its empty store',

@@ -65,13 +65,13 @@ export const recipes = [
       caughtBy: 'test/machine/logged-history.test.ts'
     }
   ]),
-  ...inFile('src/node/handle/watch.ts', [
+  ...inFile('src/handle/watch.ts', [
     {
       name: 'last-revision-told-again',
       bug: 'A watch asks for the last revision again',
       find: '    this.#position = next\n',
       replace: '    this.#position = { ...next, revision: changes.at(-1)?.revision ?? next.revision }\n',
-      caughtBy: 'test/node/handle/watch.test.ts'
+      caughtBy: 'test/handle/watch.test.ts'
     }
   ]),
   ...inFile('src/machine/kv/store/kv-tables.ts', [
@@ -91,7 +91,7 @@ export const recipes = [
       caughtBy: 'test/simulation/nodes/restore.test.ts'
     }
   ]),
-  ...inFile('src/node/local-kv/local-kv.ts', [
+  ...inFile('src/kv-service/local/local-kv.ts', [
     {
       name: 'bounded-read-of-any-age',
       bug: 'A bounded read returns local data of any age',
@@ -101,43 +101,43 @@ export const recipes = [
       seeds: 120
     }
   ]),
-  ...inFile('src/node/leader/clock-keeper.ts', [
+  ...inFile('src/kv-service/leader/clock-keeper.ts', [
     {
       name: 'stamp-after-step-down',
       bug: 'A deposed leader stamps a write that it had held back, and takes the term of the new leader for its own',
       find: "if (role !== 'leader' || term !== this.#leading?.term)",
       replace: 'if (role === undefined)',
-      caughtBy: 'test/node/leader/clock-keeper.test.ts'
+      caughtBy: 'test/kv-service/leader/clock-keeper.test.ts'
     }
   ]),
-  ...inFile('src/node/leader/lease-keeper.ts', [
+  ...inFile('src/kv-service/leader/lease-keeper.ts', [
     {
       name: 'keep-alive-by-deposed-leader',
       bug: 'A leader renews leases without checking that it still leads',
       find: 'await this.#confirm(leadership, group.confirmLeader())',
       replace: '',
-      caughtBy: 'test/node/leader/lease-keeper.test.ts'
+      caughtBy: 'test/kv-service/leader/lease-keeper.test.ts'
     },
     {
       name: 'renewal-confirms-ended-lease',
       bug: 'A renewal confirms a lease whose end is committed, but not applied yet',
       find: 'leadership.pendingEnds.update()',
       replace: '',
-      caughtBy: 'test/node/leader/lease-keeper.test.ts'
+      caughtBy: 'test/kv-service/leader/lease-keeper.test.ts'
     },
     {
       name: 'new-leader-ends-leases',
       bug: 'A new leader ends all leases at once',
       find: 'this.init.state.leases()) this.#keep(leadership, id, ttl)',
       replace: 'this.init.state.leases()) this.#keep(leadership, id, Math.min(ttl, 0))',
-      caughtBy: 'test/node/leader/lease-keeper.test.ts'
+      caughtBy: 'test/kv-service/leader/lease-keeper.test.ts'
     },
     {
       name: 'lease-ends-beside-keep-alive',
       bug: 'A lease is renewed while its end is being committed',
       find: 'if (lease?.ending === undefined) {',
       replace: 'if (lease?.ttl !== -1) {',
-      caughtBy: 'test/node/leader/lease-keeper.test.ts'
+      caughtBy: 'test/kv-service/leader/lease-keeper.test.ts'
     }
   ]),
   ...inFile('src/recipes/lock/line.ts', [

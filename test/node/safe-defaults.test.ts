@@ -4,7 +4,7 @@ import { createNode } from '../../src/index.js'
 import { InvalidArgumentError } from '../../src/errors.js'
 import { resolveJoinOptions } from '../../src/api/options.js'
 import { OpenWarning } from '../../src/node/service/open-warning.js'
-import { isLoopback } from '../../src/node/peers/addresses.js'
+import { isLoopback } from '../../src/net/peers/addresses.js'
 import { generateEncryptionKey } from '../../src/crypto/index.js'
 
 const everywhere = [multiaddr('/ip4/127.0.0.1/tcp/4001'), multiaddr('/ip4/0.0.0.0/tcp/4001')]

@@ -7,9 +7,9 @@ import { Mesh } from '../../../test/support/mesh.js'
 import { createNode, SessionExpiredError } from '../../../src/index.js'
 import { encodeKvCommand } from '../../../src/machine/kv/definitions/kv-command.js'
 import { decodeKvResult } from '../../../src/machine/kv/definitions/kv-result.js'
-import { readResultOf } from '../../../src/node/protocol/kv-results.js'
+import { readResultOf } from '../../../src/protocol/kv-results.js'
 import type { Client, RaftNode, Row, Session } from '../../../src/index.js'
-import type { KvHandle } from '../../../src/node/handle/handle.js'
+import type { KvHandle } from '../../../src/handle/handle.js'
 
 const NS = '/raft/sessions'
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text)

@@ -21,7 +21,7 @@ import { fitAdvice } from '../../api/advice.js'
 import type { BootstrapOptions, Cluster, JoinOptions, Preset } from '../../api/api.js'
 import type { Command, OptionSpec, Parsed, RunContext } from '../command.js'
 import type { Output } from '../output.js'
-import type * as NodeDescriptions from '../../node/peers/describe-node.js'
+import type * as NodeDescriptions from '../../net/peers/describe-node.js'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
 /** Runs a node until `signal` aborts or the node fails, then shuts down cleanly; returns the exit code. */
@@ -48,11 +48,11 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   const connections = parsed.number('max-connections')
   const listen = parsed.list('listen')
   const announce = parsed.list('announce')
-  const { parseBootstrap } = await import('../../node/service/bootstrap-dialer.js')
+  const { parseBootstrap } = await import('../../net/bootstrap/bootstrap-dialer.js')
   const bootstrap = parseBootstrap(parsed.list('join'), ({ message }) => { output.err(warningLine(message, parsed.flag('json'))) })
   await checkListen(bootstrap, listen)
   for (const message of await listenWarnings(listen)) output.err(warningLine(message, parsed.flag('json')))
-  const names = await import('../../node/peers/describe-node.js')
+  const names = await import('../../net/peers/describe-node.js')
   const { createNode } = await import('../../node/service/create-node.js')
   await using node = await createNode({
     logger: commandLogger(),
@@ -144,7 +144,7 @@ function sizeOf (parsed: Parsed, option: string): number | undefined {
 
 /** createNode checks this too, but names its own options. */
 async function checkListen (join: readonly Multiaddr[], listen: readonly string[]): Promise<void> {
-  const { isLoopback } = await import('../../node/peers/addresses.js')
+  const { isLoopback } = await import('../../net/peers/addresses.js')
   const elsewhere = listen.length > 0 ? undefined : join.find(address => !isLoopback(address))
   if (elsewhere === undefined) return
   throw new UsageError(`${elsewhere.toString()} is on another machine, whose nodes cannot reach this one, ` +

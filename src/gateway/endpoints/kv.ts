@@ -10,7 +10,7 @@ import {
   writtenSchema
 } from '../schemas.js'
 import { showKey } from '../../api/validate.js'
-import { unreadableResult } from '../../node/protocol/kv-results.js'
+import { unreadableResult } from '../../protocol/kv-results.js'
 import { json, Reply } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { Preconditions } from '../preconditions.js'

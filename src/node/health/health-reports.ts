@@ -2,12 +2,12 @@ import { setMaxListeners } from 'node:events'
 import { backoffMs } from '../../base/async/backoff.js'
 import { messageOf, NotAuthorizedError } from '../../errors.js'
 import { peerIdOf } from '../../wire/index.js'
-import { nodeRequest } from '../protocol/requests.js'
+import { nodeRequest } from '../../protocol/requests.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Log } from '../../base/log.js'
 import type { Engine } from '../../engine/index.js'
 import type { HealthReport } from '../../wire/index.js'
-import type { CommandPort } from '../protocol/requests.js'
+import type { CommandPort } from '../../protocol/requests.js'
 
 export interface HealthReportsInit {
   readonly clock: Clock

@@ -1,6 +1,6 @@
 import { Repeater } from '../../base/async/repeater.js'
 import { messageOf } from '../../errors.js'
-import { isMember, isVoter } from '../protocol/group-view.js'
+import { isMember, isVoter } from '../../protocol/group-view.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Log } from '../../base/log.js'
 import type { GroupHandle } from '../../engine/index.js'

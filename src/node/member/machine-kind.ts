@@ -1,14 +1,14 @@
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { ON_SKIPPED } from '../../machine/exactly-once.js'
 import { WrongMachineError } from '../../machine/wrong-machine.js'
-import { policyOf } from '../access/policy-edits.js'
-import { encodePolicy } from '../access/policy.js'
+import { policyOf } from '../../access/policy-edits.js'
+import { encodePolicy } from '../../access/policy.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { GroupHandle } from '../../engine/index.js'
 import type { StateMachine } from '../../machine/types.js'
 import type { Configuration } from '../../raft/types.js'
-import type { OwnMachineKind } from '../access/policy.js'
-import type { NodeContext } from '../peers/node-context.js'
+import type { OwnMachineKind } from '../../access/policy.js'
+import type { NodeContext } from '../context/node-context.js'
 
 /** Time between two warnings about skipped commands, in ms. The first one comes sooner, when a replay has mostly ended. */
 const WARNING = { firstMs: 250, nextMs: 60_000 }

@@ -1,6 +1,6 @@
 import { Reader, Writer } from '../../base/codec.js'
 import { decodeStored } from '../../storage/index.js'
-import type { ClockReading } from '../leader/member-clock.js'
+import type { ClockReading } from '../../kv-service/leader/member-clock.js'
 import type { GroupStorage, OrderedStore, StoreOp } from '../../storage/index.js'
 
 const NAME = 'clock'

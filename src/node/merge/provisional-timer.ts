@@ -1,4 +1,4 @@
-import { establishedPolicy } from '../access/policy-edits.js'
+import { establishedPolicy } from '../../access/policy-edits.js'
 import type { EditPolicy } from '../leader/leader-edits.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { GroupHandle } from '../../engine/index.js'

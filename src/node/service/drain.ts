@@ -3,7 +3,7 @@ import { peerOf } from '../../wire/index.js'
 import { endWork, until } from './end-work.js'
 import type { Drained } from '../../api/node.js'
 import type { RunningWork } from '../../recipes/shared/running-work.js'
-import type { NodeContext } from '../peers/node-context.js'
+import type { NodeContext } from '../context/node-context.js'
 
 /** Time in which the signals of one shutdown reach all nodes, and their reports this one, in ms. */
 const TOGETHER_MS = 1_000

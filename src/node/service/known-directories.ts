@@ -1,6 +1,6 @@
 import { fromString } from 'uint8arrays/from-string'
 import type { KnownDirectories } from '../../pool/ports.js'
-import type { NodeContext } from '../peers/node-context.js'
+import type { NodeContext } from '../context/node-context.js'
 
 /** How long a peer has to name the directory, in ms. */
 const ASK_MS = 1_000

@@ -1,12 +1,12 @@
 import { NotAuthorizedError } from '../../errors.js'
-import { Client } from '../client/client.js'
-import { FailedMemberError } from '../protocol/retry.js'
+import { Client } from '../../client/client.js'
+import { FailedMemberError } from '../../protocol/retry.js'
 import { resolveClientOptions } from '../../api/options.js'
 import { copyResponseBytes } from '../../wire/index.js'
-import type { ClientInit, PeerFinder } from '../client/client-requests.js'
-import type { ClientRouting } from '../client/client-routing.js'
+import type { ClientInit, PeerFinder } from '../../client/client-requests.js'
+import type { ClientRouting } from '../../client/client-routing.js'
 import type { RequestSender } from '../member/requests/command-handlers.js'
-import type { NodeContext } from '../peers/node-context.js'
+import type { NodeContext } from '../context/node-context.js'
 import type { Request, Response } from '../../wire/index.js'
 
 export interface LocalClientInit extends Pick<ClientInit, 'namespace' | 'clusterId' | 'counters' | 'onClose'> {

@@ -1,4 +1,4 @@
-import { isLoopback } from '../peers/addresses.js'
+import { isLoopback } from '../../net/peers/addresses.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { Multiaddr } from '@multiformats/multiaddr'
 

@@ -1,6 +1,6 @@
 import { describeShortfall } from '../../base/group-safety.js'
 import type { Cluster, ClusterStats } from '../../api/api.js'
-import type { NodePools } from '../peers/node-pools.js'
+import type { NodePools } from '../context/node-pools.js'
 
 /** A reason against a stop. `namespace` is absent if it concerns the whole node. */
 export interface Objection {

@@ -3,8 +3,8 @@
  * cluster id that no group has. So no group imports its state.
  */
 import { noMerge } from '../../formation/index.js'
-import { policyOf } from '../access/policy-edits.js'
-import { encodePolicy } from '../access/policy.js'
+import { policyOf } from '../../access/policy-edits.js'
+import { encodePolicy } from '../../access/policy.js'
 import type { GroupHandle } from '../../engine/index.js'
 
 /** Beginning of such a cluster id. The rest is the beginning of the id of the adoption. */

@@ -1,7 +1,7 @@
 import { UnavailableError } from '../../errors.js'
 import { hex } from '../../base/bytes.js'
 import { newOrigin } from '../../base/group-origin.js'
-import { decodePolicy, emptyPolicy } from '../access/policy.js'
+import { decodePolicy, emptyPolicy } from '../../access/policy.js'
 import { highestRevision, storedEntries } from './stored-group.js'
 import { configurationEntry, firstConfiguration, POSITIONS, raiseEntry, startAbove, TERMS } from './successor.js'
 import type { StoredGroup } from './stored-group.js'

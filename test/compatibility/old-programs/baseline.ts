@@ -73,7 +73,7 @@ const modules: Release['modules'] = {
   'src/async/clock.ts': reexport('src/base/async/clock.js'),
   'src/machine/kv-command.ts': reexport('src/machine/kv/definitions/kv-command.js'),
   'src/machine/kv-result.ts': reexport('src/machine/kv/definitions/kv-result.js'),
-  'src/service/protocol/kv-results.ts': reexport('src/node/protocol/kv-results.js'),
+  'src/service/protocol/kv-results.ts': reexport('src/protocol/kv-results.js'),
   'test/storage/support.ts': reexport('test/storage/support.js')
 }
 

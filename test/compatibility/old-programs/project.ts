@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { chmod, mkdir, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { extractCommit, listFiles, root } from '../old-version.js'
+import { currentPath } from './moved-modules.js'
 
 export interface Release {
   readonly commit: string
@@ -12,7 +13,7 @@ export interface Release {
   readonly emptied?: readonly string[]
   /** The module that bundles the programs which the tests start. */
   readonly bundler: string
-  /** The content of modules that today's build has in another place. Every other source stands for today's module with its path. */
+  /** The content of modules that today's build has in another place. Every other source stands for today's module at its `currentPath`. */
   readonly modules: Readonly<Record<string, string>>
   /** The reasons why files do not run, by the start of their path. */
   readonly excluded: Readonly<Record<string, string>>
@@ -58,7 +59,7 @@ export async function makeProject ({ commit, taken, emptied = [], bundler, modul
     await rm(join(directory, folder), { recursive: true, force: true })
     await mkdir(join(directory, folder))
   }
-  const files = { ...await unmovedModules(commit), ...modules, 'src/cli/main.ts': CLI, 'vitest.config.js': CONFIG, 'setup.js': setupWith(bundler) }
+  const files = { ...await keptModules(commit), ...modules, 'src/cli/main.ts': CLI, 'vitest.config.js': CONFIG, 'setup.js': setupWith(bundler) }
   for (const [file, text] of Object.entries(files)) {
     await mkdir(dirname(join(directory, file)), { recursive: true })
     await writeFile(join(directory, file), text)
@@ -73,10 +74,10 @@ export async function makeProject ({ commit, taken, emptied = [], bundler, modul
   await linkDependencies(directory)
 }
 
-/** Returns a replacement for each source of the release that today's build has in the same place. */
-async function unmovedModules (commit: string): Promise<Record<string, string>> {
-  const modules = (await listFiles(commit, ['src'])).filter(file => file.endsWith('.ts') && existsSync(join(root, file)))
-  return Object.fromEntries(modules.map(file => [file, reexport(file.replace(/ts$/, 'js'))]))
+/** Returns a replacement for each source of the release that today's build still has. */
+async function keptModules (commit: string): Promise<Record<string, string>> {
+  const modules = (await listFiles(commit, ['src'])).filter(file => file.endsWith('.ts') && existsSync(join(root, currentPath(file))))
+  return Object.fromEntries(modules.map(file => [file, reexport(currentPath(file).replace(/ts$/, 'js'))]))
 }
 
 /** Links each package, because vitest writes its cache into `node_modules`. */

@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { editAsLeader } from '../../../src/node/leader/leader-edits.js'
 import { ProvisionalTimer } from '../../../src/node/merge/provisional-timer.js'
-import { decodePolicy, encodePolicy, provisionalPolicy } from '../../../src/node/access/policy.js'
+import { decodePolicy, encodePolicy, provisionalPolicy } from '../../../src/access/policy.js'
 import { ManualClock } from '../support/manual-clock.js'
 import { silentLog } from '../../../src/base/log.js'
 import type { GroupHandle } from '../../../src/engine/index.js'

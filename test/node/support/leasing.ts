@@ -1,7 +1,7 @@
 import { NotLeaderError } from '../../../src/errors.js'
 import { decodeKvCommand } from '../../../src/machine/index.js'
 import { encodeKvResult } from '../../../src/machine/kv/definitions/kv-result.js'
-import { LeaseKeeper } from '../../../src/node/leader/lease-keeper.js'
+import { LeaseKeeper } from '../../../src/kv-service/leader/lease-keeper.js'
 import { ManualClock } from './manual-clock.js'
 import { silentLog } from '../../../src/base/log.js'
 import type { Entry } from '../../../src/raft/types.js'

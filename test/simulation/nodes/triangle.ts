@@ -3,7 +3,7 @@ import { faultKinds } from './plan.js'
 import { World } from './world.js'
 import type { NamespacePlan, Plan } from './plan.js'
 import type { SimNode } from './sim-node.js'
-import type { Client } from '../../../src/node/client/client.js'
+import type { Client } from '../../../src/client/client.js'
 import type { Cluster } from '../../../src/node/member/cluster.js'
 import type { NamespaceHost } from '../../../src/node/member/namespace-host.js'
 

@@ -1,7 +1,7 @@
 import { fromString } from 'uint8arrays/from-string'
 import { ForeignClusterError, InvalidArgumentError } from '../../../errors.js'
 import { hex } from '../../../base/bytes.js'
-import { deletedError } from '../../protocol/deletion.js'
+import { deletedError } from '../../../protocol/deletion.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
 import type { Deletions, GroupStorage } from '../../../storage/index.js'
 

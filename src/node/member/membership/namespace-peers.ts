@@ -1,20 +1,20 @@
-import { endsAtRelay } from '../../peers/addresses.js'
+import { endsAtRelay } from '../../../net/peers/addresses.js'
 import { EncryptionKeyError, NamespaceDeletedError, UnknownNamespaceError } from '../../../errors.js'
 import { Candidates } from '../../../formation/index.js'
 import { OtherGroups } from './other-groups.js'
-import { isOnlyClient, MAX_PEERS_EXCHANGED } from '../../peers/peer-exchange.js'
-import { hasMarker, mayHideDeletion } from '../../protocol/deletion.js'
-import { allMembers, peerPart } from '../../protocol/group-view.js'
-import { requireField } from '../../protocol/requests.js'
+import { isOnlyClient, MAX_PEERS_EXCHANGED } from '../../../net/peers/peer-exchange.js'
+import { hasMarker, mayHideDeletion } from '../../../protocol/deletion.js'
+import { allMembers, peerPart } from '../../../protocol/group-view.js'
+import { requireField } from '../../../protocol/requests.js'
 import { peerIdOf } from '../../../wire/index.js'
 import type { MemberState } from '../member-state.js'
 import type { OtherGroupsPorts } from './other-groups.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
-import type { BookedMembers } from '../../peers/address-book.js'
-import type { NodeContext } from '../../peers/node-context.js'
-import type { NameSource } from '../../peers/node-names.js'
-import type { Presence } from '../../peers/peer-exchange.js'
-import type { RequestAction } from '../../protocol/leader-call.js'
+import type { BookedMembers } from '../../../net/peers/address-book.js'
+import type { NodeContext } from '../../context/node-context.js'
+import type { NameSource } from '../../../net/peers/node-names.js'
+import type { Presence } from '../../../net/peers/peer-exchange.js'
+import type { RequestAction } from '../../../protocol/leader-call.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { KeyRing } from '../../../crypto/index.js'
 import type { MembersReport, RendezvousPlace } from '../../../formation/index.js'
@@ -36,7 +36,7 @@ export interface NamespacePeersInit {
   readonly onDeletion: (peer: string) => void
 }
 
-/** The peers of one namespace. What this node knows of peers in general exists once for all namespaces, in `service/peers/`. */
+/** The peers of one namespace. What this node knows of peers in general exists once for all namespaces, in `net/peers/`. */
 export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
   readonly candidates: Candidates
   readonly otherGroups: OtherGroups

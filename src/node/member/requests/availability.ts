@@ -1,6 +1,6 @@
 import { NO_NODE_FACTS, safetyOf } from '../../../base/group-safety.js'
 import { peerOf } from '../../../wire/index.js'
-import { allMembers, isMember } from '../../protocol/group-view.js'
+import { allMembers, isMember } from '../../../protocol/group-view.js'
 import type { MemberParts } from './member-parts.js'
 import type { ClusterStats } from '../../../api/api.js'
 import type { MemberId } from '../../../raft/types.js'

@@ -2,10 +2,10 @@ import { NEEDED_SETS } from '../../../base/command-set.js'
 import { MembershipError } from '../../../errors.js'
 import { decodeKvCommand, neededSet } from '../../../machine/index.js'
 import { spansClock } from '../../../machine/kv/rules/clock.js'
-import { featureOf } from '../../protocol/outdated.js'
+import { featureOf } from '../../../protocol/outdated.js'
 import type { CommandSets } from '../membership/command-sets.js'
 import type { KvCommand } from '../../../machine/index.js'
-import type { PendingCommand, PendingWrite } from '../../protocol/pending-write.js'
+import type { PendingCommand, PendingWrite } from '../../../protocol/pending-write.js'
 
 type Sets = Pick<CommandSets, 'current' | 'require'>
 

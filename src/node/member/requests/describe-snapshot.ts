@@ -1,5 +1,5 @@
 import { hex } from '../../../base/bytes.js'
-import { policyOf } from '../../access/policy-edits.js'
+import { policyOf } from '../../../access/policy-edits.js'
 import type { BackupManifest } from '../../../backup/backup-file.js'
 import type { SnapshotManifest } from '../../../storage/index.js'
 

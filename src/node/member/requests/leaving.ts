@@ -1,5 +1,5 @@
 import { MembershipError, NoLeaderError } from '../../../errors.js'
-import { isVoter } from '../../protocol/group-view.js'
+import { isVoter } from '../../../protocol/group-view.js'
 import type { MemberParts } from './member-parts.js'
 
 export interface LeaveOptions {

@@ -1,6 +1,6 @@
 import { faultTolerance } from '../../../raft/quorum.js'
-import { describeNode } from '../../peers/describe-node.js'
-import { peerPart } from '../../protocol/group-view.js'
+import { describeNode } from '../../../net/peers/describe-node.js'
+import { peerPart } from '../../../protocol/group-view.js'
 import { availabilityOf } from './availability.js'
 import type { MemberParts } from './member-parts.js'
 import type { Configuration } from '../../../raft/types.js'

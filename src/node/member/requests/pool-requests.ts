@@ -1,6 +1,6 @@
 import { UnavailableError, UnknownNamespaceError } from '../../../errors.js'
 import { checkPeer } from '../../../api/options.js'
-import type { NodePools } from '../../peers/node-pools.js'
+import type { NodePools } from '../../context/node-pools.js'
 import type { DrainProgress } from '../../../pool/drain-progress.js'
 import type { Outstanding, PoolQuestion } from '../../../wire/index.js'
 

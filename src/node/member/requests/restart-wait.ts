@@ -2,7 +2,7 @@ import type { LeaderRoute } from './leader-route.js'
 import type { MemberState } from '../member-state.js'
 import type { Deadline } from '../../../base/async/deadlines.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
-import type { NodeContext } from '../../peers/node-context.js'
+import type { NodeContext } from '../../context/node-context.js'
 
 /** Longest wait of a call for the first leader after a restart, in ms. */
 export const RESTART_WAIT_MS = 120_000

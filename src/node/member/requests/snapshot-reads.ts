@@ -8,7 +8,7 @@ import type { SnapshotReader } from '../../../backup/backup.js'
 import type { Salvage } from './salvage.js'
 import type { MemberState } from '../member-state.js'
 import type { GroupHandle } from '../../../engine/index.js'
-import type { RequestOptions } from '../../protocol/leader-call.js'
+import type { RequestOptions } from '../../../protocol/leader-call.js'
 import type { Clock, Timer } from '../../../base/async/clock.js'
 import type { SnapshotManifest, SnapshotStorage } from '../../../storage/index.js'
 

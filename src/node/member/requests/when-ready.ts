@@ -1,11 +1,11 @@
 import {
-  ClosedError, factsOf, InvalidArgumentError, NotAuthorizedError, RemovedError, UnavailableError, withAdvice, withFacts
+  ClosedError, InvalidArgumentError, NotAuthorizedError, RemovedError, UnavailableError, withAdvice, withFacts
 } from '../../../errors.js'
 import { describeShortfall } from '../../../base/group-safety.js'
 import { LinkedSignal, pause } from '../../../base/async/signals.js'
 import { availabilityOf } from './availability.js'
 import { peerOf } from '../../../wire/index.js'
-import { isMember } from '../../protocol/group-view.js'
+import { isMember } from '../../../protocol/group-view.js'
 import { splitWarning } from '../membership/split-warning.js'
 import { NOT_ADMITTED } from '../member-state.js'
 import type { WhenReadyOptions } from '../../../api/ready-options.js'
@@ -58,12 +58,6 @@ export async function whenReady (parts: Parts, options: WhenReadyOptions & { rea
     if (why !== reported) onProgress?.(reported = why)
     await pause(clock, Math.min(POLL_MS, endsAt - clock.now()), signal)
   }
-}
-
-/** Returns what is missing, from the error of a member whose {@link whenReady} has timed out. Undefined for any other error. */
-export function missingIn (error: Error): string | undefined {
-  // Version 0.1.0 sends only the message.
-  return factsOf(error).missing ?? /^\S+ is not ready on this node after \d+ ms: (.*)/s.exec(error.message)?.[1]
 }
 
 /** Returns why no voter may fail, as far as this member knows that without a request. */

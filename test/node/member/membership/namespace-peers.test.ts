@@ -5,7 +5,7 @@ import { NamespacePeers } from '../../../../src/node/member/membership/namespace
 import { ManualClock } from '../../support/manual-clock.js'
 import type { Seeker } from '../../../../src/formation/rendezvous.js'
 import type { NamespacePeersInit } from '../../../../src/node/member/membership/namespace-peers.js'
-import type { Presence } from '../../../../src/node/peers/peer-exchange.js'
+import type { Presence } from '../../../../src/net/peers/peer-exchange.js'
 
 const self = peerIdFromPrivateKey(await generateKeyPair('Ed25519'))
 

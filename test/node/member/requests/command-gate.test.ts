@@ -3,8 +3,8 @@ import { checkKnown } from '../../../../src/node/member/requests/command-gate.js
 import { encodeBundle, encodeKvCommand } from '../../../../src/machine/index.js'
 import { InvalidArgumentError, MembershipError } from '../../../../src/errors.js'
 import { failureOf } from '../../../../src/wire/index.js'
-import { explainError, explainRefused, outdatedError } from '../../../../src/node/protocol/outdated.js'
-import { PendingWrite } from '../../../../src/node/protocol/pending-write.js'
+import { explainError, explainRefused, outdatedError } from '../../../../src/protocol/outdated.js'
+import { PendingWrite } from '../../../../src/protocol/pending-write.js'
 import type { PeerId } from '@libp2p/interface'
 
 const OLD = encodeKvCommand({ type: 'grant', ttl: 1_000 })

@@ -5,7 +5,7 @@ import { DiskFullError } from '../../../../src/errors.js'
 import { encodeBundle, encodeKvCommand } from '../../../../src/machine/index.js'
 import { MemberOperations } from '../../../../src/node/member/requests/member-operations.js'
 import { ManualClock } from '../../support/manual-clock.js'
-import { PendingWrite } from '../../../../src/node/protocol/pending-write.js'
+import { PendingWrite } from '../../../../src/protocol/pending-write.js'
 import type { MemberOperationsInit } from '../../../../src/node/member/requests/member-operations.js'
 
 describe('a write on a node that is not a member', () => {

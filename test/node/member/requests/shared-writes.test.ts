@@ -3,10 +3,10 @@ import { NotAuthorizedError, NotLeaderError, UnknownOutcomeError } from '../../.
 import { decodeBundle, decodeKvCommand, encodeBundle, encodeKvCommand, isBundle, MAX_BUNDLE_COMMANDS } from '../../../../src/machine/index.js'
 import { SharedEntries, SharedForwards } from '../../../../src/node/member/requests/shared-writes.js'
 import { ManualClock } from '../../support/manual-clock.js'
-import { PendingWrite } from '../../../../src/node/protocol/pending-write.js'
+import { PendingWrite } from '../../../../src/protocol/pending-write.js'
 import type { GroupHandle } from '../../../../src/engine/index.js'
-import type { RequestOptions } from '../../../../src/node/protocol/leader-call.js'
-import type { Proposed } from '../../../../src/node/protocol/proposed.js'
+import type { RequestOptions } from '../../../../src/protocol/leader-call.js'
+import type { Proposed } from '../../../../src/protocol/proposed.js'
 
 const put = (key: number, bytes = 0): Uint8Array => Uint8Array.from(encodeKvCommand({ type: 'put', key: Uint8Array.of(key), value: new Uint8Array(bytes) }))
 const [a, b, c, d] = [1, 2, 3, 4].map(key => put(key))

@@ -1,6 +1,6 @@
 import { latencyOf, startBystander } from '../../../../integration/support/overload/bystander.js'
 import { flood } from '../../../../integration/support/overload/flood.js'
-import { WHOLE_TURN_WORK } from '../../../../src/node/handle/backlog.js'
+import { WHOLE_TURN_WORK } from '../../../../src/handle/backlog.js'
 import { planOf } from '../everyday/setting.js'
 import { Violation } from '../oracle.js'
 import { Thread } from '../thread.js'

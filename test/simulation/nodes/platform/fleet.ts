@@ -1,4 +1,4 @@
-import { allMembers } from '../../../../src/node/protocol/group-view.js'
+import { allMembers } from '../../../../src/protocol/group-view.js'
 import { whyNotServing } from '../../../../src/node/service/node-readiness.js'
 import { peerOf } from '../../../../src/wire/index.js'
 import type { EverydayWorld } from '../everyday/everyday-world.js'

@@ -16,7 +16,7 @@ interface Holder extends Taken { readonly place: Place, readonly held: Held }
 const LOCK = 'lock'
 const PERMITS = 2
 const SEMAPHORE = 'sem'
-/** Short enough that the drift of the clocks stays below the grace period of the leader (`src/node/leader/lease-keeper.ts`). */
+/** Short enough that the drift of the clocks stays below the grace period of the leader (`src/kv-service/leader/lease-keeper.ts`). */
 const TTLS = [150, 400]
 
 /**

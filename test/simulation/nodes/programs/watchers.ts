@@ -1,7 +1,7 @@
 import { CompactedError } from '../../../../src/errors.js'
 import { byteString } from '../../../../src/base/bytes.js'
 import { inSpan } from '../../../../src/machine/kv/history/history.js'
-import { toSpan } from '../../../../src/node/protocol/spans.js'
+import { toSpan } from '../../../../src/protocol/spans.js'
 import { eventText } from '../replay.js'
 import { Program } from './program.js'
 import type { Handle, Place } from './program.js'

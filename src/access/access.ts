@@ -1,0 +1,337 @@
+import { raceSignal } from 'race-signal'
+import { NotAuthorizedError, UnavailableError } from '../errors.js'
+import { LogLimit } from '../wire/index.js'
+import { allMembers, peerPart } from '../protocol/group-view.js'
+import { atLeast, bestRole, decodePolicy, emptyPolicy, EVERYBODY, isToken, leastRoleWithin, roleAt } from './policy.js'
+import { NO_RIGHTS, PooledPolicy } from './pooled-policy.js'
+import { expiryOf, principalOf } from './tokens.js'
+import { showKey } from '../api/validate.js'
+import type { AdmissionFunction } from '../api/api.js'
+import type { RequiredRight } from './kv-rights.js'
+import type { Policy, Role } from './policy.js'
+import type { PeerRules } from './pooled-policy.js'
+import type { ResolvedJoinOptions } from '../api/options.js'
+import type { Clock } from '../base/async/clock.js'
+import type { JoinClaim } from '../formation/index.js'
+import type { KeySpan } from '../machine/types.js'
+import type { Configuration } from '../raft/types.js'
+
+export interface AccessPorts {
+  readonly namespace: string
+  /** Peer id of this node. */
+  readonly self: string
+  readonly options: Pick<ResolvedJoinOptions, 'admission' | 'keys' | 'poolRights'>
+  readonly clock: Clock
+  readonly log: (message: string, ...details: unknown[]) => void
+}
+
+/** Shortest time between two log lines about the same peer and kind of refusal, in ms. */
+const LOG_MS = 60_000
+const MAX_LOGGED = 256
+/** The prefix of all keys. */
+const ALL = new Uint8Array(0)
+
+/**
+ * Decides what each peer may do, according to the group's present policy. It checks every request, so a right that is withdrawn ends at
+ * once, even on streams that are already open.
+ */
+export class Access {
+  /** Number of refused requests. */
+  refused = 0
+  #members: ReadonlySet<string> = new Set()
+  #text: string | undefined
+  #policy: Policy | undefined = emptyPolicy
+  /** Bounded, because an attacker can generate any number of peer ids. */
+  readonly #logged: LogLimit
+  /** Set for a namespace of a pool. */
+  readonly #pooled: PooledPolicy | undefined
+
+  constructor (private readonly ports: AccessPorts) {
+    this.#logged = new LogLimit(ports.clock, LOG_MS, MAX_LOGGED)
+    const { poolRights } = ports.options
+    this.#pooled = poolRights === undefined ? undefined : new PooledPolicy(poolRights)
+  }
+
+  /** Undefined if the policy was written by a newer version and cannot be read. */
+  get policy (): Policy | undefined { return this.#policy }
+
+  /** Whether only peers on the group's list may join. Once the group has a list, it applies whatever this node's own option is. */
+  get isAllowList (): boolean {
+    return this.#policy === undefined || this.#policy.admission === 'allow-list' || this.ports.options.admission === 'allow-list'
+  }
+
+  update (configuration: Configuration): void {
+    this.#members = new Set(allMembers(configuration).map(peerPart))
+    if (configuration.policy === this.#text) return
+    this.#text = configuration.policy
+    try {
+      this.#policy = this.#text === undefined ? emptyPolicy : decodePolicy(this.#text)
+    } catch (error) {
+      // It is unknown what the policy allows, so nothing is allowed.
+      this.#policy = undefined
+      const { message } = error as Error
+      this.ports.log('the policy of %s cannot be read, so only members have rights on this node: %s', this.ports.namespace, message)
+    }
+  }
+
+  /** Members have all data anyway, so they may do everything. The rules are for other peers. */
+  isMember (peer: string): boolean { return this.#members.has(peer) || peer === this.ports.self }
+
+  isAuthorized (peer: string): boolean { return this.#members.has(peer) || this.#policy?.authorized.includes(peer) === true }
+
+  /**
+   * Whether this peer is believed about who the members are, when no known member responds. It must be on the group's list, or have the
+   * key, or be a node of the pool.
+   */
+  mayVouch (peer: string): boolean {
+    if (this.isAllowList) return this.isAuthorized(peer)
+    const { keys, poolRights } = this.ports.options
+    return keys === undefined ? poolRights?.roleOf(peer) === 'admin' : this.#mayHost(peer)
+  }
+
+  /**
+   * Whether this node may use the peer as a member of the group while it is not a member itself and hears no leader. With an allow-list,
+   * the peer must be on it, as soon as this node has the list.
+   */
+  mayServe (peer: string): boolean {
+    return this.#mayHost(peer) && (!this.isAllowList || this.#members.size === 0 || this.isAuthorized(peer))
+  }
+
+  /** Whether a peer that has opened the pool may administer this namespace. It could become a node of the pool, and then do so anyway. */
+  mayActForPool (peer: string): boolean {
+    if (this.isAllowList || this.ports.options.poolRights?.isOpenTo(peer) !== true) return false
+    return this.#policy?.roles.every(rule => rule.peer !== peer && rule.peer !== EVERYBODY) === true
+  }
+
+  /** Returns what the rights of a peer depend on. They stay the same for as long as these values do. */
+  basisOf (peer: string): readonly unknown[] {
+    const { policy, fallback } = this.#rulesFor(peer)
+    return [this.isMember(peer), policy, fallback]
+  }
+
+  /** Whether the peer may read at least one key. */
+  mayRead (peer: string): boolean { return this.isMember(peer) || atLeast(this.#best(peer), 'read') }
+
+  /** Whether the peer has this role for all keys. */
+  holdsAll (peer: string, role: 'read' | 'write'): boolean {
+    return this.isMember(peer) || atLeast(this.#within(peer, { from: ALL }), role)
+  }
+
+  /**
+   * Returns the name under which the leases and topics of a peer are counted. Undefined for members, which may have any number. Peers that
+   * have their rights from the rule for everybody count as one, because anybody can generate more peer ids.
+   */
+  ownerFor (peer: string): string | undefined {
+    if (this.isMember(peer)) return undefined
+    if (isToken(peer)) return peer
+    const { authorized = [], roles = [] } = this.#policy ?? {}
+    if (authorized.includes(peer) || roles.some(rule => rule.peer === peer)) return peer
+    return roles.some(rule => rule.peer === EVERYBODY) ? EVERYBODY : peer
+  }
+
+  /** Whether a lease of this owner is closed to the peer while it has no keys. That of a token is open to itself, members and admins. */
+  isReserved (peer: string, owner: string | undefined): boolean {
+    return owner !== undefined && owner !== peer && isToken(owner) && !this.isMember(peer) && this.#at(peer, ALL) !== 'admin'
+  }
+
+  /**
+   * Checks that the peer has the role for all keys of a lease. The refusal names none of them, because the peer may not know them.
+   *
+   * @throws NotAuthorizedError
+   */
+  checkLeaseKeys (peer: string, role: 'read' | 'write', lease: number, keys: readonly Uint8Array[]): void {
+    if (!this.isMember(peer) && !keys.every(key => atLeast(this.#at(peer, key), role))) throw this.leaseRefusal(peer, role, lease)
+  }
+
+  /** Returns the refusal of a lease. It is the same for every reason, so it does not tell whether the lease has keys. */
+  leaseRefusal (peer: string, role: 'read' | 'write', lease: number): NotAuthorizedError {
+    const who = isToken(peer) ? 'This token' : `Peer ${peer}`
+    return this.#refusal(peer, role, `${who} may not use lease ${lease} in ${this.ports.namespace}: the lease is another caller's, ` +
+      `or has keys for which the role ${role} is missing. Use a lease of your own`)
+  }
+
+  checkAnyRead (peer: string, what: string): void {
+    if (!this.isMember(peer)) this.#need(peer, 'read', this.#best(peer), what, ALL)
+  }
+
+  /**
+   * Checks the rights that a request needs. For a span, the peer needs the right to every key in it. Leaving out the others would look as
+   * if they did not exist.
+   *
+   * @throws NotAuthorizedError
+   */
+  check (peer: string, needs: Iterable<RequiredRight>): void {
+    if (this.isMember(peer)) return
+    for (const need of needs) {
+      if ('key' in need) {
+        const { role, key } = need
+        const has = this.#at(peer, key)
+        // Formatting the key for the error costs more than the rest of the check.
+        if (!atLeast(has, role)) this.#need(peer, role, has, `${role} ${recipeFor(peer, key) ?? showKey(key)}`, key)
+      } else if ('span' in need) {
+        const { role, span } = need
+        const has = this.#within(peer, span)
+        if (atLeast(has, role)) continue
+        const what = recipeFor(peer, span.from) ?? `all keys of the range from ${showKey(span.from)}`
+        this.#need(peer, role, has, `${role} ${what}`, span.from)
+      } else if ('some' in need) this.#need(peer, need.role, this.#best(peer), need.some, ALL)
+      else this.checkAdmin(peer, need.what)
+    }
+  }
+
+  /** Only a state machine of the program's own knows what its commands change. So the peer needs the right to everything. */
+  checkApply (peer: string): void {
+    if (!this.isMember(peer)) this.#need(peer, 'write', this.#at(peer, ALL), 'apply commands', ALL)
+  }
+
+  checkAdmin (peer: string, what: string): void {
+    if (!this.isMember(peer)) this.#need(peer, 'admin', this.#at(peer, ALL), what, ALL)
+  }
+
+  /** A peer that shows tokens must be able to write all keys itself, so a token does not open a namespace to peers that are shut out. */
+  checkMayShowTokens (peer: string): void { this.check(peer, [{ role: 'write', span: { from: ALL } }]) }
+
+  /**
+   * Returns the name of an access token that a peer shows.
+   *
+   * @throws NotAuthorizedError
+   */
+  checkToken (peer: string, token: string): string {
+    this.checkMayShowTokens(peer)
+    const principal = principalOf(token)
+    if (principal !== undefined && expiryOf(principal) > this.ports.clock.wall()) return principal
+    throw this.#refusal(peer, 'token', `The access token for ${this.ports.namespace} is wrong or has expired: use a valid one`)
+  }
+
+  /**
+   * Checks whether a node may become a member. Runs on the leader.
+   *
+   * @throws NotAuthorizedError
+   */
+  async checkJoin (claim: Pick<JoinClaim, 'peer' | 'voter' | 'addresses'>, signal?: AbortSignal): Promise<void> {
+    const { namespace, options: { admission } } = this.ports
+    if (this.isAllowList && !this.isAuthorized(claim.peer)) {
+      throw this.#refusal(claim.peer, 'join', `Peer ${claim.peer} may not join ${namespace}: it is not on the list of the group. ` +
+        `A member must call cluster.authorize('${claim.peer}')`)
+    }
+    this.#checkMayHost(claim.peer)
+    if (typeof admission !== 'function') return
+    if (!await isAdmitted(admission, claim, signal)) {
+      throw this.#refusal(claim.peer, 'join', `Peer ${claim.peer} may not join ${namespace}: the leader's admission function refused it`)
+    }
+  }
+
+  /** Checks whether a member or an admin may add this peer by hand. */
+  checkAdd (peer: string): void {
+    if (this.isAllowList && !this.isAuthorized(peer)) {
+      throw new NotAuthorizedError(`Peer ${peer} may not become a member of ${this.ports.namespace}: ` +
+        `it is not on the list of the group. Call cluster.authorize('${peer}') first`)
+    }
+    this.#checkMayHost(peer)
+  }
+
+  #mayHost (peer: string): boolean {
+    const { poolRights } = this.ports.options
+    return poolRights === undefined || this.#members.has(peer) || atLeast(poolRights.roleOf(peer), 'write')
+  }
+
+  #checkMayHost (peer: string): void {
+    if (this.#mayHost(peer)) return
+    this.#checkRulesKnown()
+    throw this.#refusal(peer, 'join', `Peer ${peer} may not become a member of ${this.ports.namespace}: ${this.#poolAdvice(peer, 'write')}`)
+  }
+
+  /** A node that loads its data, joins or was removed has no policy or an old one. Its refusal would be final for the caller. */
+  #checkPolicyKnown (): void {
+    const { namespace, self } = this.ports
+    if (this.#members.has(self)) return
+    throw new UnavailableError(`This node is no member of ${namespace} at the moment, so it does not know who has rights: ask another`)
+  }
+
+  /** A refusal would be final for the caller, although another member may know that it has the right. */
+  #checkRulesKnown (): void {
+    const { namespace, options: { poolRights } } = this.ports
+    if (poolRights?.isKnown !== false) return
+    throw new UnavailableError(`This node has not read the rules of the pool ${poolRights.pool} yet, so it cannot serve ${namespace}: ` +
+      'ask another, or again when the directory has a majority')
+  }
+
+  #poolAdvice (peer: string, wanted: Role): string {
+    const { pool } = this.ports.options.poolRights ?? {}
+    return `the pool does not give it the role ${wanted}. In its directory ${pool}, a member must call ` +
+      `cluster.setRole('${peer}', '${wanted}')`
+  }
+
+  #at (peer: string, key: Uint8Array): Role {
+    const { policy, fallback } = this.#rulesFor(peer)
+    return roleAt(policy, peer, key, fallback)
+  }
+
+  #within (peer: string, span: KeySpan): Role {
+    const { policy, fallback } = this.#rulesFor(peer)
+    return leastRoleWithin(policy, peer, span, fallback)
+  }
+
+  #best (peer: string): Role {
+    const { policy, fallback } = this.#rulesFor(peer)
+    return bestRole(policy, peer, fallback)
+  }
+
+  #rulesFor (peer: string): PeerRules {
+    if (this.#policy === undefined) return NO_RIGHTS
+    const own = { policy: this.#policy, fallback: this.#default(peer) }
+    return this.#pooled?.rulesFor(peer, own) ?? own
+  }
+
+  /**
+   * The role of a peer without a rule. With an allow-list, others get none: it would be of little use if everybody could write. A token
+   * without a rule was revoked, or never existed.
+   */
+  #default (peer: string): Role { return isToken(peer) || (this.isAllowList && !this.isAuthorized(peer)) ? 'none' : 'write' }
+
+  #need (peer: string, wanted: Role, has: Role, what: string, key: Uint8Array): void {
+    if (atLeast(has, wanted)) return
+    this.#checkPolicyKnown()
+    if (isToken(peer)) {
+      throw this.#refusal(peer, wanted, `This token may not ${what} in ${this.ports.namespace}: this needs the role ${wanted}, ` +
+        `and the token has ${has}. Use a token with more rights`)
+    }
+    const { namespace, options: { poolRights } } = this.ports
+    if (poolRights !== undefined && !atLeast(poolRights.roleOf(peer), wanted)) {
+      this.#checkRulesKnown()
+      throw this.#refusal(peer, wanted, `Peer ${peer} may not ${what} in ${namespace}: ${this.#poolAdvice(peer, wanted)}`)
+    }
+    const where = key.byteLength === 0 ? '' : ', with { prefix } for some keys only'
+    const message = `Peer ${peer} may not ${what} in ${this.ports.namespace}: this needs the role ${wanted}, and it has ${has}. ` +
+      `A member must call cluster.setRole('${peer}', '${wanted}')${where}`
+    throw this.#refusal(peer, wanted, message)
+  }
+
+  #refusal (peer: string, kind: string, message: string): NotAuthorizedError {
+    this.refused++
+    if (this.#logged.pass(`${kind} ${peer}`) !== undefined) this.ports.log('refused: %s', message)
+    return new NotAuthorizedError(message)
+  }
+}
+
+/** Calls the admission function. If it throws, or does not finish in time, the peer is refused. */
+async function isAdmitted (
+  admission: AdmissionFunction, { peer, voter, addresses }: Pick<JoinClaim, 'peer' | 'voter' | 'addresses'>, given: AbortSignal | undefined
+): Promise<boolean> {
+  const signal = given ?? new AbortController().signal
+  if (signal.aborted) return false
+  try {
+    return await raceSignal((async () => await admission({ peer, voter, addresses }, { signal }))(), signal) === true
+  } catch {
+    return false
+  }
+}
+
+/** Names the recipe that a key belongs to, if the caller is a token: its roles name recipes, where those of a peer name prefixes. */
+function recipeFor (peer: string, key: Uint8Array): string | undefined {
+  if (!isToken(peer)) return undefined
+  const text = new TextDecoder().decode(key)
+  if (text.startsWith('\0cron/')) return 'the cron jobs'
+  const [, kind, name] = /^\0(queue)\/([^\0]+)\/\0/.exec(text) ?? /^\0(lock|log|config)\/([^\0]+)\0/.exec(text) ?? []
+  return kind === undefined ? undefined : `the ${kind} ${JSON.stringify(name)}`
+}

@@ -1,0 +1,294 @@
+import { isMultiaddr } from '@multiformats/multiaddr'
+import {
+  BusyError, EncryptionKeyError, ForeignClusterError, NamespaceDeletedError, NotAuthorizedError, UnknownNamespaceError
+} from '../errors.js'
+import { hex } from '../base/bytes.js'
+import { rendezvousCids } from '../formation/index.js'
+import { canAdvertise, COMMAND_PROTOCOL, namespaceProtocol } from '../wire/index.js'
+import { namedPeer, peerIdOrNone } from '../net/peers/addresses.js'
+import { MAX_PEERS_EXCHANGED } from '../net/peers/peer-exchange.js'
+import { MemberTracker } from './member-tracker.js'
+import { SearchSteps } from './search-steps.js'
+import { LinkedSignal, pause, timeLimit } from '../base/async/signals.js'
+import type { ClientGroup } from './client-group.js'
+import type { ClientRouting } from './client-routing.js'
+import type { PeerFinder } from './client-requests.js'
+import type { Clock } from '../base/async/clock.js'
+import type { AddressNotes } from '../net/peers/address-notes.js'
+import type { Introductions } from '../net/peers/introductions.js'
+import type { PeerDialer } from '../net/peers/peer-dialer.js'
+import type { RaftComponents } from '../net/peers/raft-components.js'
+import type { CommandPort } from '../protocol/requests.js'
+import type { KeyRing } from '../crypto/index.js'
+import type { PeerList } from '../wire/index.js'
+import type { Log } from '../base/log.js'
+import type { ComponentLogger, PeerId } from '@libp2p/interface'
+import type { Multiaddr } from '@multiformats/multiaddr'
+
+/**
+ * Longest dial, and longest wait for a peer's response, in ms. It can be as long as a request, because other peers are tried at the same
+ * time.
+ */
+const STEP_MS = 10_000
+/** How long the connected peers have to respond before the DHT is asked, whose queries cost several nodes some ms of CPU time each. */
+const HEAD_START_MS = 250
+/** Longest query of the DHT, in ms. A query that starts while the DHT knows no peers hangs, and must be repeated. */
+const QUERY_MS = 5_000
+/** Longest request for the members to a peer that works, in ms. */
+const EXCHANGE_MS = 2_000
+/** Shortest time between two requests for the members, in ms. */
+const REFRESH_MS = 10_000
+
+/** The parts of a node that a finder uses. */
+interface FinderNode {
+  readonly self: PeerId
+  readonly components: RaftComponents
+  readonly logger: ComponentLogger
+  readonly clock: Clock
+  readonly port: CommandPort
+  readonly addresses: AddressNotes
+  readonly dialer: PeerDialer | undefined
+  readonly introductions: Introductions | undefined
+}
+
+/**
+ * Finds peers that serve a namespace, among those that are connected, those in the client's options and those that the DHT names. It tries
+ * all of them at the same time, and adds the ones that respond to the client's routing.
+ */
+export class ClientFinder implements PeerFinder {
+  readonly #closing = new AbortController()
+  readonly #steps: SearchSteps
+  readonly #topologies: Promise<string[]>
+  readonly #log: Log
+  readonly #endBelief: (() => void) | undefined
+  #refreshedAt = -Infinity
+  #tracker: MemberTracker | undefined
+  /** The members, as the last peer that follows a leader has named them. */
+  #members: PeerId[] = []
+  /** Peers that were still joining the group when they responded last. */
+  readonly #joiners = new Set<string>()
+  readonly #onConnect = (event: CustomEvent<PeerId>): void => { this.#met(event.detail) }
+
+  constructor (
+    private readonly namespace: string,
+    /** Peers in the client's options. */
+    private readonly named: ReadonlyArray<PeerId | Multiaddr>,
+    private readonly node: FinderNode,
+    private readonly routing: ClientRouting,
+    private readonly group: ClientGroup,
+    private readonly keys: () => KeyRing | undefined,
+    /** Whether this node hosts the namespace itself and may serve the client. */
+    private readonly hostsIt: () => boolean,
+    /** Returns the peers that this node has heard of in the namespace, if it joins that. */
+    private readonly known: () => readonly string[] = () => []
+  ) {
+    this.#log = node.logger.forComponent('raft:client')
+    this.#steps = new SearchSteps(node.clock)
+    this.#endBelief = node.introductions?.believe(peer => this.#isNamed(peer) || this.#members.some(member => member.equals(peer)))
+    this.#addSelf()
+    const { registrar, events } = node.components
+    // The topologies below report only peers whose identify succeeds from now on. It can fail, or take seconds if a peer is busy.
+    events.addEventListener('peer:connect', this.#onConnect)
+    this.#topologies = Promise.all([
+      registrar.register(COMMAND_PROTOCOL, { onConnect: peer => { this.#met(peer) } }),
+      ...canAdvertise(namespace)
+        ? [registrar.register(namespaceProtocol(namespace), { onConnect: peer => { if (!peer.equals(node.self)) routing.hosts(peer) } })]
+        : []
+    ])
+    this.#topologies.catch((error: Error) => { this.#log.error('cannot watch for peers: %s', error.message) })
+  }
+
+  /** Follows the members from now on. `clients` returns the number of clients on this node. */
+  trackMembers (clients: () => number): void {
+    this.#tracker = new MemberTracker({
+      clock: this.node.clock,
+      clients,
+      isNeeded: () => !this.group.isDeleted && !(this.hostsIt() && this.group.trusts(this.node.self)),
+      ask: async peer => { await this.#track(peer) },
+      others: () => this.#members.length > 0 ? this.#members : this.routing.peers(),
+      onLost: () => { this.#searchNearby() }
+    })
+  }
+
+  search (wanted?: PeerId | Multiaddr): void {
+    this.#searchNearby(wanted)
+    this.#steps.start('the DHT', async () => { await this.#lookUp() })
+  }
+
+  /** Tries the peers that need no query of the DHT. */
+  #searchNearby (wanted?: PeerId | Multiaddr): void {
+    this.#addSelf()
+    // A busy member may take long to respond to an exchange. The request itself need not wait for that.
+    for (const name of this.known()) {
+      const peer = peerIdOrNone(name)
+      if (peer !== undefined && this.#isConnected(peer)) this.routing.add(peer)
+    }
+    for (const { remotePeer } of this.node.components.connectionManager.getConnections()) this.#tryPeer(remotePeer)
+    for (const target of wanted === undefined ? this.named : [wanted, ...this.named]) {
+      if (isMultiaddr(target)) this.#dial(target)
+      else this.#tryPeer(target)
+    }
+  }
+
+  report (): string { return this.#steps.report() }
+
+  async reach (peer: PeerId, via: PeerId): Promise<boolean> {
+    const { connectionManager } = this.node.components
+    if (peer.equals(this.node.self)) return this.hostsIt()
+    const isTrusted = this.group.trusts(peer)
+    if (isTrusted && this.#isConnected(peer)) return true
+    const signal = this.#limit(QUERY_MS)
+    await this.#exchange(via, EXCHANGE_MS, signal)
+    if (!isTrusted && !this.group.trusts(peer)) return false
+    await (this.node.dialer ?? connectionManager).openConnection(peer, { signal })
+    return true
+  }
+
+  refresh (via: PeerId): void {
+    const now = this.node.clock.now()
+    if (now - this.#refreshedAt < REFRESH_MS) return
+    this.#refreshedAt = now
+    this.#exchange(via, EXCHANGE_MS, this.#closing.signal).catch((error: Error) => {
+      this.#log('%p did not name the members: %s', via, error.message)
+    })
+  }
+
+  close (): void {
+    this.#closing.abort()
+    this.#tracker?.close()
+    this.#endBelief?.()
+    this.node.components.events.removeEventListener('peer:connect', this.#onConnect)
+    this.#topologies.then(ids => { for (const id of ids) this.node.components.registrar.unregister(id) }, () => { /* logged above */ })
+  }
+
+  #isConnected (peer: PeerId): boolean { return this.node.components.connectionManager.getConnections(peer).length > 0 }
+
+  #isNamed (peer: PeerId): boolean { return this.named.some(target => peer.equals(isMultiaddr(target) ? namedPeer(target) : target)) }
+
+  async #track (peer: PeerId): Promise<void> {
+    if (!this.group.trusts(peer)) throw new Error(`${peer.toString()} is not trusted any more`)
+    const list = await this.#exchange(peer, EXCHANGE_MS, this.#closing.signal)
+    if (list?.leader === undefined) throw new Error(`${peer.toString()} follows no leader`)
+    // A request to a node that is gone would wait for its dial, perhaps for most of its timeout.
+    const next = this.routing.pick()
+    if (next === undefined || !this.#isConnected(next)) this.routing.prefer(peer)
+  }
+
+  #addSelf (): void {
+    if (this.hostsIt()) this.routing.add(this.node.self)
+  }
+
+  /** A peer connected or was identified. It is tried only while the client has no other peer to use. */
+  #met (peer: PeerId): void {
+    if (this.routing.knows(peer)) this.routing.seen(peer)
+    else if (this.routing.pick() === undefined) this.#tryPeer(peer, true)
+  }
+
+  #tryPeer (peer: PeerId, again = false): void {
+    if (peer.equals(this.node.self) || !this.group.trusts(peer)) return
+    this.#steps.start(`peer ${peer.toString()}`, async () => {
+      try {
+        await this.#exchange(peer, STEP_MS, this.#closing.signal)
+      } catch (error) {
+        // The exchange names no group, so the peer may have answered for an earlier one of this name.
+        const isOfName = error instanceof NamespaceDeletedError && this.group.id !== undefined
+        const refusal = isOfName ? new UnknownNamespaceError(error.message) : error
+        await this.group.refused(peer, refusal, true, { timeoutMs: STEP_MS, signal: this.#closing.signal })
+        if (error instanceof NamespaceDeletedError) throw new Error(`has deleted ${this.namespace}`)
+        // The peer serves the namespace, but not this client or not now. The client's own request will fail with the reason.
+        if (error instanceof EncryptionKeyError || error instanceof NotAuthorizedError || error instanceof BusyError) this.routing.add(peer)
+        else if (error instanceof ForeignClusterError) throw error
+        else if (error instanceof UnknownNamespaceError) throw new Error(`does not serve ${this.namespace}`)
+        else throw new Error(`did not respond: ${reason(error)}`)
+      }
+    }, again)
+  }
+
+  #dial (address: Multiaddr): void {
+    this.#steps.start(address.toString(), async () => {
+      try {
+        const { components: { connectionManager }, dialer } = this.node
+        const [peer, signal] = [namedPeer(address), this.#limit(STEP_MS)]
+        const { remotePeer } = peer === undefined || dialer === undefined
+          ? await connectionManager.openConnection(address, { signal })
+          : await dialer.openConnection(peer, { signal, addresses: [address] })
+        this.#tryPeer(remotePeer)
+      } catch (error) {
+        throw new Error(`could not be dialled: ${reason(error)}`)
+      }
+    })
+  }
+
+  /** Asks a peer which others it knows. Only peers that host the namespace respond. */
+  async #exchange (peer: PeerId, timeoutMs: number, signal: AbortSignal): Promise<PeerList | undefined> {
+    const { peerList } = await this.node.port.request(peer, {
+      namespace: this.namespace, forwarded: false, timeoutMs, exchangePeers: {}
+    }, { timeoutMs, signal, keys: this.keys() })
+    if (peerList !== undefined && !this.group.met(peerList, peer)) {
+      if (!await this.group.follow(peer, { timeoutMs, signal, keys: this.keys() })) {
+        const finding = `is in another group that is named ${this.namespace}, cluster ${hex(peerList.clusterId)}`
+        this.routing.metForeign(new ForeignClusterError(`Peer ${peer.toString()} ${finding}, and no member of this client's group ` +
+          'responds. To use the other group, for example after a restore, make a new client'))
+        throw new ForeignClusterError(finding)
+      }
+      this.group.met(peerList, peer)
+    }
+    // A node that is still joining refuses every request. Its response must neither end its rest, nor the search for a member.
+    if (peerList !== undefined && isJoining(peerList, peer)) {
+      if (this.#joiners.size >= MAX_PEERS_EXCHANGED) this.#joiners.clear()
+      this.#joiners.add(peer.toString())
+      this.routing.add(peer)
+    } else {
+      this.#joiners.delete(peer.toString())
+      this.routing.hosts(peer)
+    }
+    const others = (peerList?.peers ?? []).slice(0, MAX_PEERS_EXCHANGED).flatMap(({ peer: name, record, member }) => {
+      const id = peerIdOrNone(name)
+      return id === undefined || id.equals(this.node.self) || !this.group.trusts(id) ? [] : [{ id, record, member }]
+    })
+    const members = others.filter(({ member }) => member).map(({ id }) => id)
+    if (peerList?.leader !== undefined && members.length > 0) this.#members = members
+    // At the same time, so that one slow address holds back no other peer.
+    await Promise.all(others.map(async ({ id, record }) => {
+      await this.node.addresses.learn(id, record)
+      this.routing.add(id)
+    }))
+    return peerList
+  }
+
+  async #lookUp (): Promise<void> {
+    await pause(this.node.clock, HEAD_START_MS, this.#closing.signal)
+    const next = this.routing.pick()
+    if (next !== undefined && !this.#joiners.has(next.toString())) return
+    const signal = this.#limit(QUERY_MS)
+    let found = 0
+    await Promise.all(rendezvousCids(this.namespace, this.keys()).map(async cid => {
+      try {
+        // libp2p puts their addresses into the peer store.
+        for await (const { id } of this.node.components.contentRouting.findProviders(cid, { signal })) {
+          if (id.equals(this.node.self)) continue
+          this.#tryPeer(id)
+          found++
+        }
+      } catch (error) {
+        // Expected in a new mesh: there is no content routing, the DHT knows no peers yet, or the query took too long.
+        this.#log('the search for providers of %s ended: %s', this.namespace, (error as Error).message)
+      }
+    }))
+    if (found === 0) throw new Error('found no peer')
+  }
+
+  /** The signal needs no disposal, because it lets go of `#closing` when its time is over. */
+  #limit (ms: number): AbortSignal { return new LinkedSignal([this.#closing.signal, timeLimit(this.node.clock, ms)]).signal }
+}
+
+/** Returns whether the peer that sent this list has chosen a group, but is no member of it yet. */
+function isJoining ({ clusterId, leader, peers }: PeerList, from: PeerId): boolean {
+  return clusterId.byteLength > 0 && leader === undefined && !peers.some(({ peer, member }) => member && peer === from.toString())
+}
+
+/** Returns the message of the error's cause, or else its own. */
+function reason (error: unknown): string {
+  const { message, cause } = error as Error
+  return cause instanceof Error ? cause.message : message
+}

@@ -1,0 +1,180 @@
+import { fromString } from 'uint8arrays/from-string'
+import { NamespaceDeletedError, NoLeaderError } from '../errors.js'
+import { hex } from '../base/bytes.js'
+import { RequestLostError } from '../wire/index.js'
+import { peerOfAddress } from '../net/peers/addresses.js'
+import { hasMarker, mayHideDeletion } from '../protocol/deletion.js'
+import { requireField } from '../protocol/requests.js'
+import type { ForeignClusterError } from '../errors.js'
+import type { GroupBinding } from '../api/group-binding.js'
+import type { ResolvedClientOptions } from '../api/options.js'
+import type { CommandPort, SendOptions } from '../protocol/requests.js'
+import type { PeerList } from '../wire/index.js'
+import type { PeerId } from '@libp2p/interface'
+import type { Multiaddr } from '@multiformats/multiaddr'
+
+export interface ClientGroupInit {
+  readonly namespace: string
+  readonly port: CommandPort
+  /** Cluster id of the group. Default: that of the first trusted peer that answers. */
+  readonly clusterId?: Uint8Array
+  /** Holds the cluster id in place of the client. */
+  readonly binding?: GroupBinding | undefined
+  /** Peers that the client trusts from the beginning. Default: all. */
+  readonly trusts?: (peer: string) => boolean
+  /** Called when a trusted peer has named the members. Peers that were members before may not be trusted any more. */
+  readonly onChange?: () => void
+}
+
+/** The peer hosts the namespace, but its group is still forming. */
+export class NotFormedError extends NoLeaderError { static override readonly name: string = 'NoLeaderError' }
+
+/** Returns a function that tells which peers a client trusts according to its options. Undefined: all peers. */
+export function trustedPeers ({ peers, trust }: Pick<ResolvedClientOptions, 'peers' | 'trust'>): ClientGroupInit['trusts'] {
+  if (trust === 'any') return undefined
+  const named = new Set(peers.map(peer => peerOfAddress(peer).toString()))
+  return peer => named.has(peer)
+}
+
+/**
+ * The group that a client belongs to: the first one that it meets. The client stays with it, because another group under the same name does
+ * not have the client's writes. It changes to another group only if that one has taken over the state.
+ *
+ * A cluster id proves nothing, because any peer can name it. So a client that trusts only certain peers believes those, and the members
+ * that they name.
+ */
+export class ClientGroup {
+  /** A trusted peer has reported that the client's group was deleted. That is final. */
+  isDeleted = false
+  /** A peer has reported that a group of this name was deleted, before the client had met a group. Other peers may have a newer one. */
+  isNameDeleted = false
+  readonly #init: ClientGroupInit
+  #id: Uint8Array | undefined
+  /** The id of the binding that {@link #id} was made from. */
+  #bound: string | undefined
+  /** Cluster id of the other group of this name that the client has met last. */
+  #otherId: string | undefined
+  /** Peer ids of the members, from the newest committed configuration that a trusted peer has sent. */
+  #members: ReadonlySet<string> = new Set()
+  #configurationIndex = -1
+  /** Peer ids that the program's `findPeers` has named last. */
+  #found: ReadonlySet<string> = new Set()
+
+  constructor (init: ClientGroupInit) {
+    this.#init = init
+    this.#id = init.clusterId
+  }
+
+  /** Cluster id, 32 bytes. Undefined until a peer has named it. */
+  get id (): Uint8Array | undefined {
+    const { binding } = this.#init
+    if (binding !== undefined && binding.id !== this.#bound) {
+      this.#bound = binding.id
+      this.#id = binding.id === undefined ? undefined : fromString(binding.id, 'base16')
+    }
+    return this.#id
+  }
+
+  /** Returns the error for a request that has found only another group of this name. */
+  explain (refusal: ForeignClusterError): ForeignClusterError {
+    return this.#otherId === undefined ? refusal : this.#init.binding?.foreign(this.#otherId) ?? refusal
+  }
+
+  /** The client's group is deleted. */
+  setDeleted (id = this.id): void { this.isDeleted = id !== undefined && (this.#init.binding?.deleted(hex(id)) ?? true) }
+
+  #bind (id: Uint8Array): void {
+    if (this.#init.binding === undefined) this.#id = id
+    else this.#init.binding.bind(hex(id))
+  }
+
+  /** Whether only certain peers are trusted. */
+  get isPinned (): boolean { return this.#init.trusts !== undefined }
+
+  /** Returns whether the client may send requests to this peer and believe its responses. */
+  trusts (peer: PeerId | string): boolean {
+    const { trusts } = this.#init
+    if (trusts === undefined) return true
+    const name = peer.toString()
+    return this.#members.has(name) || this.#found.has(name) || trusts(name)
+  }
+
+  /** Trusts the peers that the program has found, in place of those that it found before. */
+  found (peers: ReadonlyArray<PeerId | Multiaddr>): void {
+    this.#found = new Set(peers.map(peer => peerOfAddress(peer).toString()))
+    this.#init.onChange?.()
+  }
+
+  /** Takes a peer's list of the members of its group. Returns false if the peer is in another group than this client. */
+  met ({ clusterId, configurationIndex, peers }: PeerList, from: PeerId): boolean {
+    if (clusterId.byteLength === 0) return true
+    if (this.id === undefined) this.#bind(clusterId)
+    if (this.id === undefined || Buffer.compare(this.id, clusterId) !== 0) return false
+    // An older list may contain a member that has been removed since. That member may even be the one that sent it.
+    if (!this.isPinned || configurationIndex < this.#configurationIndex || !this.trusts(from)) return true
+    const members = new Set(peers.filter(({ member }) => member).map(({ peer }) => peer))
+    // A node that is still joining does not know the members yet.
+    if (members.size === 0) return true
+    this.#configurationIndex = configurationIndex
+    this.#members = members
+    this.#init.onChange?.()
+    return true
+  }
+
+  /** Finds out whether the refusal of a peer means that the group was deleted. `asks`: also ask the peer for its marker. */
+  async refused (peer: PeerId, error: unknown, asks: boolean, options: SendOptions): Promise<void> {
+    const { id } = this
+    const isReported = error instanceof NamespaceDeletedError
+    const { binding, port } = this.#init
+    if (id === undefined) this.isNameDeleted ||= isReported
+    // A binding may have had another group when the request was sent.
+    else if (isReported && binding === undefined) this.setDeleted(id)
+    else if ((isReported || (asks && mayHideDeletion(error))) && await hasMarker(port, peer, id, options)) {
+      if (await binding?.believes(peer) ?? true) this.setDeleted(id)
+    }
+  }
+
+  /** Asks a peer which group it is in. This happens before any other request, so that concurrent requests cannot end up in two groups. */
+  async learn (peer: PeerId, options: SendOptions): Promise<void> {
+    const peerList = requireField((await this.#ask(peer, options)).peerList, 'its group', peer)
+    if (peerList.clusterId.byteLength === 0) {
+      throw new NotFormedError(`${this.#init.namespace} has not formed yet on peer ${peer.toString()}: ` +
+        (peerList.missingPath ?? 'it looks for other nodes of the namespace'))
+    }
+    this.met(peerList, peer)
+    if (this.id === undefined) throw new NotFormedError(`Peer ${peer.toString()} is in a group of ${this.#init.namespace} that was deleted`)
+  }
+
+  /**
+   * Called when a peer is in another group. Returns true if that group has taken over the state of this client's group. The client then
+   * belongs to it.
+   */
+  async follow (peer: PeerId, options: SendOptions): Promise<boolean> {
+    const { namespace, port } = this.#init
+    const request = { namespace, forwarded: false, timeoutMs: options.timeoutMs, readGroupFacts: {} }
+    const { groupFacts } = await port.request(peer, request, options)
+    const { id } = this
+    if (groupFacts === undefined || id === undefined) return false
+    // Another request of this client may have followed meanwhile.
+    if (Buffer.compare(id, groupFacts.clusterId) === 0) return true
+    if (!groupFacts.absorbed.includes(hex(id))) {
+      if (groupFacts.clusterId.byteLength > 0) this.#otherId = hex(groupFacts.clusterId)
+      return false
+    }
+    this.#bind(groupFacts.clusterId)
+    // Indexes of the old group's log mean nothing in the new one.
+    this.#configurationIndex = -1
+    return true
+  }
+
+  async #ask (peer: PeerId, options: SendOptions): ReturnType<CommandPort['request']> {
+    const { namespace, port } = this.#init
+    try {
+      const exchangePeers = { peers: [], serving: false }
+      return await port.request(peer, { namespace, forwarded: false, timeoutMs: options.timeoutMs, exchangePeers }, options)
+    } catch (error) {
+      // `false`: the caller's own request has not been sent yet, so it may be tried again.
+      throw error instanceof RequestLostError ? new RequestLostError(error.message, false, { cause: error }) : error
+    }
+  }
+}

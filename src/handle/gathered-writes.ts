@@ -1,0 +1,108 @@
+import { unshared } from '../base/bytes.js'
+import { copyCommands } from '../wire/command/single-use.js'
+import { Gatherer } from '../base/async/gatherer.js'
+import { encodeBundle, MAX_BUNDLE_BYTES, MAX_BUNDLE_COMMANDS } from '../machine/kv/commands/bundle.js'
+import { givenUpError, resultsIn, unreadableResult } from '../protocol/kv-results.js'
+import { withRefused } from '../protocol/refused-items.js'
+import { PendingCommand } from '../protocol/pending-write.js'
+import { loadOfCommand, loadOfMachineCommand, totalLoad } from '../protocol/write-load.js'
+import { Backlog } from './backlog.js'
+import { SingleRequests } from './single-requests.js'
+import type { BacklogContext } from './backlog.js'
+import type { ProposeOptions } from './handle.js'
+import type { WindowLimits } from '../base/load/work-window.js'
+import type { KvCommand } from '../machine/index.js'
+import type { Load } from '../protocol/write-load.js'
+import type { Proposed } from '../protocol/proposed.js'
+
+interface Write { readonly what: string, readonly command: Uint8Array, readonly load: Load }
+
+export interface GatheredWritesInit extends BacklogContext {
+  /** Sends a command, or a bundle of them. `kv`: it is one for the key-value store. */
+  readonly send: (what: string, command: Uint8Array, kv: boolean, options: ProposeOptions, load: Load) => Promise<Proposed>
+  /** Called with each new bundle before it is sent. */
+  readonly onBundle?: (bundle: Uint8Array) => void
+}
+
+/** The most bytes that a bundle adds to a command. */
+const LENGTH_BYTES = 4
+const PLAIN: ProposeOptions = {}
+/** Unanswered writes of a handle. The largest window has fewer requests than a member accepts from one peer. */
+const WINDOW: WindowLimits = { least: 512, first: 4_096, most: 49_152, delayMs: 200 }
+
+/**
+ * Sends the writes of a turn as one bundle: one request, one log entry and one response. Each write has a result or an error of its own.
+ * Writes with different options do not share a bundle. Commands marked with `singleUse` are freed once a bundle has copied them.
+ */
+export class GatheredWrites {
+  readonly #gatherer: Gatherer<Write, ProposeOptions, Proposed>
+  readonly #backlog: Backlog<Write, ProposeOptions>
+  #machineCommands: SingleRequests | undefined
+  /** Number of writes that had to travel alone or last. */
+  #alone = 0
+  /** Changes after a write that must be the last of its bundle. */
+  #round = ''
+
+  constructor (private readonly init: GatheredWritesInit) {
+    this.#backlog = new Backlog(init, { window: WINDOW, loadOf: ({ load }) => load })
+    this.#gatherer = new Gatherer({
+      dispatcher: this.#backlog,
+      clock: init.clock,
+      maxCalls: MAX_BUNDLE_COMMANDS,
+      maxBytes: MAX_BUNDLE_BYTES,
+      send: (writes, options, signal) => this.#send(writes, signal === undefined ? options : { signal, ...options }),
+      givenUp: ({ what }, reason) => givenUpError(`${what} in ${init.namespace}`, reason)
+    })
+  }
+
+  /** `decoded`: the command, if the caller has decoded it already. */
+  propose (what: string, command: Uint8Array, options: ProposeOptions = PLAIN, decoded?: KvCommand): Promise<Proposed> {
+    this.init.engine?.noteCall()
+    return this.#gather(what, command, loadOfCommand(new PendingCommand(command, decoded)), options)
+  }
+
+  /** Sends what another handle has gathered. It may be a bundle, so it shares none. */
+  readonly passOn = (what: string, command: Uint8Array, load: Load, options: ProposeOptions): Promise<Proposed> => {
+    return this.#gather(what, command, load, { ...options, alone: true })
+  }
+
+  #gather (what: string, command: Uint8Array, load: Load, options: ProposeOptions): Promise<Proposed> {
+    const { signal, timeoutMs, attemptMs, forward, peer, alone, last } = options
+    const round = load.priority === 'cron' ? 'cron' : this.#round
+    if (last === true) this.#round = `round ${++this.#alone}`
+    const isPlain = timeoutMs === undefined && attemptMs === undefined && forward === undefined && peer === undefined
+    return this.#gatherer.call({ what, command, load }, {
+      kind: alone === true ? `alone ${++this.#alone}` : isPlain ? round : `${round} ${timeoutMs} ${attemptMs} ${forward} ${String(peer)}`,
+      options: isPlain ? PLAIN : { timeoutMs, attemptMs, forward, peer },
+      size: command.byteLength + LENGTH_BYTES,
+      signal
+    })
+  }
+
+  /** Sends a command for a program's own state machine. It shares no bundle, because it sees the index of its entry. */
+  apply (command: Uint8Array, options: ProposeOptions = {}): Promise<Proposed> {
+    this.init.engine?.noteCall()
+    this.#machineCommands ??= new SingleRequests(this.init, WINDOW)
+    const load = loadOfMachineCommand(command)
+    const send = (limits: ProposeOptions): Promise<Proposed> => this.init.send('apply', command, false, limits, load)
+    return this.#machineCommands.run(send, options, load, command.byteLength)
+  }
+
+  /** Lets later writes wait for those in flight. Call it when they will take a shorter path, on which they could overtake them. */
+  drain (): void {
+    this.#backlog.drain()
+    this.#machineCommands?.drain()
+  }
+
+  async #send (writes: readonly Write[], options: ProposeOptions): Promise<ReadonlyArray<Proposed | Error>> {
+    const { what, command, load } = writes[0]
+    if (writes.length === 1) return [await this.init.send(what, unshared(command), true, options, load)]
+    const name = writes.every(write => write.what === what) ? what : 'a write'
+    const bundle = copyCommands(writes.map(({ command }) => command), encodeBundle)
+    this.init.onBundle?.(bundle)
+    const { index, result, refused } = await this.init.send(name, bundle, true, options, totalLoad(writes, write => write.load))
+    const all = withRefused(resultsIn(result).map((result): Proposed => ({ index, result })), refused)
+    if (all.length !== writes.length) throw unreadableResult(`${all.length} results for ${writes.length} commands`)
+    return all
+  }
+}

@@ -1,0 +1,460 @@
+import { InvalidArgumentError, LeaseNotFoundError, ProtocolVersionError, UnavailableError } from '../errors.js'
+import { copyOf } from '../base/bytes.js'
+import { singleUse } from '../wire/command/single-use.js'
+import { checkNumber, checkOptions, checkSignal, toBytes, warnOfMisplaced, withOwnBytes } from '../base/arguments.js'
+import {
+  spanAfter, checkHeld, checkLease, checkWrite, deletedBy, encode, PAGE, readTxn, resolveBarrier, resolveKeys, resolveRead, resolveScan,
+  toBatch, toCompact, toDelete, toDeleteRange, toGrant, toIncrement, toKey, toSet, toText, toTxn
+} from './kv-operations.js'
+import { formatJson, parseJson } from '../base/json.js'
+import { readResult, readResultOf, unreadableResult } from '../protocol/kv-results.js'
+import { checkTopic } from '../api/kv-limits.js'
+import { jsonView } from './json/json-view.js'
+import { holdLease, keepLease } from './lease.js'
+import { Renewals } from '../recipes/shared/renewals.js'
+import { sendWithDates } from './dated-writes.js'
+import { checkCount } from '../api/kv-limits.js'
+import type { KeptLeases, LeaseContext } from './lease.js'
+import { subscribe } from './live-subscription.js'
+import { toSpan } from '../protocol/spans.js'
+import { namedBarrier } from '../recipes/lock/barrier.js'
+import { Cron } from '../recipes/cron/cron.js'
+import { doubleBarrier } from '../recipes/lock/double-barrier.js'
+import { election } from '../recipes/lock/election.js'
+import { lock, tryLock } from '../recipes/lock/lock.js'
+import { semaphore } from '../recipes/lock/semaphore.js'
+import { Config } from '../recipes/config/config.js'
+import { EventLog } from '../recipes/event-log/event-log.js'
+import { Queue } from '../recipes/queue/queue.js'
+import { noteAcknowledgements } from '../recipes/queue/queue-transaction.js'
+import { showKey } from '../api/validate.js'
+import { WatchStarts } from './watch-starts.js'
+import { KvWatch } from './watch.js'
+import type {
+  BatchOperation, Deleted, DeleteOptions, DeleteRangeOptions, Key, KeysOptions, KeyValue, Lease, LeaseOptions, LiveSubscription, Page,
+  ReadOptions, ReadResult, Row, ScanOptions, SetOptions, Txn, TxnResult, Value, Watch, WatchOptions, WriteOptions, Written
+} from '../recipes/key-value.js'
+import type { Incremented, IncrementOptions } from '../api/api.js'
+import type { RecipeContext } from '../recipes/shared/context.js'
+import type { NamedBarrier } from '../recipes/lock/barrier.js'
+import type { CronApi } from '../recipes/cron/types.js'
+import type { DoubleBarrier } from '../recipes/lock/double-barrier.js'
+import type { ConfigOptions } from '../recipes/config/config.js'
+import type { Election } from '../recipes/lock/election.js'
+import type { EventLogOptions } from '../recipes/event-log/event-log.js'
+import type { JsonView, StandardSchema } from '../recipes/json-types.js'
+import type { Lock, LockOptions } from '../recipes/lock/lock.js'
+import type { Recipes } from '../recipes/recipes.js'
+import type { Semaphore } from '../recipes/lock/semaphore.js'
+import type { Answer, Query, QueryType } from '../protocol/queries.js'
+import type { Proposed } from '../protocol/proposed.js'
+import type { SubscriptionInit } from './live-subscription.js'
+import type { WatchProgress } from './watch.js'
+import type { Clock } from '../base/async/clock.js'
+import type { KvAnswer, TxnCommand } from '../machine/kv/commands/kv-types.js'
+import type { AbortOptions } from '../base/async/signals.js'
+import type { Log } from '../base/log.js'
+import type { RunningWork } from '../recipes/shared/running-work.js'
+
+/** The parts of the node that a handle uses. */
+export interface HandleContext {
+  /** Peer id of this node, if it is known. */
+  readonly self?: string
+  /** The work that a shutdown of the node ends. */
+  readonly work?: RunningWork | undefined
+  readonly clock: Clock
+  /** Returns a number in [0, 1). */
+  readonly random: () => number
+  /** Returns 16 random hex digits, which nobody can guess. */
+  readonly newId: () => string
+  readonly log: Log
+  /** Aborts when the handle is closed. */
+  readonly signal: AbortSignal
+  /** The option `limits.batch`. Only members know it. */
+  readonly maxOperations?: number
+  /** Checks the option `peer` of a call. Only clients have it. */
+  readonly checkPeer?: (peer: unknown) => void
+  /** Says why the group does not respond. Returns an empty string if no reason is known. */
+  readonly whyUnserved?: () => string
+}
+
+export interface ProposeOptions extends WriteOptions {
+  /** Default: the timeout of the handle. */
+  readonly timeoutMs?: number
+  /** How long a write that was sent waits for that peer, in ms. Its outcome is then unknown. Default: until the timeout. */
+  readonly attemptMs?: number
+  /** The caller has limited its wait, so the command does not wait longer than usual after a restart. */
+  readonly isLimited?: boolean
+  /** The result may be large, so the command must not share a response with others. */
+  readonly alone?: boolean
+  /** The result may be large, but the command may follow others in a bundle. No command follows it. */
+  readonly last?: boolean
+}
+export interface AskOptions extends AbortOptions, Pick<ReadOptions, 'peer'> {
+  /** Default: the timeout of the handle. */
+  readonly timeoutMs?: number
+  /** For a renewal: a client avoids a member that has not responded after this many ms, but accepts its response until the timeout. */
+  readonly overdueMs?: number
+  /** A client calls this with the error of each attempt that fails. */
+  readonly onFailedAttempt?: (error: Error) => void
+  /** See `RetryOptions.failsIfBusy`. */
+  readonly failsIfBusy?: boolean
+  readonly progress?: WatchProgress
+  /** For a poll of changes: until this time (monotonic, ms), a client asks the leader and not just any member. */
+  readonly urgentUntil?: number
+}
+
+/** Maximum bytes of changes in one response. */
+const WATCH_BYTES = 1 << 20
+/** How long a watch stays urgent, in ms. Long waits would fill the leader's limit of polls, and would all stall if it froze. */
+const URGENT_MS = 250
+/** Maximum number of leases in one page of a list. */
+const LEASES_PAGE = 10_000
+
+/**
+ * All operations of the built-in state machine, on top of a few that each handle provides: propose a command, and query the state. Members,
+ * clients and sessions differ only in how these get to the group.
+ */
+export abstract class KvHandle implements KeyValue, Recipes {
+  abstract readonly namespace: string
+
+  /** Resolves with the command's index and result once it is applied. `what`: the operation, for error messages. */
+  abstract propose (what: string, command: Uint8Array, options?: ProposeOptions): Promise<Proposed>
+  abstract ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>>
+  /**
+   * Resolves once everything committed before the call is applied: on this member, or on the member that a client sends its next query to.
+   * Returns the index.
+   */
+  abstract barrier (options?: AbortOptions): Promise<number>
+  /**
+   * Returns a revision that includes everything committed before the call. The next query is answered from a state that is at least as new.
+   */
+  abstract latestRevision (options?: AbortOptions): Promise<number>
+  /** Returns a command set that all members of the group know. */
+  abstract commandSet (options?: AbortOptions): Promise<number>
+  protected abstract readonly context: HandleContext
+
+  /** Longest wait of a query at a member for a change or a message, in ms. */
+  protected abstract readonly pollMs: number
+  #madeLeases: KeptLeases | undefined
+  #madeLeaseContext: LeaseContext | undefined
+  #watchStarts: WatchStarts | undefined
+  #recipes: RecipeContext | undefined
+
+  async set (key: Key, value: Value, options?: SetOptions): Promise<Written> {
+    return await this.#set(key, value, options)
+  }
+
+  /** A function of its own, so that a waiting call keeps only the encoded command in memory. */
+  #set (key: Key, value: Value, options: SetOptions | undefined): Promise<Written> {
+    const command = toSet(key, value, options)
+    return command.type === 'txn' ? this.#setIfHeld(toKey(key), command, options) : this.#write('set', singleUse(encode(command)), options)
+  }
+
+  async #setIfHeld (key: Uint8Array, command: TxnCommand, options: SetOptions | undefined): Promise<Written> {
+    const done = await this.#transact('set', command, options)
+    checkHeld(done, key, options?.version)
+    return { revision: done.revision }
+  }
+
+  async setJson (key: Key, value: unknown, options?: SetOptions): Promise<Written> {
+    return await this.set(key, formatJson(value, 'The value', 'lenient'), options)
+  }
+
+  async increment (key: Key, by?: number, options?: IncrementOptions): Promise<Incremented> {
+    const { revision, results: [result] } = await this.#transact('increment', toIncrement(key, by, options), options)
+    if (result?.type !== 'increment') throw unreadableResult('it has no number')
+    return { revision, value: result.value }
+  }
+
+  async delete (key: Key, options?: DeleteOptions): Promise<Deleted> {
+    const own = toKey(key)
+    const done = await this.#transact('delete', toDelete(own, options), options)
+    checkHeld(done, own, options?.version)
+    return { revision: done.revision, deleted: deletedBy(done) }
+  }
+
+  async deleteRange (options: DeleteRangeOptions): Promise<Deleted> {
+    const done = await this.#transact('deleteRange', toDeleteRange(options), options)
+    return { revision: done.revision, deleted: deletedBy(done) }
+  }
+
+  async batch (operations: readonly BatchOperation[], options?: WriteOptions): Promise<Written> {
+    checkWrite(options, 'batch')
+    // A batch may have a million operations elsewhere, and encoding them would block this member for seconds.
+    const { maxOperations } = this.context
+    if (maxOperations !== undefined && Array.isArray(operations)) checkCount('The batch', operations.length, 'operations', maxOperations)
+    return await this.#write('batch', encode(toBatch(operations)), options)
+  }
+
+  async txn (txn: Txn, options?: WriteOptions): Promise<TxnResult> {
+    checkWrite(options, 'txn')
+    const command = toTxn(txn, this.context.clock)
+    const reads = [...command.then, ...command.else].some(({ type }) => type === 'get' || type === 'scan')
+    const send = (own: TxnCommand): Promise<TxnResult> => this.#transact('txn', own, reads ? { ...options, alone: true } : options)
+    return await noteAcknowledgements(txn, sendWithDates(command, this.context.clock, send))
+  }
+
+  async compact (revision: number, options?: WriteOptions): Promise<Written> {
+    checkWrite(options, 'compact')
+    return await this.#write('compact', encode(toCompact(revision)), options)
+  }
+
+  async get (key: Key, options?: ReadOptions): Promise<Uint8Array | undefined> {
+    return (await this.read(key, options)).row?.value
+  }
+
+  async getText (key: Key, options?: ReadOptions): Promise<string | undefined> {
+    const value = await this.get(key, options)
+    return value === undefined ? undefined : toText(value)
+  }
+
+  async getJson<T = unknown> (key: Key, options?: ReadOptions): Promise<T | undefined> {
+    const own = toKey(key)
+    const value = await this.get(own, options)
+    return value === undefined ? undefined : parseJson(value, `The value of ${showKey(own)}`, 'lenient') as T
+  }
+
+  async read (key: Key, options?: ReadOptions): Promise<ReadResult> {
+    const bytes = toKey(key)
+    const { consistency, maxAge } = resolveRead(options)
+    return await this.ask({ type: 'row', key: bytes, consistency, maxAge }, this.#askOptions(options))
+  }
+
+  async keys (options?: KeysOptions): Promise<string[]> {
+    const { limit, ...query } = resolveKeys(options)
+    const asking = this.#askOptions(options)
+    const found: string[] = []
+    let { span } = query
+    while (found.length < limit) {
+      const { rows, more } = await this.ask({
+        type: 'rows', ...query, span, limit: Math.min(PAGE, limit - found.length), keysOnly: true, reverse: false
+      }, asking)
+      for (const { key } of rows) found.push(toText(key))
+      if (!more) break
+      span = spanAfter(span, lastKey(rows), false)
+    }
+    return found
+  }
+
+  async scan (options?: ScanOptions): Promise<Page> {
+    const query = resolveScan(options)
+    const { rows, more, revision, age, ttls } = await this.ask({ type: 'rows', ...query }, this.#askOptions(options))
+    if (query.ttls === true && ttls !== true) {
+      throw new ProtocolVersionError(`A member of ${this.namespace} is too old to report ttls: upgrade it, or scan without the option ttls`)
+    }
+    return { rows, revision, age, next: more ? copyOf(lastKey(rows)) : undefined }
+  }
+
+  /** Not a generator itself, because its body would read the caller's buffers only at the first `next`. */
+  rows (options?: ScanOptions): AsyncGenerator<Row> { return this.#rows(withOwnBytes(options ?? {})) }
+
+  async * #rows (options: ScanOptions): AsyncGenerator<Row> {
+    for (let { after } = options; ;) {
+      const page = await this.scan({ ...options, after })
+      yield * page.rows
+      if (page.next === undefined) return
+      after = page.next
+    }
+  }
+
+  async watch (options: WatchOptions = {}): Promise<Watch> { return await this.#watch(options) }
+
+  async #watch (options: WatchOptions, urgentUntil?: number): Promise<Watch> {
+    checkOptions(options, ['key', 'prefix', 'from', 'to', 'revision', 'signal'], 'the options of watch')
+    const span = toSpan(options)
+    const { clock, random, log, signal } = this.context
+    const limits = { min: 1, max: Number.MAX_SAFE_INTEGER, integer: true }
+    const first = options.revision === undefined ? undefined : checkNumber(options.revision, 1, 'revision', limits)
+    const starts = this.#watchStarts ??= new WatchStarts(clock, async signal => await this.latestRevision({ signal }))
+    return new KvWatch({
+      namespace: this.namespace,
+      revision: await starts.begin(first, options.signal),
+      poll: async (position, signal, progress) => {
+        const query = { type: 'changes' as const, span, position, waitMs: this.pollMs, maxBytes: WATCH_BYTES }
+        return await this.ask(query, { signal, progress, urgentUntil })
+      },
+      clock,
+      random,
+      log,
+      signals: [options.signal, signal]
+    })
+  }
+
+  get leases (): KeptLeases { return this.#madeLeases ??= leaseCalls(this) }
+
+  async lease (options?: LeaseOptions): Promise<Lease> {
+    return await holdLease(this.#leaseContext, options)
+  }
+
+  async publish (topic: string, data: Value, options?: AbortOptions): Promise<number> {
+    checkSignal(options, 'publish')
+    return await this.#live.publish(checkTopic(topic), data, options)
+  }
+
+  async subscribe (topic: string, options?: AbortOptions): Promise<LiveSubscription> {
+    checkSignal(options, 'subscribe')
+    return await this.#live.subscribe(checkTopic(topic), options)
+  }
+
+  /** Works on any topic, including those that recipes reserve for themselves. */
+  get #live (): RecipeContext['live'] {
+    return {
+      publish: async (topic, data, options) => await this.ask({ type: 'publish', topic, data: toBytes(data, 'data') }, options),
+      subscribe: async (topic, options) => {
+        const { clock, random, signal } = this.context
+        const poll: SubscriptionInit['poll'] = async (position, signal) => {
+          return await this.ask({ type: 'listen', topic, position, waitMs: position.epoch === 0 ? 0 : this.pollMs }, { signal })
+        }
+        return await subscribe({ namespace: this.namespace, topic, poll, clock, random, signals: [options?.signal, signal] })
+      }
+    }
+  }
+
+  async lock (name: string, options?: LockOptions): Promise<Lock> { return await lock(this.recipes, name, options) }
+  async tryLock (name: string, options?: LeaseOptions): Promise<Lock | undefined> { return await tryLock(this.recipes, name, options) }
+
+  semaphore (name: string, permits: number, options?: never): Semaphore {
+    warnOfMisplaced(options, 'semaphore', 'pass ttl, wait and signal to acquire()')
+    return semaphore(this.recipes, name, permits)
+  }
+
+  election (name: string, options?: never): Election {
+    warnOfMisplaced(options, 'election', 'pass ttl, wait and signal to campaign()')
+    return election(this.recipes, name)
+  }
+
+  namedBarrier (name: string, options?: never): NamedBarrier {
+    warnOfMisplaced(options, 'namedBarrier', 'pass a signal to hold(), release() or wait()')
+    return namedBarrier(this.recipes, name)
+  }
+
+  doubleBarrier (name: string, count: number, options?: never): DoubleBarrier {
+    warnOfMisplaced(options, 'doubleBarrier', 'pass ttl and signal to enter()')
+    return doubleBarrier(this.recipes, name, count)
+  }
+
+  get cron (): CronApi { return new Cron(this.recipes, this) }
+
+  queue (name: string, options?: never): Queue {
+    warnOfMisplaced(options, 'queue', 'set maxAttempts, maxLength and dedupe with configure(), and pass the others to pop() or consume()')
+    return new Queue(this.recipes, name)
+  }
+
+  config (project: string, options?: ConfigOptions): Config { return new Config(this.recipes, project, options) }
+  eventLog (name: string, options?: EventLogOptions): EventLog { return new EventLog(this.recipes, name, options) }
+  json<T = unknown, Input = T> (schema?: StandardSchema<Input, T>): JsonView<T, Input> { return jsonView(this.recipes, this, schema) }
+
+  /** The context for the recipes of this handle. */
+  protected get recipes (): RecipeContext {
+    if (this.#recipes !== undefined) return this.#recipes
+    return this.#recipes = {
+      ...this.context,
+      kv: this,
+      live: this.#live,
+      watchUrgently: async options => await this.#watch(options, this.context.clock.now() + URGENT_MS),
+      waitForItems: async (wanted, signal) => await this.ask({ type: 'items', ...wanted, waitMs: this.pollMs }, { signal }),
+      unattendedFor: async (queue, signal) => await this.ask({ type: 'unattended', queue }, { signal }),
+      keepLease: async (grant, options) => await keepLease(this.#leaseContext, grant, options),
+      keepRenewing: lease => this.#leaseContext.renewals.keep(lease),
+      run: (command, options) => {
+        const last = command.type === 'queue-take'
+        return this.propose(command.type, encode(command), last ? { ...options, last } : options).then(answerOf)
+      }
+    }
+  }
+
+  get #leaseContext (): LeaseContext {
+    if (this.#madeLeaseContext !== undefined) return this.#madeLeaseContext
+    const { namespace, context: { clock, log, signal } } = this
+    const renewals = new Renewals({
+      namespace, clock, log,
+      send: async (leases, limits) => {
+        const kept = await this.ask({ type: 'keepAlive', leases }, limits)
+        return leases.map((id, i) => kept[i].ttl === 0 ? noLease(this, id) : undefined)
+      }
+    })
+    return this.#madeLeaseContext = { namespace, clock, log, signal, renewals, leases: this.leases }
+  }
+
+  #askOptions (options: ReadOptions | undefined): AskOptions | undefined {
+    if (options === undefined) return undefined
+    this.#checkPeer(options)
+    const barrier = resolveBarrier(options.barrier)
+    return typeof barrier === 'number' ? { signal: options.signal, peer: options.peer, timeoutMs: barrier } : options
+  }
+
+  #checkPeer (options: Pick<ReadOptions, 'peer'> | undefined): void {
+    if (options?.peer === undefined) return
+    const { checkPeer } = this.context
+    if (checkPeer === undefined) {
+      throw new InvalidArgumentError(`The option peer is for clients, and this handle is a member of ${this.namespace}: ` +
+        `to ask another member, use node.client('${this.namespace}')`)
+    }
+    checkPeer(options.peer)
+  }
+
+  #write (what: string, command: Uint8Array, options: WriteOptions | undefined): Promise<Written> {
+    this.#checkPeer(options)
+    return this.propose(what, command, options).then(writtenOf)
+  }
+
+  async #transact (what: string, command: TxnCommand, options: ProposeOptions | undefined): Promise<TxnResult> {
+    this.#checkPeer(options)
+    return readTxn((await this.propose(what, encode(command), options)).result, command)
+  }
+}
+
+function noLease ({ namespace }: KvHandle, id: number): LeaseNotFoundError {
+  return new LeaseNotFoundError(`There is no lease ${id} in ${namespace} (any more): it has expired or was revoked`)
+}
+
+const answerOf = ({ result }: Proposed): KvAnswer => readResult(result)
+const writtenOf = ({ result }: Proposed): Written => ({ revision: readResultOf('written', result).revision })
+
+/** The operations on leases of a handle. */
+function leaseCalls (handle: KvHandle): KeptLeases {
+  return {
+    grant: async options => {
+      checkOptions(options, ['ttl', 'signal'], 'the options of grant')
+      const command = toGrant(options?.ttl)
+      const { result } = await handle.propose('grant', encode(command), options)
+      return { id: readResultOf('written', result).revision, ttl: command.ttl }
+    },
+    keepAlive: async (id, options) => {
+      checkOptions(options, ['signal', 'timeoutMs'], 'the options of keepAlive')
+      const [kept] = await handle.ask({ type: 'keepAlive', leases: [checkLease(id)] }, options)
+      if (kept === undefined || kept.ttl === 0) throw noLease(handle, id)
+      return { ttl: kept.ttl }
+    },
+    revoke: async (id, options) => {
+      checkSignal(options, 'revoke')
+      const { result } = await handle.propose('revoke', encode({ type: 'revoke', leases: [checkLease(id)], expired: false }), options)
+      if (readResultOf('counted', result).count === 0) throw noLease(handle, id)
+    },
+    timeToLive: async (id, options) => {
+      checkSignal(options, 'timeToLive')
+      const { ttl, remaining, keys, holder } = await handle.ask({ type: 'leaseStatus', lease: checkLease(id) }, options)
+      if (ttl === 0) throw noLease(handle, id)
+      return { id, ttl, remaining, keys, ...(holder === undefined ? {} : { holder }) }
+    },
+    list: async options => {
+      checkSignal(options, 'list')
+      const found: Array<{ id: number, ttl: number }> = []
+      for (;;) {
+        const { leases, more } = await handle.ask({ type: 'leases', after: found.at(-1)?.id ?? 0, limit: LEASES_PAGE }, options)
+        found.push(...leases)
+        if (!more || leases.length === 0) return found
+      }
+    }
+  }
+}
+
+/** Returns the key to go on from. A page that claims more rows but contains none would loop forever. */
+function lastKey (rows: readonly Row[]): Uint8Array {
+  const last = rows.at(-1)
+  if (last === undefined) {
+    throw new UnavailableError('A peer sent an empty page, and says that there are more rows: it may run an incompatible version')
+  }
+  return last.key
+}

@@ -1,0 +1,162 @@
+import { LeaseLostError, LeaseNotFoundError, RaftMeshError } from '../errors.js'
+import { checkOptions } from '../base/arguments.js'
+import { LazyAbortController } from '../base/async/lazy-abort-controller.js'
+import { whenAborted } from '../base/async/signals.js'
+import { startOfLease } from '../recipes/shared/late-grant.js'
+import { resolveTtl } from '../recipes/shared/lease-ttl.js'
+import type { Clock, Timer } from '../base/async/clock.js'
+import type { Grant, KeepOptions } from '../recipes/shared/late-grant.js'
+import type { Renewals } from '../recipes/shared/renewals.js'
+import type { Lease, LeaseOperations, LeaseOptions } from '../recipes/key-value.js'
+import type { AbortOptions } from '../base/async/signals.js'
+import type { Log } from '../base/log.js'
+
+/** Number of tries for a request whose response was lost. */
+const TRIES = 3
+
+/** Lease operations with a timeout for each keep-alive. After a timeout a client asks another member next, but not after an abort. */
+export interface KeptLeases extends LeaseOperations {
+  keepAlive: (id: number, options?: AbortOptions & { timeoutMs?: number }) => Promise<{ ttl: number }>
+}
+
+export interface LeaseContext {
+  readonly namespace: string
+  readonly leases: KeptLeases
+  readonly clock: Clock
+  readonly renewals: Renewals
+  /** Aborts when the handle is closed. */
+  readonly signal: AbortSignal
+  readonly log: Log
+}
+
+/** Grants a lease, and keeps it alive. If the response of a grant is lost, that lease holds no keys, and expires. */
+export async function holdLease (context: LeaseContext, options: LeaseOptions = {}): Promise<HeldLease> {
+  checkOptions(options, ['ttl', 'signal'], 'the options of lease')
+  const requested = resolveTtl(options.ttl)
+  return await retryHarmless(options.signal, async () => {
+    const sentAt = context.clock.now()
+    const { id, ttl } = await context.leases.grant({ signal: options.signal, ttl: requested })
+    return await keepLease(context, { id, ttl, sentAt }, options)
+  })
+}
+
+/** Keeps a lease alive that a command has just granted. */
+export async function keepLease (context: LeaseContext, grant: Grant, { signal, end }: KeepOptions): Promise<HeldLease> {
+  return new HeldLease(context, { ...grant, sentAt: await startOfLease(context, grant, signal) }, end)
+}
+
+/** Retries an operation whose outcome is unknown. Use it only for operations that may happen twice. */
+async function retryHarmless<T> (signal: AbortSignal | undefined, run: () => Promise<T>): Promise<T> {
+  for (let tries = 1; ; tries++) {
+    try {
+      return await run()
+    } catch (error) {
+      if (tries === TRIES || !(error instanceof RaftMeshError) || error.outcome !== 'unknown' || signal?.aborted === true) throw error
+    }
+  }
+}
+
+/**
+ * A lease that this process keeps alive. The holder gives it up before the group takes it away; see `LeaseKeeper` for the reason.
+ *
+ * It uses the clock of this process, which stands still while the machine sleeps. So a program that writes to a resource outside the group
+ * should send the lease's revision along, as a fencing token. The timers here do not keep the process running.
+ */
+export class HeldLease implements Lease {
+  readonly id: number
+  readonly ttl: number
+  /** Lazy, because most leases of locks end before anybody looks at their signal. */
+  readonly #lost = new LazyAbortController()
+  #until: number
+  #timer: Timer | undefined
+  readonly #stopRenewing: () => void
+  #revoking: Promise<void> | undefined
+  /** Why the keep-alives have failed since the last one that succeeded. */
+  #failure: unknown
+  readonly #stopListening: (() => void) | undefined
+
+  constructor (private readonly context: LeaseContext, { id, ttl, sentAt }: Grant, private readonly end?: KeepOptions['end']) {
+    this.id = id
+    this.ttl = ttl
+    this.#until = sentAt + ttl
+    this.#stopRenewing = context.renewals.keep({
+      id, ttl,
+      deadline: () => this.#until,
+      onRenewed: from => {
+        this.#failure = undefined
+        this.#until = Math.max(this.#until, from + ttl)
+      },
+      onEnded: error => { this.#lose(error.message, error) },
+      onFailure: error => { this.#failure = error }
+    })
+    this.#stopListening = whenAborted(context.signal, this.#onClosed)
+    this.#watch()
+  }
+
+  /** Checks the clock first, because after a pause of the process this getter may run before the timer. */
+  get signal (): AbortSignal {
+    this.#check()
+    return this.#lost.signal
+  }
+
+  remaining (): number {
+    this.#check()
+    return this.#lost.aborted ? 0 : this.#until - this.context.clock.now()
+  }
+
+  async revoke (options?: AbortOptions): Promise<void> {
+    this.#lose(`Lease ${this.id} was revoked by its holder`)
+    this.#revoking ??= this.#revokeOnce(options)
+    const revoking = this.#revoking
+    try {
+      await revoking
+    } catch (error) {
+      // The caller may try again.
+      if (this.#revoking === revoking) this.#revoking = undefined
+      throw error
+    }
+  }
+
+  async [Symbol.asyncDispose] (): Promise<void> {
+    try {
+      await this.revoke()
+    } catch (error) {
+      this.context.log('%s: lease %d was not revoked, and ends by itself: %s', this.context.namespace, this.id, (error as Error).message)
+    }
+  }
+
+  async #revokeOnce (options: AbortOptions | undefined): Promise<void> {
+    try {
+      await retryHarmless(options?.signal, async () => { await (this.end?.(options) ?? this.context.leases.revoke(this.id, options)) })
+    } catch (error) {
+      if (!(error instanceof LeaseNotFoundError)) throw error
+    }
+  }
+
+  readonly #onClosed = (): void => {
+    this.#lose(`The handle of ${this.context.namespace} is closed, so lease ${this.id} is not kept alive any more`)
+  }
+
+  #watch (): void {
+    this.#timer?.cancel()
+    if (this.#lost.aborted) return
+    this.#timer = this.context.clock.setTimer(Math.max(0, this.#until - this.context.clock.now()), () => {
+      this.#check()
+      this.#watch()
+    })
+  }
+
+  #check (): void {
+    if (this.context.clock.now() < this.#until) return
+    this.#lose(`Lease ${this.id} was not kept alive for ${this.ttl} ms: it may have expired, and what it held may be another's`,
+      this.#failure)
+  }
+
+  #lose (message: string, cause?: unknown): void {
+    if (this.#lost.aborted) return
+    this.#timer?.cancel()
+    this.#stopRenewing()
+    this.#stopListening?.()
+    this.#lost.abort(() => new LeaseLostError(message, { cause }))
+  }
+}

@@ -1,0 +1,296 @@
+import { InvalidArgumentError, messageOf, UnavailableError, UnknownOutcomeError } from '../../errors.js'
+import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
+import { encodeKvCommand, isPlainWrite, quotaBudget } from '../../machine/index.js'
+import { hasDatedPush } from '../../machine/kv/definitions/dated-pushes.js'
+import { ChangeFeed } from './change-feed.js'
+import { CronOnDemand } from './cron-on-demand.js'
+import { ClockKeeper, noStampError, withStamp } from '../leader/clock-keeper.js'
+import { HistoryKeeper } from '../leader/history-keeper.js'
+import { IdleConsumers } from '../leader/idle-consumers.js'
+import { LeaseKeeper } from '../leader/lease-keeper.js'
+import { LiveTopics } from '../leader/live.js'
+import { QueueMonitor } from '../leader/queue-monitor.js'
+import { QuotaCounter } from '../leader/quota-counter.js'
+import { isMember } from '../../protocol/group-view.js'
+import { ROOT as CRON_PREFIX } from '../../recipes/cron/rows.js'
+import { PendingWrite } from '../../protocol/pending-write.js'
+import type { ClockKeeperInit, MemberClocks } from '../leader/clock-keeper.js'
+import type { ClockReading } from '../leader/member-clock.js'
+import type { WorkReading } from '../leader/work-reading.js'
+import type { ResolvedJoinOptions } from '../../api/options.js'
+import type { RequestOptions } from '../../protocol/leader-call.js'
+import type { RequiredFreshness } from '../../protocol/queries.js'
+import type { CronScheduler } from '../../recipes/cron/scheduler.js'
+import type { Clock } from '../../base/async/clock.js'
+import type { GroupHandle } from '../../engine/index.js'
+import type { KvState } from '../../machine/index.js'
+import type { Log } from '../../base/log.js'
+import type { PeerId } from '@libp2p/interface'
+
+/** The facts about this member that reads need. */
+export interface ReadingMember {
+  readonly namespace: string
+  /** Undefined while no group is open. */
+  readonly group: GroupHandle | undefined
+  readonly leader: PeerId | undefined
+  /** Time (monotonic, ms) up to which this member is known to have applied everything committed. */
+  readonly upToDateAt: number
+  readonly checkOpen: () => void
+  readonly whenGroup: (ms: number, signal?: AbortSignal) => Promise<GroupHandle>
+}
+
+/** A member counts as one with readers for this long after a read, in ms. */
+const READERS_STAY_MS = 10_000
+
+const CRON_ROWS = new TextEncoder().encode(CRON_PREFIX)
+
+export interface LocalKvInit {
+  readonly member: ReadingMember
+  readonly options: Pick<ResolvedJoinOptions, 'history' | 'fixedLimits' | 'machine' | 'timings'>
+  readonly clock: Clock
+  readonly log: Log
+  /**
+   * Resolves once this member has applied everything that was committed before the call. `lease`: a leader's lease is enough to confirm it.
+   */
+  readonly readIndex: (lease: boolean, options: RequestOptions) => Promise<number>
+  readonly makeScheduler: () => CronScheduler
+  readonly exchangeClocks: ClockKeeperInit['exchange']
+}
+
+/** The KV, as new as the caller wants it. */
+export interface ReadableKv {
+  readonly kv: KvState
+  readonly feed: ChangeFeed
+  /** Returns how old the state may be, in ms. */
+  readonly age: () => number
+  readonly clock: Pick<ClockKeeper, 'time'>
+}
+
+/** The services that only the leader provides. */
+interface LeaderServices {
+  readonly leases: LeaseKeeper, readonly live: LiveTopics, readonly history: HistoryKeeper, readonly quota: QuotaCounter
+  readonly consumers: IdleConsumers
+}
+
+interface OpenKv {
+  readonly group: GroupHandle
+  readonly state: KvState
+  readonly feed: ChangeFeed
+  readonly cron: CronOnDemand
+  readonly time: ClockKeeper
+  /** Created when this member first leads. */
+  leader?: LeaderServices
+  /** Set while this member leads. */
+  queues?: QueueMonitor | undefined
+  /**
+   * Log index that the state must have applied before it answers a read without the leader: that of the configuration that made this
+   * incarnation a member. It comes after everything that an earlier incarnation on this node has applied, so no read goes back behind an
+   * earlier barrier. 0 for a node that was a member when the group opened. Infinity until that configuration arrives.
+   */
+  readableFrom: number
+}
+
+/** The built-in KV on this member while a group is open: reads and watches, and on the leader also leases, topics, history and cron. */
+export class LocalKv {
+  #open: OpenKv | undefined
+  #readAt = -Infinity
+
+  constructor (private readonly init: LocalKvInit) {}
+
+  get scheduler (): CronScheduler | undefined { return this.#open?.cron.scheduler }
+
+  /** Undefined unless this member leads. */
+  get queues (): QueueMonitor | undefined { return this.#open?.queues }
+
+  /** The present state. Undefined while no KV is open. */
+  get state (): KvState | undefined { return this.#open?.state }
+
+  /** Whether a caller waits for a change on this member, or has read from it lately. */
+  get hasReaders (): boolean { return (this.#open?.feed.waiting ?? 0) > 0 || this.init.clock.now() - this.#readAt < READERS_STAY_MS }
+
+  /** The last revision that this member has applied. Undefined while no KV is open. */
+  get revision (): number | undefined { return this.#open?.state.revision }
+
+  /**
+   * The services that only the leader provides. Call this on a member that leads.
+   *
+   * @throws UnavailableError while no KV is open
+   */
+  get atLeader (): Pick<LeaderServices, 'consumers' | 'leases' | 'live'> {
+    if (this.#open === undefined) throw this.#loading()
+    return this.#leaderServices(this.#open)
+  }
+
+  /** Undefined until this member has led. */
+  get consumers (): IdleConsumers | undefined { return this.#open?.leader?.consumers }
+
+  /** @throws InvalidArgumentError if the program gave the namespace its own state machine. `what`: the operation, for the message. */
+  checkBuiltIn (what: string): void {
+    if (this.init.options.machine !== undefined) {
+      throw new InvalidArgumentError(`${this.init.member.namespace} has a state machine of its own: use apply, not ${what}`)
+    }
+  }
+
+  /** This member's time of the replicated clock. Undefined while no KV is open, or if the group has never stored a time. */
+  get clockReading (): ClockReading | undefined { return this.#open?.time.clocks.reading }
+
+  /** See {@link ClockKeeper.stamp}. */
+  stamp (write: PendingWrite): Uint8Array {
+    // The group closes later than the KV, and would take the command without its time.
+    return this.#open?.time.stamp(write) ?? withStamp(write, () => { throw noStampError(this.init.member.namespace) })
+  }
+
+  /** Takes the clocks of another member, and returns this member's. */
+  compareClocks ({ reading }: MemberClocks): MemberClocks {
+    if (this.#open === undefined) throw this.#loading()
+    this.#open.time.offer(reading)
+    return this.#open.time.clocks
+  }
+
+  /**
+   * Returns what the result of an applied write must wait for, if anything. An item whose date has passed is then ready when its push
+   * resolves.
+   */
+  datesCheckedAfter (write: PendingWrite): Promise<void> | undefined {
+    const checking = this.#open?.time.checkingDates
+    if (checking === undefined) return undefined
+    return write.commands.some(one => !isPlainWrite(one.bytes) && hasDatedPush(one.decoded)) ? checking : undefined
+  }
+
+  /** `lastReading`: the {@link clockReading} at the end of this member's last run. */
+  open (group: GroupHandle, state: KvState, lastReading?: ClockReading): void {
+    const { clock, log, makeScheduler, exchangeClocks } = this.init
+    const feed = new ChangeFeed(state)
+    const cron = new CronOnDemand({ state, feed, makeScheduler, prefix: CRON_ROWS, log })
+    const time = new ClockKeeper({ group, state, clock, log, exchange: exchangeClocks })
+    time.offer(lastReading)
+    const open = this.#open = { group, state, feed, cron, time, readableFrom: 0 }
+    if (isMember(group.status().configuration, group.self)) return
+    open.readableFrom = Infinity
+    const onConfiguration = (): void => {
+      const { configuration, configurationIndex } = group.status()
+      if (!isMember(configuration, group.self)) return
+      open.readableFrom = configurationIndex
+      group.removeEventListener('configuration', onConfiguration)
+    }
+    group.addEventListener('configuration', onConfiguration)
+  }
+
+  /** Starts or stops what only a leader does: leases, topics, history and cron. `term`: the term in which this member leads, if it does. */
+  lead (term: number | undefined): void {
+    const open = this.#open
+    if (open === undefined) return
+    const leads = term !== undefined
+    const services = leads ? this.#leaderServices(open) : open.leader
+    services?.leases.update(leads)
+    services?.live.lead(term)
+    services?.history.update(leads)
+    services?.quota.update(leads)
+    if (!leads) services?.consumers.dismiss()
+    if (!leads) open.queues?.close()
+    open.queues = leads
+      ? open.queues ?? new QueueMonitor(open.state, this.init.clock, () => commandSetOf(open.group.status().configuration))
+      : undefined
+    open.time.update(term)
+    if (leads) open.cron.start()
+    else open.cron.stop()
+  }
+
+  /** Never rejects, because one namespace that has closed or failed must not cost a node all its metrics. */
+  async readWork (): Promise<WorkReading> {
+    try {
+      return { queues: await this.queues?.read() ?? [], jobs: this.scheduler?.readJobs() ?? [] }
+    } catch (error) {
+      this.init.log.error('cannot read the queues and cron jobs for their metrics: %s', messageOf(error))
+      return { queues: [], jobs: [] }
+    }
+  }
+
+  /** Wakes the waiting watches, so that they continue with another member if this one cannot serve them. */
+  wakeWatches (): void { this.#open?.feed.lookAgain() }
+
+  close (): void {
+    if (this.#open === undefined) return
+    const { cron, leader, feed, time, queues } = this.#open
+    time.close()
+    queues?.close()
+    cron.stop()
+    leader?.leases.close()
+    leader?.live.close()
+    leader?.history.close()
+    leader?.quota.close()
+    leader?.consumers.dismiss()
+    feed.close()
+    this.#open = undefined
+  }
+
+  /**
+   * Resolves with the KV once this member has applied everything that the consistency asks for. Until a new member has caught up, all its
+   * reads are linearizable.
+   */
+  async readable ({ consistency, maxAge }: RequiredFreshness, options: RequestOptions): Promise<ReadableKv> {
+    const { clock, member, readIndex } = this.init
+    this.#readAt = clock.now()
+    const endsAt = this.#readAt + options.timeoutMs
+    for (;;) {
+      const timeoutMs = Math.max(0, endsAt - clock.now())
+      const mayBeOld = consistency === 'stale' || (consistency === 'bounded' && clock.now() - member.upToDateAt <= maxAge)
+      const isHere = mayBeOld && !this.#isCatchingUp
+      const { group } = member
+      if (!isHere) await readIndex(consistency === 'lease', { ...options, timeoutMs })
+      member.checkOpen()
+      // If this node was removed and taken in again meanwhile, the index was the old member's, and the new one starts with an empty state.
+      if (member.group !== undefined && member.group === group && this.#open !== undefined) {
+        const { state, feed, time } = this.#open
+        return { kv: state, feed, clock: time, age: isHere ? () => clock.now() - member.upToDateAt : () => 0 }
+      }
+      if (clock.now() >= endsAt) throw this.#loading()
+      await member.whenGroup(endsAt - clock.now(), options.signal)
+    }
+  }
+
+  get #isCatchingUp (): boolean { return this.#open !== undefined && this.#open.state.appliedIndex < this.#open.readableFrom }
+
+  #leaderServices (open: OpenKv): LeaderServices { return open.leader ??= makeLeaderServices(open, this.init) }
+
+  #loading (): UnavailableError {
+    return new UnavailableError(`${this.init.member.namespace} is being loaded on this node: try again`)
+  }
+}
+
+function makeLeaderServices ({ group, state, feed, time }: OpenKv, init: LocalKvInit): LeaderServices {
+  const { member: { namespace }, clock, options, log } = init
+  const propose = async (command: Uint8Array): Promise<{ result: Uint8Array }> => {
+    const [done] = await group.propose([time.stamp(PendingWrite.of(command))])
+    if (done === undefined) throw new UnknownOutcomeError('The engine answered a proposal with nothing')
+    return done
+  }
+  const leads = (): number | undefined => {
+    if (group.failure !== undefined) return undefined
+    const { role, term } = group.status()
+    return role === 'leader' ? term : undefined
+  }
+  return {
+    consumers: new IdleConsumers({ state, feed, clock, log }),
+    live: new LiveTopics(namespace, clock),
+    leases: new LeaseKeeper({
+      namespace, state, clock, log,
+      heartbeatMs: options.timings.heartbeatMs,
+      notesExpiry: () => commandSetOf(group.status().configuration) >= NEEDED_SETS.kvCommands,
+      group: {
+        leads, propose,
+        lastApplyLagMs: () => group.lastApplyLagMs,
+        readIndex: async () => await group.readIndex(),
+        confirmLeader: async () => { await group.confirmLeader() },
+        unapplied: after => group.unapplied(after)
+      }
+    }),
+    quota: new QuotaCounter({ state, clock, log, propose }),
+    history: new HistoryKeeper({
+      state, clock, log,
+      policy: options.history,
+      quotaBytes: () => options.fixedLimits?.history === true ? undefined : quotaBudget(state.quota),
+      compact: async revision => { await propose(encodeKvCommand({ type: 'compact', revision })) }
+    })
+  }
+}

@@ -1,0 +1,450 @@
+import { BusyError, InvalidArgumentError, NoLeaderError, UnavailableError } from '../../errors.js'
+import { checkInteger } from '../../base/arguments.js'
+import { resolvesWithin } from '../../base/async/deadlines.js'
+import { MAX_PAGE, PAGE } from '../../handle/kv-operations.js'
+import { LeaseRights } from '../../access/lease-rights.js'
+import { checkAnyTopic, checkKey, checkValue } from '../../api/kv-limits.js'
+import { LOST_WORKER_TOPIC } from '../leader/cron-worker-presence.js'
+import { SET_POLL_FACTOR } from '../../net/peers/poll-limit.js'
+import { isFirstHop } from '../../protocol/leader-call.js'
+import { isWait, queryNames, withoutStaleness } from '../../protocol/queries.js'
+import { queryCodecs } from '../../protocol/query-codec.js'
+import { CutOffError } from '../../protocol/retry.js'
+import { holderName } from '../../access/lease-rights.js'
+import { quotaStatus } from '../../protocol/quota-results.js'
+import { dueTimeOf, ttlAt } from '../../machine/kv/rules/expiry.js'
+import { MAX_QUEUE_ITEMS, queueKeys } from '../../machine/kv/rules/queue-rows.js'
+import { rightsForQuery } from '../../access/kv-rights.js'
+import { ChangeWaits } from './change-waits.js'
+import { LeaderWaits } from './leader-waits.js'
+import { WaitSets } from './wait-sets.js'
+import type { WaitCaller } from './wait-sets.js'
+import type { LocalKv, ReadableKv, ReadingMember } from './local-kv.js'
+import type { Access } from '../../access/access.js'
+import type { LeaseAccess } from '../../access/lease-rights.js'
+import type { ResolvedJoinOptions } from '../../api/options.js'
+import type { CronWorkerPresence } from '../leader/cron-worker-presence.js'
+import type { WaitingNode } from './wait-sets.js'
+import type { PeerId } from '@libp2p/interface'
+import type { PollLimit } from '../../net/peers/poll-limit.js'
+import type { CallLeader, LeaderCall, RequestOptions } from '../../protocol/leader-call.js'
+import type { Answer, LeaseTtl, Query, QueryType, RowWithTtl, WaitType } from '../../protocol/queries.js'
+import type { KvRow } from '../../machine/kv/commands/kv-types.js'
+import type { KvState } from '../../machine/types.js'
+
+/** The peer that sent a query. There is none if the query comes from this node's own program. */
+export interface QuerySender {
+  /** Peer id whose rights decide. */
+  readonly by: string
+  readonly signal?: AbortSignal
+  /** Throws unless the peer may know the answer. Called again after each wait, because its rights may have been withdrawn meanwhile. */
+  readonly check: () => void
+}
+
+export interface MemberQueriesInit {
+  readonly member: ReadingMember
+  readonly node: WaitingNode & { readonly self: PeerId } & Readonly<Record<'idleConsumers' | 'polls' | 'scans', PollLimit>>
+  readonly options: Pick<ResolvedJoinOptions, 'limits' | 'requestMs'>
+  readonly kv: Pick<LocalKv, 'atLeader' | 'queues' | 'readable' | 'state'>
+  readonly access: Pick<Access, 'basisOf' | 'check' | 'ownerFor'> & LeaseAccess
+  readonly workers: Pick<CronWorkerPresence, 'kept' | 'lostElsewhere' | 'serves'>
+  readonly callLeader: CallLeader
+  /** Throws CutOffError if this member has followed no leader for an election timeout, or if its disk takes no entries. */
+  readonly checkRoute: () => void
+}
+
+type Serve<K extends QueryType> = (query: Query<K>, options: RequestOptions, sender: QuerySender | undefined) => Promise<Answer<K>>
+
+/** Maximum bytes of rows or keys in one response. It is well below the size of a frame. */
+const PAGE_BYTES = 1 << 20
+const MAX_LEASES_PAGE = 10_000
+const MAX_KEYS = 10_000
+/** Number of keys between two looks at the clock. */
+const READ_STEP = 16
+/** Longest wait of a query that another member answers, in ms. */
+const MAX_WAIT_ELSEWHERE_MS = 10_000
+/** Part of the caller's timeout that a query may wait for. The rest is for the way back. */
+const WAITING_PART = 0.9
+
+/** Longest wait for a message or an item in a set, in ms. It then ends without one, like a poll of its own. */
+const WAIT_IN_SET_MS = 24 * 3_600_000
+
+const STALE = { consistency: 'stale', maxAge: 0 } as const
+
+/** Answers queries of this node's own program and of peers. */
+export class MemberQueries {
+  readonly #serving: { readonly [K in QueryType]: Serve<K> } = {
+    row: async (query, options, sender) => {
+      const { kv, age } = await this.init.kv.readable(query, options)
+      sender?.check()
+      // Read before the row, in the same turn: the row then includes everything up to this revision.
+      const { revision } = kv
+      return { row: kv.rowNow(query.key), revision, age: age() }
+    },
+    rowsOf: async (query, options, sender) => {
+      const { kv, age } = await this.init.kv.readable(query, options)
+      sender?.check()
+      const { group } = this.init.member
+      const { rows, revision } = await this.#rowsOf(query.keys, kv)
+      this.#checkStillOpen(group)
+      return { rows, refused: [], revision, age: age() }
+    },
+    rows: async (query, options, sender) => {
+      const readable = await this.init.kv.readable(query, options)
+      const { kv, age } = readable
+      sender?.check()
+      const { group } = this.init.member
+      const { span, keysOnly, reverse } = query
+      const limit = query.limit === 0 ? PAGE : Math.min(query.limit, MAX_PAGE)
+      return await this.#scanned(sender, async () => {
+        // Read before the page, in the same turn: the page then includes everything up to this index.
+        const { appliedIndex: index } = kv
+        const page = await kv.rows({ ...span, limit, keysOnly, reverse, maxBytes: PAGE_BYTES })
+        if (query.ttls !== true) return { ...page, index, age: age() }
+        const rows = await this.#withTtls(page, readable)
+        this.#checkStillOpen(group)
+        return { ...page, rows, ttls: true, index, age: age() }
+      })
+    },
+    changes: async (query, options, sender) => await this.#polled(query, sender, async () => await this.#changes(query, options, sender)),
+    keepAlive: async (query, options, sender) => {
+      const arrivedAt = this.init.node.clock.now()
+      if (sender !== undefined) this.init.workers.serves(sender.by)
+      return await this.#atLeader(query, 'a keep-alive', options, async group => {
+        const kept = group.closed ? [] : await this.#keepAlive(query.leases, options, sender)
+        // No lease outlives its group, which may have closed meanwhile.
+        if (group.closed) return query.leases.map(id => ({ id, ttl: 0 }))
+        this.init.workers.kept(query.leases, arrivedAt)
+        return kept
+      })
+    },
+    unattended: async (query, options) => {
+      checkKey(queueKeys(query.queue).counters, this.init.options.limits)
+      const here = async (): Promise<number> => await this.init.kv.queues?.unattendedFor(query.queue) ?? 0
+      return await this.#atLeader(query, queryNames.unattended, options, here)
+    },
+    leaseStatus: async (query, options, sender) => {
+      const status = await this.#atLeader(query, 'a look at a lease', options, async () => await this.#leaseStatus(query.lease, options))
+      if (sender !== undefined) this.init.access.checkLeaseKeys(sender.by, 'read', query.lease, status.keys)
+      return status
+    },
+    leases: async (query, options, sender) => {
+      const { kv } = await this.init.kv.readable({ consistency: 'linearizable', maxAge: 0 }, options)
+      sender?.check()
+      const limit = Math.max(1, Math.min(query.limit, MAX_LEASES_PAGE))
+      return await this.#scanned(sender, async () => leasePage(kv.leases(), query.after, limit))
+    },
+    quota: async (query, options, sender) => {
+      const { kv, age } = await this.init.kv.readable(query, options)
+      sender?.check()
+      return { status: quotaStatus(kv.quota), revision: kv.revision, index: kv.appliedIndex, age: age() }
+    },
+    publish: async (query, options, sender) => {
+      checkAnyTopic(query.topic)
+      checkValue(query.data, this.init.options.limits)
+      const saying = { data: new Uint8Array(query.data), publisher: sender?.by ?? this.init.node.self.toString() }
+      return await this.#atLeader(query, 'a message', options, async () => {
+        if (query.topic === LOST_WORKER_TOPIC) this.init.workers.lostElsewhere(query.data)
+        return this.init.kv.atLeader.live.publish(query.topic, saying)
+      }, true)
+    },
+    listen: async (query, options, sender) => await this.#polled(query, isWait(query) ? sender : undefined, async () => {
+      checkAnyTopic(query.topic)
+      const waitMs = Math.min(query.waitMs, options.timeoutMs * WAITING_PART)
+      const signal = options.signal ?? sender?.signal
+      const owner = sender === undefined ? undefined : this.init.access.ownerFor(sender.by)
+      const heard = await this.#atLeader({ ...query, waitMs }, 'a wait for messages', { ...options, signal },
+        async () => await this.init.kv.atLeader.live.listen(query.topic, { from: query.position, waitMs, signal, owner }))
+      sender?.check()
+      return heard
+    }),
+    items: async (query, options, sender) => await this.#items(query, options, sender),
+    updateWaits: async (query, options, sender) => {
+      const here = async (): Promise<Answer<'updateWaits'>> => await this.#updateWaits(query, options, sender)
+      return await (query.atLeader ? this.#atLeader(query, queryNames.updateWaits, options, here) : here())
+    },
+    pollWaits: async (query, options, sender) => await this.#polled(query, sender, async () => {
+      const limits = { ...options, signal: options.signal ?? sender?.signal }
+      if (!query.atLeader) return await this.#pollWaits(query, limits, sender)
+      const brief = { ...query, waitMs: Math.min(query.waitMs, MAX_WAIT_ELSEWHERE_MS) }
+      const found = await this.#atLeader(brief, queryNames.pollWaits, limits,
+        async (_group, timeoutMs) => await this.#pollWaits(brief, { ...limits, timeoutMs }, sender))
+      sender?.check()
+      return found
+    })
+  }
+
+  #madeSets: WaitSets | undefined
+
+  constructor (private readonly init: MemberQueriesInit) {}
+
+  /** `sender`: the peer that sent the query, if one did. */
+  async ask<K extends QueryType> (query: Query<K>, options: RequestOptions, sender?: QuerySender): Promise<Answer<K>> {
+    const { clock } = this.init.node
+    const startedAt = clock.now()
+    try {
+      return await this.#serving[query.type as K](query, options, sender)
+    } catch (error) {
+      if (!(error instanceof CutOffError) || !isFirstHop(options)) throw error
+      const timeoutMs = startedAt + options.timeoutMs - clock.now()
+      return await this.#elsewhere(withoutStaleness(query), { ...options, timeoutMs, signal: options.signal ?? sender?.signal }, sender)
+    }
+  }
+
+  /** Has another member answer, because this one follows no leader and may be out of date. */
+  async #elsewhere<K extends QueryType> (
+    query: Query<K>, options: RequestOptions, sender: QuerySender | undefined
+  ): Promise<Answer<K>> {
+    // Short waits, so that this member soon answers by itself once it follows a leader again.
+    const brief: Query<K> = 'waitMs' in query ? { ...query, waitMs: Math.min(query.waitMs, MAX_WAIT_ELSEWHERE_MS) } : query
+    // If the response is lost, the caller must not wait for as long as it allowed this member to.
+    const timeoutMs = 'waitMs' in brief ? Math.min(options.timeoutMs, brief.waitMs + this.init.options.requestMs) : options.timeoutMs
+    const go = async (): Promise<Answer<K>> => await this.#atLeader(brief, queryNames[query.type], { ...options, timeoutMs },
+      async () => await this.#serving[query.type as K](brief, options, sender))
+    try {
+      const answer = 'waitMs' in query ? await this.#polled(query, sender, go) : await go()
+      sender?.check()
+      return answer
+    } catch (error) {
+      if (error instanceof NoLeaderError) throw new UnavailableError(error.message, { cause: error })
+      throw error
+    }
+  }
+
+  /** Answers the query here if this member leads, or else forwards it to the leader as it came. */
+  async #atLeader<K extends QueryType> (
+    query: Query<K>, what: string, options: RequestOptions, here: LeaderCall<Answer<K>>['here'], write = false
+  ): Promise<Answer<K>> {
+    const codec = queryCodecs[query.type as K]
+    return await this.init.callLeader({
+      what, write, here,
+      action: codec.encodeRequest(query),
+      read: (response, peer) => codec.decodeResponse(response, peer, query)
+    }, options)
+  }
+
+  /** Reads as many keys as fit into a response. Lets other work run now and then, because each key may be read from the disk. */
+  async #rowsOf (keys: readonly Uint8Array[], kv: KvState): Promise<Pick<Answer<'rowsOf'>, 'rows' | 'revision'>> {
+    const { readSlice } = this.init.node
+    // Read before the rows: they then include everything up to this revision.
+    const { revision } = kv
+    const rows: Array<KvRow | undefined> = []
+    let bytes = 0
+    for (const key of keys) {
+      if (rows.length % READ_STEP === 0) while (readSlice.isOver) await readSlice.next()
+      const row = kv.rowNow(key)
+      bytes += row?.value.byteLength ?? 0
+      if (rows.length > 0 && bytes > PAGE_BYTES) break
+      rows.push(row)
+    }
+    return { rows, revision }
+  }
+
+  /** Adds the time that each key has left now. A key that was deleted meanwhile gets 1 ms, so that it does not look permanent. */
+  async #withTtls (page: Pick<Answer<'rows'>, 'rows' | 'revision'>, { kv, clock }: ReadableKv): Promise<RowWithTtl[]> {
+    const { readSlice } = this.init.node
+    const view = { row: (key: Uint8Array) => kv.rowNow(key) }
+    const rows: RowWithTtl[] = []
+    for (const row of page.rows) {
+      if (rows.length % READ_STEP === 0) while (readSlice.isOver) await readSlice.next()
+      const present = kv.revision === page.revision ? row : kv.rowNow(row.key)
+      const due = present === undefined ? 0 : dueTimeOf(view, present)
+      rows.push(due === undefined ? row : { ...row, ttl: ttlAt(due, clock.time()) })
+    }
+    return rows
+  }
+
+  async #keepAlive (leases: readonly number[], options: RequestOptions, sender: QuerySender | undefined): Promise<Answer<'keepAlive'>> {
+    if (sender !== undefined) {
+      // A stale read is enough, because a leader has applied every write that was acknowledged.
+      const { kv } = await this.init.kv.readable(STALE, options)
+      await new LeaseRights(kv, this.init.access, sender.by).check(leases)
+    }
+    const kept = await this.init.kv.atLeader.leases.keepAlive(leases)
+    sender?.check()
+    return kept
+  }
+
+  async #leaseStatus (lease: number, options: RequestOptions): Promise<Answer<'leaseStatus'>> {
+    const [time] = await this.init.kv.atLeader.leases.timeToLive([lease])
+    // Not an error, because clients and followers would retry that until their timeout.
+    if (time === undefined || time.ttl === 0) return { ttl: 0, remaining: 0, keys: [] }
+    const { kv } = await this.init.kv.readable(STALE, options)
+    const keys = await kv.leaseKeys(lease, MAX_KEYS)
+    // Only the right to read its keys shows who holds a lease.
+    const holder = keys.length === 0 ? undefined : holderName(kv.leaseOwner(lease), kv.leasePeer(lease))
+    let bytes = 0
+    return { ttl: time.ttl, remaining: time.remaining, holder, keys: keys.filter(key => (bytes += key.byteLength) <= PAGE_BYTES) }
+  }
+
+  /**
+   * Limits the queries of each peer that wait here. A forwarded query counts for its caller and not for the member that forwarded it, or
+   * one caller could take all places of that member. This node's own program has no limit.
+   */
+  async #polled<T> ({ type }: { readonly type: QueryType }, sender: QuerySender | undefined, run: () => Promise<T>): Promise<T> {
+    return sender === undefined ? await run() : await within(this.init.node.polls, sender, run, type === 'pollWaits' ? SET_POLL_FACTOR : 1)
+  }
+
+  /**
+   * Limits the pages that each peer reads at a time. A request of a few bytes can ask for a page, and holds a snapshot of the store while
+   * that is read. The wait for a state that is new enough does not count.
+   */
+  async #scanned<T> (sender: QuerySender | undefined, run: () => Promise<T>): Promise<T> {
+    return sender === undefined ? await run() : await within(this.init.node.scans, sender, run)
+  }
+
+  async #changes (query: Query<'changes'>, options: RequestOptions, sender: QuerySender | undefined): Promise<Answer<'changes'>> {
+    const { member, node: { clock }, checkRoute } = this.init
+    const { span, maxBytes } = query
+    const endsAt = clock.now() + Math.min(query.waitMs, options.timeoutMs * WAITING_PART)
+    for (let position = query.position; ;) {
+      checkRoute()
+      const { kv, feed } = await this.init.kv.readable(STALE, options)
+      const { group } = member
+      this.#checkNotTakenOver()
+      const left = endsAt - clock.now()
+      // Begins before the page is read, so that no change falls between the two.
+      const wait = feed.wait(span, query.position.revision)
+      try {
+        const page = await feed.page(span, position, maxBytes)
+        this.#checkStillOpen(group)
+        sender?.check()
+        if (page.compacted !== undefined || page.changes.length > 0) return page
+        if (left <= 0 || query.position.revision <= kv.compacted) return this.#waited(page, query)
+        // One page looks through a part of history only.
+        const isPart = page.next.revision > position.revision && page.next.revision <= kv.revision
+        position = page.next
+        if (isPart) continue
+        await resolvesWithin(wait.changed, { deadlines: this.init.node.deadlines, ms: left, signal: options.signal ?? sender?.signal })
+        // The wait has seen every change, so the watch can go on from here even if history up to here is compacted meanwhile.
+        if (wait.quietBefore() > position.revision) position = { revision: wait.quietBefore(), skip: 0 }
+      } finally {
+        wait.end()
+      }
+    }
+  }
+
+  /** The group that takes over counts on from above the last revision of this one, and a watch cannot go on from there. */
+  #checkNotTakenOver (): void {
+    const { group, namespace } = this.init.member
+    if (group?.closed !== true) return
+    throw new UnavailableError(`${namespace} is being taken over by another group of its name: try again in a moment`)
+  }
+
+  get #sets (): WaitSets { return this.#madeSets ??= new WaitSets(this.init.node) }
+
+  #callerOf (sender: QuerySender | undefined): WaitCaller {
+    return { by: sender?.by, check: query => { if (sender !== undefined) this.init.access.check(sender.by, rightsForQuery(query)) } }
+  }
+
+  async #updateWaits (
+    query: Query<'updateWaits'>, options: RequestOptions, sender: QuerySender | undefined
+  ): Promise<Answer<'updateWaits'>> {
+    const { checkRoute, kv, node: { readSlice } } = this.init
+    checkRoute()
+    const { kv: state, feed } = await kv.readable(STALE, options)
+    while (readSlice.isOver) await readSlice.next()
+    if (kv.state !== state) return { answers: [], isLost: true }
+    this.#checkNotTakenOver()
+    return this.#sets.update(query, this.#callerOf(sender), events => query.atLeader
+      ? new LeaderWaits(feed, async (wait, signal) => await this.#waitInSet(wait, signal, sender), events)
+      : new ChangeWaits(feed, events))
+  }
+
+  async #waitInSet (query: Query<WaitType>, signal: AbortSignal, sender: QuerySender | undefined): Promise<Answer<'listen' | 'items'>> {
+    if (query.type === 'changes') throw new InvalidArgumentError('This set of waits takes no watches: send them in a set of their own')
+    const { consumers, live } = this.init.kv.atLeader
+    if (query.type === 'items') {
+      this.#checkItems(query)
+      return await this.#asIdleConsumer(sender, async () => await consumers.wait({ ...query, waitMs: WAIT_IN_SET_MS }, signal))
+    }
+    checkAnyTopic(query.topic)
+    const owner = sender === undefined ? undefined : this.init.access.ownerFor(sender.by)
+    return await live.listen(query.topic, { from: query.position, waitMs: WAIT_IN_SET_MS, signal, owner })
+  }
+
+  async #pollWaits (query: Query<'pollWaits'>, options: RequestOptions, sender: QuerySender | undefined): Promise<Answer<'pollWaits'>> {
+    const { access, checkRoute, member } = this.init
+    const checkServing = (): void => {
+      checkRoute()
+      member.checkOpen()
+      this.#checkNotTakenOver()
+      sender?.check()
+    }
+    // A member that is cut off has forwarded the updates, so it must forward the polls too.
+    checkRoute()
+    const { group } = member
+    const found = await this.#sets.poll(query, this.#callerOf(sender), {
+      waitMs: Math.min(query.waitMs, options.timeoutMs * WAITING_PART), signal: options.signal, checkServing,
+      rights: () => sender === undefined ? [] : access.basisOf(sender.by)
+    })
+    if (found.isLost) return found
+    this.#checkStillOpen(group)
+    sender?.check()
+    return found
+  }
+
+  #checkItems ({ queue, limit }: Query<'items'>): void {
+    checkKey(queueKeys(queue).counters, this.init.options.limits)
+    checkInteger(limit, 1, MAX_QUEUE_ITEMS, 'limit')
+  }
+
+  async #items (query: Query<'items'>, options: RequestOptions, sender: QuerySender | undefined): Promise<Answer<'items'>> {
+    const { kv } = this.init
+    this.#checkItems(query)
+    const signal = options.signal ?? sender?.signal
+    const waitMs = Math.min(query.waitMs, options.timeoutMs * WAITING_PART, MAX_WAIT_ELSEWHERE_MS)
+    const wait = async (): Promise<Answer<'items'>> => await this.#atLeader({ ...query, waitMs }, queryNames.items, { ...options, signal },
+      async (_group, ms) => await kv.atLeader.consumers.wait({ ...query, waitMs: Math.min(waitMs, ms * WAITING_PART) }, signal))
+    return await this.#asIdleConsumer(sender, wait)
+  }
+
+  /** These waits have a limit of their own, because each consumer may also watch its queue. */
+  async #asIdleConsumer (sender: QuerySender | undefined, wait: () => Promise<Answer<'items'>>): Promise<Answer<'items'>> {
+    try {
+      const outcome = await (sender === undefined ? wait() : within(this.init.node.idleConsumers, sender, wait))
+      sender?.check()
+      return outcome
+    } catch (error) {
+      // The caller would retry this error, and leave ready items alone meanwhile.
+      if (error instanceof BusyError) return 'declined'
+      throw error
+    }
+  }
+
+  /** Refuses the result of a read during which the group was closed. Its data is being set aside, so rows may have been missing. */
+  #checkStillOpen (group: ReadingMember['group']): void {
+    const { member } = this.init
+    if (group !== undefined && member.group === group) return
+    throw new UnavailableError(`${member.namespace} was closed on this node during a read: try again`)
+  }
+
+  /** Refuses an empty page on a member without a leader: it may never see a change, while other members do. */
+  #waited (page: Answer<'changes'>, { position }: Query<'changes'>): Answer<'changes'> {
+    const { leader, namespace } = this.init.member
+    if (leader === undefined && page.compacted === undefined && page.next.revision === position.revision) {
+      throw new NoLeaderError(`This member of ${namespace} has no leader: others may know of changes that it does not`)
+    }
+    return page
+  }
+}
+
+async function within<T> (limit: PollLimit, { by }: QuerySender, run: () => Promise<T>, factor = 1): Promise<T> {
+  const leave = limit.enter(by, 1, factor)
+  try {
+    return await run()
+  } finally {
+    leave()
+  }
+}
+
+/** Returns the leases after the id `after`. They are in order already, so nothing is sorted, and nothing behind the page is looked at. */
+function leasePage (leases: ReadonlyMap<number, number>, after: number, limit: number): Answer<'leases'> {
+  const found: LeaseTtl[] = []
+  for (const [id, ttl] of leases) {
+    if (id <= after) continue
+    if (found.length === limit) return { leases: found, more: true }
+    found.push({ id, ttl })
+  }
+  return { leases: found, more: false }
+}

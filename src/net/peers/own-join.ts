@@ -1,0 +1,26 @@
+import { InvalidArgumentError } from '../../errors.js'
+import { signJoin } from '../../formation/index.js'
+import type { RaftComponents } from './raft-components.js'
+import type { Join } from '../../wire/index.js'
+
+/** The group that a request to join is for, and its present configuration. */
+export interface CurrentGroup { readonly clusterId: Uint8Array, readonly configurationIndex: number }
+
+interface JoiningNode { readonly components: Pick<RaftComponents, 'addressManager' | 'privateKey'>, readonly commandSet: number }
+
+/**
+ * Signs this node's own request for a vote. `incarnation`: that of the storage with which it hosts the namespace.
+ *
+ * @throws InvalidArgumentError if it hosts none
+ */
+export async function signOwnJoin (
+  node: JoiningNode, namespace: string, group: CurrentGroup, incarnation: string | undefined
+): Promise<Join> {
+  if (incarnation === undefined) {
+    throw new InvalidArgumentError(`This node does not host ${namespace}, so it cannot become a voter: call join('${namespace}') instead`)
+  }
+  const { privateKey, addressManager } = node.components
+  const addresses = addressManager.getAddresses().map(String)
+  const { commandSet } = node
+  return await signJoin(privateKey, { namespace, ...group, incarnation, voter: true, addresses, byHand: true, commandSet }) as Join
+}

@@ -1,0 +1,432 @@
+import { setMaxListeners } from 'node:events'
+import { backoffMs } from '../../base/async/backoff.js'
+import { pause } from '../../base/async/signals.js'
+import { Staggerer } from '../../base/async/staggerer.js'
+import { UnavailableError, UnknownNamespaceError } from '../../errors.js'
+import { rendezvousDigests } from '../../formation/index.js'
+import { KeyLayout } from '../../storage/index.js'
+import { COMMAND_PROTOCOL, MAX_PLACES, peerIdOf } from '../../wire/index.js'
+import { peerIdOrNone } from './addresses.js'
+import { decodeReport, encodeReport, MAX_REPORT_BYTES } from './group-report.js'
+import { KnownGroups } from './known-groups.js'
+import { PresenceChecks } from './presence-checks.js'
+import { RendezvousTable } from './rendezvous-table.js'
+import { MAX_RECORD_BYTES, readRecord } from './peer-record.js'
+import type { AddressNotes } from './address-notes.js'
+import type { RaftComponents } from './raft-components.js'
+import type { RendezvousKey } from './rendezvous-table.js'
+import type { CommandPort, SendOptions } from '../../protocol/requests.js'
+import type { Clock } from '../../base/async/clock.js'
+import type { Absence, WitnessedPeer } from '../../formation/index.js'
+import type { EncryptionKey, KeyRing } from '../../crypto/index.js'
+import type { OrderedStore } from '../../storage/index.js'
+import type { Meet, Met, PeerInfo, Place, Request } from '../../wire/index.js'
+import type { Log } from '../../base/log.js'
+import type { Connection, PeerId } from '@libp2p/interface'
+
+/** Timeout of one request, in ms. */
+const TIMEOUT_MS = 5_000
+/** Changes within this time go to a peer in one request, in ms. */
+const GATHER_MS = 20
+const RETRY = { minMs: 500, maxMs: 5_000 }
+/** How long a peer that could not be reached is not dialled again because it is named once more, in ms. */
+const REDIAL_MS = 15_000
+/** Maximum number of peers whose last failure is remembered. */
+const MAX_UNREACHABLE = 1_024
+const WITNESS_SPACING_MS = 250
+const DIGEST_BYTES = 32
+/** Maximum number of peers in one response. */
+const MAX_NAMED = 1_024
+/** Maximum number of peers in a list of those that serve one namespace. */
+export const MAX_PEERS_EXCHANGED = 256
+
+/** A namespace of this node, as the exchange of peers sees it. */
+export interface Presence {
+  readonly namespace: string
+  readonly keys: KeyRing | undefined
+  /** Returns the cluster id of this node's group. Undefined while it has none. */
+  readonly clusterId: () => Uint8Array | undefined
+  /** Whether the namespace looks for any peer that may help it to form a group. */
+  readonly isForming: () => boolean
+  /** Called for each raftmesh node that connects while the namespace is forming. */
+  readonly onContact: (peer: string) => void
+  /** A peer hosts the namespace. `clusterId`: its group; empty while it has none. */
+  readonly onHost: (peer: string, clusterId: Uint8Array) => void
+  /** Another peer names this one. `isNews`: its addresses are new, so it may be possible to dial it now. */
+  readonly onNamed: (peer: string, isNews: boolean) => void
+}
+
+/** A namespace under one of its rendezvous keys. `key`: the encryption key that the rendezvous key is derived from. */
+interface Stand { readonly presence: Presence, readonly key: EncryptionKey | undefined }
+interface StandWithDigest extends Stand { readonly digest: Uint8Array }
+
+/** One peer, with the changes that it has not been sent yet. */
+interface Contact { readonly id: PeerId, readonly untold: Set<Presence>, isRunning: boolean, isInvited: boolean }
+
+export interface PeerExchangeInit {
+  readonly components: Pick<RaftComponents, 'connectionManager' | 'events' | 'peerId' | 'peerStore' | 'registrar'>
+  readonly addresses: Pick<AddressNotes, 'learn' | 'own'>
+  readonly port: CommandPort
+  readonly clock: Clock
+  /** Undefined on a node without a data directory. */
+  readonly store: OrderedStore | undefined
+  readonly log: Log
+}
+
+/**
+ * Tells the connected nodes which namespaces this node hosts, and learns from them who else does. There is one exchange between two nodes
+ * for all their namespaces: everything when they connect, and later only what has changed. Between nodes that have nothing new, nothing is
+ * sent.
+ *
+ * In a new mesh, the DHT alone takes seconds to find peers, and it may name a peer without an address.
+ */
+export class PeerExchange {
+  /** Spreads the calls of `witness` that only serve messages. A node may have thousands of groups without a leader. */
+  readonly witnessTurns: Staggerer
+  readonly known: KnownGroups
+  readonly #table: RendezvousTable
+  readonly #checks: PresenceChecks
+  /** The rendezvous keys of each namespace. */
+  readonly #presences = new Map<Presence, readonly RendezvousKey[]>()
+  readonly #stands = new Map<RendezvousKey, Stand>()
+  /** The connected raftmesh nodes, and those that are being dialled. */
+  readonly #contacts = new Map<string, Contact>()
+  /** Connections whose peers were told everything, or will be. */
+  readonly #greeted = new WeakSet<Connection>()
+  /** Times of the last failures to reach a peer. */
+  readonly #unreachable = new Map<string, number>()
+  readonly #stopping = new AbortController()
+  #topology: string | undefined
+  /** The addresses of this node that its peers know. */
+  #record: Uint8Array | undefined
+  readonly #onSelfUpdate = (): void => {
+    this.#tellAddresses().catch((error: Error) => { this.init.log.error('could not sign the addresses of this node: %s', error.message) })
+  }
+
+  constructor (private readonly init: PeerExchangeInit) {
+    this.#table = new RendezvousTable(init.clock, init.components.connectionManager)
+    this.known = new KnownGroups(init.components.peerId.toString(), init.port, init.store)
+    this.witnessTurns = new Staggerer(init.clock, WITNESS_SPACING_MS)
+    this.#checks = new PresenceChecks({
+      clock: init.clock,
+      log: init.log,
+      signal: this.#stopping.signal,
+      isConnected: peer => this.#isConnected({ id: peerIdOf(peer) }),
+      ask: async (peer, keys) => await this.#hostedBy(peer, keys),
+      onLeft: (peer, key) => { this.#table.forget(key, peer) }
+    })
+    // Each running exchange adds a listener.
+    setMaxListeners(0, this.#stopping.signal)
+  }
+
+  async start (): Promise<void> {
+    const { events, registrar, connectionManager, peerStore } = this.init.components
+    events.addEventListener('self:peer:update', this.#onSelfUpdate)
+    this.#topology = await registrar.register(COMMAND_PROTOCOL, {
+      onConnect: (_peer, connection) => { this.#connected(connection) },
+      onDisconnect: peer => { this.#disconnected(peer.toString()) }
+    })
+    // A topology only reports later connections, so check the existing ones here.
+    for (const connection of connectionManager.getConnections()) {
+      // The topology reports a peer that is not identified yet.
+      const { protocols } = await peerStore.get(connection.remotePeer).catch(() => ({ protocols: [] as string[] }))
+      if (protocols.includes(COMMAND_PROTOCOL)) this.#connected(connection)
+    }
+  }
+
+  stop (): void {
+    this.#stopping.abort()
+    this.init.components.events.removeEventListener('self:peer:update', this.#onSelfUpdate)
+    if (this.#topology !== undefined) this.init.components.registrar.unregister(this.#topology)
+  }
+
+  /** Adds a namespace. */
+  enter (presence: Presence): void {
+    this.#presences.set(presence, [])
+    this.changed(presence)
+    if (presence.isForming()) for (const peer of this.peers()) presence.onContact(peer)
+  }
+
+  /** Call it when a namespace has another group or other encryption keys. */
+  changed (presence: Presence): void {
+    if (!this.#presences.has(presence)) return
+    this.#forgetStands(presence)
+    const stands = standsOf(presence)
+    this.#presences.set(presence, stands.map(({ digest }) => rendezvousKeyOf(digest)))
+    for (const { digest, key } of stands) this.#stands.set(rendezvousKeyOf(digest), { presence, key })
+    for (const peer of this.#contacts.keys()) this.tell(peer, presence)
+  }
+
+  leave (presence: Presence): void {
+    this.#forgetStands(presence)
+    this.#presences.delete(presence)
+    for (const { untold } of this.#contacts.values()) untold.delete(presence)
+  }
+
+  #forgetStands (presence: Presence): void { for (const key of this.#presences.get(presence) ?? []) this.#stands.delete(key) }
+
+  /** Returns the connected raftmesh nodes. */
+  peers (): string[] { return [...this.#contacts].filter(([, contact]) => this.#isConnected(contact)).map(([peer]) => peer) }
+
+  /** Returns the addresses that a peer has sent in its last request, for messages. */
+  addressesOf (peer: string): string[] | undefined {
+    const record = this.#table.recordOf(peer)
+    return record === undefined ? undefined : readRecord(peerIdOf(peer), record)?.addresses.map(String)
+  }
+
+  /** Whether a peer that is named once more should be told again: it is not connected, and there was no failure a moment ago. */
+  isApart (peer: string): boolean {
+    return !this.#contacts.has(peer) && this.init.clock.now() - (this.#unreachable.get(peer) ?? -Infinity) >= REDIAL_MS
+  }
+
+  /** Tells a peer about a namespace, and asks it who else is there. Dials the peer if there is no connection. */
+  tell (peer: string, presence: Presence): void {
+    if (peer === this.init.components.peerId.toString() || this.#stopping.signal.aborted) return
+    const contact = this.#contactOf(peer)
+    contact.untold.add(presence)
+    if (contact.isRunning) return
+    contact.isRunning = true
+    this.#run(peer, contact).catch((error: Error) => {
+      if (!this.#stopping.signal.aborted) this.init.log.error('the exchange of peers with %s failed: %s', peer, error.message)
+    })
+  }
+
+  /** Tells a peer about a namespace, and has it ask this node who else is there. */
+  invite (peer: string, presence: Presence): void {
+    this.#contactOf(peer).isInvited = true
+    this.tell(peer, presence)
+  }
+
+  /** Asks a peer that does not host a namespace which other nodes look for it. Adds their addresses to the peer store. */
+  async meet (
+    peer: string, { namespace, keys }: Pick<Presence, 'namespace' | 'keys'>, options: SendOptions
+  ): Promise<Absence> {
+    // With the report, the peer is a witness of this node as soon as it has responded.
+    const reporter = { namespace, peer: this.init.components.peerId.toString() }
+    const reports = (keys?.keys ?? [undefined]).map(key => encodeReport(undefined, key, reporter))
+    const meet: Meet = { places: rendezvousDigests(namespace, keys), reports, record: await this.init.addresses.own() }
+    // With a key, the name of the namespace is secret.
+    const met = await this.#ask(peer, meet, keys === undefined ? namespace : '', options)
+    const peers = await this.#learn(met?.peers ?? [])
+    return { dormant: met?.dormant === true, peers: peers.flatMap(named => named === undefined ? [] : [named.peer]) }
+  }
+
+  /**
+   * Asks a peer which other nodes are connected to it now and want a namespace. Adds their addresses to the peer store. With an encryption
+   * key, it returns only nodes whose report proves that they hold it. The peer itself needs no key.
+   */
+  async witness (peer: string, presence: Presence, options: SendOptions): Promise<WitnessedPeer[]> {
+    const stands = standsOf(presence)
+    const met = await this.#ask(peer, { ...await this.#meetAt(stands), witness: true }, '', options)
+    const present = (met?.peers ?? []).slice(0, MAX_PEERS_EXCHANGED).flatMap(info => {
+      const { report } = info
+      if (report === undefined) return []
+      const reporter = { namespace: presence.namespace, peer: info.peer }
+      const clusterId = stands.map(({ key }) => decodeReport(report, key, reporter)).find(id => id !== undefined)
+      return clusterId === undefined ? [] : [{ info, clusterId: clusterId.length === 0 ? undefined : Uint8Array.from(clusterId) }]
+    })
+    const named = await this.#learn(present.map(({ info }) => info))
+    return present.flatMap(({ info, clusterId }, i) => named[i] === undefined ? [] : [{ peer: info.peer, clusterId }])
+  }
+
+  /** Responds to the request of a peer: remembers where it was, and names the others that were there. */
+  async answer (from: string, { namespace, meet }: Pick<Request, 'namespace'> & { readonly meet: Meet }): Promise<Met> {
+    // Copied, so that the rest of the frame can be freed. The peers that receive the record check its signature.
+    const visit = { record: meet.record.slice(0, MAX_RECORD_BYTES), at: this.init.clock.now() }
+    const peers = new Map<string, { readonly position: number, readonly info: PeerInfo }>()
+    const places = meet.places.map((digest, i): Place => {
+      if (digest.length !== DIGEST_BYTES) return { peers: [] }
+      const key = rendezvousKeyOf(digest)
+      const report = meet.reports.at(i)?.subarray(0, MAX_REPORT_BYTES)
+      const others = this.#table.enter(key, from, visit, report)
+      if (report !== undefined) this.#checks.renewed(from, key)
+      for (const { peer, record, at } of others) {
+        if (peers.has(peer) || peers.size >= MAX_NAMED) continue
+        peers.set(peer, { position: peers.size, info: { peer, record, ageMs: Math.round(visit.at - at), member: false } })
+      }
+      if (meet.witness === true) for (const { peer } of others) this.#testify(key, peers.get(peer)?.info)
+      const stand = this.#stands.get(key)
+      this.#heard(stand, from, meet.reports[i])
+      if (stand !== undefined && meet.askBack === true) this.tell(from, stand.presence)
+      return {
+        peers: others.flatMap(({ peer }) => peers.get(peer)?.position ?? []),
+        ...(stand === undefined ? {} : { report: this.#report(stand) })
+      }
+    })
+    const dormant = this.known.reportAt(meet.places) !== undefined || (namespace !== '' && await this.#hasGroup(namespace))
+    return { peers: [...peers.values()].map(({ info }) => info), places, dormant }
+  }
+
+  /** Adds the peer's report if it is connected now. The peer is asked again meanwhile, so a later response shows whether it has left. */
+  #testify (key: RendezvousKey, info: PeerInfo | undefined): void {
+    if (info === undefined || info.report !== undefined || this.#checks.isSilent(info.peer)) return
+    info.report = this.#table.reportOf(key, info.peer)
+    if (info.report !== undefined) this.#checks.check(info.peer, key)
+  }
+
+  async #hostedBy (peer: string, keys: readonly RendezvousKey[]): Promise<boolean[]> {
+    const meet = { places: keys.map(key => Buffer.from(key, 'latin1')), reports: [], record: await this.init.addresses.own() }
+    const met = await this.#ask(peer, meet, '', { timeoutMs: TIMEOUT_MS, signal: this.#stopping.signal })
+    return keys.map((_key, i) => met?.places.at(i)?.report !== undefined)
+  }
+
+  /**
+   * A raftmesh node has connected. It may have restarted, so it is told everything. libp2p also reports a connection again each time that
+   * the peer's addresses or protocols change, for example because it has joined a namespace.
+   */
+  #connected (connection: Connection): void {
+    if (this.#greeted.has(connection)) return
+    this.#greeted.add(connection)
+    const peer = connection.remotePeer.toString()
+    this.#contactOf(peer)
+    for (const presence of this.#presences.keys()) {
+      this.tell(peer, presence)
+      if (presence.isForming()) presence.onContact(peer)
+    }
+  }
+
+  /** Peers name this node to others with these addresses. They keep one record for all its namespaces, so a request for one is enough. */
+  async #tellAddresses (): Promise<void> {
+    const record = await this.init.addresses.own()
+    const [presence] = this.#presences.keys()
+    if (presence === undefined || record === this.#record) return
+    this.#record = record
+    for (const peer of this.#contacts.keys()) this.tell(peer, presence)
+  }
+
+  #disconnected (peer: string): void {
+    const contact = this.#contacts.get(peer)
+    if (contact?.isRunning === false && !this.#isConnected(contact)) this.#contacts.delete(peer)
+  }
+
+  async #run (peer: string, contact: Contact): Promise<void> {
+    const { untold } = contact
+    const { signal } = this.#stopping
+    let failures = 0
+    await pause(this.init.clock, GATHER_MS, signal)
+    while (untold.size > 0) {
+      const batch = take(untold)
+      const { isInvited } = contact
+      contact.isInvited = false
+      try {
+        await this.#exchange(peer, batch, isInvited)
+        failures = 0
+      } catch (error) {
+        signal.throwIfAborted()
+        this.init.log('%s could not be told about %d namespaces: %s', peer, batch.length, (error as Error).message)
+        // It will be told everything when it connects again.
+        if (!this.#isConnected(contact)) {
+          if (this.#unreachable.size >= MAX_UNREACHABLE) this.#unreachable.clear()
+          this.#unreachable.set(peer, this.init.clock.now())
+          break
+        }
+        for (const presence of batch) if (this.#presences.has(presence)) untold.add(presence)
+        contact.isInvited ||= isInvited
+        await pause(this.init.clock, backoffMs(failures++, RETRY), signal)
+      }
+    }
+    contact.isRunning = false
+    if (!this.#isConnected(contact)) this.#contacts.delete(peer)
+  }
+
+  async #exchange (peer: string, batch: readonly Presence[], askBack: boolean): Promise<void> {
+    const stands = batch.flatMap(standsOf)
+    const meet = { ...await this.#meetAt(stands), ...(askBack ? { askBack } : {}) }
+    const met = await this.#ask(peer, meet, '', { timeoutMs: TIMEOUT_MS, signal: this.#stopping.signal })
+    if (met === undefined) return
+    const places = met.places.slice(0, stands.length)
+    const isHere = (i: number): boolean => this.#presences.has(stands[i].presence)
+    // Before anything asynchronous, so that a newer report of the peer is not processed first.
+    for (const [i, { report }] of places.entries()) if (isHere(i)) this.#heard(stands[i], peer, report)
+    const named = await this.#learn(met.peers)
+    for (const [i, { peers }] of places.entries()) {
+      if (!isHere(i)) continue
+      const { presence } = stands[i]
+      for (const position of peers) if (named[position] !== undefined) presence.onNamed(named[position].peer, named[position].isNews)
+    }
+  }
+
+  async #meetAt (stands: readonly StandWithDigest[]): Promise<Meet> {
+    const reports = stands.map(stand => this.#report(stand))
+    return { places: stands.map(({ digest }) => digest), reports, record: await this.init.addresses.own() }
+  }
+
+  #report ({ presence, key }: Stand): Uint8Array {
+    return encodeReport(presence.clusterId(), key, { namespace: presence.namespace, peer: this.init.components.peerId.toString() })
+  }
+
+  #heard (stand: Stand | undefined, peer: string, report: Uint8Array | undefined): void {
+    if (stand === undefined || report === undefined) return
+    const clusterId = decodeReport(report, stand.key, { namespace: stand.presence.namespace, peer })
+    if (clusterId !== undefined) stand.presence.onHost(peer, clusterId)
+  }
+
+  /** Resolves with undefined if the peer hosts no namespaces at all. */
+  async #ask (
+    peer: string, meet: Meet, namespace: string, options: SendOptions
+  ): Promise<Met | undefined> {
+    try {
+      const request = { namespace, forwarded: false, timeoutMs: options.timeoutMs, meet }
+      return (await this.init.port.request(peerIdOf(peer), request, options)).met
+    } catch (error) {
+      if (isOnlyClient(error) || error instanceof UnknownNamespaceError) return undefined
+      throw error
+    }
+  }
+
+  /** Takes in the addresses of peers that another peer named. Entries that are not valid become undefined. */
+  async #learn (infos: readonly PeerInfo[]): Promise<Array<{ readonly peer: string, readonly isNews: boolean } | undefined>> {
+    const { addresses, components, log } = this.init
+    return await Promise.all(infos.slice(0, MAX_NAMED).map(async ({ peer, record }) => {
+      const id = peerIdOrNone(peer)
+      if (id === undefined || id.equals(components.peerId)) return undefined
+      // One record that cannot be stored must not keep this node from hearing about the rest.
+      const isNews = await addresses.learn(id, record).catch((error: Error) => {
+        log('the addresses of %s could not be stored: %s', peer, error.message)
+        return false
+      })
+      return { peer, isNews }
+    }))
+  }
+
+  #contactOf (peer: string): Contact {
+    const contact = this.#contacts.get(peer) ?? { id: peerIdOf(peer), untold: new Set(), isRunning: false, isInvited: false }
+    this.#contacts.set(peer, contact)
+    return contact
+  }
+
+  #isConnected ({ id }: Pick<Contact, 'id'>): boolean { return this.init.components.connectionManager.getConnections(id).length > 0 }
+
+  async #hasGroup (namespace: string): Promise<boolean> {
+    const isValid = namespace.startsWith('/') && namespace.length <= 255 && !namespace.includes('\0')
+    return isValid && await this.init.store?.get(new KeyLayout(namespace).identity) !== undefined
+  }
+}
+
+/** Whether the error means that the peer is only a client and hosts no namespace, because it does not support the protocol. */
+export function isOnlyClient (error: unknown): boolean {
+  return error instanceof UnavailableError && error.cause instanceof Error && error.cause.name === 'UnsupportedProtocolError'
+}
+
+function standsOf (presence: Presence): StandWithDigest[] {
+  const { namespace, keys } = presence
+  const ring = keys?.keys
+  return rendezvousDigests(namespace, keys).map((digest, i) => ({ presence, digest, key: ring?.[i] }))
+}
+
+function rendezvousKeyOf (digest: Uint8Array): RendezvousKey {
+  return Buffer.from(digest.buffer, digest.byteOffset, digest.byteLength).toString('latin1')
+}
+
+/** Removes as many entries as fit into one request. */
+function take (untold: Set<Presence>): Presence[] {
+  const batch: Presence[] = []
+  let digests = 0
+  for (const presence of untold) {
+    digests += presence.keys?.keys.length ?? 1
+    if (digests > MAX_PLACES && batch.length > 0) break
+    untold.delete(presence)
+    batch.push(presence)
+  }
+  return batch
+}

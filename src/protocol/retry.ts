@@ -1,0 +1,165 @@
+import { retry } from '../base/async/backoff.js'
+import {
+  BusyError, ClosedError, DiskFullError, EncryptionKeyError, ForeignClusterError, InvalidArgumentError, MembershipError,
+  NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotLeaderError, RaftMeshError, UnavailableError, UnknownNamespaceError,
+  UnknownOutcomeError
+} from '../errors.js'
+import { RequestLostError, UnreachableError } from '../wire/stream/errors.js'
+import type { Clock } from '../base/async/clock.js'
+
+const RETRY = { minMs: 5, maxMs: 250 }
+/** Number of attempts that may fail because of the encryption key. */
+const KEY_TRIES = 3
+/** Last part of its timeout in which a write is not sent to a busy group again. Its outcome would likely be unknown, and not refused. */
+const TOO_LATE_PART = 1 / 4
+/**
+ * A write that has waited for this part of its timeout in a queue, and was refused there, is not sent again. Later writes of its handle,
+ * such as the release of its lock, have waited behind it and go on now.
+ */
+const HELD_PART = 2 / 5
+/** Like {@link TOO_LATE_PART} after any other refusal, with an upper limit in ms. */
+const LAST_MOMENT = { part: 1 / 20, maxMs: 500 }
+
+/** A message with more characters, such as one with advice, is not repeated in the list of the peers that were tried. */
+const LONG_MESSAGE = 200
+
+export interface RetryOptions {
+  readonly clock: Clock
+  readonly random: () => number
+  /** Name of the operation for error messages, such as `set in /raft/cron`. */
+  readonly what: string
+  /** True: never tried again once its outcome is unknown, because it could happen twice. */
+  readonly write: boolean
+  readonly timeoutMs: number
+  readonly signal?: AbortSignal
+  /** Names the peers that failed and their errors, for the error after the timeout. */
+  readonly report?: () => string
+  /** True: a BusyError is thrown at once, because the caller has another way. */
+  readonly failsIfBusy?: boolean
+}
+
+/** Makes one attempt. It gets the time that is left, in ms. It rejects if it fails, and never throws. */
+export type Attempt<T> = (remainingMs: number) => Promise<T>
+
+/** Repeats a request until it succeeds, the timeout has passed, or another attempt would not be safe. */
+export function retryRequest<T> (attempt: Attempt<T>, options: RetryOptions): Promise<T> {
+  const endsAt = options.clock.now() + options.timeoutMs
+  return attempt(options.timeoutMs).catch((failure: unknown) => retryAfter(failure, attempt, endsAt, options))
+}
+
+/** Goes on after the first attempt has failed. Nearly all requests end before, so they do not pay for any of this. */
+function retryAfter<T> (firstFailure: unknown, attempt: Attempt<T>, endsAt: number, options: RetryOptions): Promise<T> {
+  const { clock, random, signal, timeoutMs } = options
+  let last: RaftMeshError | undefined
+  let best: { error: RaftMeshError, rank: number } | undefined
+  let keyless = 0
+  let attemptAt = endsAt - timeoutMs
+  return retry(async () => {
+    if (last === undefined) throw firstFailure
+    const left = endsAt - clock.now()
+    const tooLateMs = last instanceof BusyError ? timeoutMs * TOO_LATE_PART : Math.min(timeoutMs * LAST_MOMENT.part, LAST_MOMENT.maxMs)
+    if (options.write && left < tooLateMs) throw last
+    attemptAt = clock.now()
+    return await attempt(left)
+  }, {
+    clock, random, signal,
+    backoff: RETRY,
+    check: failure => {
+      const error = checkAgain(failure, options)
+      // A single peer may have the wrong key. If several refuse this node's key, it is wrong here, and waiting does not help.
+      if (error instanceof EncryptionKeyError && ++keyless === KEY_TRIES) throw error
+      if (options.failsIfBusy === true && error instanceof BusyError) throw error
+      if (options.write && error instanceof BusyError && clock.now() - attemptAt >= timeoutMs * HELD_PART) throw error
+      last = error
+      const rank = rankOf(error, clock.now() >= endsAt)
+      if (best === undefined || rank >= best.rank) best = { error, rank }
+    },
+    // If a member names the leader, go there at once. Only twice, because two members may each take the other for the leader for a while.
+    skipsPause: earlierFailures => earlierFailures < 2 && last instanceof NotLeaderError && last.leader !== undefined,
+    deadline: { at: endsAt, error: () => outOfTime(best?.error as RaftMeshError, options) }
+  })
+}
+
+/** How much a failed attempt says about the group. After its timeout, a request reports the latest error of the highest rank. */
+export const RANK = {
+  /** No peer was asked, or the timeout cut off the attempt. */
+  nothing: 0,
+  /** The peer is out of reach, is closing, or does not host the namespace. */
+  absent: 1,
+  /** The peer hosts the namespace, with another cluster id or key. */
+  foreign: 2,
+  /** A member of the group has responded, so the group still exists. */
+  member: 3
+} as const
+
+/** Returns the {@link RANK} of an error. `isLate`: the attempt ended with the timeout, and may have had only a few ms. */
+export function rankOf (error: RaftMeshError, isLate = false): number {
+  if (error instanceof NoPeerError) return RANK.nothing
+  if (error instanceof RequestLostError || error instanceof UnreachableError) return isLate ? RANK.nothing : RANK.absent
+  if (error instanceof UnknownNamespaceError || error instanceof ClosedError) return RANK.absent
+  return error instanceof ForeignClusterError || error instanceof EncryptionKeyError ? RANK.foreign : RANK.member
+}
+
+/** Returns the error if another attempt is safe and can help. Otherwise throws the error for the caller. */
+function checkAgain (error: unknown, { write, signal, what }: Pick<RetryOptions, 'what' | 'write' | 'signal'>): RaftMeshError {
+  if (!(error instanceof RaftMeshError)) throw error
+  if (error instanceof RequestLostError && error.sent && write) {
+    // The message includes the reason, because `cause` is lost when a member sends this error to a client.
+    throw new UnknownOutcomeError(`The response to ${what} was lost (${error.message}): it may have happened or may still happen. ` +
+      'Read the data to find out, or repeat it if that does no harm', { cause: error })
+  }
+  // A caller that aborted gets the reason of its signal, unless the outcome of its write is unknown.
+  if (signal?.aborted === true) throw write && error.outcome === 'unknown' ? error : signal.reason
+  if (write && error.outcome === 'unknown') throw error
+  if (error instanceof InvalidArgumentError || error instanceof NotAuthorizedError || error instanceof MembershipError) throw error
+  if (error instanceof NamespaceDeletedError) throw error
+  // Space does not return within a request's timeout.
+  if (write && error instanceof DiskFullError) throw error
+  if (error instanceof HandleClosedError || error instanceof CutOffError || error instanceof NotMemberError) throw error
+  return error
+}
+
+/**
+ * Returns the error to send to a peer after a single attempt. A RequestLostError cannot be sent, so it becomes an error with the same
+ * outcome.
+ */
+export function refusalOf (error: unknown, options: Pick<RetryOptions, 'what' | 'write' | 'signal'>): unknown {
+  try {
+    const last = checkAgain(error, options)
+    if (!(last instanceof RequestLostError)) return last
+    return new NoLeaderError(`${options.what} did not reach the leader: ${last.message}`, { cause: last })
+  } catch (settled) {
+    return settled
+  }
+}
+
+/** No peer is known that may serve the namespace, or all of them failed a moment ago. */
+export class NoPeerError extends UnavailableError { static override readonly name: string = 'UnavailableError' }
+
+/** This member hears no leader. Another member must serve the request, so it must not be repeated here. */
+export class CutOffError extends NoLeaderError { static override readonly name: string = 'NoLeaderError' }
+
+/** This member has failed before the request came. `cause` is its failure, whose own outcome may be unknown. */
+export class FailedMemberError extends UnavailableError { static override readonly name: string = 'UnavailableError' }
+
+/** This node is not a member now. The other members must serve the request. */
+export class NotMemberError extends NoLeaderError { static override readonly name: string = 'NoLeaderError' }
+
+/**
+ * The caller's own handle is closed. A plain ClosedError comes from a peer that is closing, and another peer can then serve the request.
+ */
+export class HandleClosedError extends ClosedError { static override readonly name: string = 'ClosedError' }
+
+function outOfTime (last: RaftMeshError, { what, timeoutMs, write, report }: RetryOptions): RaftMeshError {
+  const tried = report?.() ?? ''
+  const peers = last.message.length > LONG_MESSAGE ? tried.replaceAll(last.message, 'the same') : tried
+  const outcome = write ? ', nothing was written' : ''
+  const message = `${what} gave up after ${Math.round(timeoutMs)} ms${outcome}: ${last.message}${peers === '' ? '' : ` (tried ${peers})`}`
+  if (last instanceof EncryptionKeyError) return new EncryptionKeyError(message, { cause: last })
+  if (last instanceof ForeignClusterError) return new ForeignClusterError(message, { cause: last })
+  if (last instanceof NotLeaderError || last instanceof NoLeaderError) return new NoLeaderError(message, { cause: last })
+  // Keeps the class of the last error, such as BusyError. RequestLostError is internal, so callers never see it.
+  // All requests that waited for one connection share its UnreachableError, so that one must not be changed.
+  if (write && !(last instanceof RequestLostError || last instanceof UnreachableError)) return Object.assign(last, { message })
+  return new UnavailableError(message, { cause: last })
+}

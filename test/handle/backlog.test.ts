@@ -1,0 +1,232 @@
+import { getEventListeners } from 'node:events'
+import { describe, expect, it } from 'vitest'
+import { ClosedError, UnknownOutcomeError } from '../../src/errors.js'
+import { decodeBundle, encodeKvCommand, isBundle } from '../../src/machine/index.js'
+import { GatheredReads } from '../../src/handle/gathered-reads.js'
+import { GatheredWrites } from '../../src/handle/gathered-writes.js'
+import { backlogContext } from '../node/support/backlog-context.js'
+import { ManualClock } from '../node/support/manual-clock.js'
+import type { ProposeOptions } from '../../src/handle/handle.js'
+
+const push = (n: number) => encodeKvCommand({ type: 'queue-push', queue: 'q', value: Buffer.from(String(n)) })
+const release = encodeKvCommand({ type: 'revoke', leases: [1], expired: false })
+const cron = encodeKvCommand({ type: 'txn', compare: [], then: [{ type: 'delete', key: Buffer.from('\0cron/run/a') }], else: [] })
+const count = (ends: string[], end: string) => ends.filter(one => one.includes(end)).length
+
+/** A handle whose group applies 1,000 commands a second, in the order of their arrival. */
+function handle (requestMs = 10_000) {
+  const clock = new ManualClock()
+  const state = { freeAt: 0, isClosed: false, isForming: false, sent: [] as string[] }
+  const work = { isClosed: false }
+  const context = { ...backlogContext(clock), requestMs, work, isClosed: () => state.isClosed, isForming: () => state.isForming }
+  const writes = new GatheredWrites({
+    ...context,
+    send: async (_what, bytes, _kv, { timeoutMs = state.isForming ? Infinity : requestMs }) => {
+      if (state.isClosed) throw new ClosedError('closed')
+      const commands = isBundle(bytes) ? decodeBundle(bytes) : [bytes]
+      state.sent.push(...commands.map(String))
+      state.freeAt = Math.max(state.freeAt, clock.now()) + commands.length
+      const ms = state.freeAt - clock.now()
+      await new Promise<void>(resolve => clock.setTimer(Math.min(ms, timeoutMs), resolve))
+      if (ms > timeoutMs) throw new UnknownOutcomeError('unknown')
+      return { index: 1, result: bytes }
+    }
+  })
+  const call = (command: Uint8Array, options?: ProposeOptions) => writes.propose('a write', command, options).then(() => 'done', (error: Error) => error.message)
+  const burst = (length: number, options?: ProposeOptions) => Promise.all(Array.from({ length }, (_, i) => call(push(i), options)))
+  return { clock, state, work, counters: context.counters, writes, call, burst }
+}
+
+describe('the backlog of a handle', () => {
+  it('sends what fits into the timeout in order, and refuses the rest', async () => {
+    const { clock, state, counters, burst } = handle()
+    const ends = burst(15_000)
+    await clock.advance(10_000)
+    const done = count(await ends, 'done')
+    expect(done).toBeGreaterThan(7_000)
+    expect(count(await ends, 'is overloaded:')).toBe(15_000 - done)
+    expect(state.sent).toEqual(Array.from({ length: done }, (_, i) => String(push(i))))
+    expect(counters).toEqual({ waitingCalls: 0, refusedCalls: 15_000 - done })
+    expect(clock.pending).toBe(0)
+  })
+
+  it('sends everything with a long timeout, and a lone call with a short one', async () => {
+    const { clock, burst, call } = handle(60_000)
+    const ends = burst(15_000)
+    await clock.advance(16_000)
+    expect(count(await ends, 'done')).toBe(15_000)
+    const lone = call(push(0), { timeoutMs: 2 })
+    await clock.advance(2)
+    expect(await lone).toBe('done')
+  })
+
+  it('keeps a steady flood out of memory', async () => {
+    const { clock, counters, burst } = handle()
+    const ends = []
+    for (let i = 0; i < 80; i++) {
+      ends.push(burst(400))
+      await clock.advance(100)
+      expect(counters.waitingCalls).toBeLessThan(9_000)
+    }
+    await clock.advance(10_000)
+    expect(count((await Promise.all(ends)).flat(), 'unknown')).toBe(0)
+  })
+
+  it('sends cron at once, and a release after the earlier writes, also if those are refused', async () => {
+    const { clock, state, burst, call } = handle()
+    void burst(10_001)
+    const ends = Promise.all([call(release), call(cron)])
+    await clock.advance(0)
+    expect(state.sent.at(-1)).toBe(String(cron))
+    await clock.advance(10_000)
+    expect(await ends).toEqual(['done', 'done'])
+    expect(state.sent.at(-1)).toBe(String(release))
+  })
+
+  it('refuses the writes before a release when the grace time of a shutdown is over, and no others', async () => {
+    const { clock, state, work, burst, call } = handle(600_000)
+    const ends = burst(10_001)
+    const released = call(release)
+    await clock.advance(1_000)
+    work.isClosed = true
+    await clock.advance(2_000)
+    expect(state.sent.at(-1)).toBe(String(release))
+    expect(await released).toBe('done')
+    expect([count(await ends, 'done'), count(await ends, 'grace time')]).toEqual([state.sent.length - 1, 10_002 - state.sent.length])
+    const later = burst(3_000)
+    await clock.advance(4_000)
+    expect(count(await later, 'done')).toBe(3_000)
+  })
+
+  it('ends a waiting call as soon as it is aborted, and does not send it', async () => {
+    const { clock, state, counters, burst } = handle()
+    const stop = new AbortController()
+    void burst(2_048)
+    const ends = burst(2_000, { signal: stop.signal })
+    await clock.advance(0)
+    expect(getEventListeners(stop.signal, 'abort')).toHaveLength(1)
+    stop.abort(new Error('enough'))
+    expect(count(await ends, 'enough')).toBe(2_000)
+    expect(counters).toEqual({ waitingCalls: 2_048 - state.sent.length, refusedCalls: 0 })
+    await clock.advance(10_000)
+    expect(state.sent).toHaveLength(2_048)
+  })
+
+  it('does not wait for writes that are stuck at a frozen leader', async () => {
+    const { clock, state, burst } = handle()
+    state.freeAt = Infinity
+    void burst(1_024)
+    await clock.advance(0)
+    state.freeAt = 0
+    const ends = burst(2_000)
+    await clock.advance(3_500)
+    expect(count(await ends, 'done')).toBe(2_000)
+  })
+
+  it('does not blame the load alone if the group answers nothing', async () => {
+    const { clock, state, burst } = handle()
+    state.freeAt = Infinity
+    const ends = burst(5_000)
+    await clock.advance(10_000)
+    expect((await ends).at(-1)).toContain('out of reach')
+  })
+
+  it('does not count the time in which the group forms', async () => {
+    const { clock, state, burst } = handle()
+    Object.assign(state, { isForming: true, freeAt: clock.now() + 30_000 })
+    const ends = burst(3_000)
+    await clock.advance(30_000)
+    state.isForming = false
+    await clock.advance(10_000)
+    expect(count(await ends, 'done')).toBe(3_000)
+  })
+
+  it('ends its calls when the handle closes', async () => {
+    const { clock, state, burst } = handle()
+    state.freeAt = Infinity
+    void burst(1_024)
+    const ends = burst(2_000)
+    await clock.advance(0)
+    state.isClosed = true
+    await clock.advance(200)
+    expect(count(await ends, 'closed')).toBe(2_000)
+  })
+
+  it('lets no write overtake on a shorter path', async () => {
+    const { clock, state, writes, burst, call } = handle()
+    void burst(100)
+    await clock.advance(0)
+    writes.drain()
+    void call(release)
+    await clock.advance(99)
+    expect(state.sent).toHaveLength(100)
+    await clock.advance(1)
+    expect(state.sent).toHaveLength(101)
+  })
+
+  it('lets no write overtake one that has passed the full window', async () => {
+    const { clock, state, writes, burst, call } = handle()
+    void burst(1_024)
+    await clock.advance(0)
+    state.freeAt += 200
+    void call(push(0))
+    await clock.advance(1_030)
+    writes.drain()
+    void call(release)
+    await clock.advance(50)
+    expect(state.sent).toHaveLength(1_025)
+    await clock.advance(200)
+    expect(state.sent).toHaveLength(1_026)
+  })
+
+  it('holds back reads too, but no renewal, stale read or read at another peer behind them', async () => {
+    const clock = new ManualClock()
+    const sent: string[] = []
+    const reads = new GatheredReads(backlogContext(clock), async ({ type }) => await new Promise<never>(() => { sent.push(type) }), async () => 0)
+    const key = Uint8Array.of(1)
+    for (let i = 0; i < 10_000; i++) void reads.ask({ type: 'row', key, consistency: 'linearizable', maxAge: 0 })
+    for (let i = 0; i < 1_000; i++) void reads.ask({ type: 'leaseStatus', lease: 1 })
+    await clock.advance(0)
+    expect(sent.splice(0).length).toBeLessThan(60)
+    void reads.ask({ type: 'keepAlive', leases: [1] })
+    void reads.ask({ type: 'leaseStatus', lease: 1 }, { peer: 'other' })
+    void reads.ask({ type: 'row', key, consistency: 'stale', maxAge: 0 })
+    await clock.advance(0)
+    expect(sent).toEqual(['keepAlive', 'leaseStatus', 'row'])
+  })
+
+  it('sends a burst of barriers in few requests, and none that was sent before the call', async () => {
+    const clock = new ManualClock()
+    let requests = 0
+    const reads = new GatheredReads(backlogContext(clock), async () => await Promise.reject(new Error('no query')), async () => {
+      const index = ++requests
+      await new Promise<void>(resolve => { clock.setTimer(10, resolve) })
+      return index
+    })
+    const first = Promise.all(Array.from({ length: 20_000 }, async () => await reads.barrier()))
+    await clock.advance(5)
+    const sentBefore = requests
+    const later = reads.barrier()
+    await clock.advance(1_000)
+    expect(sentBefore).toBeLessThan(60)
+    expect(new Set(await first).size).toBeLessThan(400)
+    expect(await later).toBeGreaterThan(sentBefore)
+  })
+
+  it('passes each response with large values on before it asks for the rest', async () => {
+    const clock = new ManualClock()
+    const page = { rows: [undefined], refused: [], revision: 1, age: 0 }
+    const reads = new GatheredReads(backlogContext(clock), async () => await new Promise<never>(resolve => {
+      clock.setTimer(1_000, () => { resolve(page as never) })
+    }), async () => 0)
+    let done = 0
+    const ends = Promise.all(Array.from({ length: 5_000 }, async () => {
+      return await reads.ask({ type: 'row', key: Uint8Array.of(1), consistency: 'linearizable', maxAge: 0 }).then(() => `done ${++done}`, String)
+    }))
+    await clock.advance(1_500)
+    expect(done).toBeGreaterThan(0)
+    await clock.advance(70_000)
+    expect(count(await ends, 'out of reach')).toBe(0)
+    expect(count(await ends, 'overloaded')).toBe(5_000 - done)
+  })
+})

@@ -1,0 +1,348 @@
+import { describe, expect, it } from 'vitest'
+import { COMMAND_SET } from '../../../src/base/command-set.js'
+import { silentLog } from '../../../src/base/log.js'
+import { NotLeaderError } from '../../../src/errors.js'
+import { encodeKvCommand, KvMachine } from '../../../src/machine/index.js'
+import { decodeCounters, queueKeys } from '../../../src/machine/kv/rules/queue-rows.js'
+import { ClockKeeper } from '../../../src/kv-service/leader/clock-keeper.js'
+import { makeConfiguration } from '../../../src/raft/configuration.js'
+import { MemoryOrderedStore } from '../../../src/storage/index.js'
+import { memberId } from '../../../src/wire/index.js'
+import { entry, ManualTimers } from '../../machine/support.js'
+import { bytes } from '../../storage/support.js'
+import { ManualClock } from '../../node/support/manual-clock.js'
+import { PendingWrite } from '../../../src/protocol/pending-write.js'
+import type { KvCommand } from '../../../src/machine/index.js'
+
+const YEAR = 365 * 86_400_000
+const HOUR = 3_600_000
+const PEERS = ['a', 'b', 'c'] as const
+type Peer = typeof PEERS[number]
+
+const idOf = (peer: string): string => memberId(peer, '0')
+const TAKE: KvCommand = { type: 'queue-take', queue: 'q', limit: 1, visibility: HOUR }
+
+/** Three members that apply each command at once, to one shared state. `a` leads first. */
+class Group {
+  readonly clock = new ManualClock()
+  readonly state = new KvMachine({ store: new MemoryOrderedStore(), namespace: '/raft/t', clock: new ManualTimers() })
+  readonly members = new Map<string, ClockKeeper>()
+  /** By how much the time of day of each member is wrong. */
+  readonly skew = { a: 0, b: 0, c: 0 }
+  /** Members that run, and exchange nothing with the others. */
+  readonly cutOff = new Set<string>()
+  index = 0
+  #term = 0
+  #leader: Peer | undefined
+
+  /** `applyMs`: the time that each command is reported to take. */
+  constructor (readonly applyMs: number) {}
+
+  static async open (applyMs = 0): Promise<Group> {
+    const group = new Group(applyMs)
+    await group.state.open()
+    for (const peer of PEERS) group.start(peer)
+    await group.elect('a')
+    return group
+  }
+
+  get ready (): number { return decodeCounters(this.state.rowNow(queueKeys('q').counters)?.value).ready }
+
+  member (peer: Peer): ClockKeeper { return this.members.get(peer) as ClockKeeper }
+
+  start (peer: Peer): ClockKeeper {
+    const { state, clock } = this
+    const configuration = { ...makeConfiguration(PEERS.map(idOf)), commandSet: COMMAND_SET }
+    const member = new ClockKeeper({
+      state,
+      log: silentLog,
+      clock: Object.assign(Object.create(null), {
+        now: () => clock.now(), wall: () => clock.wall() + this.skew[peer], setTimer: clock.setTimer.bind(clock)
+      }),
+      group: {
+        namespace: '/raft/t',
+        self: idOf(peer),
+        lastApplyLagMs: this.applyMs,
+        status: () => ({
+          role: this.#leader === peer ? 'leader' : 'follower', term: this.#term, leader: this.#leader && idOf(this.#leader), configuration
+        }),
+        propose: async ([command]) => await this.#apply(command)
+      },
+      exchange: async (to, own) => {
+        const other = this.members.get(to)
+        if (other === undefined || this.cutOff.has(to) || this.cutOff.has(peer)) throw new Error('no response')
+        other.offer(own.reading)
+        return other.clocks
+      }
+    })
+    this.members.set(peer, member)
+    member.update(undefined)
+    return member
+  }
+
+  crash (...peers: Peer[]): void {
+    for (const peer of peers) {
+      this.member(peer).close()
+      this.members.delete(peer)
+      if (this.#leader === peer) this.#leader = undefined
+    }
+  }
+
+  /** `uninformed`: a member whose core has the new term, while its clock has not been told. */
+  async elect (leader: Peer | undefined, uninformed?: Peer): Promise<void> {
+    this.#term++
+    this.#leader = leader
+    for (const [peer, member] of this.members) if (peer !== uninformed) member.update(peer === leader ? this.#term : undefined)
+    await this.clock.advance(0)
+  }
+
+  async write (command: KvCommand): Promise<void> { await this.#apply(this.member(this.#leader as Peer).stamp(PendingWrite.of(encodeKvCommand(command)))) }
+
+  async set (key: string, ttl: number): Promise<void> { await this.write({ type: 'put', key: bytes(key), value: bytes('v'), ttl }) }
+
+  /** Pushes an item for the date that is `ms` from now by a right clock. */
+  async pushAt (ms: number): Promise<void> {
+    const at = this.clock.wall() + ms
+    await this.write({ type: 'txn', compare: [], then: [{ type: 'push', queue: 'q', value: bytes('v'), priority: 0, delay: 0, at }], else: [] })
+  }
+
+  has (key: string): boolean { return this.state.rowNow(bytes(key)) !== undefined }
+
+  /** Checks that the key lasts for `ms` more, and is gone `slack` ms later. */
+  async expectLifetime (key: string, ms: number, slack = 15): Promise<void> { await this.#expectChange(() => !this.has(key), ms, slack) }
+
+  async expectReadyIn (ms: number, slack = 15): Promise<void> { await this.#expectChange(() => this.ready > 0, ms - 1, slack) }
+
+  async #expectChange (hasChanged: () => boolean, ms: number, slack: number): Promise<void> {
+    await this.clock.advance(ms)
+    expect(hasChanged(), 'before its time').toBe(false)
+    await this.clock.advance(slack)
+    expect(hasChanged(), 'after its time').toBe(true)
+  }
+
+  async #apply (command: Uint8Array): Promise<void> { await this.state.apply([{ ...entry(++this.index, command), time: this.clock.wall() }]) }
+}
+
+describe('the keeper of the replicated clock', () => {
+  it('pauses after a tick that took long to apply', async () => {
+    const group = await Group.open(400)
+    const ops = Array.from({ length: 1_001 }, (_, i) => ({ type: 'put' as const, key: bytes(`k${1_000 + i}`), value: bytes('v'), ttl: 10_000 }))
+    await group.write({ type: 'batch', ops })
+    await group.clock.advance(10_015)
+    // The tick takes several turns of the event loop.
+    await expect.poll(() => group.has('k1000'), { timeout: 60_000 }).toBe(false)
+    await group.expectLifetime('k2000', 150, 100)
+  })
+
+  it('ticks when a key is due, and has no timer and writes nothing while nothing waits', async () => {
+    const group = await Group.open()
+    await group.clock.advance(HOUR)
+    expect([group.index, group.clock.pending]).toEqual([0, 0])
+    await group.set('late', 900)
+    await group.clock.advance(100)
+    await group.set('soon', 200)
+    await group.expectLifetime('soon', 200)
+    await group.expectLifetime('late', 585)
+    await group.clock.advance(HOUR)
+    expect([group.index, group.clock.pending]).toEqual([4, 0])
+  })
+
+  it.each([YEAR, -YEAR])('ignores a jump of the time of day by %i ms, and the jump back', async jump => {
+    const group = await Group.open()
+    await group.set('before', 1_000)
+    group.skew.a = jump
+    await group.set('during', 2_000)
+    await group.expectLifetime('before', 1_000)
+    group.skew.a = 0
+    await group.set('after', 2_000)
+    await group.expectLifetime('during', 985)
+    await group.expectLifetime('after', 1_000)
+  })
+
+  it('counts the time under the old leader and without a leader', async () => {
+    const group = await Group.open()
+    await group.set('k', 3_000)
+    await group.clock.advance(1_000)
+    await group.elect(undefined)
+    await group.clock.advance(1_000)
+    await group.elect('b')
+    await group.expectLifetime('k', 1_000)
+  })
+
+  it('loses the downtime and at most a minute more when all members crash', async () => {
+    const group = await Group.open()
+    await group.set('k', 2 * HOUR)
+    await group.clock.advance(HOUR)
+    group.crash(...PEERS)
+    await group.clock.advance(YEAR)
+    group.start('b')
+    await group.elect('b')
+    await group.expectLifetime('k', HOUR, 60_015)
+  })
+
+  it('advances through runs of a few seconds that all end with a crash', async () => {
+    const group = await Group.open()
+    await group.set('k', 60_000)
+    let runs = 0
+    for (; group.has('k') && runs < 100; runs++) {
+      await group.clock.advance(4_000)
+      group.crash('a')
+      for (const peer of PEERS) group.cutOff.add(peer)
+      group.start('a')
+      await group.elect('a')
+    }
+    expect(runs).toBeGreaterThanOrEqual(15)
+    expect(runs).toBeLessThanOrEqual(30)
+  })
+
+  it('goes on from its own reading after an orderly stop of all', async () => {
+    const group = await Group.open()
+    await group.clock.advance(HOUR)
+    await group.set('k', 12_000)
+    await group.clock.advance(4_000)
+    const { reading } = group.member('b').clocks
+    group.crash(...PEERS)
+    await group.clock.advance(HOUR)
+    group.start('b').offer(reading)
+    await group.elect('b')
+    await group.expectLifetime('k', 8_000)
+  })
+
+  it.each(['before', 'after'])('loses no time if a follower leads that has started %s the loss of the leader', async when => {
+    const group = await Group.open()
+    await group.clock.advance(HOUR)
+    await group.set('k', 40_000)
+    group.crash('b')
+    await group.clock.advance(9_000)
+    if (when === 'after') group.crash('a')
+    group.start('b')
+    await group.clock.advance(0)
+    if (when === 'before') group.crash('a', 'c')
+    await group.elect('b')
+    await group.expectLifetime('k', 31_000)
+  })
+
+  it('knows after a crash of all that the period of a rate has passed', async () => {
+    const group = await Group.open()
+    await group.write({ type: 'queue-limit', queue: 'q', rate: 1, period: 40_000 })
+    for (let i = 0; i < 2; i++) await group.write({ type: 'queue-push', queue: 'q', value: bytes('v') })
+    await group.write(TAKE)
+    await group.clock.advance(52_000)
+    group.crash(...PEERS)
+    group.start('a')
+    await group.elect('a')
+    await group.write(TAKE)
+    expect(group.ready).toBe(0)
+  })
+
+  it('is not early after a leader that was behind, even if that one stamped the stored time', async () => {
+    const group = await Group.open()
+    await group.set('first', HOUR)
+    await group.clock.advance(900)
+    group.crash('c')
+    group.cutOff.add('c')
+    group.start('c')
+    await group.elect('c')
+    await group.set('k', 1_000)
+    await group.elect('b')
+    await group.expectLifetime('k', 1_000)
+  })
+
+  it('does not catch up after its first stamp, and uses no reading of another stored time', async () => {
+    const group = await Group.open()
+    await group.set('first', HOUR)
+    await group.clock.advance(900)
+    const { reading } = group.member('b').clocks
+    group.crash(...PEERS)
+    group.start('c')
+    await group.elect('c')
+    const stamped = group.member('c').stamp(PendingWrite.of(encodeKvCommand({ type: 'put', key: bytes('k'), value: bytes('v'), ttl: 1_000 })))
+    group.member('c').offer(reading)
+    await group.clock.advance(0)
+    await group.state.apply([{ ...entry(++group.index, stamped), time: 0 }])
+    await group.elect('c')
+    await group.expectLifetime('k', 1_000)
+  })
+
+  it('stamps nothing after a step-down, and is not early when it leads again', async () => {
+    const group = await Group.open()
+    await group.set('first', HOUR)
+    group.crash('b', 'c')
+    group.cutOff.add('a')
+    await group.clock.advance(900)
+    group.start('b')
+    await group.elect('b', 'a')
+    expect(() => group.member('a').stamp(PendingWrite.of(encodeKvCommand(TAKE)))).toThrow(NotLeaderError)
+    await group.set('k', 1_000)
+    await group.elect('a')
+    await group.expectLifetime('k', 1_000)
+  })
+})
+
+describe('an item with a date', () => {
+  it.each<[Peer, number]>([['a', 8 * HOUR], ['a', -8 * HOUR], ['b', 8 * HOUR], ['b', -8 * HOUR]])(
+    'is ready at its date, while the clock of %s is wrong by %i ms', async (peer, skew) => {
+      const group = await Group.open()
+      await group.clock.advance(YEAR)
+      group.skew[peer] = skew
+      await group.pushAt(HOUR)
+      await group.expectReadyIn(HOUR)
+      await group.clock.advance(HOUR)
+      expect(group.clock.pending).toBe(0)
+    })
+
+  it('is ready at once if its date has passed while no member ran', async () => {
+    const group = await Group.open()
+    await group.pushAt(HOUR)
+    group.crash(...PEERS)
+    await group.clock.advance(2 * HOUR)
+    group.start('b')
+    group.start('c')
+    await group.elect('b')
+    await group.clock.advance(1)
+    expect(group.ready).toBe(1)
+  })
+
+  it('waits while only the leader is known to have passed the date', async () => {
+    const group = await Group.open()
+    await group.pushAt(1_000)
+    group.cutOff.add('b').add('c')
+    await group.clock.advance(60_000)
+    expect(group.ready).toBe(0)
+    group.cutOff.delete('c')
+    await group.clock.advance(1_000)
+    expect(group.ready).toBe(1)
+  })
+
+  it('is ready soon after a voter returns, if the other one has a slow clock', async () => {
+    const group = await Group.open()
+    await group.clock.advance(YEAR)
+    group.skew.b = -HOUR
+    await group.pushAt(1_000)
+    group.cutOff.add('c')
+    await group.clock.advance(5_000)
+    group.cutOff.delete('c')
+    await group.expectReadyIn(1, 1_000)
+  })
+
+  it('follows clocks that are corrected while it waits', async () => {
+    const group = await Group.open()
+    await group.pushAt(YEAR)
+    await group.clock.advance(1_000)
+    group.skew.b = group.skew.c = YEAR
+    await group.clock.advance(60_000)
+    expect(group.ready).toBe(1)
+  })
+
+  it.each<[Peer, number, number, number]>([
+    ['a', 0, -1, 1], ['a', 8 * HOUR, HOUR, 0], ['a', -8 * HOUR, -1, 1], ['b', -8 * HOUR, -1, 1]
+  ])('is checked before its push resolves, while the clock of %s is wrong by %i ms', async (peer, skew, inMs, ready) => {
+    const group = await Group.open()
+    await group.clock.advance(YEAR)
+    group.skew[peer] = skew
+    await group.pushAt(inMs)
+    const checked = group.member('a').checkingDates?.then(() => group.ready)
+    await group.clock.advance(1)
+    expect([await checked, group.member('a').checkingDates]).toEqual([ready, undefined])
+  })
+})
