@@ -3,10 +3,11 @@ import {
   BusyError, EncryptionKeyError, ForeignClusterError, NamespaceDeletedError, NotAuthorizedError, UnknownNamespaceError
 } from '../errors.js'
 import { hex } from '../base/bytes.js'
-import { rendezvousCids } from '../formation/index.js'
+import { rendezvousCids, rendezvousDigests } from '../formation/index.js'
 import { canAdvertise, COMMAND_PROTOCOL, namespaceProtocol } from '../wire/index.js'
 import { namedPeer, peerIdOrNone } from '../net/peers/addresses.js'
 import { MAX_PEERS_EXCHANGED } from '../net/peers/peer-exchange.js'
+import { nodeRequest } from '../protocol/requests.js'
 import { MemberTracker } from './member-tracker.js'
 import { SearchSteps } from './search-steps.js'
 import { LinkedSignal, pause, timeLimit } from '../base/async/signals.js'
@@ -14,12 +15,13 @@ import type { ClientGroup } from './client-group.js'
 import type { ClientRouting } from './client-routing.js'
 import type { PeerFinder } from './client-requests.js'
 import type { Clock } from '../base/async/clock.js'
-import type { AddressNotes } from '../net/peers/address-notes.js'
+import type { AddressKeeper } from '../net/peers/address-keeper.js'
 import type { Introductions } from '../net/peers/introductions.js'
 import type { PeerDialer } from '../net/peers/peer-dialer.js'
 import type { RaftComponents } from '../net/peers/raft-components.js'
 import type { CommandPort } from '../protocol/requests.js'
 import type { KeyRing } from '../crypto/index.js'
+import type { Routing } from '../formation/index.js'
 import type { PeerList } from '../wire/index.js'
 import type { Log } from '../base/log.js'
 import type { ComponentLogger, PeerId } from '@libp2p/interface'
@@ -32,7 +34,7 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 const STEP_MS = 10_000
 /** How long the connected peers have to respond before the DHT is asked, whose queries cost several nodes some ms of CPU time each. */
 const HEAD_START_MS = 250
-/** Longest query of the DHT, in ms. A query that starts while the DHT knows no peers hangs, and must be repeated. */
+/** Longest query of the DHT, in ms. It is then repeated, without the peers that have turned out to be dead. */
 const QUERY_MS = 5_000
 /** Longest request for the members to a peer that works, in ms. */
 const EXCHANGE_MS = 2_000
@@ -46,14 +48,15 @@ interface FinderNode {
   readonly logger: ComponentLogger
   readonly clock: Clock
   readonly port: CommandPort
-  readonly addresses: AddressNotes
+  readonly addresses: AddressKeeper
+  readonly routing: Pick<Routing, 'search'>
   readonly dialer: PeerDialer | undefined
   readonly introductions: Introductions | undefined
 }
 
 /**
- * Finds peers that serve a namespace, among those that are connected, those in the client's options and those that the DHT names. It tries
- * all of them at the same time, and adds the ones that respond to the client's routing.
+ * Finds peers that serve a namespace, among those that are connected, those that these name, those in the client's options and those that
+ * the DHT names. It tries all of them at the same time, and adds the ones that respond to the client's routing.
  */
 export class ClientFinder implements PeerFinder {
   readonly #closing = new AbortController()
@@ -106,17 +109,11 @@ export class ClientFinder implements PeerFinder {
       isNeeded: () => !this.group.isDeleted && !(this.hostsIt() && this.group.trusts(this.node.self)),
       ask: async peer => { await this.#track(peer) },
       others: () => this.#members.length > 0 ? this.#members : this.routing.peers(),
-      onLost: () => { this.#searchNearby() }
+      onLost: () => { this.search() }
     })
   }
 
   search (wanted?: PeerId | Multiaddr): void {
-    this.#searchNearby(wanted)
-    this.#steps.start('the DHT', async () => { await this.#lookUp() })
-  }
-
-  /** Tries the peers that need no query of the DHT. */
-  #searchNearby (wanted?: PeerId | Multiaddr): void {
     this.#addSelf()
     // A busy member may take long to respond to an exchange. The request itself need not wait for that.
     for (const name of this.known()) {
@@ -128,6 +125,7 @@ export class ClientFinder implements PeerFinder {
       if (isMultiaddr(target)) this.#dial(target)
       else this.#tryPeer(target)
     }
+    this.#steps.start('the DHT', async () => { await this.#lookUp() })
   }
 
   report (): string { return this.#steps.report() }
@@ -190,6 +188,7 @@ export class ClientFinder implements PeerFinder {
       try {
         await this.#exchange(peer, STEP_MS, this.#closing.signal)
       } catch (error) {
+        if (error instanceof UnknownNamespaceError || error instanceof NamespaceDeletedError) this.#askForHosts(peer)
         // The exchange names no group, so the peer may have answered for an earlier one of this name.
         const isOfName = error instanceof NamespaceDeletedError && this.group.id !== undefined
         const refusal = isOfName ? new UnknownNamespaceError(error.message) : error
@@ -202,6 +201,26 @@ export class ClientFinder implements PeerFinder {
         else throw new Error(`did not respond: ${reason(error)}`)
       }
     }, again)
+  }
+
+  /** Asks a peer that does not host the namespace which nodes do. Older nodes refuse the request. */
+  #askForHosts (via: PeerId): void {
+    if (this.#hasPeer) return
+    const { port, addresses } = this.node
+    const request = nodeRequest(STEP_MS, { findHosts: { places: rendezvousDigests(this.namespace, this.keys()) } })
+    port.request(via, request, { timeoutMs: STEP_MS, signal: this.#closing.signal }).then(async ({ hosts }) => {
+      await Promise.all((hosts?.peers ?? []).slice(0, MAX_PEERS_EXCHANGED).map(async ({ peer, record }) => {
+        const id = peerIdOrNone(peer)
+        if (id === undefined || !this.group.trusts(id)) return
+        this.#tryPeer(id, await addresses.learn(id, record))
+      }))
+    }).catch((error: Error) => { this.#log('%p has named no hosts: %s', via, error.message) })
+  }
+
+  /** Whether the next request has a peer to go to. A peer that is not connected may have left long ago. */
+  get #hasPeer (): boolean {
+    const next = this.routing.pick()
+    return next !== undefined && !this.#joiners.has(next.toString()) && (next.equals(this.node.self) || this.#isConnected(next))
   }
 
   #dial (address: Multiaddr): void {
@@ -258,18 +277,16 @@ export class ClientFinder implements PeerFinder {
 
   async #lookUp (): Promise<void> {
     await pause(this.node.clock, HEAD_START_MS, this.#closing.signal)
-    const next = this.routing.pick()
-    if (next !== undefined && !this.#joiners.has(next.toString())) return
+    if (this.#hasPeer) return
     const signal = this.#limit(QUERY_MS)
     let found = 0
     await Promise.all(rendezvousCids(this.namespace, this.keys()).map(async cid => {
       try {
-        // libp2p puts their addresses into the peer store.
-        for await (const { id } of this.node.components.contentRouting.findProviders(cid, { signal })) {
-          if (id.equals(this.node.self)) continue
+        await this.node.routing.search(cid, signal, id => {
+          if (id.equals(this.node.self)) return
           this.#tryPeer(id)
           found++
-        }
+        })
       } catch (error) {
         // Expected in a new mesh: there is no content routing, the DHT knows no peers yet, or the query took too long.
         this.#log('the search for providers of %s ended: %s', this.namespace, (error as Error).message)

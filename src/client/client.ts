@@ -429,6 +429,9 @@ export class Client extends KvHandle implements ClientApi {
 
   peers (): PeerId[] { return this.#requests.routing.peers() }
 
+  /** Returns whether this client may send its next request to a peer. */
+  uses (peer: PeerId): boolean { return this.#requests.routing.knows(peer) }
+
   async close (): Promise<void> { this.#requests.close() }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.close() }

@@ -127,7 +127,9 @@ export class Formation implements AsyncDisposable {
     this.#onBroken = reject
     const aborted = (): void => { reject(signal!.reason) }
     signal?.addEventListener('abort', aborted)
-    const listening = this.ports.discovery.onCandidate(peer => { this.#drive(core => core.candidate(this.ports.clock.now(), peer)) })
+    const listening = this.ports.discovery.onCandidate((peer, isNamed) => {
+      this.#drive(core => isNamed ? core.candidate(this.ports.clock.now(), peer) : core.connected(this.ports.clock.now(), peer))
+    })
     let timer: Timer | undefined
     const { interval, longestPause } = this.#timings
     let pause = interval / 8
@@ -209,6 +211,7 @@ export class Formation implements AsyncDisposable {
       known: this.options.known,
       commandSet: this.options.commandSet ?? COMMAND_SET,
       entries: this.ports.entryPoints,
+      usesDht: this.ports.search !== undefined,
       load: this.ports.load
     }, clock.now())
     if (this.#formed !== undefined) core.setFormed(clock.now(), this.#formed)
@@ -252,6 +255,7 @@ export class Formation implements AsyncDisposable {
         onView?.(view)
       }
       for (const peer of effects.witnesses ?? []) this.#askWitness(peer, core.question)
+      if (effects.search === true) this.#search()
       if (this.#onOutcome !== undefined) this.ports.onGap(core.gap(this.ports.clock.now()))
       if (effects.isKeptOut === true) this.ports.onRefusingEntry?.()
       if (core.isGreeted && effects.outcome?.kind !== 'refused') this.#greeting.resolve()
@@ -298,7 +302,7 @@ export class Formation implements AsyncDisposable {
       if (isRefusal(error)) this.#noteRefusal(peer, error)
       this.#drive(core => {
         const now = this.ports.clock.now()
-        if (!isRefusal(error)) return core.failed(now, peer)
+        if (!isRefusal(error)) return core.failed(now, peer, question)
         return core.refused(now, peer, question, mayHaveGroup(error) ? error.message : undefined)
       })
     }).finally(() => {
@@ -349,6 +353,14 @@ export class Formation implements AsyncDisposable {
       this.#unanswered--
       this.#restIfIdle()
     }
+  }
+
+  #search (): void {
+    // The step waits for room in the queue, because no tick would repeat it.
+    void this.ports.search?.(this.#timings.patience).then(async () => {
+      while (this.#queued >= MAX_QUEUE) await this.#queue
+      this.#drive(core => core.searched(this.ports.clock.now()))
+    })
   }
 
   #askWitness (peer: string, question: number): void {

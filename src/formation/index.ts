@@ -15,7 +15,7 @@ export type { GroupFacts, MergeFacts, Proven, Step, Willingness, Witness } from 
 export { clusterIdOf } from './pure/proposal.js'
 export { Candidates } from './candidates.js'
 export { Rendezvous, rendezvousCids, rendezvousDigests } from './rendezvous.js'
-export type { RendezvousPlace } from './rendezvous.js'
+export type { RendezvousPlace, Routing } from './rendezvous.js'
 export { Joiner } from './joiner.js'
 export type { JoinerPorts } from './joiner.js'
 export type { MembersReport } from './request-members.js'

@@ -1,28 +1,30 @@
 import { createHash } from 'node:crypto'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
+import { backoffMs } from '../base/async/backoff.js'
+import { defer } from '../base/async/deferred.js'
 import { LinkedSignal, limited } from '../base/async/signals.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 import type { Deadline, Deadlines } from '../base/async/deadlines.js'
+import type { Deferred } from '../base/async/deferred.js'
 import type { KeyRing } from '../crypto/index.js'
-import type { ContentRouting, IdentifyResult, Libp2pEvents, Logger, TypedEventTarget } from '@libp2p/interface'
+import type { Logger, PeerId } from '@libp2p/interface'
 
 const NO_SALT = new Uint8Array(0)
 const RAW = 0x55
 const SHA2_256 = 0x12
 
-/**
- * Interval at which a namespace is announced. Provider records live for hours, but the addresses stored with them only for 30 to 60
- * minutes.
- */
+/** Interval at which a namespace is announced and then searched. Nodes keep the records in memory, so a restart loses them. */
 const ANNOUNCE_MS = 20 * 60_000
-/** Timeout of one announcement. Without routing peers, `provide` and `findProviders` hang until their signal is aborted. */
-const ANNOUNCE_LIMIT_MS = 10_000
-const SEARCH_LIMIT_MS = 5_000
-/** Shortest and longest pause between two searches of a namespace that has no group yet, and the pause of one that has. */
-const SEARCH_MIN_MS = 200
-const SEARCH_MAX_MS = 5_000
-const SEARCH_SETTLED_MS = 60_000
+/** Timeout of one query. It is longer than the dial of a silent peer, which a query may have to wait for. */
+const QUERY_LIMIT_MS = 20_000
+/** Pauses after failed announcements. */
+const ANNOUNCE_AGAIN = { minMs: 250, maxMs: 60_000 }
+/** Pauses between the searches of a namespace that has no leader, and of one that has. A node that comes later finds this one. */
+const SEARCH_EAGER = { minMs: 1_000, maxMs: 15_000 }
+const SEARCH_SETTLED = { minMs: 30_000, maxMs: ANNOUNCE_MS }
+/** How long a search counts for a founder, in ms. */
+const RECENT_MS = 10_000
 /** Delay before a namespace that found a group during its head start begins its regular announcements and searches. */
 const SETTLED_START_MS = 30_000
 /**
@@ -30,12 +32,10 @@ const SETTLED_START_MS = 30_000
  * pace, so that a start of thousands of namespaces does not cause thousands of queries.
  */
 const MAX_URGENT = 32
-/** Delay before all namespaces are announced again after a new peer was identified. Peers that turn up together then cause only one. */
-const IDENTIFY_PAUSE_MS = 250
+/** Delay before all namespaces are announced again after a turnover of the peers. Peers that turn up together then cause only one. */
+const TURNOVER_PAUSE_MS = 250
 /** Maximum number of queries at the same time. Each one opens streams to several peers. */
 const AT_ONCE = 4
-/** Maximum number of peers that are counted. */
-const MAX_PEERS = 1_024
 /**
  * Namespaces without a group may start this many queries at once, and then one in each interval. A query costs several ms of CPU time, and
  * a node that joins a thousand namespaces finds the others of most of them through the peers that it is connected to.
@@ -61,9 +61,20 @@ export function rendezvousCids (namespace: string, keys?: KeyRing): CID[] {
   return rendezvousDigests(namespace, keys).map(digest => CID.createV1(RAW, Digest.create(SHA2_256, digest)))
 }
 
+/** The queries of the DHT. Each rejects unless it has reached the live peers that are closest to the key. */
+export interface Routing {
+  announce: (cid: CID, signal: AbortSignal) => Promise<void>
+  /** Ends the repetitions of an announcement. */
+  withdraw: (cid: CID) => Promise<void>
+  search: (cid: CID, signal: AbortSignal, onFound: (peer: PeerId) => void) => Promise<void>
+  /** Returns all live peers of the DHT, if a query has just seen all of them and they are connected. Empty if no query can reach any. */
+  wholeMesh: () => string[] | undefined
+  /** Called when half of this node's nearest peers are new or have restarted. The peers that keep its records have changed alike. */
+  onTurnover: (() => void) | undefined
+}
+
 export interface RendezvousInit {
-  readonly routing: Pick<ContentRouting, 'provide' | 'findProviders'>
-  readonly events: TypedEventTarget<Libp2pEvents>
+  readonly routing: Routing
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly random: () => number
@@ -80,6 +91,8 @@ export interface Seeker {
   readonly headStartMs: number
   /** Called for each peer that the DHT names. Provider records are not signed, and also list dead nodes and this node itself. */
   readonly onFound: (peer: string) => void
+  /** Called for each peer of a mesh that is so small that a founder asks all of it, in place of the DHT. */
+  readonly onContact: (peer: string) => void
 }
 
 /**
@@ -95,23 +108,20 @@ export class Rendezvous {
   readonly #urgent = new Set<Task>()
   readonly #eager = new Set<Task>()
   readonly #settled = new Set<Task>()
-  /** First announcements of groups that have not succeeded yet, the oldest first. */
-  readonly #unannounced = new Set<Task>()
+  /** First announcements of groups that have not succeeded yet, and the queries of founders, the oldest first. */
+  readonly #hurried = new Set<Task>()
   #running = 0
   #tokens = EAGER_BURST
   #refilledAt: number
   #settledAt = -Infinity
   #timer: Timer | undefined
-  #identified: Timer | undefined
+  #turnover: Timer | undefined
+  /** The namespaces whose founding waits for a search. */
+  readonly #confirming = new Set<RendezvousPlace>()
   readonly #stopping = new AbortController()
-  /** Peers that were identified since the start. A bounded number, because it only matters whether there are few or many. */
-  readonly #peers = new Set<string>()
-  readonly #onIdentify = ({ detail: { peerId } }: CustomEvent<IdentifyResult>): void => {
-    // libp2p also identifies a peer again whenever its addresses or protocols change.
-    if (this.#peers.has(peerId.toString()) || this.#peers.size >= MAX_PEERS) return
-    this.#peers.add(peerId.toString())
-    this.#identified ??= this.init.clock.setTimer(IDENTIFY_PAUSE_MS, () => {
-      this.#identified = undefined
+  readonly #onTurnover = (): void => {
+    this.#turnover ??= this.init.clock.setTimer(TURNOVER_PAUSE_MS, () => {
+      this.#turnover = undefined
       for (const place of this.#places) place.renew()
     })
   }
@@ -123,22 +133,22 @@ export class Rendezvous {
     this.#surroundings = {
       add: task => { this.#add(task) },
       hurry: task => { this.#hurry(task) },
-      relax: task => { this.#unannounced.delete(task) },
-      isUrgent: task => this.#unannounced.has(task),
+      relax: task => { this.#hurried.delete(task) },
+      isUrgent: task => this.#hurried.has(task),
       left: place => { this.#places.delete(place) },
-      peers: () => this.#peers.size,
+      confirming: this.#confirming,
       ...init
     }
   }
 
   /** Call it after libp2p has started: its services start in parallel, and the DHT may not be ready before. */
-  start (): void { this.init.events.addEventListener('peer:identify', this.#onIdentify) }
+  start (): void { this.init.routing.onTurnover = this.#onTurnover }
 
   stop (): void {
-    this.init.events.removeEventListener('peer:identify', this.#onIdentify)
+    this.init.routing.onTurnover = undefined
     this.#stopping.abort(new Error('the node is stopping'))
     this.#timer?.cancel()
-    this.#identified?.cancel()
+    this.#turnover?.cancel()
     for (const place of [...this.#places]) place.close()
   }
 
@@ -149,16 +159,22 @@ export class Rendezvous {
     return place
   }
 
+  /** One query of any namespace shows that the mesh is small, so a thousand namespaces need not make two thousand. */
+  #confirmByWholeMesh (): void {
+    const peers = this.#confirming.size === 0 ? undefined : this.init.routing.wholeMesh()
+    if (peers !== undefined) for (const place of this.#confirming) place.confirmWith(peers)
+  }
+
   #hurry (task: Task): void {
-    this.#unannounced.add(task)
-    if (this.#unannounced.size <= MAX_URGENT) return
-    const [oldest] = this.#unannounced
-    this.#unannounced.delete(oldest)
+    this.#hurried.add(task)
+    if (this.#hurried.size <= MAX_URGENT) return
+    const [oldest] = this.#hurried
+    this.#hurried.delete(oldest)
     if (this.#urgent.has(oldest)) this.#add(oldest)
   }
 
   #add (task: Task): void {
-    const queue = this.#unannounced.has(task) ? this.#urgent : task.place.isSettled ? this.#settled : this.#eager
+    const queue = this.#hurried.has(task) ? this.#urgent : task.place.isSettled ? this.#settled : this.#eager
     if (queue.has(task)) return
     // The namespace may have got or lost its leader while the task was waiting.
     for (const other of [this.#urgent, this.#eager, this.#settled]) other.delete(task)
@@ -178,6 +194,7 @@ export class Rendezvous {
       this.#running++
       void task.run(this.#stopping.signal).finally(() => {
         this.#running--
+        this.#confirmByWholeMesh()
         this.#pump()
       })
     }
@@ -236,9 +253,11 @@ interface Surroundings extends RendezvousInit {
   readonly relax: (task: Task) => void
   readonly isUrgent: (task: Task) => boolean
   readonly left: (place: RendezvousPlace) => void
-  /** Returns the number of peers that this node has met. */
-  readonly peers: () => number
+  readonly confirming: Set<RendezvousPlace>
 }
+
+/** A founder's wait for a search. `limit` runs from the start of its first query, because the turn of that may come much later. */
+interface Confirmation { readonly result: Deferred<string | undefined>, readonly limitMs: number, limit?: Deadline }
 
 /** One namespace in the {@link Rendezvous}. */
 export class RendezvousPlace {
@@ -248,11 +267,15 @@ export class RendezvousPlace {
   #isClosed = false
   /** Runs until the namespace first uses the DHT. */
   #headStart: Deadline | undefined
-  #announcePause = SEARCH_MIN_MS
-  #searchPause = SEARCH_MIN_MS
-  /** Number of peers that this node had met at the last announcement. */
-  #announcedAmong = 0
+  #failures = 0
+  #searches = 0
   #isAnnounced = false
+  /** The keys that the DHT would announce again each day by itself. */
+  #provided: readonly CID[] = []
+  /** Start of the last complete search that has followed an announcement. */
+  #searchedAt = -Infinity
+  #problem = 'it has not ended'
+  #confirmation: Confirmation | undefined
   readonly #stopWatching: (() => void) | undefined
 
   constructor (private readonly seeker: Seeker, private readonly around: Surroundings) {
@@ -260,17 +283,15 @@ export class RendezvousPlace {
     this.#searching = new Task(this, around, async signal => await this.#search(signal))
     const begin = (): void => {
       this.#headStart = undefined
-      this.renew()
+      if (this.#isAnnounced) this.#searching.start()
+      else this.#announcing.start()
     }
     this.#headStart = around.deadlines.add(seeker.headStartMs, () => {
       if (this.#isSettled) this.#headStart = around.deadlines.add(SETTLED_START_MS * (0.5 + around.random()), begin)
       else begin()
     })
     // Other nodes may have rotated their keys already, so announce and search at the new place too.
-    this.#stopWatching = seeker.keys?.onChange(() => {
-      this.#announcedAmong = 0
-      this.renew()
-    })
+    this.#stopWatching = seeker.keys?.onChange(() => { this.renew() })
   }
 
   get isSettled (): boolean { return this.#isSettled }
@@ -287,22 +308,36 @@ export class RendezvousPlace {
       this.around.hurry(this.#announcing)
       this.#announcing.start()
     }
-    if (settled || this.#headStart !== undefined) return
-    this.#searchPause = SEARCH_MIN_MS
-    this.#searching.start()
+    this.#searches = 0
+    if (!settled && this.#headStart === undefined) this.#searching.start()
+  }
+
+  /** Announces as soon as possible, because there are new peers or keys. A search follows. */
+  renew (): void {
+    if (this.#headStart === undefined || this.#isAnnounced || this.around.isUrgent(this.#announcing)) this.#announcing.start()
   }
 
   /**
-   * Announces and searches as soon as possible, because there are new peers or keys. A query that began without routing peers hangs, and is
-   * started again. A group with a leader is announced again only if this node has met twice as many peers since the last time.
+   * Resolves once this node has announced itself and then searched, so that of two founders the later one has found the earlier one. If
+   * that has not worked within `limitMs`, it resolves with the reason.
    */
-  renew (): void {
-    const hasBegun = this.#headStart === undefined
-    const isOutdated = !this.#isSettled || this.around.peers() >= 2 * this.#announcedAmong
-    if (isOutdated && (hasBegun || this.around.isUrgent(this.#announcing))) this.#announcing.start()
-    if (this.#isSettled || !hasBegun) return
-    this.#searchPause = SEARCH_MIN_MS
-    this.#searching.start()
+  async confirm (limitMs: number): Promise<string | undefined> {
+    const { clock, routing, confirming } = this.around
+    if (this.#isClosed || clock.now() - this.#searchedAt <= RECENT_MS) return undefined
+    const { result } = this.#confirmation ??= { result: defer(), limitMs }
+    confirming.add(this)
+    const peers = routing.wholeMesh()
+    const task = this.#isAnnounced ? this.#searching : this.#announcing
+    if (peers !== undefined) this.confirmWith(peers)
+    else if (task.isRunning) this.#limitConfirmation()
+    else task.start()
+    return await result.promise
+  }
+
+  /** Ends the wait of `confirm`, because these peers are the whole mesh. */
+  confirmWith (peers: readonly string[]): void {
+    for (const peer of peers) this.seeker.onContact(peer)
+    this.#endConfirmation(undefined)
   }
 
   close (): void {
@@ -314,50 +349,81 @@ export class RendezvousPlace {
     this.#announcing.stop()
     this.#searching.stop()
     this.around.left(this)
+    this.#endConfirmation(undefined)
+    this.#provide([])
+  }
+
+  /** Starts the time limit of a founder. Its remaining queries go first from now on. */
+  #limitConfirmation (): void {
+    const waiting = this.#confirmation
+    if (waiting === undefined || waiting.limit !== undefined) return
+    waiting.limit = this.around.deadlines.add(waiting.limitMs, () => { this.#endConfirmation(this.#problem) })
+    for (const task of [this.#announcing, this.#searching]) this.around.hurry(task)
+  }
+
+  #endConfirmation (problem: string | undefined): void {
+    const waiting = this.#confirmation
+    if (waiting === undefined) return
+    this.#confirmation = undefined
+    this.around.confirming.delete(this)
+    this.around.relax(this.#searching)
+    if (!this.#isSettled || this.#isAnnounced) this.around.relax(this.#announcing)
+    waiting.limit?.cancel()
+    waiting.result.resolve(problem)
+  }
+
+  /** Withdraws the keys that are not among these. */
+  #provide (cids: readonly CID[]): void {
+    const { routing, log } = this.around
+    for (const cid of this.#provided.filter(old => !cids.some(cid => cid.equals(old)))) {
+      routing.withdraw(cid).catch((error: Error) => { log('could not withdraw %s - %e', this.seeker.namespace, error) })
+    }
+    this.#provided = cids
   }
 
   async #announce (signal: AbortSignal): Promise<number> {
-    const { clock, random, routing, log, peers } = this.around
-    const among = peers()
-    try {
-      await limited(clock, ANNOUNCE_LIMIT_MS, signal, async limit => {
-        await this.#everywhere(async cid => { await routing.provide(cid, { signal: limit }) })
-      })
-      this.#announcePause = SEARCH_MIN_MS
-      this.#announcedAmong = among
-      this.#isAnnounced = true
-      this.around.relax(this.#announcing)
-      return ANNOUNCE_MS * (0.75 + random() / 4)
-    } catch (error) {
-      log('could not announce %s - %e', this.seeker.namespace, error)
-      this.#announcePause = Math.min(SEARCH_SETTLED_MS, this.#announcePause * 2)
-      return this.#announcePause
-    }
+    const { random, routing } = this.around
+    const cids = rendezvousCids(this.seeker.namespace, this.seeker.keys)
+    this.#provide(cids)
+    const isDone = await this.#query('announcement', cids, signal, async (cid, limit) => { await routing.announce(cid, limit) })
+    this.#isAnnounced ||= isDone
+    // After a failure, the search may still find a group.
+    if (!this.#isSettled || (isDone && this.#headStart === undefined)) this.#searching.start()
+    if (!isDone) return backoffMs(this.#failures++, ANNOUNCE_AGAIN)
+    this.#failures = 0
+    this.around.relax(this.#announcing)
+    return ANNOUNCE_MS * (0.75 + random() / 4)
   }
 
   async #search (signal: AbortSignal): Promise<number> {
-    const { clock, random, routing, log } = this.around
-    try {
-      await limited(clock, SEARCH_LIMIT_MS, signal, async limit => {
-        await this.#everywhere(async cid => {
-          for await (const { id } of routing.findProviders(cid, { signal: limit })) {
-            if (!this.#isClosed) this.seeker.onFound(id.toString())
-          }
-        })
-      })
-    } catch (error) {
-      log('the search for nodes of %s ended early - %e', this.seeker.namespace, error)
+    const { clock, random, routing } = this.around
+    const { namespace, keys, onFound } = this.seeker
+    const [startedAt, wasAnnounced] = [clock.now(), this.#isAnnounced]
+    const isDone = await this.#query('search', rendezvousCids(namespace, keys), signal, async (cid, limit) => {
+      await routing.search(cid, limit, peer => { if (!this.#isClosed) onFound(peer.toString()) })
+    })
+    if (isDone && wasAnnounced) {
+      this.#searchedAt = startedAt
+      this.#endConfirmation(undefined)
     }
-    const pause = this.#searchPause
-    this.#searchPause = Math.min(this.#isSettled ? SEARCH_SETTLED_MS : SEARCH_MAX_MS, pause * 1.5)
-    return pause * (0.75 + random() / 4)
+    const pauses = this.#isSettled ? SEARCH_SETTLED : SEARCH_EAGER
+    return backoffMs(this.#confirmation === undefined ? this.#searches++ : 0, pauses) * (0.75 + random() / 4)
   }
 
-  /** Calls `visit` for each DHT key. Waits for all of them, also if one fails, so that nothing continues in the background. */
-  async #everywhere (visit: (cid: CID) => Promise<void>): Promise<void> {
-    const { namespace, keys } = this.seeker
-    const visits = await Promise.allSettled(rendezvousCids(namespace, keys).map(visit))
-    for (const visited of visits) if (visited.status === 'rejected') throw visited.reason
+  /** Makes a query for each key, and returns whether all have worked. It waits for all, so that nothing continues in the background. */
+  async #query (
+    what: string, cids: readonly CID[], signal: AbortSignal, run: (cid: CID, limit: AbortSignal) => Promise<void>
+  ): Promise<boolean> {
+    const { clock, log } = this.around
+    this.#limitConfirmation()
+    const results = await limited(clock, QUERY_LIMIT_MS, signal, async limit => {
+      return await Promise.allSettled(cids.map(async cid => { await run(cid, limit) }))
+    })
+    const failure = results.find(result => result.status === 'rejected')
+    if (failure === undefined) return true
+    this.#problem = (failure.reason as Error).message
+    log('the %s of %s has failed: %s', what, this.seeker.namespace, this.#problem)
+    return false
   }
 }
 
@@ -367,8 +433,6 @@ class Task {
   #deadline: Deadline | undefined
   #running: AbortController | undefined
   #again = false
-  /** Number of peers that this node had met when the query began. */
-  #among = 0
 
   /** `query` never rejects. It resolves with the pause before the next run, in ms. */
   constructor (
@@ -381,14 +445,14 @@ class Task {
     if (this.place.isClosed) return
     if (this.#state === 'running') {
       this.#again = true
-      // It hangs if it began without routing peers. But if each new peer ended it, it might never get done.
-      if (this.around.peers() >= 2 * this.#among) this.#running?.abort(new Error('it starts again'))
       return
     }
     this.#deadline?.cancel()
     this.#state = 'queued'
     this.around.add(this)
   }
+
+  get isRunning (): boolean { return this.#state === 'running' }
 
   stop (): void {
     this.#deadline?.cancel()
@@ -398,7 +462,6 @@ class Task {
   async run (stopping: AbortSignal): Promise<void> {
     const running = this.#running = new AbortController()
     this.#state = 'running'
-    this.#among = this.around.peers()
     using ending = new LinkedSignal([stopping, running.signal])
     const pause = await this.query(ending.signal)
     this.#running = undefined

@@ -30,8 +30,11 @@ export interface CandidateSource {
   /** Returns the peers found so far. */
   candidates: () => string[]
   /** Calls `listener` for each new candidate, and again when a known one reconnects. Returns a function that removes the listener. */
-  onCandidate: (listener: (peer: string) => void) => () => void
+  onCandidate: (listener: CandidateListener) => () => void
 }
+
+/** `isNamed`: something says that the peer serves the namespace. Otherwise it is only connected. */
+export type CandidateListener = (peer: string, isNamed: boolean) => void
 
 interface RequestOptions { readonly timeoutMs: number }
 
@@ -52,6 +55,8 @@ export interface FormationPorts {
   meet: (peer: string, options: RequestOptions) => Promise<Absence>
   /** Asks an entry peer which other nodes are connected to it now and want the namespace. */
   witness: (peer: string, options: RequestOptions) => Promise<readonly WitnessedPeer[]>
+  /** Announces this node in the DHT and then searches there, for at most `limitMs`. Never rejects. Absent: the DHT is not used. */
+  readonly search?: ((limitMs: number) => Promise<void>) | undefined
   /** Returns the current state of the addresses through which this node connects to the mesh. */
   entryPoints: () => readonly EntryPoint[]
   /** Returns how much less often to contact peers that have had nothing new for a while. At least 1, and more if many namespaces form. */

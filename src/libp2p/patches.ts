@@ -1,10 +1,11 @@
 /**
- * All changes that raftmesh makes to the internals of libp2p, noise and yamux, behind one switch: the option `patchLibp2p`. Workarounds
+ * All changes that raftmesh makes to the internals of libp2p and its modules, behind one switch: the option `patchLibp2p`. Workarounds
  * that use only public interfaces, such as the repeated identify, do not depend on it.
  */
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { gateInbound } from './inbound-gate.js'
 import { GuardedMuxerFactory, guardMuxers } from './guarded-muxers.js'
+import { setRefreshInterval } from './kad.js'
 import { portableNoise } from './noise-crypto.js'
 import { tunedNoise, tunedYamux } from './tuning.js'
 import type { Libp2p } from '@libp2p/interface'
@@ -16,14 +17,16 @@ export interface Libp2pPatches {
   /** Absent without the patches: libp2p then decides alone which connections it accepts. */
   readonly gateInbound?: typeof gateInbound
   readonly endAddressTimer: typeof endAddressTimer
+  readonly setRefreshInterval: typeof setRefreshInterval
 }
 
-const patched: Libp2pPatches = { noise: tunedNoise, yamux: tunedYamux, guardMuxers, gateInbound, endAddressTimer }
+const patched: Libp2pPatches = { noise: tunedNoise, yamux: tunedYamux, guardMuxers, gateInbound, endAddressTimer, setRefreshInterval }
 const stock: Libp2pPatches = {
   noise: portableNoise,
   yamux: init => () => new GuardedMuxerFactory(yamux(init)()),
   guardMuxers: () => {},
-  endAddressTimer: () => {}
+  endAddressTimer: () => {},
+  setRefreshInterval: () => {}
 }
 
 /** Returns the patches, or replacements that leave the libraries as they are. */

@@ -120,6 +120,9 @@ export class Pool implements PoolApi {
   /** Whether this node hosts copies, and has never found the directory: it has not formed, or it refuses this node. */
   get lacksDirectory (): boolean { return this.seat !== undefined && this.identity.id === undefined }
 
+  /** Returns the peer ids of the pool's nodes. */
+  async peers (options: AbortOptions): Promise<string[]> { return [...(await this.#directory.nodes(options)).records.keys()] }
+
   async start (): Promise<void> {
     await this.#host?.start()
     this.departures.start()

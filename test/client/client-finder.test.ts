@@ -22,7 +22,10 @@ const address = multiaddr('/ip4/192.0.2.1/tcp/4001')
 type Fate<T> = T | Error | 'hangs'
 const serves: Response = { id: 1, peerList: { peers: [], configurationIndex: 0, clusterId: new Uint8Array(0) } }
 
-interface Setup { clock: ManualClock, routing: ClientRouting, finder: ClientFinder, connect: (peer: PeerId) => void, asked: PeerId[], fates: Map<PeerId, Fate<Response>>, dials: Array<Fate<PeerId>> }
+interface Setup {
+  clock: ManualClock, routing: ClientRouting, finder: ClientFinder, connect: (peer: PeerId) => void, asked: PeerId[],
+  questions: RequestBody[], fates: Map<PeerId, Fate<Response>>, dials: Array<Fate<PeerId>>
+}
 
 async function fate<T> (what: Fate<T> | undefined): Promise<T> {
   if (what instanceof Error) throw what
@@ -30,12 +33,13 @@ async function fate<T> (what: Fate<T> | undefined): Promise<T> {
 }
 
 /** Creates a finder. No peer is ever identified, and the DHT hangs unless the test sets `providers`. */
-function setup (options: { named?: Array<PeerId | Multiaddr>, connected?: PeerId[], providers?: PeerId[], trusted?: PeerId[], known?: PeerId[], slowAddresses?: PeerId[] } = {}): Setup {
+function setup (options: { named?: Array<PeerId | Multiaddr> } & Partial<Record<'connected' | 'providers' | 'trusted' | 'known' | 'slowAddresses' | 'hosts', PeerId[]>> = {}): Setup {
   const clock = new ManualClock()
   const routing: ClientRouting = new ClientRouting(clock, () => 0, peer => group.trusts(peer))
   const events = new TypedEventEmitter<Libp2pEvents>()
   const connected = [...options.connected ?? []]
   const asked: PeerId[] = []
+  const questions: RequestBody[] = []
   const fates: Setup['fates'] = new Map()
   const dials: Setup['dials'] = []
   const log = Object.assign(() => {}, { error: () => {}, trace: () => {} })
@@ -45,7 +49,12 @@ function setup (options: { named?: Array<PeerId | Multiaddr>, connected?: PeerId
     logger: { forComponent: () => log },
     addresses: { learn: async (peer: PeerId) => await fate(options.slowAddresses?.some(slow => slow.equals(peer)) === true ? 'hangs' : true) },
     port: {
-      request: async (peer: PeerId, _body: RequestBody) => {
+      request: async (peer: PeerId, body: RequestBody) => {
+        if (body.findHosts !== undefined) {
+          questions.push(body)
+          const hosts = await fate<PeerId[]>(options.hosts ?? new UnknownNamespaceError('an older node'))
+          return { id: 1, hosts: { peers: hosts.map(host => ({ peer: host.toString(), record: new Uint8Array(0), ageMs: 0, member: false })) } }
+        }
         asked.push(peer)
         return await fate([...fates].find(([id]) => id.equals(peer))?.[1])
       }
@@ -56,12 +65,12 @@ function setup (options: { named?: Array<PeerId | Multiaddr>, connected?: PeerId
       connectionManager: {
         getConnections: (peer?: PeerId) => connected.filter(other => peer?.equals(other) ?? true).map(remotePeer => ({ remotePeer })),
         openConnection: async () => ({ remotePeer: await fate(dials.shift()) })
-      },
-      contentRouting: {
-        findProviders: async function * () {
-          if (options.providers === undefined) await fate('hangs')
-          for (const id of options.providers ?? []) yield { id, multiaddrs: [] }
-        }
+      }
+    },
+    routing: {
+      search: async (_cid: unknown, _signal: AbortSignal, onFound: (peer: PeerId) => void) => {
+        if (options.providers === undefined) await fate('hangs')
+        for (const id of options.providers ?? []) onFound(id)
       }
     }
   }
@@ -73,7 +82,7 @@ function setup (options: { named?: Array<PeerId | Multiaddr>, connected?: PeerId
     connected.push(peer)
     events.safeDispatchEvent('peer:connect', { detail: peer })
   }
-  return { clock, routing, finder, connect, asked, fates, dials }
+  return { clock, routing, finder, connect, asked, questions, fates, dials }
 }
 
 describe('ClientFinder', () => {
@@ -84,6 +93,32 @@ describe('ClientFinder', () => {
     finder.search()
     await clock.advance(0)
     expect(routing.pick()).toBe(b)
+  })
+
+  it('finds a host that a connected peer names while the DHT hangs, and does not tell that peer the name', async () => {
+    const { clock, routing, finder, fates, questions } = setup({ connected: [a], hosts: [b] })
+    fates.set(a, new UnknownNamespaceError('not here')).set(b, serves)
+    finder.search()
+    await clock.advance(0)
+    expect(routing.pick()?.equals(b)).toBe(true)
+    expect(questions.map(({ namespace, meet }) => [namespace, meet])).toEqual([['', undefined]])
+  })
+
+  it('uses no host that a peer names if the client does not trust it', async () => {
+    const { clock, routing, finder, fates, asked } = setup({ connected: [a], hosts: [b], trusted: [a] })
+    fates.set(a, new UnknownNamespaceError('not here')).set(b, serves)
+    finder.search()
+    await clock.advance(0)
+    expect([routing.pick(), asked]).toEqual([undefined, [a]])
+  })
+
+  it('asks the DHT if the connected peer is too old for that question, and all peers that it knows are gone', async () => {
+    const { clock, routing, finder, fates } = setup({ connected: [a], providers: [b] })
+    routing.add(c)
+    fates.set(a, new UnknownNamespaceError('not here')).set(b, serves)
+    finder.search()
+    await clock.advance(1_000)
+    expect(routing.knows(b)).toBe(true)
   })
 
   it('asks a peer when it connects, and stops after it has found one', async () => {

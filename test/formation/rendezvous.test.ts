@@ -1,14 +1,14 @@
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
-import { TypedEventEmitter } from 'main-event'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { Deadlines } from '../../src/base/async/deadlines.js'
+import { pause } from '../../src/base/async/signals.js'
 import { Rendezvous, rendezvousCids } from '../../src/formation/rendezvous.js'
 import { generateEncryptionKey, KeyRing } from '../../src/crypto/index.js'
 import { ManualClock, quiet } from './clock.js'
 import { generator } from './world.js'
-import type { RendezvousPlace, RendezvousInit } from '../../src/formation/rendezvous.js'
-import type { AbortOptions, Libp2pEvents, Logger, PeerId } from '@libp2p/interface'
+import type { RendezvousPlace, Routing } from '../../src/formation/rendezvous.js'
+import type { Logger, PeerId } from '@libp2p/interface'
 
 async function peerId (): Promise<PeerId> { return peerIdFromPrivateKey(await generateKeyPair('Ed25519')) }
 
@@ -17,8 +17,10 @@ const silent: Logger = Object.assign(() => {}, { error: () => {}, trace: () => {
 /** A DHT whose behaviour the test decides. */
 class FakeDht {
   providers: PeerId[] = []
-  /** If true, the routing table is empty and calls hang until their signal aborts. */
+  /** If true, queries fail. */
   lonely = false
+  /** The result of `wholeMesh`. */
+  whole: string[] | undefined
   /** Length of a query, in ms. */
   delay = 0
   readonly provided: string[] = []
@@ -26,31 +28,32 @@ class FakeDht {
   running = 0
   mostRunning = 0
 
-  readonly routing: RendezvousInit['routing'] = {
-    provide: async (cid, options) => {
+  readonly withdrawn: string[] = []
+  /** The queries that have worked, in the order of their end. */
+  readonly done: string[] = []
+
+  readonly routing: Routing = {
+    announce: async (cid, signal) => {
       this.provided.push(cid.toString())
-      await this.#query(options)
+      await this.#query(signal)
+      this.done.push('announce')
     },
-    findProviders: (cid, options) => {
+    withdraw: async cid => { this.withdrawn.push(cid.toString()) },
+    search: async (cid, signal, onFound) => {
       this.searched.push(cid.toString())
-      return this.#find(options)
-    }
+      await this.#query(signal)
+      for (const id of this.providers) onFound(id)
+      this.done.push('search')
+    },
+    wholeMesh: () => this.whole,
+    onTurnover: undefined
   }
 
-  async * #find (options?: AbortOptions): ReturnType<RendezvousInit['routing']['findProviders']> {
-    await this.#query(options)
-    for (const id of this.providers) yield { id, multiaddrs: [], routing: 'test' } as never
-  }
-
-  async #query (options?: AbortOptions): Promise<void> {
+  async #query (signal: AbortSignal): Promise<void> {
     this.mostRunning = Math.max(this.mostRunning, ++this.running)
     try {
-      if (!this.lonely && this.delay === 0) return
-      await new Promise<void>((resolve, reject) => {
-        if (!this.lonely) clock.setTimer(this.delay, resolve)
-        if (options?.signal === undefined) throw new Error('A call without a signal would hang for ever')
-        options.signal.addEventListener('abort', () => { reject(options.signal!.reason as Error) })
-      })
+      if (this.delay > 0) await pause(clock, this.delay, signal)
+      if (this.lonely) throw new Error('no peer has responded')
     } finally {
       this.running--
     }
@@ -60,7 +63,6 @@ class FakeDht {
 let dht: FakeDht
 let clock: ManualClock
 let deadlines: Deadlines
-let events: TypedEventEmitter<Libp2pEvents>
 let rendezvous: Rendezvous
 let found: string[]
 
@@ -68,9 +70,8 @@ beforeEach(() => {
   dht = new FakeDht()
   clock = new ManualClock()
   deadlines = new Deadlines(clock)
-  events = new TypedEventEmitter()
   found = []
-  rendezvous = new Rendezvous({ routing: dht.routing, events, clock, deadlines, random: generator(1), log: silent })
+  rendezvous = new Rendezvous({ routing: dht.routing, clock, deadlines, random: generator(1), log: silent })
   rendezvous.start()
 })
 afterEach(() => {
@@ -80,11 +81,12 @@ afterEach(() => {
 
 /** Adds a namespace, and waits until it may use the DHT. */
 const enter = async (namespace = '/raft/test', keys?: KeyRing): Promise<RendezvousPlace> => {
-  const place = rendezvous.enter({ namespace, keys, headStartMs: 1_000, onFound: peer => { found.push(peer) } })
+  const place = rendezvous.enter({ namespace, keys, headStartMs: 1_000, onFound: peer => { found.push(peer) }, onContact: peer => { found.push(`contact ${peer}`) } })
   await clock.advance(1_000)
   return place
 }
-const identify = (peer: PeerId): void => { events.dispatchEvent(new CustomEvent('peer:identify', { detail: { peerId: peer } }) as Libp2pEvents['peer:identify']) }
+const turnover = (): void => { dht.routing.onTurnover?.() }
+const deaf = { onFound: () => {}, onContact: () => {} }
 
 describe('the DHT key of a namespace', () => {
   it('is different for each namespace', () => {
@@ -106,8 +108,8 @@ describe('one namespace', () => {
   it('is announced and searched a second after it was joined, because most have a group by then', async () => {
     const other = await peerId()
     dht.providers = [other]
-    rendezvous.enter({ namespace: '/raft/test', keys: undefined, headStartMs: 1_000, onFound: peer => { found.push(peer) } })
-    identify(other)
+    rendezvous.enter({ namespace: '/raft/test', keys: undefined, headStartMs: 1_000, onFound: peer => { found.push(peer) }, onContact: peer => { found.push(`contact ${peer}`) } })
+    turnover()
     await clock.advance(900)
     expect([dht.provided, dht.searched]).toEqual([[], []])
     await clock.advance(100)
@@ -116,22 +118,22 @@ describe('one namespace', () => {
   })
 
   it('is announced at once, and only once, if it has a group before that second is over', async () => {
-    identify(await peerId())
-    rendezvous.enter({ namespace: '/raft/test', keys: undefined, headStartMs: 1_000, onFound: () => {} }).setSettled(true)
+    rendezvous.enter({ namespace: '/raft/test', keys: undefined, headStartMs: 1_000, ...deaf }).setSettled(true)
     await quiet()
     expect(dht.provided).toEqual(rendezvousCids('/raft/test').map(String))
     await clock.advance(120_000)
     expect(dht.provided).toHaveLength(1)
+    expect(dht.searched.length).toBeGreaterThan(0)
   })
 
   it('is announced as soon as the first peer connects, if its group was founded without one', async () => {
     dht.lonely = true
-    rendezvous.enter({ namespace: '/raft/test', keys: undefined, headStartMs: 1_000, onFound: () => {} }).setSettled(true)
-    await clock.advance(2_000)
+    rendezvous.enter({ namespace: '/raft/test', keys: undefined, headStartMs: 1_000, ...deaf }).setSettled(true)
+    await clock.advance(70_000)
     dht.lonely = false
-    identify(await peerId())
+    turnover()
     await clock.advance(300)
-    expect([dht.provided.length, dht.running]).toEqual([2, 0])
+    expect(dht.done).toContain('announce')
   })
 
   it('is announced and searched with a new key as soon as the key ring has it', async () => {
@@ -147,19 +149,19 @@ describe('one namespace', () => {
     keys.add(generateEncryptionKey())
     await quiet()
     expect(dht.provided).toHaveLength(3)
+    expect(dht.withdrawn).toEqual(both)
   })
 
-  it('does not hang without peers, and tries again when the first peer connects', async () => {
+  it('tries again after a failure, and at once when the first peer connects', async () => {
     dht.lonely = true
     await enter()
-    expect(dht.running).toBe(2)
     await clock.advance(30_000)
     expect(dht.searched.length).toBeGreaterThan(3)
     dht.lonely = false
     const other = await peerId()
     dht.providers = [other]
     const announced = dht.provided.length
-    identify(other)
+    turnover()
     await clock.advance(300)
     expect(found).toEqual([other.toString()])
     expect(dht.provided.length).toBeGreaterThan(announced)
@@ -171,7 +173,7 @@ describe('one namespace', () => {
     dht.providers = [other]
     await enter()
     for (let i = 0; i < 40; i++) {
-      identify(other)
+      turnover()
       await clock.advance(250)
     }
     expect(found).toContain(other.toString())
@@ -179,29 +181,87 @@ describe('one namespace', () => {
 
   it('is searched often at first, rarely when it has a group, and often again on request', async () => {
     const place = await enter()
-    await clock.advance(2_000)
+    await clock.advance(8_000)
     const eager = dht.searched.length
     expect(eager).toBeGreaterThan(3)
     place.setSettled(true)
     await clock.advance(60 * 60_000)
-    expect(dht.searched.length - eager).toBeLessThan(150)
+    expect(dht.searched.length - eager).toBeLessThan(15)
     expect(dht.provided.length).toBeGreaterThanOrEqual(4)
     const settled = dht.searched.length
     place.setSettled(false)
-    await clock.advance(2_000)
+    await clock.advance(8_000)
     expect(dht.searched.length - settled).toBeGreaterThan(3)
   })
 
   it('causes no requests after it is closed', async () => {
-    dht.lonely = true
+    dht.delay = 5_000
     const place = await enter()
     place.close()
     await quiet()
     expect(dht.running).toBe(0)
-    identify(await peerId())
+    turnover()
     await clock.advance(60_000)
-    expect([dht.provided.length, dht.searched.length]).toEqual([1, 1])
+    expect([dht.provided.length, dht.searched.length]).toEqual([1, 0])
+    expect(dht.withdrawn).toEqual(dht.provided)
     expect(clock.pending).toBe(0)
+  })
+})
+
+describe('a founder', () => {
+  /** Returns the outcomes of its wait: empty while it lasts. */
+  function confirm (place: RendezvousPlace, limitMs = 60_000): Array<string | undefined> {
+    const outcomes: Array<string | undefined> = []
+    void place.confirm(limitMs).then(outcome => outcomes.push(outcome))
+    return outcomes
+  }
+
+  it('waits until it has announced itself and then searched', async () => {
+    dht.lonely = true
+    dht.delay = 100
+    const outcomes = confirm(await enter())
+    await clock.advance(20_000)
+    expect(outcomes).toEqual([])
+    dht.lonely = false
+    dht.providers = [await peerId()]
+    while (outcomes.length === 0) await clock.advance(50)
+    expect(outcomes).toEqual([undefined])
+    expect(dht.done.slice(dht.done.indexOf('announce'))).toContain('search')
+    expect(found).toContain(dht.providers[0].toString())
+  })
+
+  it('does not wait for a search that it has just made, but repeats an old one', async () => {
+    const place = await enter()
+    dht.lonely = true
+    const first = confirm(place)
+    await clock.advance(11_000)
+    const second = confirm(place)
+    await clock.advance(5_000)
+    expect([first, second]).toEqual([[undefined], []])
+  })
+
+  it('learns the reason when the time is over', async () => {
+    dht.lonely = true
+    const outcomes = confirm(await enter())
+    await clock.advance(61_000)
+    expect(outcomes).toEqual(['no peer has responded'])
+  })
+
+  it('does not count the time for which its queries wait behind those of other namespaces', async () => {
+    const places = Array.from({ length: 200 }, (_, i) => rendezvous.enter({ namespace: `/raft/${i}`, keys: undefined, headStartMs: 1_000, ...deaf }))
+    const outcomes = places.map(place => confirm(place, 10_000))
+    await clock.advance(10 * 60_000)
+    expect(outcomes).toEqual(places.map(() => [undefined]))
+  })
+
+  it('asks the whole mesh instead, as soon as the query of any namespace has seen it', async () => {
+    dht.delay = 100
+    const others = Array.from({ length: 1_000 }, (_, i) => rendezvous.enter({ namespace: `/raft/${i}`, keys: undefined, headStartMs: 1_000, ...deaf }))
+    const outcomes = [...others, await enter()].map(place => confirm(place))
+    dht.whole = ['hub']
+    await clock.advance(500)
+    expect(outcomes.flat()).toHaveLength(1_001)
+    expect(found).toEqual(['contact hub'])
   })
 })
 
@@ -209,28 +269,28 @@ describe('a thousand namespaces', () => {
   const all = Array.from({ length: 1_000 }, (_, i) => `/raft/${i}`)
 
   it('share a limited number of queries, and are all processed', async () => {
-    dht.lonely = true
-    for (const namespace of all) rendezvous.enter({ namespace, keys: undefined, headStartMs: 1_000, onFound: () => {} })
+    dht.delay = 2_000
+    for (const namespace of all) rendezvous.enter({ namespace, keys: undefined, headStartMs: 1_000, ...deaf })
     await clock.advance(5_000)
     expect(dht.mostRunning).toBeLessThanOrEqual(4)
-    dht.lonely = false
+    dht.delay = 0
     await clock.advance(10 * 60_000)
     expect(new Set(dht.provided).size).toBe(1_000)
     expect(new Set(dht.searched).size).toBe(1_000)
   })
 
   it('cause at most one query in five seconds when they have groups, with at most two timers', async () => {
-    for (const namespace of all) rendezvous.enter({ namespace, keys: undefined, headStartMs: 1_000, onFound: () => {} }).setSettled(true)
+    for (const namespace of all) rendezvous.enter({ namespace, keys: undefined, headStartMs: 1_000, ...deaf }).setSettled(true)
     await clock.advance(60_000)
     const before = dht.provided.length + dht.searched.length
-    identify(await peerId())
+    turnover()
     await clock.advance(600_000)
     expect(dht.provided.length + dht.searched.length - before).toBeLessThanOrEqual(121)
     expect(clock.pending).toBeLessThanOrEqual(2)
   })
 
   it('cause few queries when they start with groups, and do not hold up a group that is founded later', async () => {
-    const found = (namespace: string): void => { rendezvous.enter({ namespace, keys: undefined, headStartMs: 1_000, onFound: () => {} }).setSettled(true) }
+    const found = (namespace: string): void => { rendezvous.enter({ namespace, keys: undefined, headStartMs: 1_000, ...deaf }).setSettled(true) }
     for (const namespace of all) found(namespace)
     await clock.advance(60_000)
     expect(dht.provided.length + dht.searched.length).toBeLessThan(60)
@@ -240,19 +300,19 @@ describe('a thousand namespaces', () => {
   })
 
   it('let one that has lost its leader go first, although it waits for its turn already', async () => {
-    const places = all.map(namespace => rendezvous.enter({ namespace, keys: undefined, headStartMs: 1_000, onFound: () => {} }))
+    const places = all.map(namespace => rendezvous.enter({ namespace, keys: undefined, headStartMs: 1_000, ...deaf }))
     for (const place of places) place.setSettled(true)
     await clock.advance(60_000)
     const last = places[999]
     const [cid] = rendezvousCids('/raft/999').map(String)
     expect(dht.searched).not.toContain(cid)
     last.setSettled(false)
-    await clock.advance(5_000)
+    await clock.advance(8_000)
     expect(dht.searched.filter(searched => searched === cid).length).toBeGreaterThan(3)
   })
 
   it('give priority to a namespace without a group', async () => {
-    for (const namespace of all) rendezvous.enter({ namespace, keys: undefined, headStartMs: 1_000, onFound: () => {} }).setSettled(true)
+    for (const namespace of all) rendezvous.enter({ namespace, keys: undefined, headStartMs: 1_000, ...deaf }).setSettled(true)
     await clock.advance(10_000)
     await enter('/raft/new')
     await clock.advance(200)

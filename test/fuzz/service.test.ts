@@ -135,7 +135,10 @@ describe('the stored addresses', () => {
     await fc.assert(fc.asyncProperty(fc.array(fc.tuple(name, fc.uint8Array({ maxLength: 100 })), { maxLength: 4 }), async entries => {
       const on = new MemoryOrderedStore()
       await on.batch(entries.map(([peer, value]) => ({ type: 'put', key: nodeKey(`address/${peer}`), value })), { sync: true })
-      const book = new AddressBook({ store: on, peerStore: {} as never, notes: { learn: async () => false }, events: new TypedEventEmitter(), clock: new ManualClock(), self, log })
+      const book = new AddressBook({
+        store: on, peerStore: {} as never, keeper: { learn: async () => false, keep: () => {} }, storedNamespaces: async () => [], otherPeers: async () => [],
+        events: new TypedEventEmitter(), clock: new ManualClock(), self, log
+      })
       await book.start()
       for (const peer of [known, other]) expect(book.addressesOf(peer.toString())).toEqual([])
       await book.stop()

@@ -26,10 +26,13 @@ export interface ContactsOptions {
   readonly random: () => number
   /** Returns how much less often to contact peers that have had nothing new for a while. At least 1. */
   readonly load: () => number
+  /** Returns whether a peer is at one of this node's bootstrap addresses. */
+  readonly isEntry: (peer: string) => boolean
 }
 
 interface Known {
-  readonly knownSince: number
+  /** The time at which this node has heard of the peer, or has ceased to take it for a bystander. */
+  knownSince: number
   /** Times of the first and the latest refusal in a row. Undefined if the peer does not refuse this node. */
   refused?: { readonly since: number, readonly until: number }
   /** The text of the latest refusal, if the peer may have a group. */
@@ -41,6 +44,10 @@ interface Known {
   answered: number
   /** The peer has data of a group of this namespace on disk, but doesn't run the group now. */
   dormant: boolean
+  /** The peer's last answer was that it has nothing of the namespace, and nothing has named it since. See {@link Contacts.absent}. */
+  isBystander: boolean
+  /** Number of the latest question in which a request to the peer has failed. */
+  failedIn: number
   nextAt: number
   failures: number
   absences: number
@@ -68,6 +75,10 @@ export class Contacts {
   /** Last result of `alive`, and the time until which it holds. Dropped whenever a contact changes. */
   #alive: { readonly contacts: readonly Contact[], readonly until: number } | undefined
 
+  /** Number and time of the question of the last roll call. */
+  #question = 0
+  #askedAt = 0
+
   constructor (private readonly self: string, private readonly options: ContactsOptions) {}
 
   /**
@@ -76,16 +87,28 @@ export class Contacts {
    */
   candidate (now: number, peer: string): void {
     const known = this.#ensure(now, peer)
-    if (known === undefined || known.failures + known.absences === 0) return
+    if (known === undefined) return
+    this.#involve(now, known)
+    if (known.failures + known.absences === 0) return
     known.nextAt = Math.min(known.nextAt, now)
     known.failures = known.absences = 0
+  }
+
+  /** Adds a peer that has connected. If it is known, it is asked again, because it may have restarted. A bystander stays one. */
+  connected (now: number, peer: string): void {
+    const known = this.#known.get(peer)
+    if (known?.isBystander !== true) this.candidate(now, peer)
+    else [known.nextAt, known.failedIn] = [now, 0]
   }
 
   /**
    * Adds a peer that another peer is in contact with. If it is known but silent, its back-off stays, because perhaps only this node
    * cannot reach it.
    */
-  mentioned (now: number, peer: string): void { this.#ensure(now, peer) }
+  mentioned (now: number, peer: string): void {
+    const known = this.#ensure(now, peer)
+    if (known !== undefined) this.#involve(now, known)
+  }
 
   clear (): void {
     this.#known.clear()
@@ -113,6 +136,8 @@ export class Contacts {
   /**
    * Records that the peer doesn't host the namespace. `dormant`: its disk has data of a group of the namespace. A sign of a group stays: a
    * peer that restarts cannot say `dormant` to a node with another key.
+   *
+   * Unless it is dormant or an entry peer, it is a bystander now. Only the roll call asks it again, and does not wait for it if it is gone.
    */
   absent (now: number, peer: string, question: number, dormant: boolean): void {
     const known = this.#signOfLife(now, peer, question)
@@ -121,7 +146,8 @@ export class Contacts {
     known.refused = undefined
     known.dormant = dormant
     known.absences++
-    known.nextAt = now + this.#backOff(known.absences)
+    known.isBystander = !dormant && !this.options.isEntry(peer)
+    known.nextAt = known.isBystander ? Infinity : now + this.#backOff(known.absences)
   }
 
   /**
@@ -138,15 +164,19 @@ export class Contacts {
   }
 
   /** Records that a request to the peer failed. */
-  failed (now: number, peer: string): void {
+  failed (now: number, peer: string, question: number): void {
     const known = this.#known.get(peer)
     if (known === undefined) return
     known.failures++
-    known.nextAt = now + this.#backOff(known.failures)
+    known.failedIn = Math.max(known.failedIn, question)
+    const isSkipped = known.isBystander && known.failedIn >= this.#question
+    known.nextAt = isSkipped ? Infinity : now + this.#backOff(known.failures)
   }
 
   /** Makes all peers due now that have not answered this question yet. */
   askAll (now: number, question: number): void {
+    this.#question = question
+    this.#askedAt = now
     for (const known of this.#known.values()) if (known.answered < question) known.nextAt = Math.min(known.nextAt, now)
   }
 
@@ -194,7 +224,9 @@ export class Contacts {
     return known !== undefined && !this.isInTouch(peer) && now - Math.max(known.heardAt, known.knownSince) >= ms
   }
 
-  hasSilent (now: number, ms: number): boolean { return [...this.#known.keys()].some(peer => this.isSilent(now, peer, ms)) }
+  hasSilent (now: number, ms: number): boolean {
+    return [...this.#known].some(([peer, { isBystander }]) => !isBystander && this.isSilent(now, peer, ms))
+  }
 
   allAnswered (question: number): boolean { return [...this.#known.values()].every(known => known.answered >= question) }
 
@@ -206,7 +238,10 @@ export class Contacts {
    */
   awaited (now: number, question: number, hearsayUntil: number): string[] {
     return [...this.#known].filter(([, known]) => {
-      if (known.answered >= question || now - Math.max(known.heardAt, known.knownSince) >= this.options.patience) return false
+      if (known.answered >= question) return false
+      // A bystander is not polled, so its silence before the roll call means nothing.
+      if (known.isBystander) return known.failedIn < question && now < this.#askedAt + this.options.patience
+      if (now - Math.max(known.heardAt, known.knownSince) >= this.options.patience) return false
       return known.contact !== undefined || now < hearsayUntil
     }).map(([peer]) => peer).sort()
   }
@@ -232,6 +267,14 @@ export class Contacts {
   /** Returns whether every known peer has answered or could not be reached. */
   get allTried (): boolean { return [...this.#known.values()].every(known => known.answered > 0 || known.failures > 0) }
 
+  /** Makes a bystander an ordinary peer again, because something has named it for the namespace. */
+  #involve (now: number, known: Known): void {
+    if (!known.isBystander) return
+    known.isBystander = false
+    known.knownSince = now
+    known.nextAt = Math.min(known.nextAt, now + this.#backOff(known.absences))
+  }
+
   #setContact (known: Known, contact: Contact | undefined): void {
     known.contact = contact
     this.#alive = undefined
@@ -242,7 +285,10 @@ export class Contacts {
     let known = this.#known.get(peer)
     if (known !== undefined) return known
     if (this.#known.size >= MAX_KNOWN && !this.#evict()) return undefined
-    known = { knownSince: now, heardAt: -Infinity, answered: 0, dormant: false, nextAt: now, failures: 0, absences: 0, quiet: 0 }
+    known = {
+      knownSince: now, heardAt: -Infinity, answered: 0, dormant: false, isBystander: false, failedIn: 0, nextAt: now, failures: 0,
+      absences: 0, quiet: 0
+    }
     this.#known.set(peer, known)
     return known
   }
@@ -251,6 +297,7 @@ export class Contacts {
     const known = this.#ensure(now, peer)
     if (known === undefined) return undefined
     known.heardAt = now
+    known.isBystander = false
     known.failures = 0
     known.answered = Math.max(known.answered, question ?? 0)
     return known
@@ -258,7 +305,8 @@ export class Contacts {
 
   #interval ({ quiet }: Known): number {
     const { interval, random } = this.options
-    const slowdown = Math.max(1, this.#known.size / PEERS_AT_FULL_PACE, Math.min(MAX_QUIET, quiet))
+    const polled = [...this.#known.values()].filter(({ isBystander }) => !isBystander).length
+    const slowdown = Math.max(1, polled / PEERS_AT_FULL_PACE, Math.min(MAX_QUIET, quiet))
     return (quiet < MAX_QUIET ? interval * slowdown : this.#underLoad(interval * slowdown)) * (0.75 + random() / 4)
   }
 
@@ -287,11 +335,12 @@ export class Contacts {
     return backoffMs(times, { minMs: interval, maxMs: this.#underLoad(maxBackoff) }, random)
   }
 
-  /** Makes room by dropping the peer with the most failures. Returns false if no peer has failed. */
+  /** Makes room by dropping the peer with the most failures, or else a bystander. Returns false if there is neither. */
   #evict (): boolean {
     let worst: string | undefined
     let failures = 0
     for (const [peer, known] of this.#known) if (known.failures > failures) [worst, failures] = [peer, known.failures]
+    worst ??= [...this.#known].find(([, { isBystander }]) => isBystander)?.[0]
     if (worst === undefined) return false
     this.#alive = undefined
     return this.#known.delete(worst)

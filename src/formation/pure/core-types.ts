@@ -33,6 +33,8 @@ export interface CoreOptions extends FormationTimings {
   readonly threshold: number
   /** Returns the current state of the addresses through which this node connects to the mesh. */
   readonly entries: () => readonly EntryPoint[]
+  /** Whether the caller carries out `Effects.search`. */
+  readonly usesDht?: boolean
   readonly random: () => number
   /** See `FormationPorts.load`. */
   readonly load: () => number
@@ -65,6 +67,8 @@ export type CoreOutcome =
 export interface Effects {
   /** An entry peer that may have a group refuses this node, which therefore founds none with the peers that accept it. */
   readonly isKeptOut?: true
+  /** The caller announces this node in the DHT, searches there, passes on the peers that it finds, and then calls `searched`. */
+  readonly search?: true
   readonly save: boolean
   readonly send: readonly string[]
   readonly witnesses?: readonly string[]

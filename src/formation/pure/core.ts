@@ -32,7 +32,7 @@ export const MAX_CONTACTS = 256
  * Decides how a node forms a group with others, or finds one to join. This class has no clock, randomness or I/O of its own: the caller
  * passes in events and carries out the returned effects.
  *
- * Four rules prevent a second group of the same namespace:
+ * Five rules prevent a second group of the same namespace:
  *
  * 1. **A majority of its founders decides whether a promised set is founded or abandoned.** Their promises and votes are on disk before any
  *    peer learns of them. So at most one of two sets that share a node is founded, even if messages are slow or lost and nodes die.
@@ -40,6 +40,8 @@ export const MAX_CONTACTS = 256
  *    two sets without a common node are possible only if their nodes could not hear of each other for `patience`.
  * 3. **In `auto`, a node does not give up on a silent peer that is connected to one of its entry peers** and wants the namespace.
  * 4. **A node founds nothing while one of its entry peers refuses it**, unless that peer says that it has no group.
+ * 5. **In `auto`, a node announces itself in the DHT and then searches there, before its roll call.** So of two nodes that share no peer,
+ *    the later one finds the earlier one.
  */
 export class FormationCore {
   readonly #clock: AwakeClock
@@ -70,7 +72,8 @@ export class FormationCore {
     const { self, record, interval, longestPause, timeout, patience } = options
     this.#member = memberId(self, record.incarnation)
     this.#clock = new AwakeClock(now, longestPause + interval)
-    this.#contacts = new Contacts(self, { ...options, maxBackoff: Math.max(interval, Math.min(5_000, timeout / 4)) })
+    const isEntry = (peer: string): boolean => options.entries().some(entry => entry.peer === peer)
+    this.#contacts = new Contacts(self, { ...options, isEntry, maxBackoff: Math.max(interval, Math.min(5_000, timeout / 4)) })
     this.#rollCall = new RollCall(this.#contacts, options)
     this.#witnesses = new Witnesses(this.#contacts, {
       entryPeers: () => options.entries().flatMap(({ peer }) => peer === undefined || peer === self ? [] : [peer]),
@@ -155,9 +158,21 @@ export class FormationCore {
     return this.#step(now)
   }
 
+  /** Adds a peer that has connected. Nothing says that it serves the namespace. */
+  connected (now: number, peer: string): Effects {
+    this.#contacts.connected(this.#clock.advance(now), peer)
+    return this.#step(now)
+  }
+
+  /** Call it when the search of `Effects.search` has ended. */
+  searched (now: number): Effects {
+    this.#rollCall.searched()
+    return this.#step(now)
+  }
+
   /** Call it when a request to a peer failed, because the peer is unreachable or busy. */
-  failed (now: number, peer: string): Effects {
-    this.#contacts.failed(this.#clock.advance(now), peer)
+  failed (now: number, peer: string, question = this.question): Effects {
+    this.#contacts.failed(this.#clock.advance(now), peer, question)
     return this.#step(now)
   }
 
@@ -218,7 +233,8 @@ export class FormationCore {
     this.#greeted ||= this.#hasContactedPeers(at)
     const effects: Effects = {
       save: this.#ballot.takeChange(), send: [...this.#send], outcome: this.#outcome, progress: this.#progress,
-      ...this.#isKeptOut ? { isKeptOut: true } : {}
+      ...this.#isKeptOut ? { isKeptOut: true } : {},
+      ...this.#rollCall.takeSearch() ? { search: true } : {}
     }
     this.#isKeptOut = false
     this.#send = new Set()
@@ -403,6 +419,7 @@ export class FormationCore {
       if (obstacle === undefined) this.#waitingFor = ''
       return
     }
+    if (policy === AUTO && this.options.usesDht === true && !this.#rollCall.hasSearched()) return
     const { peers, ms } = this.#rollCall.awaited(at)
     if (peers.length > 0) {
       // The limit does not hold for a peer that exists.

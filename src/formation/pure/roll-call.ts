@@ -11,6 +11,8 @@ interface Call { readonly question: number, readonly since: number, readonly hea
 export class RollCall {
   #question = 1
   #call: Call | undefined
+  /** The search of the DHT that comes before a roll call in `auto`. */
+  #search: 'wanted' | 'running' | 'done' | undefined
   /** The entry addresses that may still answer, each with the time until which a roll call waits for it. */
   #pending = new Map<string, { readonly isSilent: boolean, readonly until: number }>()
 
@@ -28,7 +30,22 @@ export class RollCall {
   /** Number of the current question. A response counts for the question that was current when its request was sent. */
   get question (): number { return this.#question }
 
-  cancel (): void { this.#call = undefined }
+  cancel (): void {
+    this.#call = undefined
+    if (this.#search !== 'running') this.#search = undefined
+  }
+
+  /** Returns whether the DHT has been searched for this roll call, and asks for that if not. */
+  hasSearched (): boolean { return (this.#search ??= 'wanted') === 'done' }
+
+  /** Returns whether a search must begin now. Call {@link searched} when it has ended. */
+  takeSearch (): boolean {
+    if (this.#search !== 'wanted') return false
+    this.#search = 'running'
+    return true
+  }
+
+  searched (): void { this.#search = 'done' }
 
   /**
    * Starts a roll call if there is none. Returns the peers that have not responded yet, and how long it has been waiting. It is complete

@@ -3,8 +3,11 @@ import { prefixRange } from '../../base/bytes.js'
 import { nodeKey } from '../../storage/index.js'
 import { peerIdOrNone } from './addresses.js'
 import { readRecord } from './peer-record.js'
-import type { AddressNotes } from './address-notes.js'
+import { readMembers, recordMembers } from './stored-members.js'
+import type { AddressKeeper } from './address-keeper.js'
+import type { GroupMembers } from './stored-members.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
+import type { AbortOptions } from '../../base/async/signals.js'
 import type { OrderedStore, StoreOp } from '../../storage/index.js'
 import type { Log } from '../../base/log.js'
 import type { Libp2pEvents, PeerId, PeerStore, PeerUpdate } from '@libp2p/interface'
@@ -17,13 +20,17 @@ const PREFIX = 'address/'
 const NAME_PREFIX = 'name/'
 /** Maximum number of peers kept. Beyond it, the oldest that is in no group of this node is deleted. */
 const MAX_PEERS = 4_096
-/** How often the addresses are added to the peer store again, in ms. It forgets an address after an hour. */
-const REFRESH_MS = 20 * 60_000
+/** Time between two looks for former members, in ms. A peer is deleted when two looks in a row have found no use for it. */
+const PRUNE_MS = 60 * 60_000
 
 export interface AddressBookInit {
   readonly store: OrderedStore
   readonly peerStore: Pick<PeerStore, 'get'>
-  readonly notes: Pick<AddressNotes, 'learn'>
+  readonly keeper: Pick<AddressKeeper, 'keep' | 'learn'>
+  /** Returns the namespaces that have a group on this node's disk, open or not. */
+  readonly storedNamespaces: () => Promise<readonly string[]>
+  /** Returns the nodes of this node's pools, and its bootstrap nodes. Undefined if they are not known now. */
+  readonly otherPeers: (options: AbortOptions) => Promise<readonly string[] | undefined>
   readonly events: TypedEventTarget<Libp2pEvents>
   readonly clock: Clock
   readonly self: PeerId
@@ -41,33 +48,44 @@ export class BookedMembers {
   #members: readonly string[] = []
   #hasLeft = false
 
-  constructor (private readonly replace: (before: readonly string[], after: readonly string[]) => void) {}
+  constructor (
+    private readonly replace: (before: readonly string[], after: readonly string[]) => void,
+    private readonly record: (group: GroupMembers) => void
+  ) {}
 
   /** Sets the members, by peer id. Their addresses are kept from now on. */
-  set (peers: readonly string[]): void {
+  set (group: GroupMembers): void {
     // The group may change its members once more while it closes.
     if (this.#hasLeft) return
-    this.replace(this.#members, peers)
-    this.#members = peers
+    this.replace(this.#members, group.peers)
+    this.#members = group.peers
+    // A node that joins has no configuration yet, and still needs the members that it knew.
+    if (group.peers.length > 0) this.record(group)
   }
 
   /** The group is closed on this node. The addresses stay on disk for the next start. */
   leave (): void {
-    this.set([])
+    this.replace(this.#members, [])
+    this.#members = []
     this.#hasLeft = true
   }
 }
 
 /**
  * Stores the signed addresses of the members of all groups of this node. libp2p's peer store forgets addresses after an hour. But members
- * must find each other after all of them were down for a night, even if no bootstrap address works.
+ * must find each other after all of them were down for a night, even if no bootstrap address works. It deletes a peer that has left all
+ * groups on this disk.
  */
 export class AddressBook {
   readonly #known = new Map<string, SignedAddresses>()
   readonly #names = new Map<string, string>()
   /** Number of groups on this node that each peer is a member of. */
   readonly #uses = new Map<string, number>()
+  /** The peers for which the last look has found no use. */
+  #unused = new Set<string>()
   #timer: Timer | undefined
+  readonly #stopping = new AbortController()
+  #pruning: Promise<void> | undefined
   #saving: Promise<void> = Promise.resolve()
   readonly #onUpdate = (event: CustomEvent<PeerUpdate>): void => {
     const { peer } = event.detail
@@ -84,22 +102,28 @@ export class AddressBook {
 
   /** Reads the stored addresses, and adds them to the peer store. */
   async start (): Promise<void> {
-    const { store, events } = this.init
+    const { store, events, keeper } = this.init
     for await (const [peer, record] of storedByPeer(store, PREFIX)) this.#keep(peer, record)
     for await (const [peer, name] of storedByPeer(store, NAME_PREFIX)) this.#names.set(peer, new TextDecoder().decode(name))
     await this.#feed()
     events.addEventListener('peer:update', this.#onUpdate)
-    this.#refreshLater()
+    keeper.keep({ peers: () => this.#known.keys(), recordOf: peer => this.recordOf(peer) })
+    this.#pruneLater()
   }
 
   async stop (): Promise<void> {
     this.#timer?.cancel()
+    this.#stopping.abort()
     this.init.events.removeEventListener('peer:update', this.#onUpdate)
+    await this.#pruning
     await this.#saving
   }
 
   /** Adds a group of this node, which has no members yet. */
-  enter (): BookedMembers { return new BookedMembers(this.#replace) }
+  enter (namespace: string): BookedMembers {
+    const { store, clock } = this.init
+    return new BookedMembers(this.#replace, group => { this.#save(async () => await recordMembers(store, namespace, group, clock.wall())) })
+  }
 
   addressesOf (peer: string): Multiaddr[] { return [...this.#known.get(peer)?.addresses ?? []] }
 
@@ -111,12 +135,13 @@ export class AddressBook {
   setName (peer: string, name: string): void {
     if (!this.#uses.has(peer) || this.#names.get(peer) === name) return
     this.#names.set(peer, name)
-    this.#save([{ type: 'put', key: keyOf(peer, NAME_PREFIX), value: new TextEncoder().encode(name) }])
+    this.#save(() => [{ type: 'put', key: keyOf(peer, NAME_PREFIX), value: new TextEncoder().encode(name) }])
   }
 
   #retain (peer: string): void {
     const uses = this.#uses.get(peer) ?? 0
     this.#uses.set(peer, uses + 1)
+    this.#unused.delete(peer)
     if (uses > 0 || this.#known.has(peer) || peer === this.init.self.toString()) return
     this.init.peerStore.get(peerIdFromString(peer)).then(
       found => { this.#learn(peer, found.peerRecordEnvelope) },
@@ -132,13 +157,14 @@ export class AddressBook {
   /** `record` comes from the peer store, which only has records whose signature was checked. */
   #learn (peer: string, record: Uint8Array | undefined): void {
     if (record === undefined || !this.#uses.has(peer) || peer === this.init.self.toString() || !this.#keep(peer, record)) return
-    const ops: StoreOp[] = [{ type: 'put', key: keyOf(peer), value: record }]
-    for (const gone of this.#surplus()) {
-      this.#known.delete(gone)
-      ops.push({ type: 'del', key: keyOf(gone) })
-      if (this.#names.delete(gone)) ops.push({ type: 'del', key: keyOf(gone, NAME_PREFIX) })
-    }
-    this.#save(ops)
+    const ops: StoreOp[] = [{ type: 'put', key: keyOf(peer), value: record }, ...this.#surplus().flatMap(gone => this.#forget(gone))]
+    this.#save(() => ops)
+  }
+
+  /** Returns the writes that delete a peer. */
+  #forget (peer: string): StoreOp[] {
+    const prefixes = [...this.#known.delete(peer) ? [PREFIX] : [], ...this.#names.delete(peer) ? [NAME_PREFIX] : []]
+    return prefixes.map(prefix => ({ type: 'del', key: keyOf(peer, prefix) }))
   }
 
   /** Returns false if the record has the same addresses as before, or none. */
@@ -155,24 +181,41 @@ export class AddressBook {
     return surplus <= 0 ? [] : [...this.#known.keys()].filter(peer => !this.#uses.has(peer)).slice(0, surplus)
   }
 
-  #save (ops: readonly StoreOp[]): void {
-    // Without a sync: addresses that a crash loses are found again on the network.
-    this.#saving = this.#saving.then(async () => { await this.init.store.batch(ops, { sync: false }) })
-      .catch((error: Error) => { this.init.log.error('could not store the addresses of members: %s', error.message) })
+  /** `writes` is called after all earlier ones are done. */
+  #save (writes: () => StoreOp[] | Promise<StoreOp[]>): void {
+    this.#saving = this.#saving.then(async () => {
+      const ops = await writes()
+      // Without a sync: addresses that a crash loses are found again on the network.
+      if (ops.length > 0) await this.init.store.batch(ops, { sync: false })
+    }).catch((error: Error) => { this.init.log.error('could not store the addresses of members: %s', error.message) })
   }
 
-  #refreshLater (): void {
-    this.#timer = this.init.clock.setTimer(REFRESH_MS, () => {
-      void this.#feed()
-      this.#refreshLater()
+  #pruneLater (): void {
+    this.#timer = this.init.clock.setTimer(PRUNE_MS, () => {
+      this.#pruneLater()
+      this.#pruning = this.#prune().catch((error: Error) => { this.init.log('former members were not deleted: %s', error.message) })
+    })
+  }
+
+  async #prune (): Promise<void> {
+    const { store, clock, storedNamespaces, otherPeers } = this.init
+    const others = await otherPeers({ signal: this.#stopping.signal })
+    this.#save(async () => {
+      const { peers: members, unused: rows } = await readMembers(store, await storedNamespaces(), clock.wall())
+      if (members === undefined || others === undefined) return rows
+      const isUnused = (peer: string): boolean => !this.#uses.has(peer) && !members.has(peer) && !others.includes(peer)
+      const unused = [...new Set([...this.#known.keys(), ...this.#names.keys()])].filter(isUnused)
+      const gone = unused.filter(peer => this.#unused.has(peer))
+      this.#unused = new Set(unused)
+      return [...rows, ...gone.flatMap(peer => this.#forget(peer))]
     })
   }
 
   /** Adds the addresses to the peer store. A node also starts without them, because they are found again on the network. */
   async #feed (): Promise<void> {
-    const { notes, log } = this.init
+    const { keeper, log } = this.init
     for (const [peer, { record }] of this.#known) {
-      await notes.learn(peerIdFromString(peer), record).catch((error: Error) => {
+      await keeper.learn(peerIdFromString(peer), record).catch((error: Error) => {
         log('the addresses of %s could not be added to the peer store: %s', peer, error.message)
       })
     }

@@ -6,7 +6,7 @@ import { isCircuit, isLoopback, peerIdOrNone } from './addresses.js'
 import { observe, ObservedAddresses, parseObserved } from './observed-addresses.js'
 import { MAX_RECORD_BYTES, readRecord } from './peer-record.js'
 import { nodeRequest } from '../../protocol/requests.js'
-import type { AddressNotes } from './address-notes.js'
+import type { AddressKeeper } from './address-keeper.js'
 import type { Introducer, PeerDialer } from './peer-dialer.js'
 import type { RaftComponents } from './raft-components.js'
 import type { CommandPort } from '../../protocol/requests.js'
@@ -40,7 +40,7 @@ export const INTRODUCTION_RATES = {
 
 export interface IntroductionsInit {
   readonly components: Pick<RaftComponents, 'addressManager' | 'connectionManager' | 'events' | 'peerId' | 'peerStore'>
-  readonly addresses: Pick<AddressNotes, 'own'>
+  readonly addresses: Pick<AddressKeeper, 'own'>
   readonly dialer: Pick<PeerDialer, 'dialBack'>
   readonly port: CommandPort
   readonly clock: Clock

@@ -47,6 +47,9 @@ export class KnownGroups {
     }
   }
 
+  /** Returns the namespaces whose group this node knows. */
+  namespaces (): string[] { return [...this.#reports.keys()] }
+
   /** Names a group to peers from now on. An empty id says only that a group exists, and undefined that none is known. */
   tell ({ namespace, keys }: NamedGroup, id: string | undefined): void {
     if (id === undefined) {

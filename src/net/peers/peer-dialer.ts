@@ -64,8 +64,11 @@ export interface Introducer {
   askToDialBack: (peer: PeerId, middle: PeerId, signal: AbortSignal) => Promise<void>
 }
 
-/** `any`: a connection on any path. `direct`: one without a relay. `back`: a direct one, at given and observed addresses only. */
-type Goal = 'any' | 'direct' | 'back'
+/**
+ * `any`: a connection on any path. `known`: one at given and stored addresses only. `direct`: one without a relay. `back`: a direct one, at
+ * given and observed addresses only.
+ */
+type Goal = 'any' | 'known' | 'direct' | 'back'
 
 /** A running dial, which all callers with the same peer and goal share. */
 interface Dial {
@@ -96,7 +99,7 @@ export class PeerDialer implements Dialer {
 
   readonly #onUpdate = ({ detail: { peer } }: Libp2pEvents['peer:update']): void => {
     if (this.#dials.size === 0) return
-    for (const dial of this.#dialsOf(peer.id, ['any', 'direct'])) this.#add(dial, peer.addresses)
+    for (const dial of this.#dialsOf(peer.id, ['any', 'known', 'direct'])) this.#add(dial, peer.addresses)
   }
 
   readonly #onConnection = ({ detail: connection }: Libp2pEvents['connection:open']): void => {
@@ -104,7 +107,8 @@ export class PeerDialer implements Dialer {
     const peer = connection.remotePeer
     this.#failures.delete(peer.toString())
     this.#taken.forget(peer.toString())
-    for (const dial of this.#dialsOf(peer, connection.direct ? ['any', 'direct', 'back'] : ['any'])) this.#end(dial, connection)
+    const goals: Goal[] = connection.direct ? ['any', 'known', 'direct', 'back'] : ['any', 'known']
+    for (const dial of this.#dialsOf(peer, goals)) this.#end(dial, connection)
   }
 
   constructor (private readonly components: DialComponents, private readonly clock: Clock) {
@@ -135,6 +139,11 @@ export class PeerDialer implements Dialer {
   }
 
   async openAnother (peer: PeerId, options: AbortOptions = {}): Promise<Connection> { return await this.#dial(peer, 'any', options) }
+
+  /** Connects to a peer at its stored addresses and at these, and asks no other node for help. The DHT has other peers to choose from. */
+  async dialKnown (peer: PeerId, addresses: readonly Multiaddr[]): Promise<Connection> {
+    return usableConnections(this.getConnections(peer)).at(0) ?? await this.#dial(peer, 'known', { addresses })
+  }
 
   /** Opens a new connection without a relay. */
   async dialDirect (peer: PeerId): Promise<Connection> { return await this.#dial(peer, 'direct', {}) }
@@ -183,11 +192,14 @@ export class PeerDialer implements Dialer {
   async #search (dial: Dial): Promise<void> {
     const { connectionManager, peerRouting, peerStore } = this.components
     const { peer, goal, race, ended } = dial
+    // The DHT and a namespace often hear of a peer at the same moment.
+    const isSecond = this.#dialsOf(peer, ['any', 'known']).length > 1
     const stored = goal === 'back' ? [] : await peerStore.get(peer).then(({ addresses }) => addresses, () => [])
-    const isPending = stored.length > 0 && connectionManager.getDialQueue().some(({ peerId }) => peer.equals(peerId))
+    const isPending = stored.length > 0 && (isSecond || connectionManager.getDialQueue().some(({ peerId }) => peer.equals(peerId)))
     this.#add(dial, stored, isPending ? [this.#pendingPath()] : [])
     if (race.size > 0 || goal !== 'any' || ended.signal.aborted) return
-    const found = peerRouting.findPeer(peer, { signal: ended.signal })
+    // With its cache, the DHT answers from the peer store, also if all addresses there have expired.
+    const found = peerRouting.findPeer(peer, { signal: ended.signal, useCache: false })
     // As soon as another source names an address, the dial no longer waits for the DHT.
     const { multiaddrs } = await Promise.race([found, race.started.then(() => ({ multiaddrs: [] }))])
     this.#add(dial, multiaddrs.map(multiaddr => ({ multiaddr, isCertified: false })))
@@ -207,8 +219,8 @@ export class PeerDialer implements Dialer {
 
   #introducedPaths (dial: Dial): Path[] {
     const { introducer } = this
-    if (introducer === undefined) return []
     const { peer, goal, race } = dial
+    if (introducer === undefined || goal === 'known') return []
     const observed = (): Path[] => introducer.observed(peer).flatMap(address => this.#pathTo(dial, address, RANK.observed))
     const onConnected = (middle: PeerId): void => {
       const open = async (signal: AbortSignal): Promise<void> => { await introducer.askToDialBack(peer, middle, signal) }
@@ -229,7 +241,7 @@ export class PeerDialer implements Dialer {
     const last = multiaddr.getComponents().at(-1)
     if (last?.code === CODE_P2P && last.value !== peer.toString()) return []
     const address = last?.code === CODE_P2P ? multiaddr.decapsulateCode(CODE_P2P) : multiaddr
-    if (address.getComponents().length === 0 || (goal !== 'any' && isCircuit(address))) return []
+    if (address.getComponents().length === 0 || ((goal === 'direct' || goal === 'back') && isCircuit(address))) return []
     const name = address.toString()
     const rank = isCircuit(address) ? this.#circuitRank(peer, address) : directRank
     const open: Path['open'] = async (signal, onAnswer) => {

@@ -12,7 +12,7 @@ import { KnownGroups } from './known-groups.js'
 import { PresenceChecks } from './presence-checks.js'
 import { RendezvousTable } from './rendezvous-table.js'
 import { MAX_RECORD_BYTES, readRecord } from './peer-record.js'
-import type { AddressNotes } from './address-notes.js'
+import type { AddressKeeper } from './address-keeper.js'
 import type { RaftComponents } from './raft-components.js'
 import type { RendezvousKey } from './rendezvous-table.js'
 import type { CommandPort, SendOptions } from '../../protocol/requests.js'
@@ -65,7 +65,7 @@ interface Contact { readonly id: PeerId, readonly untold: Set<Presence>, isRunni
 
 export interface PeerExchangeInit {
   readonly components: Pick<RaftComponents, 'connectionManager' | 'events' | 'peerId' | 'peerStore' | 'registrar'>
-  readonly addresses: Pick<AddressNotes, 'learn' | 'own'>
+  readonly addresses: Pick<AddressKeeper, 'learn' | 'own'>
   readonly port: CommandPort
   readonly clock: Clock
   /** Undefined on a node without a data directory. */
@@ -168,6 +168,17 @@ export class PeerExchange {
   /** Returns the connected raftmesh nodes. */
   peers (): string[] { return [...this.#contacts].filter(([, contact]) => this.#isConnected(contact)).map(([peer]) => peer) }
 
+  isConnected (peer: string): boolean {
+    const contact = this.#contacts.get(peer)
+    return contact !== undefined && this.#isConnected(contact)
+  }
+
+  /** Returns whether a peer hosts or looks for a namespace of this node, in whichever group. */
+  sharesNamespace (peer: string): boolean {
+    for (const key of this.#table.keysOf(peer)) if (this.#stands.has(key)) return true
+    return false
+  }
+
   /** Returns the addresses that a peer has sent in its last request, for messages. */
   addressesOf (peer: string): string[] | undefined {
     const record = this.#table.recordOf(peer)
@@ -255,6 +266,14 @@ export class PeerExchange {
     })
     const dormant = this.known.reportAt(meet.places) !== undefined || (namespace !== '' && await this.#hasGroup(namespace))
     return { peers: [...peers.values()].map(({ info }) => info), places, dormant }
+  }
+
+  /** Names the peers that have looked for these places, to a client. It records nothing, or founders would wait for that client. */
+  hostsAt (from: string, places: readonly Uint8Array[]): PeerInfo[] {
+    const now = this.init.clock.now()
+    const visitors = places.flatMap(digest => this.#table.at(rendezvousKeyOf(digest))).filter(({ peer }) => peer !== from)
+    const infos = visitors.map(({ peer, record, at }) => [peer, { peer, record, ageMs: Math.round(now - at), member: false }] as const)
+    return [...new Map(infos).values()].slice(0, MAX_PEERS_EXCHANGED)
   }
 
   /** Adds the peer's report if it is connected now. The peer is asked again meanwhile, so a later response shows whether it has left. */

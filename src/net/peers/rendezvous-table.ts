@@ -41,6 +41,7 @@ export class RendezvousTable {
   /** Only the newest record of each peer is kept, however many requests it sends. */
   readonly #peers = new Map<string, Known>()
   #visits = 0
+  #prunedAt = -Infinity
 
   constructor (private readonly clock: Clock, private readonly connections: Pick<ConnectionManager, 'getConnections'>) {}
 
@@ -48,6 +49,7 @@ export class RendezvousTable {
   enter (key: RendezvousKey, peer: string, visit: Visit, report?: Uint8Array): Visitor[] {
     const text = report === undefined ? this.#peers.get(peer)?.keys.get(key) : Buffer.from(report).toString('latin1')
     this.#leave(key, peer)
+    this.#prune()
     const others = this.at(key)
     const known: Known = this.#peers.get(peer) ?? { visit, keys: new Map() }
     known.visit = visit
@@ -68,7 +70,7 @@ export class RendezvousTable {
     const visitors: Visitor[] = []
     for (const peer of this.#peersByKey.get(key) ?? []) {
       const known = this.#peers.get(peer) as Known
-      if (now - known.visit.at > KEPT_MS && !this.#isConnected(known.id ??= peerIdFromString(peer))) this.#leave(key, peer)
+      if (this.#isGone(peer, known, now)) this.#leave(key, peer)
       else visitors.push({ peer, ...known.visit })
     }
     return visitors
@@ -85,8 +87,23 @@ export class RendezvousTable {
   /** Returns the signed addresses in a peer's last request. */
   recordOf (peer: string): Uint8Array | undefined { return this.#peers.get(peer)?.visit.record }
 
+  /** Returns the keys at which a peer has looked for a namespace. */
+  keysOf (peer: string): Iterable<RendezvousKey> { return this.#peers.get(peer)?.keys.keys() ?? [] }
+
   /** Forgets that a peer has named this key. */
   forget (key: RendezvousKey, peer: string): void { this.#leave(key, peer) }
+
+  /** Forgets the peers that are gone, also at keys that no peer names any more. */
+  #prune (): void {
+    const now = this.clock.now()
+    if (now - this.#prunedAt < KEPT_MS) return
+    this.#prunedAt = now
+    for (const [peer, known] of this.#peers) if (this.#isGone(peer, known, now)) for (const key of known.keys.keys()) this.#leave(key, peer)
+  }
+
+  #isGone (peer: string, known: Known, now: number): boolean {
+    return now - known.visit.at > KEPT_MS && !this.#isConnected(known.id ??= peerIdFromString(peer))
+  }
 
   /**
    * Forgets the oldest visits of the peer that has named the most keys. So nobody can make this node forget the others by naming many keys.

@@ -2,15 +2,11 @@ import { nextTurn } from '../../base/async/clock.js'
 import { limited, pause, untilSettled } from '../../base/async/signals.js'
 import { asError } from '../../errors.js'
 import { bytesReceived } from '../../libp2p/bytes-received.js'
+import { probe } from '../peers/probe.js'
 import { isDirect, newestDirect } from './circuit.js'
 import type { RelayContext } from './relay-context.js'
 import type { Connection, PeerId } from '@libp2p/interface'
 
-/**
- * No node handles this protocol. The refusal is the cheapest response that every implementation of libp2p gives: a ping writes to the peer
- * store on both sides, and counts against a limit of two streams.
- */
-const PROBE_PROTOCOL = '/raft/probe/1.0.0'
 /** Time for the response to a probe, in ms. */
 const PROBE_MS = 1_500
 /** Time limit for a second connection, in ms. */
@@ -150,9 +146,4 @@ export class ConnectionWatch {
       return undefined
     }
   }
-}
-
-/** Resolves when the peer has responded in any way, the connection has closed, or `signal` aborts. */
-async function probe (connection: Connection, signal: AbortSignal): Promise<void> {
-  await connection.newStream(PROBE_PROTOCOL, { signal }).then(stream => { stream.abort(new Error('only a probe')) }, () => {})
 }

@@ -1,6 +1,6 @@
 import type { NodePools } from './node-pools.js'
 import type { AddressBook } from '../../net/peers/address-book.js'
-import type { AddressNotes } from '../../net/peers/address-notes.js'
+import type { AddressKeeper } from '../../net/peers/address-keeper.js'
 import type { ClientOptions } from '../../api/api.js'
 import type { Deadlines } from '../../base/async/deadlines.js'
 import type { FormingNotice } from '../../net/peers/forming-notice.js'
@@ -26,7 +26,7 @@ import type { TaskLimit } from '../../base/async/task-limit.js'
 import type { TimeSlice } from '../../base/async/time-slice.js'
 import type { Turns } from '../../base/async/turns.js'
 import type { Engine, GroupHandle } from '../../engine/index.js'
-import type { EntryPoint, FormingSlots, Rendezvous } from '../../formation/index.js'
+import type { EntryPoint, FormingSlots, Rendezvous, Routing } from '../../formation/index.js'
 import type { KvBudgets } from '../../machine/index.js'
 import type { Deletions, OrderedStore } from '../../storage/index.js'
 import type { BackupPiece, GroupKeyRings, LeaderLoad } from '../../wire/index.js'
@@ -117,13 +117,15 @@ export interface NodeContext {
   /** Knows the stalled disks, and the nodes that do not reach each other. Undefined without a data directory. */
   readonly health: NodeHealth | undefined
   /** Reports trouble that an operator must know of, also if no logging is turned on. */
-  readonly warn: (message: string, kind?: 'chosenGroup' | 'damage' | 'repair' | 'skipped' | 'split' | 'waiting') => void
+  readonly warn: (message: string, kind?: 'chosenGroup' | 'damage' | 'dht' | 'repair' | 'skipped' | 'split' | 'waiting') => void
   /** The names of this node and of the other members. */
   readonly names: NodeNames
   /** Announces the namespaces of this node in the DHT, and finds others there. */
   readonly rendezvous: Pick<Rendezvous, 'enter'>
-  /** Adds addresses of peers to the peer store. */
-  readonly addresses: AddressNotes
+  /** Makes single queries of the DHT. */
+  readonly routing: Pick<Routing, 'search'>
+  /** Decides which addresses of peers the peer store has. */
+  readonly addresses: AddressKeeper
   /** Keeps the addresses of members on disk. Undefined without a data directory. */
   readonly addressBook: AddressBook | undefined
   /** Connects to peers. Undefined in simulations. */

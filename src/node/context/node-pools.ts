@@ -1,5 +1,6 @@
 import { MembershipError } from '../../errors.js'
 import type { WhenReadyOptions } from '../../api/ready-options.js'
+import type { AbortOptions } from '../../base/async/signals.js'
 import type { Pool } from '../../pool/pool.js'
 
 /** The pools of a node by their names, with those that are being opened or are closed. */
@@ -17,6 +18,12 @@ export class NodePools {
 
   /** Returns whether a namespace is the directory of one of the pools, or one of its namespaces. */
   contains (namespace: string): boolean { return this.byName.has(namespace) || this.byName.has(parentOf(namespace)) }
+
+  /** Returns the peer ids of the nodes of these pools. Undefined if one of them is not open. */
+  async peersOf (names: readonly string[], options: AbortOptions): Promise<string[] | undefined> {
+    const pools = names.flatMap(name => this.find(name) ?? [])
+    return pools.length < names.length ? undefined : (await Promise.all(pools.map(async pool => await pool.peers(options)))).flat()
+  }
 
   /**
    * Prepares the removal of a member from a group, if that belongs to a pool. Resolves with true if the member has left meanwhile.

@@ -19,12 +19,14 @@ import { PollLimit, SCANS, SHARED_WAITS, WAITS_PER_POLL } from '../../net/peers/
 import { Scrubs } from '../context/scrubs.js'
 import { StopWindow } from '../context/stop-window.js'
 import { NodeSpace } from '../space/node-space.js'
+import { storedNamespaces } from '../successor/stored-groups.js'
 import { closeNamespaces } from './close-namespaces.js'
 import type { Closable } from './close-namespaces.js'
 import type { WarningKind } from './process-warnings.js'
 import type { Stops } from './stops.js'
 import type { NodeLimits } from '../../api/node-limits.js'
 import type { EngineOptions } from '../../engine/index.js'
+import type { Routing } from '../../formation/index.js'
 import type { OrderedStore } from '../../storage/index.js'
 import type { BackupTargetsInit } from '../backups/backup-targets.js'
 import type { NodeHealthInit } from '../health/node-health.js'
@@ -63,6 +65,7 @@ const INNER_LIMITS: InnerLimits = { openings: 32, inquiries: 16, policySpacingMs
 export interface NodeNetwork extends Pick<NodeContext, 'port' | 'addresses' | 'keyRings' | 'dialer' | 'introductions' | 'lastDialFailure'>,
   Required<Pick<NodeHealthInit, 'relayTo' | 'ownRelays'>> {
   readonly links: Engine['network']
+  readonly routing: Routing
   /** Accepts links and requests from now on. */
   listen: () => Promise<void>
   closeRequests: () => Promise<void>
@@ -102,8 +105,8 @@ export class AssembledNode {
   constructor (private readonly init: NodeInit, stops: Stops) {
     const { network, storage, limits, innerLimits: inner = INNER_LIMITS, name, onName, ...given } = init
     const { components, logger, clock, random, deadlines, warn } = init
-    const { events, peerStore, peerId: self } = components
-    const { port, addresses, keyRings, dialer, introductions, lastDialFailure } = network
+    const { peerId: self } = components
+    const { port, addresses, keyRings, dialer, introductions, lastDialFailure, routing } = network
     const log = logger.forComponent('raft')
     const store = storage?.store
     stops.add(async () => { await network.closeLinks() })
@@ -112,7 +115,7 @@ export class AssembledNode {
     stops.add(() => { deadlines.close() })
     const deletions = stops.of(store && new Deletions(store, log))
     const backups = stops.of(storage && new BackupTargets({ ...storage, clock, random, log, warn }))
-    const addressBook = stops.of(store && new AddressBook({ store, peerStore, notes: addresses, events, clock, self, log }))
+    const addressBook = stops.of(store && this.#makeAddressBook(store))
     const names = new NodeNames({
       name, components, addressBook, clock, log,
       onName: detail => {
@@ -123,12 +126,12 @@ export class AssembledNode {
     const health = stops.of(engine && this.#makeHealth(engine, names))
     stops.of(names)
     const exchange = stops.of(new PeerExchange({ components, addresses, port, clock, store, log }))
-    const rendezvous = stops.of(new Rendezvous({ routing: components.contentRouting, events, clock, deadlines, random, log }))
+    const rendezvous = stops.of(new Rendezvous({ routing, clock, deadlines, random, log }))
     const openings = new TaskLimit(inner.openings)
     this.#rendezvous = rendezvous
     this.#balancer = engine === undefined || !init.balanceLeaders ? undefined : this.#makeBalancer(engine, openings)
     this.context = {
-      ...given, self, port, addresses, keyRings, dialer, introductions, lastDialFailure,
+      ...given, self, port, addresses, keyRings, dialer, introductions, lastDialFailure, routing,
       store, engine, deletions, backups, addressBook, names, health, exchange, rendezvous, openings,
       space: engine && storage && this.#makeSpace(engine, storage.disk, names),
       balancer: this.#balancer,
@@ -195,6 +198,19 @@ export class AssembledNode {
           logger.forComponent('raft').error('could not close the links of the failed node: %e', error)
         })
         onFailure(failure)
+      }
+    })
+  }
+
+  #makeAddressBook (store: OrderedStore): AddressBook {
+    const { components: { events, peerStore, peerId: self }, network, clock, logger, pools, entryPoints } = this.init
+    return new AddressBook({
+      store, peerStore, events, clock, self, keeper: network.addresses, log: logger.forComponent('raft'),
+      storedNamespaces: async () => await storedNamespaces(store),
+      otherPeers: async options => {
+        // The groups that a node knows of are the directories of its pools.
+        const nodes = await pools.peersOf(this.context.exchange.known.namespaces(), options)
+        return nodes && [...nodes, ...entryPoints?.().flatMap(({ peer }) => peer ?? []) ?? []]
       }
     })
   }

@@ -1,5 +1,4 @@
 import { isPrivateKey } from '@libp2p/interface'
-import { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
 import { ping } from '@libp2p/ping'
 import { createLibp2p } from 'libp2p'
 import { raceSignal } from 'race-signal'
@@ -18,7 +17,8 @@ import { foreignRelayCheck } from '../../net/foreign-relays.js'
 import { delayedIdentifyPush } from '../../libp2p/delayed-identify-push.js'
 import { isLoopback } from '../../net/peers/addresses.js'
 import { nameResolver } from '../../net/peers/dns-names.js'
-import { DhtRecords } from '../../net/dht-records.js'
+import { DHT_PROTOCOL } from '../../net/dht/dht-protocol.js'
+import { OwnDht } from '../../net/dht/own-dht.js'
 import { tcpByName } from '../../net/tcp-by-name.js'
 import { resolveNodeLimits } from '../../api/node-limits.js'
 import { NodeLogger, withLogger } from './node-logger.js'
@@ -53,8 +53,6 @@ import type { Libp2pOptions } from 'libp2p'
 
 /** Only this machine, because a namespace without a key is open to everyone who can connect. */
 const DEFAULT_LISTEN = ['/ip4/127.0.0.1/tcp/0']
-/** Protocol of raftmesh's own DHT. It keeps the nodes out of public DHTs, which also drop private addresses. */
-const DHT_PROTOCOL = '/raft/kad/1.0.0'
 
 const OPTIONS = [
   'name', 'logger',
@@ -136,19 +134,15 @@ function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
   const { options, store, privateKey, listen, announce, peerDiscovery, patchLibp2p, relay, entryPoints, loggerOf } = parts
   const patches = libp2pPatches(patchLibp2p)
   const own: Libp2pOptions = options.libp2p ?? {}
+  const dht = new OwnDht((own.addresses?.listen ?? listen).length > 0, patches)
   let raft: Raft | undefined
   let relays: RelayService | undefined
   const services: NonNullable<Libp2pOptions<Services>['services']> = {
     identify: components => repeatedIdentify()(withLogger(components, loggerOf(components.logger))),
     identifyPush: components => delayedIdentifyPush()(withLogger(components, loggerOf(components.logger))),
-    // kad-dht pings several peers at the same time. With the default of one outbound stream, these pings fail.
+    // A kad-dht of the program's own pings several peers at the same time. With the default of one outbound stream, these pings fail.
     ping: ping({ maxOutboundStreams: 8 }),
-    dht: components => {
-      // The DHT gets a datastore of its own, see DhtRecords.
-      const records = new DhtRecords(components as object as KadDHTComponents)
-      const own = Object.create(components as object, { datastore: { value: records } }) as KadDHTComponents
-      return kadDHT({ protocol: DHT_PROTOCOL, clientMode: listen.length === 0, peerInfoMapper: passthroughMapper })(own)
-    },
+    dht: components => dht.service(components as object as KadDHTComponents),
     ...own.services,
     raftRelays: components => {
       const logger = loggerOf(components.logger)
@@ -174,7 +168,7 @@ function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
       ...(options.operatorToken === undefined ? {} : { operatorToken: options.operatorToken }),
       // With the defaults filled in, `limits.connections` replaces libp2p's limit. A program that has set that one keeps it.
       limits: own.connectionManager?.maxConnections === undefined ? resolveNodeLimits(options.limits) : options.limits
-    }, isUnlisted(options), loggerOf, relays)(components)
+    }, isUnlisted(options), loggerOf, relays, dht)(components)
   }
   return {
     nodeInfo: { name: 'raftmesh' },

@@ -1,11 +1,19 @@
 import { AdvertisedNamespaces, CommandConnections, CommandServer, LinkManager, PartialFrames, peerIdOf } from '../../wire/index.js'
 import { carryingRelay, relaysOf } from '../../net/peers/relays.js'
-import { AddressNotes } from '../../net/peers/address-notes.js'
+import { AddressKeeper } from '../../net/peers/address-keeper.js'
 import { DirectPaths } from '../../net/peers/direct-paths.js'
 import { Introductions } from '../../net/peers/introductions.js'
 import { PeerDialer } from '../../net/peers/peer-dialer.js'
+import { findKad } from '../../libp2p/kad.js'
+import { DhtPeers } from '../../net/dht/dht-peers.js'
+import { DHT_PROTOCOL, isPublicDht } from '../../net/dht/dht-protocol.js'
+import { DhtRouting } from '../../net/dht/dht-routing.js'
+import { IdleConnections } from '../../net/idle-connections.js'
 import { CommandStreams } from '../../net/command-port.js'
 import type { NodeNetwork } from './assemble-node.js'
+import type { Stops } from './stops.js'
+import type { OwnDht } from '../../net/dht/own-dht.js'
+import type { IdleConnectionsInit } from '../../net/idle-connections.js'
 import type { ResolvedInit } from '../../api/options.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { GroupKeyRings, NamespaceKeys, Request, Response } from '../../wire/index.js'
@@ -15,7 +23,10 @@ import type { DialComponents, DialFailure } from '../../net/peers/peer-dialer.js
 import type { Connection } from '@libp2p/interface'
 
 export interface Libp2pNetworkInit extends
-  Pick<NodeContext, 'components' | 'clock' | 'random' | 'deadlines'>, Pick<ResolvedInit, 'limits' | 'advertise' | 'entryPoints'> {
+  Pick<NodeContext, 'components' | 'clock' | 'random' | 'deadlines' | 'warn'>, Pick<ResolvedInit, 'limits' | 'advertise' | 'entryPoints'>,
+  Pick<IdleConnectionsInit, 'isNeeded' | 'namespaces'> {
+  /** Undefined on a libp2p node of the program's own, whose connections raftmesh never closes. */
+  readonly ownDht: OwnDht | undefined
   readonly keys: NamespaceKeys
   /** Returns the keys of a namespace that this node hosts. */
   readonly hostedKeys: (namespace: string) => KeyRing | undefined
@@ -31,11 +42,14 @@ export class Libp2pNetwork implements NodeNetwork {
   readonly partial: PartialFrames
   readonly links: LinkManager
   readonly port: CommandStreams
-  readonly addresses: AddressNotes
+  readonly addresses: AddressKeeper
   readonly introductions: Introductions
   readonly directPaths: DirectPaths
   readonly server: CommandServer
   readonly advertised: AdvertisedNamespaces
+  readonly routing: DhtRouting
+  readonly idle: IdleConnections | undefined
+  readonly #dhtPeers: DhtPeers | undefined
   readonly #connections: CommandConnections
 
   constructor (private readonly init: Libp2pNetworkInit) {
@@ -58,7 +72,7 @@ export class Libp2pNetwork implements NodeNetwork {
     const connections = this.#connections = new CommandConnections(dialling, { ...requests, dialTimeoutMs })
     const self = { peer: peerId.toString() }
     const port = this.port = new CommandStreams(connections, deadlines, peerId, async body => await serve(body, self), init.hostedKeys)
-    const addresses = this.addresses = new AddressNotes(components, clock)
+    const addresses = this.addresses = new AddressKeeper(components, clock, log)
     this.introductions = dialer.introducer = new Introductions({
       components, addresses, dialer, port, clock, random, log,
       bootstrapPeers: () => init.entryPoints?.().flatMap(({ peer }) => peer ?? []) ?? [],
@@ -68,6 +82,39 @@ export class Libp2pNetwork implements NodeNetwork {
     this.directPaths = new DirectPaths({ components, dialer, clock, random, log, leave })
     this.server = new CommandServer(components, serve, { ...requests, partial, keys, maxStreams: limits.streams })
     this.advertised = new AdvertisedNamespaces(init.advertise, [this.server, links])
+    const idle = this.idle = init.ownDht && this.#makeIdleConnections()
+    const kad = findKad(components, DHT_PROTOCOL)
+    const isReleased = (connection: Connection): boolean => idle?.isReleased(connection) === true
+    const peers = this.#dhtPeers = kad === undefined || isPublicDht(kad.protocol)
+      ? undefined
+      : new DhtPeers({ kad, records: init.ownDht?.records, components, addresses, dialer, isReleased, clock, log })
+    this.routing = new DhtRouting({ components, kad, peers, addresses, clock, warn: message => { init.warn(message, 'dht') } })
+  }
+
+  /** Starts the parts that look after addresses, paths and connections. A node that hosts no groups has them too. */
+  async startUpkeep (stops: Stops): Promise<void> {
+    const { idle, init: { ownDht } } = this
+    const peers = this.#dhtPeers
+    for (const part of [this.addresses, this.directPaths, this.introductions, this.routing, peers]) stops.of(part)?.start()
+    await stops.of(idle)?.start()
+    if (ownDht === undefined || idle === undefined || peers === undefined) return
+    ownDht.users = { peers, onUse: idle.onUse }
+    stops.add(() => { ownDht.users = undefined })
+  }
+
+  #makeIdleConnections (): IdleConnections {
+    const { components, clock, isNeeded, namespaces } = this.init
+    return new IdleConnections({
+      components, clock, namespaces, log: components.logger.forComponent('raft:connections'),
+      isNeeded: id => {
+        const peer = id.toString()
+        return this.links.isMember(peer) || this.#dhtPeers?.needs(id) === true || this.ownRelays().includes(peer) || isNeeded(id)
+      },
+      requestsTo: peer => {
+        const { inflight = 0, requests = 0 } = this.#connections.opened(peer) ?? {}
+        return inflight > 0 ? NaN : requests
+      }
+    })
   }
 
   get keyRings (): GroupKeyRings { return this.links.keyRings }

@@ -62,8 +62,8 @@ export class NodeLogger implements ComponentLogger {
   readonly warn = (message: string, kind: WarningKind = 'damage'): void => {
     writeDebug(this.base.forComponent('raft').error, '%s', [message])
     if (!(this.#logger instanceof ProcessWarnings)) this.#write('warn', this.#line(undefined, message))
-    // A split may concern thousands of namespaces at once.
-    else if (kind === 'split') this.#logger.emitLimited(kind, message, note => escapeEntry(message + note))
+    // These may concern thousands of namespaces at once.
+    else if (kind === 'split' || kind === 'dht') this.#logger.emitLimited(kind, message, note => escapeEntry(message + note))
     else this.#logger.emit(kind, escapeEntry(message))
   }
 

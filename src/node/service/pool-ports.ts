@@ -42,7 +42,7 @@ export function poolPorts ({ libp2p, store, nodeName, log }: PoolNodeParts, pool
     addresses: () => libp2p.getMultiaddrs().map(String),
     reach: async (peer, addresses, { signal }) => {
       const id = peerIdFromString(peer)
-      if (id.equals(libp2p.peerId) || libp2p.getConnections(id).length > 0) return true
+      if (id.equals(libp2p.peerId)) return true
       try {
         await dialPeer(libp2p.services.raft, id, { signal, addresses: addresses.map(address => multiaddr(address)) })
         return true

@@ -22,6 +22,7 @@ const CODES = {
   openRelay: 'RAFTMESH_OPEN_RELAY',
   stop: 'RAFTMESH_SLOW_STOP',
   late: 'RAFTMESH_LATE',
+  dht: 'RAFTMESH_DHT',
   split: 'RAFTMESH_SPLIT',
   skipped: 'RAFTMESH_COMMANDS_SKIPPED',
   waiting: 'RAFTMESH_WAITING',

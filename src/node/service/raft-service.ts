@@ -52,6 +52,7 @@ import type { Drained, DrainOptions } from '../../api/node.js'
 import type { GuestPeers, NodeContext } from '../context/node-context.js'
 import type { BackupTargets } from '../backups/backup-targets.js'
 import type { NodeSpace } from '../space/node-space.js'
+import type { OwnDht } from '../../net/dht/own-dht.js'
 import type { PeerDialer } from '../../net/peers/peer-dialer.js'
 import type { RaftComponents } from '../../net/peers/raft-components.js'
 import type { ControlSocketInit } from './control-socket.js'
@@ -118,7 +119,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
 
   constructor (
     private readonly components: RaftComponents & { readonly logger: NodeLogger }, init: RaftInit, private readonly isUnlisted: boolean,
-    private readonly relays?: Relays
+    private readonly relays?: Relays, private readonly ownDht?: OwnDht
   ) {
     super(components.logger.forComponent('raft'))
     this.#init = resolveInit(init)
@@ -153,7 +154,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       // The protocols are registered here, so that identify includes them from the beginning.
       await assembled.start()
       if (store !== undefined) await this.#serveDirectory(store)
-      for (const part of [network.directPaths, network.introductions]) this.#stops.of(part).start()
+      await network.startUpkeep(this.#stops)
     } catch (error) {
       await this.stop().catch((failure: Error) => { this.#log.error('the node did not stop cleanly after its failed start: %e', failure) })
       throw error
@@ -188,7 +189,12 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     }
     const { limits, advertise, entryPoints, balanceLeaders } = init
     const shared = { components, limits, entryPoints, clock: systemClock, random: Math.random, deadlines: new Deadlines(systemClock) }
-    const network = new Libp2pNetwork({ ...shared, advertise, keys, hostedKeys, serve: handle, relayPlaces: () => this.relays?.places })
+    const network = new Libp2pNetwork({
+      ...shared, advertise, keys, hostedKeys, serve: handle, warn: logger.warn, ownDht: this.ownDht,
+      relayPlaces: () => this.relays?.places,
+      namespaces: () => this.#hosts.size,
+      isNeeded: peer => node.exchange.sharesNamespace(peer.toString()) || [...this.#clients].some(client => client.uses(peer))
+    })
     const assembled = new AssembledNode({
       ...shared, network, logger, pools, isOperator, balanceLeaders,
       storage: store && { store: store.store, disk: dataDisk(store, init.diskReserve, init[SPACE_OVERRIDES]), openPlace: openBackupStore },
@@ -207,7 +213,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
         this.safeDispatchEvent('failed', { detail: failure })
       }
     }, this.#stops)
-    const node = assembled.context
+    const node: NodeContext = assembled.context
     logger.describePeer = node.names.describe
     return { assembled, node, network, store, keys, serve: handle }
   }
@@ -543,9 +549,9 @@ export function raft (init: RaftInit = {}): (components: RaftComponents) => Raft
  * node's logger, given that of libp2p.
  */
 export function raftService (
-  init: RaftInit, isUnlisted: boolean, loggerOf: (base: ComponentLogger) => NodeLogger, relays?: Relays
+  init: RaftInit, isUnlisted: boolean, loggerOf: (base: ComponentLogger) => NodeLogger, relays?: Relays, ownDht?: OwnDht
 ): (components: RaftComponents) => Raft {
-  return components => new RaftService(withLogger(components, loggerOf(components.logger)), init, isUnlisted, relays)
+  return components => new RaftService(withLogger(components, loggerOf(components.logger)), init, isUnlisted, relays, ownDht)
 }
 
 /** Returns the keys of a node's namespaces and clients. */
@@ -591,9 +597,11 @@ export async function discardData (raft: Raft, namespace: string): Promise<void>
 /** Returns the port through which a node's raft service sends requests. */
 export function commandPort (raft: Raft): CommandPort { return requireRunning(nodeOf(raft)).port }
 
-/** Connects to a peer with the dialer of a node's raft service. */
+/** Connects to a peer with the dialer of a node's raft service. The connection is not closed when it is idle. */
 export async function dialPeer (raft: Raft, ...target: Parameters<PeerDialer['openConnection']>): ReturnType<PeerDialer['openConnection']> {
-  return await requireRunning(nodeOf(raft)?.dialer).openConnection(...target)
+  const { dialer, idle } = requireRunning(raft instanceof RaftService ? raft.running : undefined).network
+  const connection = await dialer.openConnection(...target)
+  return idle?.keep(connection) ?? connection
 }
 
 /** Returns the targets of a node's scheduled backups. */

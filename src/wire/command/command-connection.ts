@@ -105,6 +105,8 @@ export class CommandConnection implements AsyncDisposable {
   /** Round trip to the peer in ms, or 0 if it is short or unknown. */
   get roundTripMs (): number { return this.#framed.roundTripMs }
   get inflight (): number { return this.#pending.size }
+  /** Number of requests so far. */
+  get requests (): number { return this.#lastId }
 
   /**
    * Sends a request and returns the peer's response. With `keys`, the request is sealed with the ring's current key. Rejects with:

@@ -1,4 +1,5 @@
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys'
+import { NotFoundError } from '@libp2p/interface'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import { TypedEventEmitter } from 'main-event'
@@ -8,7 +9,7 @@ import type { Failure } from '../../../src/base/log.js'
 import type { SimNode } from './sim-node.js'
 import type { World } from './world.js'
 import type { RaftComponents } from '../../../src/net/peers/raft-components.js'
-import type { ComponentLogger, Libp2pEvents, Logger, PeerData, PeerId, PrivateKey, Topology } from '@libp2p/interface'
+import type { ComponentLogger, Libp2pEvents, Logger, PeerId, PrivateKey, Topology } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { CID } from 'multiformats/cid'
 
@@ -64,11 +65,10 @@ export class SimComponents {
         }
       },
       peerStore: {
-        merge: async (peer: PeerId, { multiaddrs = [] }: PeerData) => { if (multiaddrs.length > 0) world.learn(node, peer.toString()) },
-        patch: async (peer: PeerId, { addresses = [] }: PeerData) => { if (addresses.length > 0) world.learn(node, peer.toString()) },
+        save: async (peer: PeerId) => { world.learn(node, peer.toString()) },
         get: async (peer: PeerId) => {
           const other = world.nodeOf(peer.toString())
-          if (other === undefined || !world.knows(node, other)) throw new Error('never met')
+          if (other === undefined || !world.knows(node, other)) throw new NotFoundError('never met')
           return { id: peer, addresses: [{ multiaddr: addressOf(other) }], protocols: other.protocols(), peerRecordEnvelope: recordOf(other) }
         }
       },
@@ -77,6 +77,7 @@ export class SimComponents {
           await this.reachSomebody(signal)
           world.provide(cid.toString(), node)
         },
+        cancelReprovide: async () => {},
         findProviders: (cid: CID, { signal }: { signal?: AbortSignal }) => this.findProviders(cid, signal)
       },
       peerRouting: {}

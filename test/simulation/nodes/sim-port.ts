@@ -1,6 +1,7 @@
 import { errorFromWire } from '../../../src/errors.js'
 import { serve } from '../../../src/node/member/requests/command-handlers.js'
-import { AddressNotes } from '../../../src/net/peers/address-notes.js'
+import { AddressKeeper } from '../../../src/net/peers/address-keeper.js'
+import { DhtRouting } from '../../../src/net/dht/dht-routing.js'
 import { CommandStreams } from '../../../src/net/command-port.js'
 import { failureOf } from '../../../src/wire/command/commands.js'
 import { RequestLostError } from '../../../src/wire/index.js'
@@ -18,13 +19,17 @@ export function simulatedNetwork (world: World, node: SimNode, components: RaftC
   const { network: links, alive: life } = node
   const { routers } = world.mesh
   const connections = { opened: (peer: string) => new SimConnection(world, node, peer) } as unknown as CommandConnections
+  const addresses = new AddressKeeper(components, life.clock, components.logger.forComponent('raft'))
+  const routing = new DhtRouting({ components, addresses, clock: life.clock, kad: undefined, peers: undefined, warn: () => {} })
+  routing.start()
   return {
     links,
     port: new CommandStreams(
       connections, deadlines, node.identity.peerId, async body => await serve(node.hosts, node.shared, body, { peer: node.peer }),
       namespace => node.hosts.get(namespace)?.options.keys
     ),
-    addresses: new AddressNotes(components, life.clock),
+    addresses,
+    routing,
     keyRings: undefined,
     dialer: undefined,
     introductions: undefined,

@@ -524,6 +524,7 @@ export class Membership {
       },
       meet: async (peer, limits) => await node.exchange.meet(peer, { namespace, keys: options.keys }, limits),
       witness: async (peer, limits) => await node.exchange.witness(peer, this.peers, limits),
+      search: options.useDht ? this.peers.search : undefined,
       onGap: gap => { (gap === undefined ? this.#missingPaths : this.#paths)?.set(gap) },
       onRefusingEntry: () => { node.formingNotice.lasts('refusal', this.notFormed) },
       entryPoints: () => options.bootstrap.waitForAddresses === false ? [] : node.entryPoints?.() ?? [],

@@ -1,3 +1,4 @@
+import { hex } from '../../../base/bytes.js'
 import { endsAtRelay } from '../../../net/peers/addresses.js'
 import { EncryptionKeyError, NamespaceDeletedError, UnknownNamespaceError } from '../../../errors.js'
 import { Candidates } from '../../../formation/index.js'
@@ -49,7 +50,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
     const { node } = init
     this.candidates = new Candidates(node.self.toString())
     this.otherGroups = new OtherGroups(node.clock, this)
-    this.#booked = node.addressBook?.enter()
+    this.#booked = node.addressBook?.enter(init.member.namespace)
   }
 
   start (): void {
@@ -62,8 +63,17 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
       keys,
       // Much shorter than the time after which a node may found a group without the others.
       headStartMs: Math.min(MAX_HEAD_START_MS, bootstrap.timeout / 4),
-      onFound: peer => { this.onNamed(peer, true) }
+      onFound: peer => { this.onNamed(peer, true) },
+      onContact: peer => { if (!this.candidates.has(peer)) this.onContact(peer) }
     })
+  }
+
+  /** See `FormationPorts.search`. */
+  readonly search = async (limitMs: number): Promise<void> => {
+    const problem = await this.#place?.confirm(limitMs)
+    if (problem === undefined) return
+    this.init.node.warn(`This node founds ${this.namespace} although its search of the DHT has not worked for ${limitMs / 1_000} s ` +
+      `(${problem}). If the namespace has a group elsewhere, there are now two: check that the nodes can dial each other`, 'dht')
   }
 
   close (): void {
@@ -81,11 +91,11 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
   get keys (): KeyRing | undefined { return this.init.options.keys }
   clusterId (): Uint8Array | undefined { return this.init.member.groupId }
   isForming (): boolean { return !this.#isSettled }
-  onContact (peer: string): void { this.candidates.add(peer) }
+  onContact (peer: string): void { this.candidates.connected(peer) }
 
   onHost (peer: string, clusterId: Uint8Array): void {
     this.otherGroups.heard(peer, clusterId)
-    this.candidates.note(peer)
+    this.candidates.add(peer)
   }
 
   /** Another peer or the DHT names this one. The two must hear of each other, or they might found two groups. */
@@ -113,7 +123,8 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
     if (settled === this.#isSettled) return
     this.#isSettled = settled
     this.#place?.setSettled(settled)
-    if (!settled) for (const peer of this.init.node.exchange.peers()) this.candidates.note(peer)
+    if (settled) this.candidates.dropUnnamed()
+    else for (const peer of this.init.node.exchange.peers()) if (!this.candidates.has(peer)) this.onContact(peer)
   }
 
   /** This node's group has another cluster id now. */
@@ -121,7 +132,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
 
   /** The group has these members now. Their addresses are kept on disk. */
   setMembers (group: GroupHandle): void {
-    this.#booked?.set(memberPeers(group))
+    this.#booked?.set({ clusterId: hex(group.clusterId), peers: memberPeers(group) })
     this.init.node.names.want(this)
   }
 
@@ -162,12 +173,13 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
     }
   }
 
-  /** Returns the peers that this node knows, for the peer `from`. */
+  /** Returns the members and the other hosts that are connected, for the peer `from`. Clients ask for them every few seconds. */
   async known (from: string): Promise<PeerInfo[]> {
     const { member: { group }, node } = this.init
     const members = new Set(group === undefined ? [] : allMembers(group.status().committedConfiguration).map(peerPart))
     const uncommitted = group === undefined ? [] : memberPeers(group)
-    const peers = new Set([node.self.toString(), ...members, ...uncommitted, ...this.candidates.candidates()])
+    const hosts = this.candidates.candidates().filter(peer => this.candidates.isNamed(peer) && node.exchange.isConnected(peer))
+    const peers = new Set([node.self.toString(), ...members, ...uncommitted, ...hosts])
     // A member gets itself in the list too, because a client on that node may then use it.
     if (!members.has(from)) peers.delete(from)
     return await Promise.all([...peers].slice(0, MAX_PEERS_EXCHANGED).map(async peer => {

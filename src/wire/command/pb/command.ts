@@ -553,6 +553,7 @@ export interface Request {
   readUnattended?: ReadUnattended
   updateWaits?: UpdateWaits
   pollWaits?: PollWaits
+  findHosts?: FindHosts
 }
 
 export namespace Request {
@@ -873,6 +874,11 @@ export namespace Request {
         if (obj.pollWaits != null) {
           w.uint32(1210)
           PollWaits.codec().encode(obj.pollWaits, w)
+        }
+
+        if (obj.findHosts != null) {
+          w.uint32(1282)
+          FindHosts.codec().encode(obj.findHosts, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1242,6 +1248,12 @@ export namespace Request {
               })
               break
             }
+            case 160: {
+              obj.findHosts = FindHosts.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.findHosts
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -1305,6 +1317,7 @@ export interface Response {
   itemsAwaited?: ItemsAwaited
   unattended?: Unattended
   waitAnswers?: WaitAnswers
+  hosts?: Hosts
 }
 
 export namespace Response {
@@ -1510,6 +1523,11 @@ export namespace Response {
         if (obj.waitAnswers != null) {
           w.uint32(1202)
           WaitAnswers.codec().encode(obj.waitAnswers, w)
+        }
+
+        if (obj.hosts != null) {
+          w.uint32(1282)
+          Hosts.codec().encode(obj.hosts, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1753,6 +1771,12 @@ export namespace Response {
             case 150: {
               obj.waitAnswers = WaitAnswers.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.waitAnswers
+              })
+              break
+            }
+            case 160: {
+              obj.hosts = Hosts.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.hosts
               })
               break
             }
@@ -7255,6 +7279,140 @@ export namespace Place {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Place>): Place {
     return decodeMessage(buf, Place.codec(), opts)
+  }
+}
+
+export interface FindHosts {
+  places: Uint8Array[]
+}
+
+export namespace FindHosts {
+  let _codec: Codec<FindHosts>
+
+  export const codec = (): Codec<FindHosts> => {
+    if (_codec == null) {
+      _codec = message<FindHosts>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (obj.places != null && obj.places.length > 0) {
+          for (const value of obj.places) {
+            w.uint32(10)
+            w.bytes(value)
+          }
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          places: []
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              if (opts.limits?.places != null && obj.places.length === opts.limits.places) {
+                throw new MaxLengthError('Decode error - repeated field "places" had too many elements')
+              }
+
+              obj.places.push(reader.bytes())
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<FindHosts>): Uint8Array {
+    return encodeMessage(obj, FindHosts.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<FindHosts>): FindHosts {
+    return decodeMessage(buf, FindHosts.codec(), opts)
+  }
+}
+
+export interface Hosts {
+  peers: PeerInfo[]
+}
+
+export namespace Hosts {
+  let _codec: Codec<Hosts>
+
+  export const codec = (): Codec<Hosts> => {
+    if (_codec == null) {
+      _codec = message<Hosts>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (obj.peers != null && obj.peers.length > 0) {
+          for (const value of obj.peers) {
+            w.uint32(10)
+            PeerInfo.codec().encode(value, w)
+          }
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          peers: []
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              if (opts.limits?.peers != null && obj.peers.length === opts.limits.peers) {
+                throw new MaxLengthError('Decode error - repeated field "peers" had too many elements')
+              }
+
+              obj.peers.push(PeerInfo.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.peers$
+              }))
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<Hosts>): Uint8Array {
+    return encodeMessage(obj, Hosts.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Hosts>): Hosts {
+    return decodeMessage(buf, Hosts.codec(), opts)
   }
 }
 

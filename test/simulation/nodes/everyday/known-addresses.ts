@@ -40,7 +40,7 @@ export class KnownAddresses {
     if (own === undefined) this.known.set(node, new Set([other]))
     else own.add(other)
     if (wereApart) this.world.mesh.refresh(node, other)
-    tell(node, 'peer:identify', { peerId: other.identity.peerId })
+    tell(node, 'peer:identify', { peerId: other.identity.peerId, connection: {}, protocols: [] })
     tell(node, 'peer:update', { peer: { id: other.identity.peerId, addresses: [{ multiaddr: addresses[other.machine] }], peerRecordEnvelope: recordOf(other) } })
   }
 

@@ -1,0 +1,31 @@
+import { hasFields } from './known-object.js'
+import type { PeerId, PeerInfo, TypedEventTarget } from '@libp2p/interface'
+
+/** The parts of kad-dht's class that raftmesh uses. Its interface leaves most of them out. */
+export interface Kad extends TypedEventTarget<{ peer: CustomEvent<PeerInfo> }> {
+  readonly protocol: string
+  readonly getMode: () => 'client' | 'server'
+  readonly peerInfoMapper?: (peer: PeerInfo) => PeerInfo
+  readonly routingTable: TypedEventTarget<Record<'peer:add' | 'peer:remove', CustomEvent<PeerId>>> & {
+    readonly size: number
+    readonly add: (peer: PeerId) => Promise<void>
+    readonly remove: (peer: PeerId) => Promise<void>
+  }
+}
+
+/** Returns the kad-dht among the services of a node, if there is one. Of several, it returns the one with this protocol. */
+export function findKad (components: object, protocol: string): Kad | undefined {
+  const all = Object.values((components as { components?: object }).components ?? {}).filter(isKad)
+  return all.find(kad => kad.protocol === protocol) ?? all.at(0)
+}
+
+function isKad (service: unknown): service is Kad {
+  return hasFields(service, { protocol: 'string', getMode: 'function', addEventListener: 'function', routingTable: 'object' }) &&
+    hasFields(service['routingTable'], { size: 'number', add: 'function', remove: 'function', addEventListener: 'function' })
+}
+
+/** Sets the time between kad-dht's queries for random keys, for which it has no option. A version without that field is left as it is. */
+export function setRefreshInterval (kad: object, ms: number): void {
+  const { routingTableRefresh: refresh } = kad as { routingTableRefresh?: unknown }
+  if (hasFields(refresh, { refreshInterval: 'number' })) refresh['refreshInterval'] = ms
+}

@@ -1,0 +1,161 @@
+import { asError, UnavailableError } from '../../errors.js'
+import { dhtDefect } from './dht-defect.js'
+import { isPublicDht } from './dht-protocol.js'
+import { NEAREST } from './distance.js'
+import type { DhtPeers } from './dht-peers.js'
+import type { AddressKeeper } from '../peers/address-keeper.js'
+import type { RaftComponents } from '../peers/raft-components.js'
+import type { Clock, Timer } from '../../base/async/clock.js'
+import type { Routing } from '../../formation/index.js'
+import type { Kad } from '../../libp2p/kad.js'
+import type { Connection, Libp2pEvents, PeerId, RoutingOptions } from '@libp2p/interface'
+import type { QueryEvent } from '@libp2p/kad-dht'
+import type { CID } from 'multiformats/cid'
+
+/** How long a query that has seen the whole mesh counts, in ms. */
+const RECENT_MS = 10_000
+/** Time after the start at which the settings of the DHT are checked, in ms. libp2p has chosen its mode by then. */
+const CHECK_MS = 3_000
+
+export interface DhtRoutingInit {
+  readonly components: Pick<RaftComponents, 'addressManager' | 'connectionManager' | 'contentRouting' | 'events' | 'peerId'>
+  /** Undefined if the node has other content routers, or none. */
+  readonly kad: Kad | undefined
+  readonly peers: Pick<DhtPeers, 'isDead' | 'isNear' | 'suspect'> | undefined
+  readonly addresses: Pick<AddressKeeper, 'written'>
+  readonly clock: Clock
+  readonly warn: (message: string) => void
+}
+
+/** Counts the events of one query. */
+class Tally {
+  readonly answered = new Set<string>()
+  readonly failed = new Set<string>()
+  readonly stored = new Set<string>()
+  /** The peers that have responded, or were named as closer to the key. */
+  readonly named = new Map<string, PeerId>()
+}
+
+/**
+ * Makes the queries of the DHT, and tells whether they have worked. libp2p's `provide` also resolves if no peer has stored the record, and
+ * `findProviders` ends in the same way whether all peers have responded or none.
+ */
+export class DhtRouting implements Routing {
+  onTurnover: (() => void) | undefined
+  /** The peers that the last complete query has seen, if that was the whole mesh. */
+  #whole: { readonly peers: readonly PeerId[], readonly at: number } | undefined
+  /** Connections whose peers are identified, and whether those serve the DHT. */
+  readonly #identified = new WeakMap<Connection, boolean>()
+  /** Number of near peers that have connected since the last turnover. */
+  #newcomers = 0
+  #hasRouters = true
+  #hasWarned = false
+  #timer: Timer | undefined
+
+  readonly #onIdentify = ({ detail: { peerId, connection, protocols } }: Libp2pEvents['peer:identify']): void => {
+    const { kad, peers, components: { connectionManager } } = this.init
+    // libp2p identifies a peer again whenever its addresses or protocols change.
+    if (this.#identified.get(connection) === true) return
+    const serves = kad === undefined || protocols.includes(kad.protocol)
+    this.#identified.set(connection, serves)
+    if (!serves || (kad?.getMode() === 'server' && peers?.isNear(peerId) === false)) return
+    const size = kad?.routingTable.size ?? connectionManager.getConnections().length
+    if (++this.#newcomers < Math.min(NEAREST, size) / 2) return
+    this.#newcomers = 0
+    this.onTurnover?.()
+  }
+
+  constructor (private readonly init: DhtRoutingInit) {}
+
+  start (): void {
+    const { components: { events }, kad, clock } = this.init
+    events.addEventListener('peer:identify', this.#onIdentify)
+    // A node that hosts nothing makes no query, but others depend on its DHT.
+    if (kad !== undefined && !isPublicDht(kad.protocol)) this.#timer = clock.setTimer(CHECK_MS, () => { this.#hasDefect() })
+  }
+
+  stop (): void {
+    this.init.components.events.removeEventListener('peer:identify', this.#onIdentify)
+    this.#timer?.cancel()
+  }
+
+  async announce (cid: CID, signal: AbortSignal): Promise<void> {
+    const { contentRouting } = this.init.components
+    const { stored, answered } = await this.#query(signal, async options => { await contentRouting.provide(cid, options) })
+    if (answered.size > 0 && stored.size <= Math.min(NEAREST, answered.size) / 2) {
+      throw new UnavailableError(`only ${stored.size} of ${answered.size} peers have taken the record`)
+    }
+  }
+
+  async withdraw (cid: CID): Promise<void> { if (this.#hasRouters) await this.init.components.contentRouting.cancelReprovide(cid) }
+
+  async search (cid: CID, signal: AbortSignal, onFound: (peer: PeerId) => void): Promise<void> {
+    const { components: { contentRouting }, addresses } = this.init
+    await this.#query(signal, async options => {
+      for await (const { id } of contentRouting.findProviders(cid, options)) {
+        await addresses.written(id)
+        onFound(id)
+      }
+    })
+  }
+
+  wholeMesh (): string[] | undefined {
+    const { clock, components: { connectionManager }, peers } = this.init
+    if (!this.#hasRouters || this.#isAlone || this.#hasDefect()) return []
+    if (this.#whole === undefined || clock.now() - this.#whole.at > RECENT_MS) return undefined
+    const live = this.#whole.peers.filter(peer => peers?.isDead(peer) !== true)
+    return live.every(peer => connectionManager.getConnections(peer).length > 0) ? live.map(String) : undefined
+  }
+
+  /** Whether this node has no peer to ask. A query would hang until it has one. */
+  get #isAlone (): boolean {
+    const { kad, components: { connectionManager } } = this.init
+    if (kad !== undefined && kad.routingTable.size > 0) return false
+    return connectionManager.getConnections().every(connection => this.#identified.get(connection) === false)
+  }
+
+  #hasDefect (): boolean {
+    const { kad, components, warn } = this.init
+    const defect = kad === undefined ? undefined : dhtDefect(kad, components)
+    if (defect === undefined) return false
+    if (!this.#hasWarned) warn(defect)
+    this.#hasWarned = true
+    // A client of the DHT can still announce and search, if others serve it.
+    return kad?.routingTable.size === 0
+  }
+
+  /** Rejects unless most of the peers that the query has tried have responded. Peers that were known to be dead do not count. */
+  async #query (signal: AbortSignal, run: (options: RoutingOptions) => Promise<void>): Promise<Tally> {
+    const { clock, kad } = this.init
+    if (this.#isAlone) throw new UnavailableError('the DHT has no peer')
+    const [tally, at] = [new Tally(), clock.now()]
+    const dead = new Set<string>()
+    const onProgress = ({ detail }: { detail?: unknown }): void => { this.#count(detail as QueryEvent | undefined, tally, dead) }
+    try {
+      // Without `isSelfQuery`, kad-dht waits for the first query for its own id, which begins after a second and waits for dead peers.
+      await run({ signal, onProgress, isSelfQuery: true } as RoutingOptions)
+    } catch (error) {
+      if (asError(error).name === 'NoContentRoutersError') this.#hasRouters = false
+      throw error
+    }
+    signal.throwIfAborted()
+    if (kad === undefined) return tally
+    const { answered, failed, named } = tally
+    const tried = answered.size + failed.size
+    if (answered.size <= tried / 2) throw new UnavailableError(`only ${answered.size} of ${tried} peers have responded`)
+    this.#whole = named.size < NEAREST ? { peers: [...named.values()], at } : undefined
+    return tally
+  }
+
+  #count (event: QueryEvent | undefined, { answered, failed, stored, named }: Tally, dead: Set<string>): void {
+    const { peers, components: { peerId: self } } = this.init
+    if (event?.name === 'DIAL_PEER' && peers?.isDead(event.peer) === true) dead.add(event.peer.toString())
+    if (event?.name === 'QUERY_ERROR' && !dead.has(event.from.toString())) {
+      failed.add(event.from.toString())
+      peers?.suspect(event.from)
+    }
+    if (event?.name !== 'PEER_RESPONSE' || event.from.equals(self)) return
+    (event.messageName === 'ADD_PROVIDER' ? stored : answered).add(event.from.toString())
+    for (const peer of [event.from, ...event.closer.map(({ id }) => id)]) if (!peer.equals(self)) named.set(peer.toString(), peer)
+  }
+}

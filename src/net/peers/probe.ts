@@ -1,0 +1,17 @@
+import type { Connection } from '@libp2p/interface'
+
+/**
+ * No node handles this protocol. The refusal is the cheapest response that every implementation of libp2p gives: a ping writes to the peer
+ * store on both sides, and counts against a limit of two streams.
+ */
+const PROBE_PROTOCOL = '/raft/probe/1.0.0'
+
+/** Resolves with true when the peer has responded, and with false when the connection has closed or `signal` aborts. */
+export async function probe (connection: Connection, signal: AbortSignal): Promise<boolean> {
+  try {
+    (await connection.newStream(PROBE_PROTOCOL, { signal })).abort(new Error('only a probe'))
+    return true
+  } catch (error) {
+    return (error as Error).name === 'UnsupportedProtocolError'
+  }
+}

@@ -1,0 +1,213 @@
+import '../../../src/base/polyfill.js'
+import { generateKeyPair } from '@libp2p/crypto/keys'
+import { peerIdFromPrivateKey } from '@libp2p/peer-id'
+import { multiaddr } from '@multiformats/multiaddr'
+import { createLibp2p } from 'libp2p'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { AddressKeeper } from '../../../src/net/peers/address-keeper.js'
+import { MAX_ADDRESSES, readRecord, signRecord } from '../../../src/net/peers/peer-record.js'
+import { ManualClock } from '../../node/support/manual-clock.js'
+import type { Connection, Libp2pEvents, PeerStore, TypedEventTarget } from '@libp2p/interface'
+
+const [own, key, other] = await Promise.all(Array.from({ length: 3 }, async () => await generateKeyPair('Ed25519')))
+const peer = peerIdFromPrivateKey(key)
+const address = (n: number): ReturnType<typeof multiaddr> => multiaddr(`/ip4/192.0.2.1/tcp/${n}`)
+const [one, two] = [address(1), address(2)]
+
+let clock: ManualClock
+let peerStore: PeerStore
+let listening: Array<ReturnType<typeof multiaddr>>
+let keeper: AddressKeeper
+let events: TypedEventTarget<Libp2pEvents>
+let connections: Array<Partial<Connection>>
+const log = Object.assign(() => {}, { error: (...args: unknown[]) => { throw new Error(args.join(' ')) }, trace: () => {} }) as never
+beforeEach(async () => {
+  vi.useFakeTimers({ toFake: ['Date'] })
+  clock = new ManualClock()
+  const node = await createLibp2p({ start: false })
+  peerStore = node.peerStore
+  listening = [address(9)]
+  connections = []
+  const connectionManager = { getConnections: () => connections } as never
+  const addressManager = { getAddresses: () => listening } as never
+  events = node as never
+  keeper = new AddressKeeper({ peerId: peerIdFromPrivateKey(own), privateKey: own, peerStore, events, connectionManager, addressManager }, clock, log)
+})
+afterEach(async () => {
+  await keeper.stop()
+  vi.useRealTimers()
+})
+
+const stored = async (): Promise<string[]> => (await peerStore.get(peer)).addresses.map(({ multiaddr, isCertified }) => `${String(multiaddr)}${isCertified ? '' : ' (not signed)'}`)
+
+async function pass (minutes: number): Promise<void> {
+  for (let i = 0; i < minutes; i++) {
+    vi.setSystemTime(Date.now() + 60_000)
+    await clock.advance(60_000)
+    await keeper.written(peer)
+  }
+}
+
+describe('the address of a peer that another peer reports', () => {
+  it('is accepted only with the signature of its owner', async () => {
+    const genuine = await signRecord(key, [one], 1n)
+    const forged = genuine.slice()
+    forged[forged.length - 1] ^= 1
+    for (const record of [new Uint8Array(0), Uint8Array.of(1, 2, 3), forged, await signRecord(other, [two], 2n)]) expect(await keeper.learn(peer, record)).toBe(false)
+    await expect(stored()).rejects.toThrow()
+    expect(await keeper.learn(peer, genuine)).toBe(true)
+    expect(await stored()).toEqual([String(one)])
+  })
+
+  it('replaces older addresses, but never newer ones', async () => {
+    await keeper.learn(peer, await signRecord(key, [one], 5n))
+    expect(await keeper.learn(peer, await signRecord(key, [two], 4n))).toBe(false)
+    expect(await stored()).toEqual([String(one)])
+    expect(await keeper.learn(peer, await signRecord(key, [two], 6n))).toBe(true)
+    expect(await stored()).toEqual([String(two)])
+  })
+
+  it('does not replace a newer record from libp2p', async () => {
+    await peerStore.consumePeerRecord(await signRecord(key, [two], 9n))
+    await keeper.learn(peer, await signRecord(key, [one], 8n))
+    expect(await stored()).toEqual([String(two)])
+  })
+
+  it('is stored only up to a limit', async () => {
+    await keeper.learn(peer, await signRecord(key, Array.from({ length: 200 }, (_, i) => address(i + 1)), 1n))
+    await keeper.note(peer, Array.from({ length: 200 }, (_, i) => address(i + 1_000)))
+    await keeper.note(peer, Array.from({ length: 200 }, (_, i) => address(i + 2_000)))
+    expect(await stored()).toHaveLength(2 * MAX_ADDRESSES)
+  })
+
+  it('is written to the peer store once, even if many namespaces receive it at the same time', async () => {
+    const save = vi.spyOn(peerStore, 'save')
+    const record = await signRecord(key, [one], 1n)
+    const told = await Promise.all(Array.from({ length: 50 }, async () => await keeper.learn(peer, record)))
+    expect(told.filter(Boolean)).toEqual([true])
+    expect(await keeper.learn(peer, await signRecord(key, [one], 2n))).toBe(false)
+    expect(save).toHaveBeenCalledTimes(1)
+  })
+
+  it('is stored at the next attempt after a failure', async () => {
+    vi.spyOn(peerStore, 'save').mockRejectedValueOnce(new Error('disk full'))
+    const record = await signRecord(key, [one], 1n)
+    await expect(keeper.learn(peer, record)).rejects.toThrow('disk full')
+    expect(await keeper.learn(peer, record)).toBe(true)
+  })
+
+  it('stays in the peer store while it is reported, although the store forgets addresses after an hour', async () => {
+    const record = await signRecord(key, [one], 1n)
+    for (let i = 0; i < 8; i++) {
+      await keeper.learn(peer, record)
+      await pass(21)
+      expect(await stored()).toEqual([String(one)])
+    }
+    await pass(61)
+    expect(await stored()).toEqual([])
+    await keeper.learn(peer, record)
+    expect(await stored()).toEqual([String(one)])
+  })
+})
+
+describe('the addresses of a peer', () => {
+  async function expectForHours (hours: number, addresses: string[]): Promise<void> {
+    for (let minute = 0; minute < hours * 60; minute++) {
+      await pass(1)
+      expect(await stored()).toEqual(addresses)
+    }
+  }
+
+  it('stay without a gap while it is connected, and its row leaves the store some hours afterwards', async () => {
+    await peerStore.consumePeerRecord(await signRecord(key, [one], 1n))
+    await peerStore.merge(peer, { protocols: ['/x'], tags: { mine: { value: 7 } }, metadata: { name: Uint8Array.of(1) } })
+    const { protocols, tags, metadata } = await peerStore.get(peer)
+    const seen: number[] = []
+    events.addEventListener('peer:update', ({ detail }) => { seen.push(detail.peer.addresses.length) })
+    connections = [{ remotePeer: peer, direction: 'inbound' }]
+    keeper.start()
+    await expectForHours(8, [String(one)])
+    expect(seen).not.toContain(0)
+    expect(await peerStore.get(peer)).toMatchObject({ protocols, tags, metadata })
+
+    connections = []
+    const remove = vi.spyOn((peerStore as unknown as { store: { datastore: { delete: () => void } } }).store.datastore, 'delete')
+    await pass(61)
+    expect(await stored()).toEqual([])
+    await pass(6 * 60)
+    expect(remove).toHaveBeenCalledTimes(1)
+  })
+
+  it('are renewed when it connects shortly before they expire', async () => {
+    await peerStore.consumePeerRecord(await signRecord(key, [one], 1n))
+    keeper.start()
+    await pass(59)
+    events.safeDispatchEvent('peer:identify', { detail: { peerId: peer } })
+    await keeper.written(peer)
+    await pass(30)
+    expect(await stored()).toEqual([String(one)])
+  })
+
+  it('stay while a part of the node needs them, and return after the machine has slept', async () => {
+    const record = await signRecord(key, [one], 1n)
+    keeper.keep({ peers: () => [peer.toString()], recordOf: () => record })
+    keeper.start()
+    await expectForHours(2, [String(one)])
+    const sleepMs = 10 * 60 * 60_000
+    vi.setSystemTime(Date.now() + sleepMs)
+    const wall = clock.wall.bind(clock)
+    vi.spyOn(clock, 'wall').mockImplementation(() => wall() + sleepMs)
+    await expectForHours(1, [String(one)])
+  })
+
+  it('lose those that it has not signed, unless this node is connected there', async () => {
+    await peerStore.consumePeerRecord(await signRecord(key, [one], 1n))
+    await keeper.note(peer, [two, address(3)])
+    connections = [{ remotePeer: peer, direction: 'outbound', remoteAddr: two.encapsulate(`/p2p/${peer.toString()}`) }]
+    keeper.start()
+    await expectForHours(2, [String(one), `${String(two)} (not signed)`])
+  })
+
+  it('return when the DHT names them after they have expired', async () => {
+    await keeper.note(peer, [one])
+    await pass(61)
+    expect(await stored()).toEqual([])
+    await keeper.note(peer, [one])
+    expect(await stored()).toEqual([`${String(one)} (not signed)`])
+  })
+
+  it('are written without the loss of a change that comes at the same moment', async () => {
+    await keeper.learn(peer, await signRecord(key, [one], 1n))
+    const save = peerStore.save.bind(peerStore)
+    vi.spyOn(peerStore, 'save').mockImplementationOnce(async (...args) => {
+      await peerStore.merge(peer, { tags: { mine: { value: 7 } } })
+      return await save(...args)
+    })
+    await keeper.learn(peer, await signRecord(key, [two], 2n))
+    expect(await stored()).toEqual([String(two)])
+    expect([...(await peerStore.get(peer)).tags.keys()]).toEqual(['mine'])
+  })
+})
+
+describe('the address record for other peers', () => {
+  it('is the record that the peer has signed', async () => {
+    expect(await keeper.recordOf(peer.toString())).toBeUndefined()
+    const record = await signRecord(key, [one], 1n)
+    await keeper.learn(peer, record)
+    expect(await keeper.recordOf(peer.toString())).toEqual(record)
+  })
+
+  it('is read once for simultaneous requests', async () => {
+    const get = vi.spyOn(peerStore, 'get')
+    await Promise.all([keeper.recordOf(peer.toString()), keeper.recordOf(peer.toString())])
+    expect(get).toHaveBeenCalledTimes(1)
+  })
+
+  it('of this node contains its current addresses', async () => {
+    const self = peerIdFromPrivateKey(own)
+    const addresses = async (): Promise<string[] | undefined> => readRecord(self, await keeper.recordOf(self.toString()) ?? new Uint8Array(0))?.addresses.map(String)
+    expect(await addresses()).toEqual([String(address(9))])
+    listening = [multiaddr(`${String(address(10))}/p2p/${self.toString()}`)]
+    expect(await addresses()).toEqual([String(address(10))])
+  })
+})
