@@ -1,0 +1,78 @@
+import { rm } from 'node:fs/promises'
+import { memoryTransport, PORT } from './memory-transport.js'
+import type { CreateNodeOptions, RaftNode } from '../../../src/index.js'
+import type { Raftmesh } from './checkout.js'
+import type { Host } from './network.js'
+
+export interface MeshNodeInit {
+  readonly raftmesh: Raftmesh
+  readonly name: string
+  /** Absent with real TCP. */
+  readonly host: Host | undefined
+  readonly encrypts: boolean
+  readonly options: CreateNodeOptions
+}
+
+/** A node from `createNode` with its machine. It keeps its identity and its disk when it starts again, and in memory also its address. */
+export class MeshNode {
+  /** The peer id. */
+  id = ''
+  /** The address for the option `bootstrap` of other nodes. Empty for a client, which does not listen. */
+  address = ''
+  #node: RaftNode | undefined
+
+  constructor (private readonly init: MeshNodeInit) {}
+
+  get name (): string { return this.init.name }
+  get dataDir (): string | undefined { return this.init.options.dataDir }
+  get isRunning (): boolean { return this.#node !== undefined }
+
+  get node (): RaftNode {
+    if (this.#node === undefined) throw new Error(`The node ${this.name} is not running`)
+    return this.#node
+  }
+
+  /** The machine, which counts the traffic, and can go offline. */
+  get host (): Host {
+    if (this.init.host === undefined) throw new Error('Faults and counters need the memory network, and this mesh uses TCP')
+    return this.init.host
+  }
+
+  /** Starts the node. `changes` replace options for this run. */
+  async start (changes: CreateNodeOptions = {}): Promise<void> {
+    const { raftmesh, host, encrypts } = this.init
+    const options = { ...this.init.options, ...changes }
+    if (host !== undefined) {
+      host.isKilled = false
+      if (options.dataDir !== undefined) options.listen ??= [`/ip4/${host.ip}/tcp/${PORT}`]
+      options.libp2p = { transports: [memoryTransport(host, encrypts)], ...options.libp2p }
+    }
+    this.#node = await raftmesh.createNode(options)
+    this.id = this.#node.peerId.toString()
+    this.address = this.#node.addresses().at(0)?.toString() ?? ''
+  }
+
+  /** Stops the node in order. Its address then refuses dials. */
+  async stop (options?: Parameters<RaftNode['stop']>[0]): Promise<void> {
+    const { node } = this
+    this.#node = undefined
+    await node.stop(options)
+  }
+
+  /** Resets all connections without notice. Only the peers see a crash: the node still closes its disk in order. */
+  async crash (): Promise<void> {
+    this.host.kill()
+    await this.stop()
+  }
+
+  /** Ends the node as if its container were deleted: its peers notice nothing, and their dials hang. */
+  async fallSilent (): Promise<void> {
+    this.host.goOffline()
+    await this.crash()
+  }
+
+  /** Deletes the disk of a node that will not start again. */
+  async deleteDisk (): Promise<void> {
+    if (this.dataDir !== undefined) await rm(this.dataDir, { recursive: true, force: true })
+  }
+}

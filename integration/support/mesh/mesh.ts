@@ -1,0 +1,71 @@
+import { createHash } from 'node:crypto'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { generateKeyPairFromSeed } from '@libp2p/crypto/keys'
+import { loadRaftmesh } from './checkout.js'
+import { TestClock } from './clock.js'
+import { MeshNode } from './mesh-node.js'
+import { MemoryNetwork } from './network.js'
+import type { CreateNodeOptions } from '../../../src/index.js'
+import type { Raftmesh } from './checkout.js'
+import type { ClockOptions } from './clock.js'
+
+export interface MeshOptions extends ClockOptions {
+  /**
+   * How the nodes are connected: in memory without encryption, in memory with noise, or by real TCP on loopback. TCP has no faults and
+   * no counters.
+   *
+   * @default 'memory'
+   */
+  readonly transport?: 'memory' | 'memory-noise' | 'tcp'
+  /**
+   * Decides the peer ids, and so the places of the nodes in the DHT.
+   *
+   * @default 1
+   */
+  readonly seed?: number
+}
+
+/** Real nodes in one process, under a test clock. A process can have one mesh, and must end by `process.exit`. */
+export class Mesh {
+  readonly network = new MemoryNetwork()
+  /** All nodes that were added, also those that have stopped. */
+  readonly nodes: MeshNode[] = []
+  /** A temporary directory, which is deleted when the process ends. */
+  readonly directory = mkdtempSync(join(tmpdir(), 'raftmesh-mesh-'))
+
+  private constructor (readonly clock: TestClock, readonly raftmesh: Raftmesh, private readonly options: MeshOptions) {
+    process.on('exit', () => { rmSync(this.directory, { recursive: true, force: true, maxRetries: 3 }) })
+  }
+
+  /** Installs the clock, and then loads raftmesh: this checkout, or the built one in the variable `RAFTMESH_CHECKOUT`. */
+  static async create (options: MeshOptions = {}): Promise<Mesh> {
+    const clock = new TestClock(options)
+    return new Mesh(clock, await loadRaftmesh(), options)
+  }
+
+  get running (): MeshNode[] { return this.nodes.filter(node => node.isRunning) }
+
+  /** Starts a node that has a disk and listens. Its name must be new. */
+  async addNode (name: string, bootstrap: readonly MeshNode[] = [], options: CreateNodeOptions = {}): Promise<MeshNode> {
+    return await this.addClient(name, bootstrap, { dataDir: join(this.directory, name), ...options })
+  }
+
+  /** Starts a node that has no disk and does not listen, as the process of a client does. Its name must be new. */
+  async addClient (name: string, bootstrap: readonly MeshNode[], options: CreateNodeOptions = {}): Promise<MeshNode> {
+    const { transport = 'memory', seed = 1 } = this.options
+    const host = transport === 'tcp' ? undefined : this.network.addHost()
+    const privateKey = await generateKeyPairFromSeed('Ed25519', createHash('sha256').update(`${seed}/${name}`).digest())
+    const node = new MeshNode({
+      raftmesh: this.raftmesh,
+      name,
+      host,
+      encrypts: transport === 'memory-noise',
+      options: { privateKey, bootstrap: bootstrap.map(({ address }) => address), ...options }
+    })
+    await node.start()
+    this.nodes.push(node)
+    return node
+  }
+}

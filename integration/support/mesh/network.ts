@@ -1,0 +1,59 @@
+import type { MemoryConnection } from './memory-connection.js'
+import type { MemoryListener } from './memory-transport.js'
+
+/** Counters of one host, since it was added. */
+export interface Traffic {
+  /** Dials by this host, also those that failed. */
+  dials: number
+  /** Dials of this host by others, also those that failed. */
+  dialed: number
+  /** Connections that were opened, in either direction. */
+  connections: number
+  bytesSent: number
+  bytesReceived: number
+}
+
+/** A machine with one address. The address is only a name: no socket is opened to it. */
+export class Host {
+  readonly traffic: Traffic = { dials: 0, dialed: 0, connections: 0, bytesSent: 0, bytesReceived: 0 }
+  readonly connections = new Set<MemoryConnection>()
+  /** An online host without a listener refuses dials. */
+  listener: MemoryListener | undefined
+  /** Whether the host's process has died. Its node may still be stopping, but can no longer dial. */
+  isKilled = false
+  #isOnline = true
+
+  constructor (readonly network: MemoryNetwork, readonly ip: string) {}
+
+  get isOnline (): boolean { return this.#isOnline }
+
+  /** Drops all packets from and to this host. Dials hang, and open connections carry nothing until TCP gives them up. */
+  goOffline (): void { this.#isOnline = false }
+
+  goOnline (): void {
+    this.#isOnline = true
+    for (const connection of this.connections) connection.retransmit()
+  }
+
+  /** Does what the kernel does when a process dies: it resets all connections, and refuses new ones. */
+  kill (): void {
+    this.isKilled = true
+    this.listener = undefined
+    for (const connection of [...this.connections]) connection.abort(new Error('The process was killed'))
+  }
+}
+
+/** A private network in memory, in which all online hosts reach each other. */
+export class MemoryNetwork {
+  readonly #hosts = new Map<string, Host>()
+
+  /** Adds a host with an address that no other has had. */
+  addHost (): Host {
+    const count = this.#hosts.size
+    const host = new Host(this, `10.0.${Math.floor(count / 250)}.${count % 250 + 1}`)
+    this.#hosts.set(host.ip, host)
+    return host
+  }
+
+  hostAt (ip: string): Host | undefined { return this.#hosts.get(ip) }
+}
