@@ -266,7 +266,11 @@ export class ClientFinder implements PeerFinder {
       return id === undefined || id.equals(this.node.self) || !this.group.trusts(id) ? [] : [{ id, record, member }]
     })
     const members = others.filter(({ member }) => member).map(({ id }) => id)
-    if (peerList?.leader !== undefined && members.length > 0) this.#members = members
+    if (peerList?.leader !== undefined && members.length > 0) {
+      this.#members = members
+      // Reads and watches go to every known member in turn, and would dial a former one for ever.
+      this.routing.keepOnly(known => known.equals(this.node.self) || this.#isConnected(known) || others.some(({ id }) => id.equals(known)))
+    }
     // At the same time, so that one slow address holds back no other peer.
     await Promise.all(others.map(async ({ id, record }) => {
       await this.node.addresses.learn(id, record)

@@ -74,8 +74,10 @@ export class ClientRouting {
   }
 
   /** Forgets the peers that are not trusted any more. */
-  dropUntrusted (): void {
-    for (const record of [...this.#records.values()]) if (!this.trusts(record.id)) this.#drop(record)
+  dropUntrusted (): void { this.keepOnly(this.trusts) }
+
+  keepOnly (isKept: (peer: PeerId) => boolean): void {
+    for (const record of [...this.#records.values()]) if (!isKept(record.id)) this.#drop(record)
   }
 
   knows (id: PeerId): boolean { return this.#records.has(id.toString()) }

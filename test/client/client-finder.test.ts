@@ -297,6 +297,17 @@ describe('a client that sends no requests', () => {
     }
   })
 
+  it('forgets a member that has left, but not one that is only out of reach', async () => {
+    const { clock, routing, finder, fates } = setup({ named: [a] })
+    finder.trackMembers(() => 1)
+    fates.set(a, listOf(a, [a, b, c]))
+    await clock.advance(3 * TRACK_MS)
+    expect([b, c].map(peer => routing.knows(peer))).toEqual([true, true])
+    fates.set(a, listOf(a, [a, b], [], 2))
+    await clock.advance(TRACK_MS)
+    expect([b, c].map(peer => routing.knows(peer))).toEqual([true, false])
+  })
+
   it('asks one member, less often on a node with many clients, and not after it is closed', async () => {
     const { clock, finder, fates, asked } = setup({ named: [a] })
     let clients = 1

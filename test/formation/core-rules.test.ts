@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import { FormationCore } from '../../src/formation/pure/core.js'
 import { clusterIdOf } from '../../src/formation/pure/proposal.js'
 import { timingsOf } from '../../src/formation/pure/timings.js'
-import type { CoreOptions, Effects } from '../../src/formation/pure/core-types.js'
+import type { Absence, CoreOptions, Effects } from '../../src/formation/pure/core-types.js'
 import type { EntryPoint } from '../../src/formation/pure/entries.js'
 import type { FormationRecord, Proposal } from '../../src/formation/pure/proposal.js'
 import type { PeerView } from '../../src/formation/pure/view.js'
@@ -288,6 +288,90 @@ describe('before it founds a group, a node', () => {
     expect(node.waitingFor).toBe('reached 1 of 3 bootstrap addresses, too few to found a group; waiting for /dns4/Y/tcp/4001, /dns4/Z/tcp/4001')
     play(node, 80_000, peer => { if (peer !== 'Z') node.absent(now, peer, node.question, absence) })
     expect(node.outcome).toMatchObject({ kind: 'founded', founders: ['B.b'] })
+  })
+
+  describe('that is connected to the peer U', () => {
+    /** Returns a node to which U has given this answer. */
+    function beside (answer: Absence): FormationCore {
+      const node = alone()
+      node.connected(now, 'U')
+      node.absent(now, 'U', node.question, answer)
+      return node
+    }
+
+    it('asks it again only in the roll call, if it has nothing of the namespace', () => {
+      const node = beside(absence)
+      const askedAt: number[] = []
+      play(node, 11_000, peer => {
+        askedAt.push(now)
+        node.absent(now, peer, node.question, absence)
+      })
+      expect(askedAt).toEqual([10_000])
+      expect(node.outcome).toMatchObject({ kind: 'founded' })
+    })
+
+    it('does not wait for it if it has stopped since', () => {
+      const node = beside(absence)
+      play(node, 11_000, peer => { node.failed(now, peer) })
+      expect(node.outcome).toMatchObject({ kind: 'founded' })
+    })
+
+    it('waits for its answer in the roll call, which may name a group', () => {
+      const node = beside(absence)
+      play(node, 30_000, () => {})
+      expect(node.outcome).toBeUndefined()
+      node.receive(now, 'U', view('u', {}, { clusterId: new Uint8Array(32) }), node.question)
+      expect(node.outcome).toMatchObject({ kind: 'join' })
+    })
+
+    it('does not take the failure of an earlier request for that of the roll call', () => {
+      const node = beside(absence)
+      const before = node.question
+      play(node, 11_000, () => {})
+      node.failed(now, 'U', before)
+      play(node, 5_000, () => {})
+      expect(node.outcome).toBeUndefined()
+    })
+
+    it.each<[string, () => FormationCore]>([
+      ['has never answered', () => {
+        const node = alone()
+        node.connected(now, 'U')
+        return node
+      }],
+      ['has a group on disk', () => beside({ dormant: true, peers: [] })],
+      ['has named a peer that is silent too', () => beside({ dormant: false, peers: ['P'] })],
+      ['was named for the namespace since', () => {
+        const node = beside(absence)
+        node.candidate(now, 'U')
+        return node
+      }],
+      ['is in the view of another peer since', () => {
+        const node = beside(absence)
+        node.receive(now, 'Z', view('z', {}, { policy: 'auto', contacts: [{ peer: 'U', incarnation: 'u', ageMs: 0 }] }))
+        return node
+      }]
+    ])('waits if it stops, and %s', (_, make) => {
+      const node = make()
+      play(node, 50_000, peer => {
+        if (peer === 'Z') node.receive(now, 'Z', view('z', {}, { policy: 'auto', contacts: [{ peer: 'B', incarnation: 'b', ageMs: 0 }] }), node.question)
+        else node.failed(now, peer)
+      })
+      expect(node.record.promise).toBeUndefined()
+    })
+  })
+
+  it('has the DHT searched once, and asks the peers that this finds', () => {
+    const node = alone({ usesDht: true })
+    let searches = 0
+    for (; now < 30_000; now += 100) searches += Number(node.tick(now).search === true)
+    expect([searches, node.record.promise]).toEqual([1, undefined])
+    node.candidate(now, 'P')
+    node.searched(now)
+    play(node, 5_000, () => {})
+    expect(node.record.promise).toBeUndefined()
+    node.absent(now, 'P', node.question, absence)
+    expect(node.outcome).toMatchObject({ kind: 'founded' })
   })
 
   describe('that cannot reach the peer P', () => {

@@ -44,8 +44,6 @@ interface Known {
   answered: number
   /** The peer has data of a group of this namespace on disk, but doesn't run the group now. */
   dormant: boolean
-  /** The peer's last answer was that it has nothing of the namespace, and nothing has named it since. See {@link Contacts.absent}. */
-  isBystander: boolean
   /** Number of the latest question in which a request to the peer has failed. */
   failedIn: number
   nextAt: number
@@ -72,6 +70,8 @@ const MIN_EXCHANGES = 4
 /** Keeps the peers that may serve the namespace, when to contact each of them, and the last view of each. */
 export class Contacts {
   readonly #known = new Map<string, Known>()
+  /** The peers that have answered that they have nothing of the namespace, and were not named since. See {@link absent}. */
+  readonly #bystanders = new Set<Known>()
   /** Last result of `alive`, and the time until which it holds. Dropped whenever a contact changes. */
   #alive: { readonly contacts: readonly Contact[], readonly until: number } | undefined
 
@@ -97,7 +97,7 @@ export class Contacts {
   /** Adds a peer that has connected. If it is known, it is asked again, because it may have restarted. A bystander stays one. */
   connected (now: number, peer: string): void {
     const known = this.#known.get(peer)
-    if (known?.isBystander !== true) this.candidate(now, peer)
+    if (known === undefined || !this.#bystanders.has(known)) this.candidate(now, peer)
     else [known.nextAt, known.failedIn] = [now, 0]
   }
 
@@ -112,6 +112,7 @@ export class Contacts {
 
   clear (): void {
     this.#known.clear()
+    this.#bystanders.clear()
     this.#alive = undefined
   }
 
@@ -146,8 +147,8 @@ export class Contacts {
     known.refused = undefined
     known.dormant = dormant
     known.absences++
-    known.isBystander = !dormant && !this.options.isEntry(peer)
-    known.nextAt = known.isBystander ? Infinity : now + this.#backOff(known.absences)
+    if (!dormant && !this.options.isEntry(peer)) this.#bystanders.add(known)
+    known.nextAt = this.#bystanders.has(known) ? Infinity : now + this.#backOff(known.absences)
   }
 
   /**
@@ -169,7 +170,7 @@ export class Contacts {
     if (known === undefined) return
     known.failures++
     known.failedIn = Math.max(known.failedIn, question)
-    const isSkipped = known.isBystander && known.failedIn >= this.#question
+    const isSkipped = this.#bystanders.has(known) && known.failedIn >= this.#question
     known.nextAt = isSkipped ? Infinity : now + this.#backOff(known.failures)
   }
 
@@ -225,7 +226,7 @@ export class Contacts {
   }
 
   hasSilent (now: number, ms: number): boolean {
-    return [...this.#known].some(([peer, { isBystander }]) => !isBystander && this.isSilent(now, peer, ms))
+    return [...this.#known].some(([peer, known]) => !this.#bystanders.has(known) && this.isSilent(now, peer, ms))
   }
 
   allAnswered (question: number): boolean { return [...this.#known.values()].every(known => known.answered >= question) }
@@ -240,7 +241,7 @@ export class Contacts {
     return [...this.#known].filter(([, known]) => {
       if (known.answered >= question) return false
       // A bystander is not polled, so its silence before the roll call means nothing.
-      if (known.isBystander) return known.failedIn < question && now < this.#askedAt + this.options.patience
+      if (this.#bystanders.has(known)) return known.failedIn < question && now < this.#askedAt + this.options.patience
       if (now - Math.max(known.heardAt, known.knownSince) >= this.options.patience) return false
       return known.contact !== undefined || now < hearsayUntil
     }).map(([peer]) => peer).sort()
@@ -269,8 +270,7 @@ export class Contacts {
 
   /** Makes a bystander an ordinary peer again, because something has named it for the namespace. */
   #involve (now: number, known: Known): void {
-    if (!known.isBystander) return
-    known.isBystander = false
+    if (!this.#bystanders.delete(known)) return
     known.knownSince = now
     known.nextAt = Math.min(known.nextAt, now + this.#backOff(known.absences))
   }
@@ -286,8 +286,7 @@ export class Contacts {
     if (known !== undefined) return known
     if (this.#known.size >= MAX_KNOWN && !this.#evict()) return undefined
     known = {
-      knownSince: now, heardAt: -Infinity, answered: 0, dormant: false, isBystander: false, failedIn: 0, nextAt: now, failures: 0,
-      absences: 0, quiet: 0
+      knownSince: now, heardAt: -Infinity, answered: 0, failedIn: 0, dormant: false, nextAt: now, failures: 0, absences: 0, quiet: 0
     }
     this.#known.set(peer, known)
     return known
@@ -297,7 +296,7 @@ export class Contacts {
     const known = this.#ensure(now, peer)
     if (known === undefined) return undefined
     known.heardAt = now
-    known.isBystander = false
+    this.#bystanders.delete(known)
     known.failures = 0
     known.answered = Math.max(known.answered, question ?? 0)
     return known
@@ -305,7 +304,7 @@ export class Contacts {
 
   #interval ({ quiet }: Known): number {
     const { interval, random } = this.options
-    const polled = [...this.#known.values()].filter(({ isBystander }) => !isBystander).length
+    const polled = this.#known.size - this.#bystanders.size
     const slowdown = Math.max(1, polled / PEERS_AT_FULL_PACE, Math.min(MAX_QUIET, quiet))
     return (quiet < MAX_QUIET ? interval * slowdown : this.#underLoad(interval * slowdown)) * (0.75 + random() / 4)
   }
@@ -340,9 +339,10 @@ export class Contacts {
     let worst: string | undefined
     let failures = 0
     for (const [peer, known] of this.#known) if (known.failures > failures) [worst, failures] = [peer, known.failures]
-    worst ??= [...this.#known].find(([, { isBystander }]) => isBystander)?.[0]
+    worst ??= [...this.#known].find(([, known]) => this.#bystanders.has(known))?.[0]
     if (worst === undefined) return false
     this.#alive = undefined
+    this.#bystanders.delete(this.#known.get(worst)!)
     return this.#known.delete(worst)
   }
 }

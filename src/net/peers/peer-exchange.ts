@@ -4,19 +4,20 @@ import { pause } from '../../base/async/signals.js'
 import { Staggerer } from '../../base/async/staggerer.js'
 import { UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { rendezvousDigests } from '../../formation/index.js'
+import { nodeRequest } from '../../protocol/requests.js'
 import { KeyLayout } from '../../storage/index.js'
 import { COMMAND_PROTOCOL, MAX_PLACES, peerIdOf } from '../../wire/index.js'
 import { peerIdOrNone } from './addresses.js'
 import { decodeReport, encodeReport, MAX_REPORT_BYTES } from './group-report.js'
 import { KnownGroups } from './known-groups.js'
 import { PresenceChecks } from './presence-checks.js'
-import { RendezvousTable } from './rendezvous-table.js'
+import { KEPT_MS, RendezvousTable } from './rendezvous-table.js'
 import { MAX_RECORD_BYTES, readRecord } from './peer-record.js'
 import type { AddressKeeper } from './address-keeper.js'
 import type { RaftComponents } from './raft-components.js'
 import type { RendezvousKey } from './rendezvous-table.js'
 import type { CommandPort, SendOptions } from '../../protocol/requests.js'
-import type { Clock } from '../../base/async/clock.js'
+import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Absence, WitnessedPeer } from '../../formation/index.js'
 import type { EncryptionKey, KeyRing } from '../../crypto/index.js'
 import type { OrderedStore } from '../../storage/index.js'
@@ -95,6 +96,9 @@ export class PeerExchange {
   readonly #greeted = new WeakSet<Connection>()
   /** Times of the last failures to reach a peer. */
   readonly #unreachable = new Map<string, number>()
+  /** The keys of namespaces that were closed since the last notice. */
+  #left = new Set<RendezvousKey>()
+  #leftTimer: Timer | undefined
   readonly #stopping = new AbortController()
   #topology: string | undefined
   /** The addresses of this node that its peers know. */
@@ -136,6 +140,7 @@ export class PeerExchange {
 
   stop (): void {
     this.#stopping.abort()
+    this.#leftTimer?.cancel()
     this.init.components.events.removeEventListener('self:peer:update', this.#onSelfUpdate)
     if (this.#topology !== undefined) this.init.components.registrar.unregister(this.#topology)
   }
@@ -158,12 +163,39 @@ export class PeerExchange {
   }
 
   leave (presence: Presence): void {
+    for (const key of this.#presences.get(presence) ?? []) this.#left.add(key)
+    this.#tellLeftLater()
     this.#forgetStands(presence)
     this.#presences.delete(presence)
     for (const { untold } of this.#contacts.values()) untold.delete(presence)
   }
 
   #forgetStands (presence: Presence): void { for (const key of this.#presences.get(presence) ?? []) this.#stands.delete(key) }
+
+  /**
+   * Tells the connected peers of closed namespaces, or they would name this node there for as long as the connection lasts. It waits as
+   * long as they do for a node that has stopped, because the namespace may be opened again.
+   */
+  #tellLeftLater (): void {
+    this.#leftTimer ??= this.init.clock.setTimer(KEPT_MS, () => {
+      const keys = [...this.#left]
+      this.#left = new Set()
+      this.#leftTimer = undefined
+      for (const peer of this.peers()) {
+        this.#tellLeft(peer, keys).catch((error: Error) => {
+          this.init.log('%s was not told of closed namespaces: %s', peer, error.message)
+        })
+      }
+    })
+  }
+
+  async #tellLeft (peer: string, keys: readonly RendezvousKey[]): Promise<void> {
+    for (let i = 0; i < keys.length; i += MAX_PLACES) {
+      const places = keys.slice(i, i + MAX_PLACES).filter(key => !this.#stands.has(key)).map(digestOf)
+      const options = { timeoutMs: TIMEOUT_MS, signal: this.#stopping.signal }
+      if (places.length > 0) await this.init.port.request(peerIdOf(peer), nodeRequest(TIMEOUT_MS, { stopHosting: { places } }), options)
+    }
+  }
 
   /** Returns the connected raftmesh nodes. */
   peers (): string[] { return [...this.#contacts].filter(([, contact]) => this.#isConnected(contact)).map(([peer]) => peer) }
@@ -174,10 +206,7 @@ export class PeerExchange {
   }
 
   /** Returns whether a peer hosts or looks for a namespace of this node, in whichever group. */
-  sharesNamespace (peer: string): boolean {
-    for (const key of this.#table.keysOf(peer)) if (this.#stands.has(key)) return true
-    return false
-  }
+  sharesNamespace (peer: string): boolean { return this.#table.hasReported(peer, this.#stands) }
 
   /** Returns the addresses that a peer has sent in its last request, for messages. */
   addressesOf (peer: string): string[] | undefined {
@@ -268,6 +297,11 @@ export class PeerExchange {
     return { peers: [...peers.values()].map(({ info }) => info), places, dormant }
   }
 
+  /** A peer has closed the namespaces at these places. */
+  stoppedHosting (from: string, places: readonly Uint8Array[]): void {
+    for (const digest of places) this.#table.forget(rendezvousKeyOf(digest), from)
+  }
+
   /** Names the peers that have looked for these places, to a client. It records nothing, or founders would wait for that client. */
   hostsAt (from: string, places: readonly Uint8Array[]): PeerInfo[] {
     const now = this.init.clock.now()
@@ -284,7 +318,7 @@ export class PeerExchange {
   }
 
   async #hostedBy (peer: string, keys: readonly RendezvousKey[]): Promise<boolean[]> {
-    const meet = { places: keys.map(key => Buffer.from(key, 'latin1')), reports: [], record: await this.init.addresses.own() }
+    const meet = { places: keys.map(digestOf), reports: [], record: await this.init.addresses.own() }
     const met = await this.#ask(peer, meet, '', { timeoutMs: TIMEOUT_MS, signal: this.#stopping.signal })
     return keys.map((_key, i) => met?.places.at(i)?.report !== undefined)
   }
@@ -436,6 +470,8 @@ function standsOf (presence: Presence): StandWithDigest[] {
 function rendezvousKeyOf (digest: Uint8Array): RendezvousKey {
   return Buffer.from(digest.buffer, digest.byteOffset, digest.byteLength).toString('latin1')
 }
+
+const digestOf = (key: RendezvousKey): Uint8Array => Buffer.from(key, 'latin1')
 
 /** Removes as many entries as fit into one request. */
 function take (untold: Set<Presence>): Presence[] {

@@ -28,8 +28,8 @@ interface Checks {
 }
 
 /**
- * Asks peers whether they still host a namespace for which other nodes wait. Nodes do not announce that they leave one, and a peer may
- * have restarted without it.
+ * Asks peers whether they still host a namespace for which other nodes wait. Nodes report a closed one only minutes later, and a peer
+ * may have restarted without it.
  */
 export class PresenceChecks {
   readonly #peers = new Map<string, Checks>()

@@ -4,7 +4,7 @@ import type { PeerId } from '@libp2p/interface'
 import type { ConnectionManager } from '@libp2p/interface-internal'
 
 /** How long a peer is named to others after its last request, in ms. Connected peers are named without a time limit. */
-const KEPT_MS = 2 * 60_000
+export const KEPT_MS = 2 * 60_000
 /** Maximum number of visits that are remembered. A peer that looks for a thousand namespaces makes a thousand. */
 const MAX_VISITS = 131_072
 /** Maximum number of peers for one key. */
@@ -87,8 +87,11 @@ export class RendezvousTable {
   /** Returns the signed addresses in a peer's last request. */
   recordOf (peer: string): Uint8Array | undefined { return this.#peers.get(peer)?.visit.record }
 
-  /** Returns the keys at which a peer has looked for a namespace. */
-  keysOf (peer: string): Iterable<RendezvousKey> { return this.#peers.get(peer)?.keys.keys() ?? [] }
+  /** Returns whether a peer has reported a namespace at one of these keys. */
+  hasReported (peer: string, keys: Pick<ReadonlySet<RendezvousKey>, 'has'>): boolean {
+    for (const [key, report] of this.#peers.get(peer)?.keys ?? []) if (report !== undefined && keys.has(key)) return true
+    return false
+  }
 
   /** Forgets that a peer has named this key. */
   forget (key: RendezvousKey, peer: string): void { this.#leave(key, peer) }

@@ -20,6 +20,7 @@ import { nameResolver } from '../../net/peers/dns-names.js'
 import { DHT_PROTOCOL } from '../../net/dht/dht-protocol.js'
 import { OwnDht } from '../../net/dht/own-dht.js'
 import { tcpByName } from '../../net/tcp-by-name.js'
+import { reportingMdns } from '../../net/reporting-mdns.js'
 import { resolveNodeLimits } from '../../api/node-limits.js'
 import { NodeLogger, withLogger } from './node-logger.js'
 import { GuardedEmitter } from '../../base/guarded-emitter.js'
@@ -91,10 +92,10 @@ export async function createNode (options: CreateNodeOptions = {}): Promise<Raft
   }
   checkPrivateKey(options.privateKey)
   checkDiskReserve(options.diskReserve)
-  const peerDiscovery = useMdns ? [(await import('@libp2p/mdns')).mdns()] : undefined
+  let node: RaftNode | undefined
+  const peerDiscovery = useMdns ? [await reportingMdns(event => { node?.onDiscovery(event) })] : undefined
   options.signal?.throwIfAborted()
 
-  let node: RaftNode | undefined
   let logger: NodeLogger | undefined
   // Created late, because libp2p makes the logger that it wraps.
   const loggerOf = (base: ComponentLogger): NodeLogger => logger ??= new NodeLogger(base, options)
@@ -212,10 +213,9 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
   /** Whether the first call of `stop` has asked to leave. */
   #leaves = false
   // libp2p does not dial the peers that mDNS finds.
-  readonly #onDiscovery = (event: CustomEvent<PeerInfo>): void => {
-    const { id } = event.detail
+  readonly onDiscovery = ({ detail: { id, multiaddrs } }: CustomEvent<PeerInfo>): void => {
     if (this.libp2p.getConnections(id).length > 0) return
-    dialPeer(this.raft, id).catch((error: Error) => {
+    dialPeer(this.raft, id, { addresses: multiaddrs }).catch((error: Error) => {
       this.libp2p.logger.forComponent('raft:node').trace('could not dial discovered peer %p: %s', id, error.message)
     })
   }
@@ -247,7 +247,7 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
     })
     this.raft.addEventListener('failed', ({ detail }) => { this.safeDispatchEvent('failed', { detail }) })
     this.raft.addEventListener('name', ({ detail }) => { this.safeDispatchEvent('name', { detail }) })
-    if (dialDiscovered) libp2p.addEventListener('peer:discovery', this.#onDiscovery)
+    if (dialDiscovered) libp2p.addEventListener('peer:discovery', this.onDiscovery)
     const checkRelay = foreignRelayCheck({
       dhtProtocol: DHT_PROTOCOL, entryPoints: () => this.entryPoints(), warn: message => { logger.warn(message, 'relay') }
     })
@@ -355,7 +355,7 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
     await Promise.all([...this.#pools.values()].map(async pool => { await pool?.stop() }))
     const failure = leave ? await this.raft.leaveAll().then(() => undefined, (error: Error) => error) : undefined
     this.#dialer.stop()
-    this.libp2p.removeEventListener('peer:discovery', this.#onDiscovery)
+    this.libp2p.removeEventListener('peer:discovery', this.onDiscovery)
     try {
       await this.libp2p.stop()
     } finally {

@@ -43,6 +43,7 @@ const limits = {
     updateWaits: { add: MAX_WAITS, cancel: MAX_WAITS },
     meet: { places: MAX_PLACES, reports: MAX_PLACES },
     findHosts: { places: MAX_PLACES },
+    stopHosting: { places: MAX_PLACES },
     leaderLoad: { groups: MAX_HANDED_GROUPS, chosen: MAX_HANDED_GROUPS }
   },
   responses$: {
@@ -66,10 +67,10 @@ const limits = {
 /**
  * The lists in a frame by field number, for {@link checkLists}. 1: requests, with changes of members, places, groups and keys. 2:
  * responses, with refused commands, rows, members, peers, changes of rows, leases, keys of a lease, published messages, places, groups and
- * values. Both have waits in field 150, and places or peers in field 160. 5: sealed boxes and refusals.
+ * values. Both have waits in field 150, and places or peers in fields 160 and 161. 5: sealed boxes and refusals.
  */
 export const COMMAND_LISTS: Lists = {
-  1: { 16: { 1: {} }, 35: { 1: {}, 4: {} }, 39: { 2: {}, 3: {} }, 40: { 1: {} }, 150: { 4: {} }, 160: { 1: {} } },
+  1: { 16: { 1: {} }, 35: { 1: {}, 4: {} }, 39: { 2: {}, 3: {} }, 40: { 1: {} }, 150: { 4: {} }, 160: { 1: {} }, 161: { 1: {} } },
   2: {
     10: { 3: {} }, 12: { 1: {} }, 14: { 1: { 4: {} } }, 16: { 3: { 1: { 4: {} } } }, 17: { 1: {} },
     20: { 1: {} }, 21: { 1: {} }, 22: { 3: {} }, 24: { 1: {} }, 30: { 1: {}, 3: {} }, 34: { 2: {}, 3: {} },

@@ -64,6 +64,10 @@ class Mesh {
         request: async (to, body: RequestBody, { signal }) => {
           this.signal = signal
           if (!isOpen(to.toString())) throw new Error('no connection')
+          if (body.stopHosting !== undefined) {
+            this.nodes.get(to.toString())?.stoppedHosting(name, body.stopHosting.places)
+            return { id: 1 }
+          }
           this.requests.push(body.meet?.places.length ?? 0)
           return { id: 1, met: await this.nodes.get(to.toString())?.answer(name, body as never) as Met }
         }
@@ -114,6 +118,23 @@ afterEach(() => {
 
 describe('two connected nodes', () => {
   const [a, b] = ids
+
+  it('name a host to a client without remembering that client, until some minutes after the namespace was closed', async () => {
+    const [one, two] = [await mesh.add(a), await mesh.add(b)]
+    const [closed, reopened] = [presence('/raft/closed'), presence('/raft/reopened')]
+    for (const each of [closed, reopened]) one.enter(each)
+    mesh.connect(a, b)
+    await mesh.clock.advance(1_000)
+    const hosts = (from: PeerId): string[][] => [closed, reopened].map(({ namespace }) => {
+      return two.hostsAt(from.toString(), rendezvousDigests(namespace)).map(({ peer }) => peer)
+    })
+    for (const each of [closed, reopened]) one.leave(each)
+    await mesh.clock.advance(60_000)
+    for (const client of ids.slice(2)) expect(hosts(client)).toEqual([[a.toString()], [a.toString()]])
+    one.enter(reopened)
+    await mesh.clock.advance(61_000)
+    expect(hosts(ids[2])).toEqual([[], [a.toString()]])
+  })
 
   it('learn about their common namespaces and groups with one request each', async () => {
     const [one, two] = [await mesh.add(a), await mesh.add(b)]

@@ -84,6 +84,10 @@ export async function serve (
   }
   if (request.meet !== undefined) return { met: await exchange.answer(from.peer, { namespace: request.namespace, meet: request.meet }) }
   if (request.findHosts !== undefined) return { hosts: { peers: exchange.hostsAt(from.peer, request.findHosts.places) } }
+  if (request.stopHosting !== undefined) {
+    exchange.stoppedHosting(from.peer, request.stopHosting.places)
+    return {}
+  }
   if (request.readKnownGroup !== undefined) return { knownGroup: { report: exchange.known.reportAt(request.readKnownGroup.places) } }
   if (request.introduce !== undefined && introductions !== undefined) {
     return { introduction: await introductions.introduce(from.peer, request.introduce) }

@@ -554,6 +554,7 @@ export interface Request {
   updateWaits?: UpdateWaits
   pollWaits?: PollWaits
   findHosts?: FindHosts
+  stopHosting?: StopHosting
 }
 
 export namespace Request {
@@ -879,6 +880,11 @@ export namespace Request {
         if (obj.findHosts != null) {
           w.uint32(1282)
           FindHosts.codec().encode(obj.findHosts, w)
+        }
+
+        if (obj.stopHosting != null) {
+          w.uint32(1290)
+          StopHosting.codec().encode(obj.stopHosting, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1251,6 +1257,12 @@ export namespace Request {
             case 160: {
               obj.findHosts = FindHosts.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.findHosts
+              })
+              break
+            }
+            case 161: {
+              obj.stopHosting = StopHosting.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.stopHosting
               })
               break
             }
@@ -7345,6 +7357,72 @@ export namespace FindHosts {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<FindHosts>): FindHosts {
     return decodeMessage(buf, FindHosts.codec(), opts)
+  }
+}
+
+export interface StopHosting {
+  places: Uint8Array[]
+}
+
+export namespace StopHosting {
+  let _codec: Codec<StopHosting>
+
+  export const codec = (): Codec<StopHosting> => {
+    if (_codec == null) {
+      _codec = message<StopHosting>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (obj.places != null && obj.places.length > 0) {
+          for (const value of obj.places) {
+            w.uint32(10)
+            w.bytes(value)
+          }
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          places: []
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              if (opts.limits?.places != null && obj.places.length === opts.limits.places) {
+                throw new MaxLengthError('Decode error - repeated field "places" had too many elements')
+              }
+
+              obj.places.push(reader.bytes())
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<StopHosting>): Uint8Array {
+    return encodeMessage(obj, StopHosting.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<StopHosting>): StopHosting {
+    return decodeMessage(buf, StopHosting.codec(), opts)
   }
 }
 
