@@ -287,7 +287,6 @@ export class ClientFinder implements PeerFinder {
     await Promise.all(rendezvousCids(this.namespace, this.keys()).map(async cid => {
       try {
         await this.node.routing.search(cid, signal, id => {
-          if (id.equals(this.node.self)) return
           this.#tryPeer(id)
           found++
         })

@@ -66,6 +66,7 @@ export interface Routing {
   announce: (cid: CID, signal: AbortSignal) => Promise<void>
   /** Ends the repetitions of an announcement. */
   withdraw: (cid: CID) => Promise<void>
+  /** `onFound` is not called for this node itself. */
   search: (cid: CID, signal: AbortSignal, onFound: (peer: PeerId) => void) => Promise<void>
   /** Returns all live peers of the DHT, if a query has just seen all of them and they are connected. Empty if no query can reach any. */
   wholeMesh: () => string[] | undefined
@@ -89,7 +90,7 @@ export interface Seeker {
    * namespace cost more CPU time than forming its group.
    */
   readonly headStartMs: number
-  /** Called for each peer that the DHT names. Provider records are not signed, and also list dead nodes and this node itself. */
+  /** Called for each peer that the DHT names. Provider records are not signed, and also list dead nodes. */
   readonly onFound: (peer: string) => void
   /** Called for each peer of a mesh that is so small that a founder asks all of it, in place of the DHT. */
   readonly onContact: (peer: string) => void
@@ -399,15 +400,21 @@ export class RendezvousPlace {
     const { clock, random, routing } = this.around
     const { namespace, keys, onFound } = this.seeker
     const [startedAt, wasAnnounced] = [clock.now(), this.#isAnnounced]
+    let hasFound = false
     const isDone = await this.#query('search', rendezvousCids(namespace, keys), signal, async (cid, limit) => {
-      await routing.search(cid, limit, peer => { if (!this.#isClosed) onFound(peer.toString()) })
+      await routing.search(cid, limit, peer => {
+        hasFound = true
+        if (!this.#isClosed) onFound(peer.toString())
+      })
     })
     if (isDone && wasAnnounced) {
       this.#searchedAt = startedAt
       this.#endConfirmation(undefined)
     }
     const pauses = this.#isSettled ? SEARCH_SETTLED : SEARCH_EAGER
-    return backoffMs(this.#confirmation === undefined ? this.#searches++ : 0, pauses) * (0.75 + random() / 4)
+    const pause = backoffMs(this.#confirmation === undefined ? this.#searches++ : 0, pauses)
+    // The peers that were found name the others.
+    return Math.max(pause, hasFound && isDone && wasAnnounced ? SEARCH_EAGER.maxMs : 0) * (0.75 + random() / 4)
   }
 
   /** Makes a query for each key, and returns whether all have worked. It waits for all, so that nothing continues in the background. */

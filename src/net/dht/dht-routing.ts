@@ -90,9 +90,10 @@ export class DhtRouting implements Routing {
   async withdraw (cid: CID): Promise<void> { if (this.#hasRouters) await this.init.components.contentRouting.cancelReprovide(cid) }
 
   async search (cid: CID, signal: AbortSignal, onFound: (peer: PeerId) => void): Promise<void> {
-    const { components: { contentRouting }, addresses } = this.init
+    const { components: { contentRouting, peerId: self }, addresses } = this.init
     await this.#query(signal, async options => {
       for await (const { id } of contentRouting.findProviders(cid, options)) {
+        if (id.equals(self)) continue
         await addresses.written(id)
         onFound(id)
       }

@@ -43,6 +43,8 @@ export class OwnDht {
       protocol: DHT_PROTOCOL,
       clientMode: !this.isServer,
       peerInfoMapper: passthroughMapper,
+      // Each path goes on until it has twenty responses of its own. With the default of ten paths, a query asks three times as many peers.
+      disjointPaths: 1,
       networkDialTimeout: { maxTimeout: RESPONSE_MS },
       ...this.isServer ? {} : { querySelfInterval: REFRESH_MS }
     })(Object.create(components, Object.getOwnPropertyDescriptors(replaced)) as KadDHTComponents)
