@@ -7,6 +7,7 @@ import type { Host } from './network.js'
 export interface MeshNodeInit {
   readonly raftmesh: Raftmesh
   readonly name: string
+  readonly bootstrap: readonly MeshNode[]
   /** Absent with real TCP. */
   readonly host: Host | undefined
   readonly encrypts: boolean
@@ -19,11 +20,15 @@ export class MeshNode {
   id = ''
   /** The address for the option `bootstrap` of other nodes. Empty for a client, which does not listen. */
   address = ''
+  /** Test time at which the node last stopped. Infinite while it runs. */
+  stoppedAt = Infinity
   #node: RaftNode | undefined
+  #host: Host | undefined
 
-  constructor (private readonly init: MeshNodeInit) {}
+  constructor (private readonly init: MeshNodeInit) { this.#host = init.host }
 
   get name (): string { return this.init.name }
+  get bootstrap (): readonly MeshNode[] { return this.init.bootstrap }
   get dataDir (): string | undefined { return this.init.options.dataDir }
   get isRunning (): boolean { return this.#node !== undefined }
 
@@ -34,13 +39,14 @@ export class MeshNode {
 
   /** The machine, which counts the traffic, and can go offline. */
   get host (): Host {
-    if (this.init.host === undefined) throw new Error('Faults and counters need the memory network, and this mesh uses TCP')
-    return this.init.host
+    if (this.#host === undefined) throw new Error('Faults and counters need the memory network, and this mesh uses TCP')
+    return this.#host
   }
 
   /** Starts the node. `changes` replace options for this run. */
   async start (changes: CreateNodeOptions = {}): Promise<void> {
-    const { raftmesh, host, encrypts } = this.init
+    const { raftmesh, encrypts } = this.init
+    const host = this.#host
     const options = { ...this.init.options, ...changes }
     if (host !== undefined) {
       host.isKilled = false
@@ -48,15 +54,20 @@ export class MeshNode {
       options.libp2p = { transports: [memoryTransport(host, encrypts)], ...options.libp2p }
     }
     this.#node = await raftmesh.createNode(options)
+    this.stoppedAt = Infinity
     this.id = this.#node.peerId.toString()
     this.address = this.#node.addresses().at(0)?.toString() ?? ''
   }
+
+  /** Gives a stopped node another machine, and so another address. */
+  moveTo (host: Host): void { this.#host = host }
 
   /** Stops the node in order. Its address then refuses dials. */
   async stop (options?: Parameters<RaftNode['stop']>[0]): Promise<void> {
     const { node } = this
     this.#node = undefined
     await node.stop(options)
+    this.stoppedAt = performance.now()
   }
 
   /** Resets all connections without notice. Only the peers see a crash: the node still closes its disk in order. */

@@ -60,6 +60,7 @@ export class Mesh {
     const node = new MeshNode({
       raftmesh: this.raftmesh,
       name,
+      bootstrap,
       host,
       encrypts: transport === 'memory-noise',
       options: { privateKey, bootstrap: bootstrap.map(({ address }) => address), ...options }

@@ -1,0 +1,63 @@
+import { MINUTE } from './clock.js'
+import type { Cluster } from '../../../src/index.js'
+import type { MeshNode } from './mesh-node.js'
+import type { Mesh } from './mesh.js'
+
+/** The result of a look-up that has found the right group. Any other result says what went wrong. */
+export const FOUND = 'found'
+/** A key that only the first group of a namespace has. */
+const MARK = 'mark'
+/** Calls have no time limit of their own while a group forms. */
+const LIMIT_MS = 3 * MINUTE
+
+/** A namespace and its first group, which later clients and members must find. */
+export class Group {
+  private constructor (
+    private readonly mesh: Mesh, readonly namespace: string, private readonly options: { encryptionKey?: string }, readonly clusterId: string
+  ) {}
+
+  /** Lets nodes join a new namespace at the same time. Throws unless they form one group. */
+  static async found (mesh: Mesh, namespace: string, founders: readonly MeshNode[], options: { encryptionKey?: string } = {}): Promise<Group> {
+    const clusters = await Promise.all(founders.map(async ({ node }) => await node.join(namespace, options)))
+    await Promise.all(clusters.map(async cluster => await cluster.set(MARK, namespace, { signal: AbortSignal.timeout(LIMIT_MS) })))
+    const ids = new Set(clusters.map(({ clusterId }) => clusterId))
+    if (ids.size > 1) throw new Error(`The founders of ${namespace} have formed ${ids.size} groups`)
+    return new Group(mesh, namespace, options, clusters[0].clusterId as string)
+  }
+
+  /** Returns the handle of a node that has joined. */
+  on ({ node }: MeshNode): Cluster { return node.raft.joined(this.namespace) as Cluster }
+
+  /** Lets a node join, and read from the group that it ends up in. */
+  async join ({ node }: MeshNode): Promise<string> {
+    return await outcomeOf(async signal => {
+      const cluster = node.raft.joined(this.namespace) ?? await node.join(this.namespace, this.options)
+      const mark = await cluster.get(MARK, { signal })
+      return cluster.clusterId === this.clusterId ? mark : undefined
+    })
+  }
+
+  /** Reads from the group with a new client on a node that runs already. */
+  async readOn ({ node }: MeshNode): Promise<string> {
+    const client = node.client(this.namespace, this.options)
+    const outcome = await outcomeOf(async signal => await client.get(MARK, { signal }))
+    await client.close()
+    return outcome
+  }
+
+  /** Reads from the group with a new process that knows only `entry`, and that ends afterwards. */
+  async readThrough (entry: MeshNode): Promise<string> {
+    const client = await this.mesh.addClient(`client-${this.mesh.nodes.length}`, [entry])
+    const outcome = await this.readOn(client)
+    await client.stop()
+    return outcome
+  }
+}
+
+async function outcomeOf (readMark: (signal: AbortSignal) => Promise<Uint8Array | undefined>): Promise<string> {
+  try {
+    return await readMark(AbortSignal.timeout(LIMIT_MS)) === undefined ? 'a second group' : FOUND
+  } catch (error) {
+    return String(error)
+  }
+}
