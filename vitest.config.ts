@@ -8,6 +8,8 @@ const RISKS = [
   'api/sessions.test.ts',
   'cli/job-control.test.ts',
   'gateway/gateway-roles.test.ts',
+  'mesh/first-hours.test.ts',
+  'mesh/old-hubs.test.ts',
   'overload/open-loop.test.ts',
   'spawn/processes.test.ts',
   'storage/damage-repair.test.ts',

@@ -1,0 +1,9 @@
+import { it } from 'vitest'
+import { expectOldMeshToWork } from './old-mesh/judge.js'
+
+/** Provider records live for 48 hours. */
+const hours = Number(process.env['MESH_HOURS'] ?? 50)
+
+it(`a mesh whose nodes come and go finds each group for ${hours} hours, and its tables, dials and disks level off`, { timeout: hours * 120_000 }, async ({ signal }) => {
+  await expectOldMeshToWork({ hours, visitMinutes: 45 }, signal)
+})

@@ -1,0 +1,74 @@
+import { HOUR } from '../../../support/mesh/clock.js'
+import { diskRows, isPeerStoreRow, routingTable, rowsAbout } from '../../../support/mesh/remains.js'
+import type { MeshNode } from '../../../support/mesh/mesh-node.js'
+import type { Mesh } from '../../../support/mesh/mesh.js'
+
+/** Time after which a node that has gone must have left all routing tables and connections. */
+const UNREACHABLE_MS = HOUR
+/** Time after which nothing of it may be left. A dead member stays in its group for `removeAfter`, which is 24 hours. */
+const FORGOTTEN_MS = (24 + 8) * HOUR
+
+/** What the nodes keep and do in one hour. Each size is that of the node that has most. */
+export interface Sample {
+  readonly hour: number
+  readonly routingTable: number
+  readonly peerStoreRows: number
+  readonly diskRows: number
+  readonly connections: number
+  /** Dials by all nodes since the last sample, for each hour. */
+  readonly dials: number
+  /** What is left of nodes that have been gone for too long. */
+  readonly leftovers: string[]
+}
+
+/** Counts what the running nodes keep, and what they keep of the dead. */
+export class Census {
+  readonly #start: number
+  #last: Counters
+
+  constructor (private readonly mesh: Mesh) {
+    this.#start = mesh.clock.now()
+    this.#last = this.#counters()
+  }
+
+  async take (): Promise<Sample> {
+    const [last, now] = [this.#last, this.#last = this.#counters()]
+    const goneFor = (ms: number): MeshNode[] => this.mesh.nodes.filter(({ stoppedAt }) => now.at - stoppedAt > ms)
+    const sizes = { routingTable: 0, peerStoreRows: 0, diskRows: 0, connections: 0 }
+    const leftovers: string[] = []
+
+    // A node that is offline cannot tell who is dead.
+    for (const node of this.mesh.running.filter(({ host }) => host.isOnline)) {
+      const [table, rows] = [routingTable(node), await diskRows(node)]
+      const connected = node.node.libp2p.getConnections().map(({ remotePeer }) => remotePeer.toString())
+      sizes.routingTable = Math.max(sizes.routingTable, table.length)
+      sizes.peerStoreRows = Math.max(sizes.peerStoreRows, rows.filter(isPeerStoreRow).length)
+      sizes.diskRows = Math.max(sizes.diskRows, rows.length)
+      sizes.connections = Math.max(sizes.connections, connected.length)
+      if (!last.online.has(node)) continue
+      for (const dead of goneFor(UNREACHABLE_MS)) {
+        if (table.includes(dead.id)) leftovers.push(`${dead.name} is in the routing table of ${node.name}`)
+        if (connected.includes(dead.id)) leftovers.push(`${dead.name} is connected to ${node.name}`)
+      }
+      for (const dead of goneFor(FORGOTTEN_MS)) {
+        if (!node.bootstrap.includes(dead) && rowsAbout(rows, dead).length > 0) leftovers.push(`${dead.name} is on the disk of ${node.name}`)
+      }
+    }
+    return { hour: Math.round((now.at - this.#start) / HOUR), ...sizes, dials: Math.round((now.dials - last.dials) * HOUR / (now.at - last.at)), leftovers }
+  }
+
+  #counters (): Counters {
+    const { clock, nodes, running } = this.mesh
+    return {
+      at: clock.now(),
+      dials: nodes.reduce((sum, { host }) => sum + host.traffic.dials, 0),
+      online: new Set(running.filter(({ host }) => host.isOnline))
+    }
+  }
+}
+
+interface Counters {
+  readonly at: number
+  readonly dials: number
+  readonly online: Set<MeshNode>
+}
