@@ -32,7 +32,7 @@ await playScenario(async ({ hours, seed, visitMinutes, stepSeconds }: OldMeshSet
   }
   const population = new Population(mesh, random, log)
   await population.start()
-  const census = new Census(mesh)
+  const census = new Census(mesh, stepSeconds * SECOND)
   const samples: Sample[] = []
 
   const plan: Array<{ hour: number, act: () => Promise<void> }> = []

@@ -19,7 +19,10 @@ export class Group {
   /** Lets nodes join a new namespace at the same time. Throws unless they form one group. */
   static async found (mesh: Mesh, namespace: string, founders: readonly MeshNode[], options: { encryptionKey?: string } = {}): Promise<Group> {
     const clusters = await Promise.all(founders.map(async ({ node }) => await node.join(namespace, options)))
-    await Promise.all(clusters.map(async cluster => await cluster.set(MARK, namespace, { signal: AbortSignal.timeout(LIMIT_MS) })))
+    const signal = AbortSignal.timeout(LIMIT_MS)
+    await Promise.all(clusters.map(async cluster => await cluster.set(MARK, namespace, { signal }))).catch((cause: unknown) => {
+      throw new Error(`${founders.map(({ name }) => name).join(', ')} could not found ${namespace}`, { cause })
+    })
     const ids = new Set(clusters.map(({ clusterId }) => clusterId))
     if (ids.size > 1) throw new Error(`The founders of ${namespace} have formed ${ids.size} groups`)
     return new Group(mesh, namespace, options, clusters[0].clusterId as string)

@@ -5,6 +5,8 @@ import type { Mesh } from '../../../support/mesh/mesh.js'
 
 /** Time after which a node that has gone must have left all routing tables and connections. */
 const UNREACHABLE_MS = HOUR
+/** Nodes measure silence in rounds of a timer, so that a pause of their own is none. Each round takes one step of the test clock. */
+const SILENT_STEPS = 12
 /** Time after which nothing of it may be left. A dead member stays in its group for `removeAfter`, which is 24 hours. */
 const FORGOTTEN_MS = (24 + 8) * HOUR
 
@@ -26,7 +28,7 @@ export class Census {
   readonly #start: number
   #last: Counters
 
-  constructor (private readonly mesh: Mesh) {
+  constructor (private readonly mesh: Mesh, private readonly stepMs: number) {
     this.#start = mesh.clock.now()
     this.#last = this.#counters()
   }
@@ -34,6 +36,7 @@ export class Census {
   async take (): Promise<Sample> {
     const [last, now] = [this.#last, this.#last = this.#counters()]
     const goneFor = (ms: number): MeshNode[] => this.mesh.nodes.filter(({ stoppedAt }) => now.at - stoppedAt > ms)
+    const unreachable = [...goneFor(UNREACHABLE_MS).filter(({ host }) => host.isOnline), ...goneFor(UNREACHABLE_MS + SILENT_STEPS * this.stepMs)]
     const sizes = { routingTable: 0, peerStoreRows: 0, diskRows: 0, connections: 0 }
     const leftovers: string[] = []
 
@@ -46,7 +49,7 @@ export class Census {
       sizes.diskRows = Math.max(sizes.diskRows, rows.length)
       sizes.connections = Math.max(sizes.connections, connected.length)
       if (!last.online.has(node)) continue
-      for (const dead of goneFor(UNREACHABLE_MS)) {
+      for (const dead of new Set(unreachable)) {
         if (table.includes(dead.id)) leftovers.push(`${dead.name} is in the routing table of ${node.name}`)
         if (connected.includes(dead.id)) leftovers.push(`${dead.name} is connected to ${node.name}`)
       }

@@ -60,7 +60,11 @@ export class Population {
 
   /** Any node founds a new namespace, which a client then looks for through another one. The node closes it again. */
   async foundBriefly (): Promise<void> {
-    const [founder, entry] = this.random.shuffle(this.#online())
+    const online = this.random.shuffle(this.#online())
+    // A node founds nothing while its only bootstrap node is down, because a group may be behind that address.
+    const founder = online.find(({ bootstrap }) => bootstrap.every(node => online.includes(node)))
+    if (founder === undefined) return
+    const [entry] = online.filter(node => node !== founder)
     const group = await Group.found(this.mesh, `/raft/brief-${this.lookUps}`, [founder], this.#keyIf(this.random.chance(0.5)))
     await this.mesh.clock.sleep(2 * SECOND)
     this.#note(`a client reads the new ${group.namespace} of ${founder.name} through ${entry.name}`, await group.readThrough(entry))
@@ -98,7 +102,7 @@ export class Population {
   async reconnectTraveller (): Promise<void> {
     const { traveller } = this
     traveller.host.goOnline()
-    await this.mesh.clock.skip(5 * MINUTE, 10 * SECOND)
+    await this.mesh.clock.skip(5 * MINUTE, MINUTE)
     this.#note(`${traveller.name} is back`, await this.#tenants[0].group.join(traveller))
     const { group } = this.#tenants[1]
     this.#note(`a client reads ${group.namespace} through ${traveller.name}`, await group.readThrough(traveller))
