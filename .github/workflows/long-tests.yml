@@ -24,6 +24,7 @@ jobs:
           - test:old-programs -- -t 078fb78
           - test:old-programs -- -t 13e678f
           - test:old-programs -- -t 264c26f
+          - test:old-programs -- -t b6c138e
     steps:
       - uses: actions/checkout@v5
         with:

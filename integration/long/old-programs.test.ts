@@ -3,7 +3,8 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, readFile, realpath, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { isAbsolute, join } from 'node:path'
+import { rolldown } from 'rolldown'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { listOldTests, makeProject } from '../../test/compatibility/old-programs/project.js'
 import { RELEASES } from '../../test/compatibility/old-programs/releases.js'
@@ -41,6 +42,19 @@ describe.for(RELEASES.map(release => [release.commit, release] as const))('the p
 
   it('have a file for each exclusion', () => {
     expect(excluded.filter(start => !all.some(file => file.startsWith(start)))).toEqual([])
+  })
+
+  it('find every module and name that they import', async () => {
+    const problems: string[] = []
+    await using bundle = await rolldown({
+      cwd: directory,
+      input: files.map(file => join(directory, file)),
+      platform: 'node',
+      external: id => !id.startsWith('.') && !isAbsolute(id),
+      onLog: (_level, { code, message }) => { if (code === 'UNRESOLVED_IMPORT' || code === 'IMPORT_IS_UNDEFINED') problems.push(message) }
+    })
+    await bundle.generate().catch((error: Error) => { problems.push(error.message) })
+    expect(problems).toEqual([])
   })
 
   for (const file of files) {

@@ -76,7 +76,7 @@ export interface Work extends AsyncDisposable {
   finish: () => Promise<void>
 }
 
-interface Release {
+export interface Release {
   readonly commit: string
   readonly commandSet: number
   /** A built checkout. Without one, the commit is built. */

@@ -16,6 +16,11 @@ export const SET_5_RELEASE = '13e678f'
 /** The release with format 6 and command set 7. All later versions support it too. */
 export const SET_7_RELEASE = '264c26f'
 
+/** Version 0.2.0, with format 6 and command set 10. All later versions support it too. */
+export const SET_10_RELEASE = 'b6c138e'
+
+export const LAST_RELEASE = SET_10_RELEASE
+
 const run = promisify(execFile)
 
 /** Root of the repository, also for the compiled copy of this file. */

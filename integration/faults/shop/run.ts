@@ -2,7 +2,7 @@ import { access, constants, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { hasCommit, SET_7_RELEASE } from '../../../test/compatibility/old-version.js'
+import { hasCommit, LAST_RELEASE } from '../../../test/compatibility/old-version.js'
 import { Random } from '../../../test/simulation/random.js'
 import { Journal } from '../journal.js'
 import { openNetwork } from '../open-network.js'
@@ -43,10 +43,10 @@ export async function runShop (options: ShopOptions, print: (line: string) => vo
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-shop-'))
   const skip = (why: string): false => { print(`SKIPPED: ${why}`); return false }
   const upgrades = options.kinds.includes('upgrade') && options.release === undefined &&
-    (await hasCommit(SET_7_RELEASE) || skip(`no upgrade: this clone lacks ${SET_7_RELEASE}`))
+    (await hasCommit(LAST_RELEASE) || skip(`no upgrade: this clone lacks ${LAST_RELEASE}`))
   const installs = options.installs ?? join(directory, 'installs')
   print(`installing the shop in ${installs}`)
-  const [release, old] = await Promise.all([install(installs, options.release), upgrades ? install(installs, SET_7_RELEASE) : undefined])
+  const [release, old] = await Promise.all([install(installs, options.release), upgrades ? install(installs, LAST_RELEASE) : undefined])
 
   await using network = await openNetwork(options.network, directory, print)
   // The proxy tells nodes apart by the address that they dial from, which a spawned node cannot choose.

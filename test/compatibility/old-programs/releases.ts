@@ -1,5 +1,5 @@
 /** Lists the releases whose tests run against today's build, and where those tests do not run as they were written. */
-import { SET_5_RELEASE, SET_7_RELEASE } from '../old-version.js'
+import { SET_5_RELEASE, SET_7_RELEASE, SET_10_RELEASE } from '../old-version.js'
 import { baseline } from './baseline.js'
 import { reexport } from './project.js'
 import type { Release } from './project.js'
@@ -17,7 +17,7 @@ const layout = {
   bundler: 'integration/support/bundle.ts'
 }
 
-const excludedInBoth: Release['excluded'] = {
+const excludedSinceSet5: Release['excluded'] = {
   'integration/wire/wire-': TRANSPORT,
   'integration/long/membership/false-': TRANSPORT,
   'integration/security/admission.test.ts': FRAMES,
@@ -68,7 +68,7 @@ const set5: Release = {
     'src/offline/stored-group.ts': reexport('src/node/successor/stored-group.js')
   },
   excluded: {
-    ...excludedInBoth,
+    ...excludedSinceSet5,
     'integration/membership/false-removal.test.ts': TRANSPORT,
     'integration/api/bad-input.test.ts': FRAMES,
     'integration/security/sealed.test.ts': FRAMES,
@@ -100,25 +100,29 @@ const set5: Release = {
   ]
 }
 
+const excludedSinceSet7: Release['excluded'] = {
+  ...excludedSinceSet5,
+  'integration/long/wire/wire-': TRANSPORT,
+  'integration/long/api/bad-input.test.ts': FRAMES,
+  'integration/long/security/sealed.test.ts': FRAMES,
+  'integration/long/wire/protocols.test.ts': FRAMES,
+  'integration/long/backups/s3-': 'tests the internal client for S3',
+  'integration/long/cli/long-timeouts.test.ts': 'replaces an internal module with a mock',
+  'integration/long/networks/routed-network.test.ts': FAULT_TOOLS,
+  'integration/long/api/helia.test.ts': 'packs the sources of its own repository',
+  'integration/long/generated-code.test.ts': 'checks the sources of its own repository',
+  'integration/long/api/released-api.test.ts': OTHER_COMMIT,
+  'integration/long/pool/upgrade.test.ts': OTHER_COMMIT,
+  'integration/long/old-programs.test.ts': OTHER_COMMIT
+}
+
+const searchOfDurations = skip('integration/long/api/durations.test.ts', 'and this test has all of them', 'it searches the sources of its own repository')
+
 const set7: Release = {
   ...layout,
   commit: SET_7_RELEASE,
   modules: {},
-  excluded: {
-    ...excludedInBoth,
-    'integration/long/wire/wire-': TRANSPORT,
-    'integration/long/api/bad-input.test.ts': FRAMES,
-    'integration/long/security/sealed.test.ts': FRAMES,
-    'integration/long/wire/protocols.test.ts': FRAMES,
-    'integration/long/backups/s3-': 'tests the internal client for S3',
-    'integration/long/cli/long-timeouts.test.ts': 'replaces an internal module with a mock',
-    'integration/long/networks/routed-network.test.ts': FAULT_TOOLS,
-    'integration/long/api/helia.test.ts': 'packs the sources of its own repository',
-    'integration/long/generated-code.test.ts': 'checks the sources of its own repository',
-    'integration/long/api/released-api.test.ts': OTHER_COMMIT,
-    'integration/long/pool/upgrade.test.ts': OTHER_COMMIT,
-    'integration/long/old-programs.test.ts': OTHER_COMMIT
-  },
+  excluded: excludedSinceSet7,
   edits: [
     emptyParameter,
     ...['keyed', 'large'].map(purgeInstead),
@@ -130,7 +134,7 @@ const set7: Release = {
       reason: FLOOR
     },
     { file: 'integration/long/docs/from-bullmq.test.ts', from: 'queue.get(1)', to: 'queue.get(sequence)', reason: FLOOR },
-    skip('integration/long/api/durations.test.ts', 'and this test has all of them', 'it searches the sources of its own repository'),
+    searchOfDurations,
     {
       file: 'integration/long/cli/pool.test.ts',
       from: '/^a is empty, but the directory still needs it/',
@@ -140,4 +144,17 @@ const set7: Release = {
   ]
 }
 
-export const RELEASES: readonly Release[] = [baseline, set5, set7]
+const set10: Release = {
+  ...layout,
+  commit: SET_10_RELEASE,
+  modules: {},
+  excluded: {
+    ...excludedSinceSet7,
+    'integration/faults/shop/judge.test.ts': FAULT_TOOLS,
+    'integration/wire/other-peer.test.ts': 'tests an internal function of the transport',
+    'integration/long/upgrade-set-7.test.ts': OTHER_COMMIT
+  },
+  edits: [searchOfDurations]
+}
+
+export const RELEASES: readonly Release[] = [baseline, set5, set7, set10]
