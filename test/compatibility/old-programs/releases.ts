@@ -1,5 +1,5 @@
 /** Lists the releases whose tests run against today's build, and where those tests do not run as they were written. */
-import { SET_5_RELEASE, SET_7_RELEASE, SET_10_RELEASE } from '../old-version.js'
+import { root, SET_5_RELEASE, SET_7_RELEASE, SET_10_RELEASE } from '../old-version.js'
 import { baseline } from './baseline.js'
 import { reexport } from './project.js'
 import type { Release } from './project.js'
@@ -154,7 +154,15 @@ const set10: Release = {
     'integration/wire/other-peer.test.ts': 'tests an internal function of the transport',
     'integration/long/upgrade-set-7.test.ts': OTHER_COMMIT
   },
-  edits: [searchOfDurations]
+  edits: [
+    searchOfDurations,
+    {
+      file: 'integration/long/storage/permission-model.test.ts',
+      from: "fileURLToPath(new URL('../../..', import.meta.url))",
+      to: JSON.stringify(root),
+      reason: 'the project only links to the build, and the permission model follows links'
+    }
+  ]
 }
 
 export const RELEASES: readonly Release[] = [baseline, set5, set7, set10]
