@@ -11,7 +11,7 @@ import type { Host } from '../../support/routed-network.js'
 
 /** Helia takes 300 MB, so it is no dev dependency. Noise and yamux are the packages that Helia uses, and not those of raftmesh. */
 const PACKAGES = ['helia@7.1.15', '@helia/libp2p@2.1.4', '@helia/bitswap@4.0.19', '@libp2p/noise@17.0.3', '@libp2p/yamux@8.0.3']
-/** These are installed in the versions that raftmesh uses. */
+/** These are installed in the versions that raftmesh accepts. */
 const SHARED = ['libp2p', '@libp2p/interface', '@libp2p/identify', '@libp2p/kad-dht', '@libp2p/ping', '@libp2p/tcp', '@multiformats/multiaddr', 'multiformats']
 
 /** Runs before the guide's program stops: fetches the blocks of all three nodes, and then waits for a signal. */
