@@ -11,6 +11,7 @@ import { checkReady } from '../../api/ready-options.js'
 import { checkAddresses } from '../../api/address.js'
 import { loadNodeKey, openNodeStore } from '../../storage/index.js'
 import { signedAddressesFirst } from '../../libp2p/address-order.js'
+import { withModuleChecks } from '../../libp2p/major-version.js'
 import { libp2pPatches } from '../../libp2p/patches.js'
 import { BootstrapDialer, parseBootstrap } from '../../net/bootstrap/bootstrap-dialer.js'
 import { tooLateToLeave } from './end-work.js'
@@ -135,7 +136,7 @@ interface Parts {
 function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
   const { options, store, privateKey, listen, announce, peerDiscovery, patchLibp2p, relay, entryPoints, loggerOf } = parts
   const patches = libp2pPatches(patchLibp2p)
-  const own: Libp2pOptions = options.libp2p ?? {}
+  const own: Libp2pOptions = withModuleChecks(options.libp2p ?? {})
   let raft: Raft | undefined
   let relays: RelayService | undefined
   const services: NonNullable<Libp2pOptions<Services>['services']> = {

@@ -24,6 +24,7 @@ import { BEGIN_DRAIN, checkGrace } from './end-work.js'
 import { RunningWork } from '../../recipes/shared/running-work.js'
 import { openRescueSocket } from './rescue-socket.js'
 import { limitConnections } from '../../net/connection-limit.js'
+import { withLibp2pCheck } from '../../libp2p/major-version.js'
 import { libp2pPatches } from '../../libp2p/patches.js'
 import { Deadlines } from '../../base/async/deadlines.js'
 import { checkLeave } from '../../protocol/member-changes.js'
@@ -535,7 +536,7 @@ function isSecret (given: string, secret: string | undefined): boolean {
  */
 export function raft (init: RaftInit = {}): (components: RaftComponents) => Raft {
   // Copied so that an `init` of null reaches the service's constructor, which throws InvalidArgumentError.
-  return raftService(init, false, base => new NodeLogger(base, { ...init }))
+  return withLibp2pCheck(raftService(init, false, base => new NodeLogger(base, { ...init })))
 }
 
 /**
