@@ -1,0 +1,48 @@
+// A mesh of seven nodes, and clients that have connected to all of them for a query. No client is among the nearest peers of a node.
+import { multiaddr } from '@multiformats/multiaddr'
+import { MINUTE, SECOND } from '../../support/mesh/clock.js'
+import { Group } from '../../support/mesh/groups.js'
+import { Mesh } from '../../support/mesh/mesh.js'
+import { playScenario } from '../../support/mesh/scenario.js'
+import { RELEASE_PROTOCOL } from '../../../src/net/idle-connections.js'
+import type { MeshNode } from '../../support/mesh/mesh-node.js'
+
+const CHAT = '/test/chat/1.0.0'
+
+await playScenario(async () => {
+  const mesh = await Mesh.create()
+  const hub = await mesh.addNode('hub')
+  const others: MeshNode[] = []
+  for (const name of ['member', 'plain', 'dialled', 'dialling', 'chatting', 'older']) others.push(await mesh.addNode(name, [hub]))
+  const [member, , dialled, dialling, chatting, older] = others
+  const group = await Group.found(mesh, '/raft/orders', [member])
+  const peersOf = ({ node }: MeshNode): string[] => {
+    return mesh.nodes.filter(({ id }) => node.libp2p.getPeers().some(peer => peer.toString() === id)).map(({ name }) => name)
+  }
+  await older.node.libp2p.unhandle(RELEASE_PROTOCOL)
+  await chatting.node.libp2p.handle(CHAT, () => {})
+
+  const client = await mesh.addClient('client', [hub])
+  const handle = client.node.client(group.namespace)
+  await handle.get('key')
+  await mesh.clock.until(() => peersOf(client).length === 7, MINUTE)
+  await client.node.libp2p.dial(multiaddr(dialled.address))
+  await dialling.node.libp2p.dial(client.node.peerId)
+  await client.node.libp2p.getConnections(chatting.node.peerId)[0].newStream(CHAT)
+  await mesh.clock.skip(3 * MINUTE, SECOND)
+  const idle = peersOf(client)
+  const dials = client.host.traffic.dials
+  await mesh.clock.skip(10 * MINUTE, SECOND)
+  const dialsWhileIdle = client.host.traffic.dials - dials
+
+  await handle.close()
+  await mesh.clock.skip(3 * MINUTE, SECOND)
+  const withoutHandle = peersOf(client)
+  const ofNode = peersOf(member)
+
+  await client.fallSilent()
+  await mesh.clock.skip(MINUTE, SECOND)
+  const afterOneMinute = peersOf(hub).includes('client')
+  await mesh.clock.skip(MINUTE, SECOND)
+  return { idle, dialsWhileIdle, withoutHandle, ofNode, silent: [afterOneMinute, peersOf(hub).includes('client')] }
+})
