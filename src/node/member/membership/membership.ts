@@ -286,6 +286,8 @@ export class Membership {
     this.access.update(configuration)
     own.seniority.note(this.init.node.clock.now(), configuration)
     this.peers.setMembers(own.group)
+    // A node that joins hears the leader before it is in the configuration.
+    this.#noteSettled(own.group)
     own.commandSets?.changed()
     this.#joiner(own).changed()
     // The event may be of an earlier configuration than the status.
@@ -306,7 +308,7 @@ export class Membership {
 
   #followLeader (own: Incarnation, leading: boolean): void {
     const { group } = own
-    const { configuration, leader } = group.status()
+    const { leader } = group.status()
     // Before the steward starts, because it measures the number at once.
     this.health.follow(leading || leader === undefined ? undefined : peerPart(leader), leading)
     if (leading) void this.#enforceAllowList(own)
@@ -318,6 +320,11 @@ export class Membership {
     else this.init.node.health?.unwatch(this.#onNodeFacts)
     this.#joiner(own).changed()
     if (leader !== undefined) this.#strand(undefined)
+    this.#noteSettled(group)
+  }
+
+  #noteSettled (group: GroupHandle): void {
+    const { configuration, leader } = group.status()
     this.peers.setSettled(leader !== undefined && isMember(configuration, group.self))
   }
 
