@@ -29,3 +29,13 @@ export function setRefreshInterval (kad: object, ms: number): void {
   const { routingTableRefresh: refresh } = kad as { routingTableRefresh?: unknown }
   if (hasFields(refresh, { refreshInterval: 'number' })) refresh['refreshInterval'] = ms
 }
+
+/**
+ * Has kad-dht ignore the peers that its table does not lack. It queues a job for each peer in each response, which costs a tenth of a
+ * query's CPU time. A version without that method is left as it is.
+ */
+export function filterNewPeers (kad: object, lacks: (peer: PeerId) => boolean): void {
+  if (!hasFields(kad, { onPeerConnect: 'function' })) return
+  const stock = kad['onPeerConnect'] as (peer: PeerInfo) => Promise<void>
+  kad['onPeerConnect'] = async (peer: PeerInfo): Promise<void> => { if (lacks(peer.id)) await stock.call(kad, peer) }
+}

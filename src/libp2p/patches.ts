@@ -5,7 +5,7 @@
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { gateInbound } from './inbound-gate.js'
 import { GuardedMuxerFactory, guardMuxers } from './guarded-muxers.js'
-import { setRefreshInterval } from './kad.js'
+import { filterNewPeers, setRefreshInterval } from './kad.js'
 import { portableNoise } from './noise-crypto.js'
 import { tunedNoise, tunedYamux } from './tuning.js'
 import type { Libp2p } from '@libp2p/interface'
@@ -17,15 +17,19 @@ export interface Libp2pPatches {
   /** Absent without the patches: libp2p then decides alone which connections it accepts. */
   readonly gateInbound?: typeof gateInbound
   readonly endAddressTimer: typeof endAddressTimer
+  readonly filterNewPeers: typeof filterNewPeers
   readonly setRefreshInterval: typeof setRefreshInterval
 }
 
-const patched: Libp2pPatches = { noise: tunedNoise, yamux: tunedYamux, guardMuxers, gateInbound, endAddressTimer, setRefreshInterval }
+const patched: Libp2pPatches = {
+  noise: tunedNoise, yamux: tunedYamux, guardMuxers, gateInbound, endAddressTimer, filterNewPeers, setRefreshInterval
+}
 const stock: Libp2pPatches = {
   noise: portableNoise,
   yamux: init => () => new GuardedMuxerFactory(yamux(init)()),
   guardMuxers: () => {},
   endAddressTimer: () => {},
+  filterNewPeers: () => {},
   setRefreshInterval: () => {}
 }
 

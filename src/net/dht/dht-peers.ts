@@ -39,6 +39,8 @@ export interface DhtPeersInit {
   readonly dialer: Pick<PeerDialer, 'dialKnown'>
   /** Returns whether both ends have agreed to close a connection. */
   readonly isReleased: (connection: Connection) => boolean
+  /** Returns the number of namespaces on this node. */
+  readonly namespaces: () => number
   readonly clock: Clock
   readonly log: Log
 }
@@ -86,9 +88,9 @@ export class DhtPeers {
     this.#timer?.cancel()
   }
 
-  /** Returns whether this node serves the DHT, and the peer is one of its nearest there. */
+  /** Returns whether the peer is one of this node's nearest in the DHT. A node that only has clients has none. */
   isNear (peer: PeerId): boolean {
-    return this.#isServer && isNear(this.#table.get(peer.toString()) ?? this.#distanceOf(peer), [...this.#table.values()])
+    return this.#isSought && isNear(this.#table.get(peer.toString()) ?? this.#distanceOf(peer), [...this.#table.values()])
   }
 
   /** Returns whether the peer is one of the nearest in the routing table. This node stays connected to those. */
@@ -103,10 +105,12 @@ export class DhtPeers {
     return this.#connectionTo(peer) ?? await raceSignal(this.#dial(peer), signal)
   }
 
+  /** Returns whether the routing table should have a peer, and does not. */
+  lacks (peer: PeerId): boolean { return !this.#table.has(peer.toString()) && !this.isDead(peer) && this.#isOfUse(peer) }
+
   /** Rejects unless a peer belongs into the routing table. It dials only peers that the table needs. */
   async admit (peer: PeerId, signal?: AbortSignal): Promise<void> {
-    const isOfUse = this.#connectionTo(peer) !== undefined || this.#isWanted(this.#distanceOf(peer), [...this.#table.values()])
-    if (!isOfUse) throw new UnavailableError(`The routing table has enough peers like ${peer.toString()}`)
+    if (!this.#isOfUse(peer)) throw new UnavailableError(`The routing table has enough peers like ${peer.toString()}`)
     const connection = await this.connect(peer, signal)
     const { protocols = [] } = await storedPeer(this.init.components.peerStore, peer) ?? {}
     // A provider need not serve the DHT.
@@ -118,11 +122,16 @@ export class DhtPeers {
   /** Finds out whether a peer lives, unless that is under way or has just failed. */
   suspect (peer: PeerId): void { if (!this.isDead(peer)) this.#check(peer) }
 
-  get #isServer (): boolean { return this.init.kad.getMode() === 'server' }
+  /** Whether others look for this node. A member that does not listen can be found only over the connections that it keeps. */
+  get #isSought (): boolean { return this.init.kad.getMode() === 'server' || this.init.namespaces() > 0 }
 
-  /** No peer asks a client of the DHT, so it needs only some peers to begin its own queries with. */
+  #isOfUse (peer: PeerId): boolean {
+    return this.#connectionTo(peer) !== undefined || this.#isWanted(this.#distanceOf(peer), [...this.#table.values()])
+  }
+
+  /** A node that only has clients needs only some peers to begin its own queries with. */
   #isWanted (distance: Distance, others: readonly Distance[]): boolean {
-    return this.#isServer ? isWanted(distance, others) : others.length < NEAREST / 2
+    return this.#isSought ? isWanted(distance, others) : others.length < NEAREST / 2
   }
 
   #connectionTo (peer: PeerId): Connection | undefined {
@@ -193,7 +202,7 @@ export class DhtPeers {
 
   /** The nearest peers keep the same records as this node, and a connection shows at once when one of them dies. */
   #connectNearest (): void {
-    if (!this.#isServer) return
+    if (!this.#isSought) return
     const nearest = [...this.#table].sort(([, a], [, b]) => a.value < b.value ? -1 : 1).slice(0, NEAREST)
     for (const peer of nearest.map(([key]) => peerIdOf(key))) if (this.#connectionTo(peer) === undefined) this.suspect(peer)
   }

@@ -4,12 +4,10 @@ import type { Clock } from '../../base/async/clock.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
-/** Pauses between the dials of a lost peer. */
-const RETRY = { minMs: 10_000, maxMs: 30 * 60_000 }
-/** Number of those dials. The last one comes about three hours after the loss. */
-const RETRIES = 13
-/** Longest pause while this node may be the one that is cut off, in ms. */
-const CUT_OFF_MS = 30_000
+/** Pauses between the dials of a lost peer. A node that reaches no peer at all keeps to the shortest. */
+const RETRY = { minMs: 10_000, maxMs: 5 * 60_000 }
+/** Time after which those dials end, in ms. */
+const GIVE_UP_MS = 3 * 60 * 60_000
 /** Longest time in which a peer is not dialled because others name it, in ms. */
 const AVOID_MS = 2 * 60_000
 const MAX_PEERS = 1_024
@@ -26,6 +24,8 @@ interface Loss extends LostPeer {
   readonly wasKnown: boolean
   /** Whether the peer has closed its connection itself, which shows that this node's own network worked. */
   readonly hasLeft: boolean
+  /** The time at which its dials end. */
+  readonly until: number
   failedAt: number
   failures: number
   isAvoided: boolean
@@ -40,9 +40,10 @@ export class LostPeers {
   /** Records a failed dial. `isCutOff`: this node reaches no peer at all, so the failure may be its own. */
   failed (peer: LostPeer, { wasKnown, hasLeft, isCutOff }: Record<'wasKnown' | 'hasLeft' | 'isCutOff', boolean>): void {
     const [key, now] = [peer.id.toString(), this.clock.now()]
-    const last = this.#losses.get(key) ?? { since: now, wasKnown, hasLeft, failures: 0 }
-    const counts = !isCutOff || last.hasLeft || !last.wasKnown
-    this.#losses.set(key, { ...last, ...peer, failedAt: now, failures: last.failures + Number(counts), isAvoided: true })
+    const last = this.#losses.get(key) ?? { since: now, wasKnown, hasLeft, failures: 0, until: now + GIVE_UP_MS }
+    // The failure says nothing about the peer then.
+    const restart = isCutOff && !last.hasLeft ? { failures: 1, until: now + GIVE_UP_MS } : { failures: last.failures + 1 }
+    this.#losses.set(key, { ...last, ...peer, ...restart, failedAt: now, isAvoided: true })
     dropOldest(this.#losses, MAX_PEERS)
   }
 
@@ -73,12 +74,12 @@ export class LostPeers {
     const now = this.clock.now()
     const due: Loss[] = []
     for (const [key, loss] of this.#losses) {
-      if (now - loss.failedAt < Math.min(pauseOf(loss), isCutOff && !loss.hasLeft ? CUT_OFF_MS : Infinity)) continue
-      if (loss.wasKnown && loss.failures <= RETRIES) due.push(loss)
+      if (now - loss.failedAt < (isCutOff ? RETRY.minMs : pauseOf(loss))) continue
+      if (loss.wasKnown && loss.failedAt < loss.until) due.push(loss)
       else if (now - loss.failedAt >= AVOID_MS) this.#losses.delete(key)
     }
     return due.sort((a, b) => a.failedAt - b.failedAt)
   }
 }
 
-const pauseOf = ({ failures }: Loss): number => backoffMs(Math.max(0, failures - 1), RETRY)
+const pauseOf = ({ failures }: Loss): number => backoffMs(failures - 1, RETRY)

@@ -1,10 +1,11 @@
 import { isPeerId, KEEP_ALIVE, peerDiscoverySymbol } from '@libp2p/interface'
 import { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
+import { systemClock } from '../../base/async/clock.js'
 import { DHT_PROTOCOL } from './dht-protocol.js'
 import { DhtRecords } from './dht-records.js'
 import type { DhtPeers } from './dht-peers.js'
 import type { Libp2pPatches } from '../../libp2p/patches.js'
-import type { AbortOptions, Connection, PeerStore } from '@libp2p/interface'
+import type { AbortOptions, Connection, PeerInfo, PeerStore } from '@libp2p/interface'
 import type { ConnectionManager } from '@libp2p/interface-internal'
 import type { KadDHT, KadDHTComponents } from '@libp2p/kad-dht'
 
@@ -12,10 +13,12 @@ import type { KadDHT, KadDHTComponents } from '@libp2p/kad-dht'
 const REFRESH_MS = 30 * 60_000
 /** Longest wait for one response, in ms. kad-dht raises its limit with each dead peer, by default up to a minute. */
 const RESPONSE_MS = 8_000
+/** How long the addresses in responses are cached, in ms. Each response has twenty peers, and queries come in bursts. */
+const CACHE_MS = 1_000
 
 /** The parts of a running raft service that the DHT uses. */
 export interface DhtUsers {
-  readonly peers: Pick<DhtPeers, 'admit' | 'connect' | 'suspect'>
+  readonly peers: Pick<DhtPeers, 'admit' | 'connect' | 'lacks' | 'suspect'>
   readonly onUse: (connection: Connection) => void
 }
 
@@ -29,13 +32,13 @@ export class OwnDht {
   /** Undefined while the raft service does not run. */
   users: DhtUsers | undefined
 
-  constructor (private readonly isServer: boolean, private readonly patches: Pick<Libp2pPatches, 'setRefreshInterval'>) {}
+  constructor (private readonly isServer: boolean, private readonly patches: Pick<Libp2pPatches, 'filterNewPeers' | 'setRefreshInterval'>) {}
 
   readonly service = (components: KadDHTComponents): KadDHT => {
     const replaced = {
       datastore: this.records = new DhtRecords(components),
       connectionManager: this.#connectionManager(components.connectionManager),
-      peerStore: withoutKeepAlive(components.peerStore),
+      peerStore: peerStoreFor(components.peerStore),
       // kad-dht pings each peer before it adds that to its table.
       ping: { ping: this.#ping(components) }
     }
@@ -48,6 +51,7 @@ export class OwnDht {
       networkDialTimeout: { maxTimeout: RESPONSE_MS },
       ...this.isServer ? {} : { querySelfInterval: REFRESH_MS }
     })(Object.create(components, Object.getOwnPropertyDescriptors(replaced)) as KadDHTComponents)
+    this.patches.filterNewPeers(dht, peer => this.users?.peers.lacks(peer) ?? true)
     this.patches.setRefreshInterval(dht, REFRESH_MS)
     // libp2p would write each peer of each response to the peer store. DhtPeers passes on only what is new.
     return Object.defineProperty(dht, peerDiscoverySymbol, { value: undefined })
@@ -78,12 +82,18 @@ export class OwnDht {
   }
 }
 
-/** kad-dht has libp2p redial the nearest peers that it has ever seen, dead or not. DhtPeers stays connected to the present ones. */
-function withoutKeepAlive (stock: PeerStore): Pick<PeerStore, 'all' | 'get' | 'getInfo' | 'merge'> {
+function peerStoreFor (stock: PeerStore): Pick<PeerStore, 'all' | 'get' | 'getInfo' | 'merge'> {
+  const infos = new Map<string, Promise<PeerInfo>>()
   return {
     all: async (...args) => await stock.all(...args),
     get: async (...args) => await stock.get(...args),
-    getInfo: async (...args) => await stock.getInfo(...args),
+    getInfo: async peer => {
+      if (infos.size === 0) systemClock.setTimer(CACHE_MS, () => { infos.clear() })
+      const info = infos.get(peer.toString()) ?? stock.getInfo(peer)
+      infos.set(peer.toString(), info)
+      return await info
+    },
+    // kad-dht has libp2p redial the nearest peers that it has ever seen, dead or not. DhtPeers stays connected to the present ones.
     merge: async (peer, data, options) => {
       const tags = Object.entries(data.tags ?? {}).filter(([name, tag]) => tag === undefined || !name.startsWith(KEEP_ALIVE))
       return await stock.merge(peer, { ...data, tags: Object.fromEntries(tags) }, options)

@@ -53,7 +53,7 @@ export class Libp2pNetwork implements NodeNetwork {
   readonly #connections: CommandConnections
 
   constructor (private readonly init: Libp2pNetworkInit) {
-    const { components, clock, random, deadlines, limits, keys, serve } = init
+    const { components, clock, random, deadlines, limits, keys, serve, namespaces } = init
     const { events, logger, peerStore, registrar, peerId } = components
     const log = logger.forComponent('raft')
     // Every libp2p node has these components. The public type leaves them out, because programs may implement it.
@@ -87,7 +87,7 @@ export class Libp2pNetwork implements NodeNetwork {
     const isReleased = (connection: Connection): boolean => idle?.isReleased(connection) === true
     const peers = this.#dhtPeers = kad === undefined || isPublicDht(kad.protocol)
       ? undefined
-      : new DhtPeers({ kad, records: init.ownDht?.records, components, addresses, dialer, isReleased, clock, log })
+      : new DhtPeers({ kad, records: init.ownDht?.records, components, addresses, dialer, isReleased, namespaces, clock, log })
     this.routing = new DhtRouting({ components, kad, peers, addresses, clock, warn: message => { init.warn(message, 'dht') } })
   }
 

@@ -29,6 +29,8 @@ class World {
   readonly released = new Set<Connection>()
   readonly dials: string[] = []
   readonly peers: DhtPeers
+  mode = 'server'
+  namespaces = 0
   watch!: ProviderWatch
   kept!: AddressUser
 
@@ -39,7 +41,7 @@ class World {
     })
     const getConnections = (peer?: PeerId): Connection[] => [...this.connections.values()].filter(({ remotePeer }) => peer?.equals(remotePeer) ?? true)
     this.peers = new DhtPeers({
-      kad: Object.assign(this.kadEvents, { protocol: '/kad', getMode: () => 'server', routingTable }) as never,
+      kad: Object.assign(this.kadEvents, { protocol: '/kad', getMode: () => this.mode, routingTable }) as never,
       records: { follow: (watch: ProviderWatch) => { this.watch = watch }, hasProvider: (peer: string) => this.providers.has(peer) } as never,
       components: {
         peerId: self,
@@ -56,6 +58,7 @@ class World {
         }
       },
       isReleased: connection => this.released.has(connection),
+      namespaces: () => this.namespaces,
       clock: this.clock,
       log
     })
@@ -116,7 +119,7 @@ describe('a peer whose connection ends', () => {
     expect([world.has(a), [...world.kept.peers()]]).toEqual([false, [b.toString()]])
     await world.clock.advance(4 * HOUR)
     const dials = world.dialsOf(a)
-    expect(dials).toBeLessThan(16)
+    expect(dials).toBeLessThan(50)
     await world.clock.advance(4 * HOUR)
     expect(world.dialsOf(a)).toBe(dials)
   })
@@ -125,16 +128,24 @@ describe('a peer whose connection ends', () => {
     world.kill(a, 'aborted')
     await world.clock.advance(2 * HOUR)
     world.dead.clear()
-    await world.clock.advance(31 * MINUTE)
+    await world.clock.advance(6 * MINUTE)
     expect(world.has(a)).toBe(true)
   })
 
-  it('is found again within a minute by a node whose own network was down for a day', async () => {
+  it('is found again within a minute by a node whose own network was down for seven hours', async () => {
     for (const peer of [a, b]) world.kill(peer, 'aborted')
-    await world.clock.advance(24 * HOUR)
+    await world.clock.advance(7 * HOUR)
     world.dead.clear()
     await world.clock.advance(MINUTE)
     expect([world.has(a), world.has(b)]).toEqual([true, true])
+  })
+
+  it('is found again at once by the last node, if it returns after an orderly stop', async () => {
+    for (const peer of [a, b]) world.kill(peer)
+    await world.clock.advance(HOUR)
+    world.dead.clear()
+    await world.clock.advance(21_000)
+    expect(world.has(a)).toBe(true)
   })
 
   it('is not dialled for ever by the last node, if it has closed the connection itself', async () => {
@@ -155,6 +166,14 @@ describe('a peer whose connection ends', () => {
     world.kadEvents.safeDispatchEvent('peer', { detail: { id: a, multiaddrs: [multiaddr('/ip4/192.0.2.2/tcp/1')] } })
     expect((await world.peers.connect(a)).remotePeer).toBe(a)
   })
+})
+
+it('a node that does not listen stays connected to its nearest peers only while it hosts a namespace', () => {
+  world.mode = 'client'
+  world.connect(a)
+  expect(world.peers.needs(a)).toBe(false)
+  world.namespaces = 1
+  expect(world.peers.needs(a)).toBe(true)
 })
 
 it('a connected peer leaves the table while it does not answer', async () => {
