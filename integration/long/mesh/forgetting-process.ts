@@ -5,23 +5,21 @@ import { Mesh } from '../../support/mesh/mesh.js'
 import { diskRows, rowsAbout } from '../../support/mesh/remains.js'
 import { playScenario } from '../../support/mesh/scenario.js'
 
-export interface Remains {
-  /** Dials of the former member in one hour. */
+export interface ForgettingResult {
+  /** What the member and the clients found while they were there. */
+  readonly outcomes: string[]
+  /** The rows about the member, right after it has left. */
+  readonly rowsAtFirst: string[]
+  /** Dials of the member between `dialHours` and `rowHours` after it has left. */
   readonly dials: number
+  /** The rows about the member and the clients after `rowHours`. */
   readonly memberRows: string[]
   readonly clientRows: string[]
 }
 
-export interface ForgettingResult {
-  /** What the clients and the member found while they were there. */
-  readonly outcomes: string[]
-  readonly atFirst: Remains
-  readonly later: Remains
-}
-
 const CLIENTS = 10
 
-await playScenario(async ({ hours }: { hours: number }): Promise<ForgettingResult> => {
+await playScenario(async ({ dialHours, rowHours }: Record<'dialHours' | 'rowHours', number>): Promise<ForgettingResult> => {
   const mesh = await Mesh.create()
   const { clock } = mesh
   const hub = await mesh.addNode('hub')
@@ -34,13 +32,19 @@ await playScenario(async ({ hours }: { hours: number }): Promise<ForgettingResul
   await clock.sleep(MINUTE)
   await leaver.stop({ leave: true })
 
-  const watchForAnHour = async (): Promise<Remains> => {
-    const rows = (await Promise.all(mesh.running.map(async node => (await diskRows(node)).map(row => `${node.name}: ${row}`)))).flat()
-    const before = leaver.host.traffic.dialed
-    await clock.skip(HOUR, 2 * MINUTE)
-    return { dials: leaver.host.traffic.dialed - before, memberRows: rowsAbout(rows, leaver), clientRows: clients.flatMap(client => rowsAbout(rows, client)) }
+  const allRows = async (): Promise<string[]> => {
+    return (await Promise.all(mesh.running.map(async node => (await diskRows(node)).map(row => `${node.name}: ${row}`)))).flat()
   }
-  const atFirst = await watchForAnHour()
-  await clock.skip((hours - 1) * HOUR, 5 * MINUTE)
-  return { outcomes, atFirst, later: await watchForAnHour() }
+  const rowsAtFirst = rowsAbout(await allRows(), leaver)
+  await clock.skip(dialHours * HOUR, 5 * MINUTE)
+  const before = leaver.host.traffic.dialed
+  await clock.skip((rowHours - dialHours) * HOUR, 5 * MINUTE)
+  const rows = await allRows()
+  return {
+    outcomes,
+    rowsAtFirst,
+    dials: leaver.host.traffic.dialed - before,
+    memberRows: rowsAbout(rows, leaver),
+    clientRows: clients.flatMap(client => rowsAbout(rows, client))
+  }
 })

@@ -7,8 +7,10 @@ import type { Mesh } from '../../../support/mesh/mesh.js'
 const UNREACHABLE_MS = HOUR
 /** Nodes measure silence in rounds of a timer, so that a pause of their own is none. Each round takes one step of the test clock. */
 const SILENT_STEPS = 12
-/** Time after which nothing of it may be left. A dead member stays in its group for `removeAfter`, which is 24 hours. */
-const FORGOTTEN_MS = (24 + 8) * HOUR
+/** Time that a node needs to forget a peer for which it has no more use. */
+const FORGETTING_MS = 10 * HOUR
+/** Time after which nothing of a dead node may be left. A dead member stays in its group for `removeAfter`, which is 24 hours. */
+const FORGOTTEN_MS = 24 * HOUR + FORGETTING_MS
 
 /** What the nodes keep and do in one hour. Each size is that of the node that has most. */
 export interface Sample {
@@ -27,6 +29,8 @@ export interface Sample {
 export class Census {
   readonly #start: number
   #last: Counters
+  /** The last time at which each node was seen offline. It learns only after its return whom its group has removed. */
+  readonly #offlineAt = new Map<MeshNode, number>()
 
   constructor (private readonly mesh: Mesh, private readonly stepMs: number) {
     this.#start = mesh.clock.now()
@@ -39,6 +43,8 @@ export class Census {
     const unreachable = [...goneFor(UNREACHABLE_MS).filter(({ host }) => host.isOnline), ...goneFor(UNREACHABLE_MS + SILENT_STEPS * this.stepMs)]
     const sizes = { routingTable: 0, peerStoreRows: 0, diskRows: 0, connections: 0 }
     const leftovers: string[] = []
+    for (const node of this.mesh.running) if (!node.host.isOnline) this.#offlineAt.set(node, now.at)
+    const wasAway = (node: MeshNode): boolean => now.at - (this.#offlineAt.get(node) ?? -Infinity) <= FORGETTING_MS + HOUR
 
     // A node that is offline cannot tell who is dead.
     for (const node of this.mesh.running.filter(({ host }) => host.isOnline)) {
@@ -53,9 +59,13 @@ export class Census {
         if (table.includes(dead.id)) leftovers.push(`${dead.name} is in the routing table of ${node.name}`)
         if (connected.includes(dead.id)) leftovers.push(`${dead.name} is connected to ${node.name}`)
       }
-      for (const dead of goneFor(FORGOTTEN_MS)) {
+      for (const dead of wasAway(node) ? [] : goneFor(FORGOTTEN_MS)) {
         if (!node.bootstrap.includes(dead) && rowsAbout(rows, dead).length > 0) leftovers.push(`${dead.name} is on the disk of ${node.name}`)
       }
+    }
+    const bootstrap = [...last.online, ...now.online].flatMap(node => node.bootstrap)
+    for (const dead of this.mesh.running.some(wasAway) ? [] : goneFor(FORGOTTEN_MS + HOUR)) {
+      if (!bootstrap.includes(dead) && now.dialed.get(dead) !== last.dialed.get(dead)) leftovers.push(`${dead.name} is still dialled`)
     }
     return { hour: Math.round((now.at - this.#start) / HOUR), ...sizes, dials: Math.round((now.dials - last.dials) * HOUR / (now.at - last.at)), leftovers }
   }
@@ -65,6 +75,7 @@ export class Census {
     return {
       at: clock.now(),
       dials: nodes.reduce((sum, { host }) => sum + host.traffic.dials, 0),
+      dialed: new Map(nodes.map(node => [node, node.host.traffic.dialed])),
       online: new Set(running.filter(({ host }) => host.isOnline))
     }
   }
@@ -73,5 +84,6 @@ export class Census {
 interface Counters {
   readonly at: number
   readonly dials: number
+  readonly dialed: Map<MeshNode, number>
   readonly online: Set<MeshNode>
 }

@@ -5,13 +5,15 @@ import type { Sample } from './census.js'
 
 /** The dead of a whole day are still members of their groups, so the sizes level off only after that. */
 const LEVEL_AFTER_HOURS = 26
-/** Least growth between the two halves of the remaining hours that fails. Steady growth from the start would make it 1.37 in 50 hours. */
-const GROWTH = 1.25
-const MEASURES = ['routingTable', 'peerStoreRows', 'diskRows', 'connections', 'dials'] as const
+/**
+ * Least growth between the two halves of the remaining hours that fails. Steady growth from the start would make it 1.37 in 50 hours.
+ * Dials vary sixfold from hour to hour, with the number of members that have just died. The census finds any dial of a forgotten node.
+ */
+const GROWTH = { routingTable: 1.25, peerStoreRows: 1.25, diskRows: 1.25, connections: 1.25, dials: 2 }
 
 /** Runs the old mesh, and checks all that can be said after its hours. `MESH_SEED` and `MESH_STEP_SECONDS` replace the defaults. */
-export async function expectOldMeshToWork (length: Pick<OldMeshSettings, 'hours' | 'visitMinutes'>, signal: AbortSignal): Promise<void> {
-  const settings = { ...length, seed: Number(process.env['MESH_SEED'] ?? 1), stepSeconds: Number(process.env['MESH_STEP_SECONDS'] ?? 600) }
+export async function expectOldMeshToWork (length: Omit<OldMeshSettings, 'seed'>, signal: AbortSignal): Promise<void> {
+  const settings = { ...length, seed: Number(process.env['MESH_SEED'] ?? 1), stepSeconds: Number(process.env['MESH_STEP_SECONDS'] ?? length.stepSeconds) }
   const { lookUps, failures, samples } = await runScenario<OldMeshResult>('old-mesh', settings, signal)
   const run = JSON.stringify(settings)
 
@@ -22,8 +24,8 @@ export async function expectOldMeshToWork (length: Pick<OldMeshSettings, 'hours'
   const late = samples.filter(({ hour }) => hour > LEVEL_AFTER_HOURS)
   if (late.length < 12) return
   const [earlier, later] = [late.slice(0, late.length / 2), late.slice(late.length / 2)]
-  for (const measure of MEASURES) {
+  for (const measure of Object.keys(GROWTH) as Array<keyof typeof GROWTH>) {
     const mean = (part: Sample[]): number => part.reduce((sum, sample) => sum + sample[measure], 0) / part.length
-    expect.soft(mean(later), `${measure} in each hour of ${run}: ${samples.map(sample => sample[measure]).join(' ')}`).toBeLessThan(GROWTH * mean(earlier))
+    expect.soft(mean(later), `${measure} in each hour of ${run}: ${samples.map(sample => sample[measure]).join(' ')}`).toBeLessThan(GROWTH[measure] * mean(earlier))
   }
 }
