@@ -32,7 +32,7 @@ export class OwnDht {
   /** Undefined while the raft service does not run. */
   users: DhtUsers | undefined
 
-  constructor (private readonly isServer: boolean, private readonly patches: Pick<Libp2pPatches, 'filterNewPeers' | 'setRefreshInterval'>) {}
+  constructor (private readonly isServer: boolean, private readonly patches: Libp2pPatches) {}
 
   readonly service = (components: KadDHTComponents): KadDHT => {
     const replaced = {

@@ -5,10 +5,10 @@ import { Staggerer } from '../../base/async/staggerer.js'
 import { UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { rendezvousDigests } from '../../formation/index.js'
 import { nodeRequest } from '../../protocol/requests.js'
-import { KeyLayout } from '../../storage/index.js'
 import { COMMAND_PROTOCOL, MAX_PLACES, peerIdOf } from '../../wire/index.js'
 import { peerIdOrNone } from './addresses.js'
 import { decodeReport, encodeReport, MAX_REPORT_BYTES } from './group-report.js'
+import { GroupsOnDisk } from './groups-on-disk.js'
 import { KnownGroups } from './known-groups.js'
 import { PresenceChecks } from './presence-checks.js'
 import { KEPT_MS, RendezvousTable } from './rendezvous-table.js'
@@ -85,6 +85,7 @@ export class PeerExchange {
   /** Spreads the calls of `witness` that only serve messages. A node may have thousands of groups without a leader. */
   readonly witnessTurns: Staggerer
   readonly known: KnownGroups
+  readonly onDisk: GroupsOnDisk
   readonly #table: RendezvousTable
   readonly #checks: PresenceChecks
   /** The rendezvous keys of each namespace. */
@@ -110,6 +111,7 @@ export class PeerExchange {
   constructor (private readonly init: PeerExchangeInit) {
     this.#table = new RendezvousTable(init.clock, init.components.connectionManager)
     this.known = new KnownGroups(init.components.peerId.toString(), init.port, init.store)
+    this.onDisk = new GroupsOnDisk(init.store, init.log)
     this.witnessTurns = new Staggerer(init.clock, WITNESS_SPACING_MS)
     this.#checks = new PresenceChecks({
       clock: init.clock,
@@ -138,11 +140,12 @@ export class PeerExchange {
     }
   }
 
-  stop (): void {
+  async stop (): Promise<void> {
     this.#stopping.abort()
     this.#leftTimer?.cancel()
     this.init.components.events.removeEventListener('self:peer:update', this.#onSelfUpdate)
     if (this.#topology !== undefined) this.init.components.registrar.unregister(this.#topology)
+    await this.onDisk.close()
   }
 
   /** Adds a namespace. */
@@ -159,6 +162,8 @@ export class PeerExchange {
     const stands = standsOf(presence)
     this.#presences.set(presence, stands.map(({ digest }) => rendezvousKeyOf(digest)))
     for (const { digest, key } of stands) this.#stands.set(rendezvousKeyOf(digest), { presence, key })
+    const { namespace, keys } = presence
+    if (keys !== undefined && presence.clusterId() !== undefined) this.onDisk.record(namespace, stands.map(({ digest }) => digest))
     for (const peer of this.#contacts.keys()) this.tell(peer, presence)
   }
 
@@ -181,6 +186,7 @@ export class PeerExchange {
       const keys = [...this.#left]
       this.#left = new Set()
       this.#leftTimer = undefined
+      this.onDisk.prune(digest => this.#stands.has(rendezvousKeyOf(digest)))
       for (const peer of this.peers()) {
         this.#tellLeft(peer, keys).catch((error: Error) => {
           this.init.log('%s was not told of closed namespaces: %s', peer, error.message)
@@ -293,7 +299,8 @@ export class PeerExchange {
         ...(stand === undefined ? {} : { report: this.#report(stand) })
       }
     })
-    const dormant = this.known.reportAt(meet.places) !== undefined || (namespace !== '' && await this.#hasGroup(namespace))
+    const closed = meet.places.filter((_, i) => places[i].report === undefined)
+    const dormant = this.known.reportAt(meet.places) !== undefined || await this.onDisk.has(namespace, closed)
     return { peers: [...peers.values()].map(({ info }) => info), places, dormant }
   }
 
@@ -449,11 +456,6 @@ export class PeerExchange {
   }
 
   #isConnected ({ id }: Pick<Contact, 'id'>): boolean { return this.init.components.connectionManager.getConnections(id).length > 0 }
-
-  async #hasGroup (namespace: string): Promise<boolean> {
-    const isValid = namespace.startsWith('/') && namespace.length <= 255 && !namespace.includes('\0')
-    return isValid && await this.init.store?.get(new KeyLayout(namespace).identity) !== undefined
-  }
 }
 
 /** Whether the error means that the peer is only a client and hosts no namespace, because it does not support the protocol. */

@@ -163,6 +163,7 @@ export class AssembledNode {
     await deletions?.start()
     await backups?.start()
     await exchange.known.load()
+    await exchange.onDisk.load()
     await this.init.network.listen()
     await addressBook?.start()
     await exchange.start()

@@ -6,7 +6,7 @@ import { generateEncryptionKey, KeyRing } from '../../../src/crypto/index.js'
 import { encodeReport } from '../../../src/net/peers/group-report.js'
 import { PeerExchange } from '../../../src/net/peers/peer-exchange.js'
 import { rendezvousDigests } from '../../../src/formation/index.js'
-import { MemoryOrderedStore, openGroupStorage } from '../../../src/storage/index.js'
+import { KeyLayout, MemoryOrderedStore, nodeKey, openGroupStorage } from '../../../src/storage/index.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
 import type { PeerExchangeInit, Presence } from '../../../src/net/peers/peer-exchange.js'
 import type { Met, RequestBody } from '../../../src/wire/index.js'
@@ -112,8 +112,8 @@ const presence = (namespace: string, init: { keys?: KeyRing, group?: () => Uint8
 
 let mesh: Mesh
 beforeEach(() => { mesh = new Mesh() })
-afterEach(() => {
-  for (const node of mesh.nodes.values()) node.stop()
+afterEach(async () => {
+  for (const node of mesh.nodes.values()) await node.stop()
 })
 
 describe('two connected nodes', () => {
@@ -368,6 +368,34 @@ describe('a node that two others know', () => {
     const met = await node.answer(a.toString(), { namespace: '', meet: { places, reports: [], record } })
     expect(met.peers).toHaveLength(1_024)
     expect(met.places.flatMap(({ peers }) => peers).every(position => position < 1_024)).toBe(true)
+  })
+
+  it('reports a group with a key on its disk after a restart, to holders of that key, until the group is erased', async () => {
+    const [store, keys] = [new MemoryOrderedStore(), new KeyRing(generateEncryptionKey())]
+    await (await openGroupStorage(store, '/raft/old')).create({ clusterId: groupA, incarnation: 'a'.repeat(16) })
+    const old = presence('/raft/old', { keys, group: () => groupA })
+    const before = await mesh.add(between, store)
+    before.enter(old)
+    await before.stop()
+    const node = await mesh.add(between, store)
+    await node.onDisk.load()
+    const one = await mesh.add(a)
+    const isDormant = async (ring: KeyRing): Promise<boolean> => {
+      return (await one.meet(between.toString(), { namespace: '/raft/old', keys: ring }, { timeoutMs: 1_000 })).dormant
+    }
+    expect([await isDormant(keys), await isDormant(new KeyRing(generateEncryptionKey()))]).toEqual([true, false])
+
+    const close = async (): Promise<void> => {
+      node.enter(old)
+      node.leave(old)
+      await mesh.clock.advance(3 * 60_000)
+    }
+    await close()
+    expect(await isDormant(keys)).toBe(true)
+    await store.batch([{ type: 'del', key: new KeyLayout('/raft/old').identity }], { sync: true })
+    expect(await isDormant(keys)).toBe(false)
+    await close()
+    expect(await store.get(nodeKey('places/raft/old'))).toBeUndefined()
   })
 
   it('reports whether its disk has a group of the namespace', async () => {

@@ -72,8 +72,8 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
   readonly search = async (limitMs: number): Promise<void> => {
     const problem = await this.#place?.confirm(limitMs)
     if (problem === undefined) return
-    this.init.node.warn(`This node founds ${this.namespace} although its search of the DHT has not worked for ${limitMs / 1_000} s ` +
-      `(${problem}). If the namespace has a group elsewhere, there are now two: check that the nodes can dial each other`, 'dht')
+    this.init.node.warn(`The search for ${this.namespace} in the DHT has not worked for ${limitMs / 1_000} s (${problem}). This node ` +
+      'goes on without it, and may found a second group if there is one elsewhere: check that the nodes can dial each other', 'dht')
   }
 
   close (): void {

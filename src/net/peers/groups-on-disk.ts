@@ -1,0 +1,82 @@
+import { hex, prefixRange } from '../../base/bytes.js'
+import { KeyLayout, nodeKey } from '../../storage/index.js'
+import type { Log } from '../../base/log.js'
+import type { OrderedStore, StoreOp } from '../../storage/index.js'
+
+/** Keys in the node's store: this, then the namespace. The value has its rendezvous digests, in hex and joined by commas. */
+const PREFIX = 'places'
+const keyOf = (namespace: string): Uint8Array => nodeKey(PREFIX + namespace)
+
+/**
+ * Tells whether this node's disk has a group of a namespace, so that no peer founds a second one while the program has not joined it.
+ *
+ * With an encryption key, a peer sends only a digest of the name, which this node cannot compute before the program has brought the key.
+ * So it stores the digests of such namespaces.
+ */
+export class GroupsOnDisk {
+  readonly #digests = new Map<string, string>()
+  readonly #namespaces = new Map<string, string>()
+  #saving: Promise<void> = Promise.resolve()
+
+  constructor (private readonly store: OrderedStore | undefined, private readonly log: Log) {}
+
+  async load (): Promise<void> {
+    const prefix = keyOf('')
+    for await (const page of this.store?.range(prefixRange(prefix)) ?? []) {
+      for (const [key, value] of page) this.#set(Buffer.from(key.subarray(prefix.length)).toString(), Buffer.from(value).toString())
+    }
+  }
+
+  /** Resolves when all writes have ended. */
+  async close (): Promise<void> { await this.#saving }
+
+  /** Stores the digests of a namespace that has a group and a key. */
+  record (namespace: string, digests: readonly Uint8Array[]): void {
+    const text = digests.map(hex).join()
+    if (this.#digests.get(namespace) === text) return
+    this.#set(namespace, text)
+    this.#save(async () => [{ type: 'put', key: keyOf(namespace), value: Buffer.from(text) }])
+  }
+
+  /** Deletes the digests of the namespaces that have no group on disk any more. It skips those of which a digest is `isOpen`. */
+  prune (isOpen: (digest: Uint8Array) => boolean): void {
+    const isClosed = (namespace: string): boolean => {
+      return this.#digests.get(namespace)?.split(',').some(digest => isOpen(Buffer.from(digest, 'hex'))) === false
+    }
+    this.#save(async () => {
+      const ops: StoreOp[] = []
+      for (const namespace of [...this.#digests.keys()].filter(isClosed)) {
+        if (await this.#hasGroup(namespace) || !isClosed(namespace)) continue
+        this.#set(namespace, undefined)
+        ops.push({ type: 'del', key: keyOf(namespace) })
+      }
+      return ops
+    })
+  }
+
+  /** `namespace` is empty if the peer has a key. */
+  async has (namespace: string, digests: readonly Uint8Array[]): Promise<boolean> {
+    const name = namespace !== '' ? namespace : digests.map(digest => this.#namespaces.get(hex(digest))).find(each => each !== undefined)
+    return name !== undefined && await this.#hasGroup(name)
+  }
+
+  async #hasGroup (namespace: string): Promise<boolean> {
+    const isValid = namespace.startsWith('/') && namespace.length <= 255 && !namespace.includes('\0')
+    return isValid && await this.store?.get(new KeyLayout(namespace).identity) !== undefined
+  }
+
+  #set (namespace: string, text: string | undefined): void {
+    for (const digest of this.#digests.get(namespace)?.split(',') ?? []) this.#namespaces.delete(digest)
+    for (const digest of text?.split(',') ?? []) this.#namespaces.set(digest, namespace)
+    if (text === undefined) this.#digests.delete(namespace)
+    else this.#digests.set(namespace, text)
+  }
+
+  #save (writes: () => Promise<StoreOp[]>): void {
+    this.#saving = this.#saving.then(async () => {
+      const ops = await writes()
+      // The next write of the group's log syncs it.
+      if (ops.length > 0) await this.store?.batch(ops, { sync: false })
+    }).catch((error: Error) => { this.log.error('could not store the digests of a namespace: %s', error.message) })
+  }
+}
