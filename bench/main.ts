@@ -14,6 +14,8 @@ import { compareDistances, distanceReport } from './scenarios/distance.js'
 import { compareGroups, groupsReport } from './scenarios/groups.js'
 import { enduranceTable, measureEndurance } from './scenarios/endurance.js'
 import { compareHosted, hostedReport } from './scenarios/hosted.js'
+import { measureMeshes } from './mesh/measure.js'
+import { meshReport } from './mesh/report.js'
 import { measureNamespaces, namespacesTable } from './scenarios/namespaces.js'
 import { compareOverload, overloadReport } from './scenarios/overload.js'
 import { measurePlanner, PLANNER_SIZES, plannerTable } from './scenarios/planner.js'
@@ -85,6 +87,9 @@ async function run (options: BenchOptions): Promise<void> {
   if (hosted !== undefined) console.log(`\nThree applications, ${machine.cores} cores for everything\n\n${hostedReport(hosted)}`)
   const calls = options.parts.includes('calls') ? await measureCalls(options, say) : []
   if (calls.length > 0) console.log(`\nThe work of one call from a follower, on all three members\n\n${callsTable(calls)}`)
+  const mesh = options.parts.includes('mesh') ? await measureMeshes(options.mesh, say) : []
+  if (mesh.length > 0) console.log(`\nMeshes in memory, in test time, idle for ${options.mesh.idleMinutes} min\n\n${meshReport(mesh)}`)
+  if (mesh.some(({ faults }) => faults.length > 0)) process.exitCode = 1
 
   for (const operation of ['write', 'read'] as const) {
     if (!options.parts.includes(`${operation}s`)) continue
@@ -102,7 +107,7 @@ async function run (options: BenchOptions): Promise<void> {
   const { loads, failovers } = bench
   const report = {
     startedAt, machine, options, timeouts: TIMEOUTS, callers, loads, failovers, groups, namespaces, pool, planner, sizes, ranges, endurance, locks, queues,
-    cold, distance, overload, hosted, calls
+    cold, distance, overload, hosted, calls, mesh
   }
   await writeFile(path, JSON.stringify(report, (_, value: unknown) => value instanceof RegExp ? value.source : value, 2))
   console.log(`\nResults as JSON: ${relative(process.cwd(), path)}`)

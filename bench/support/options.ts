@@ -1,6 +1,8 @@
 import { parseArgs } from 'node:util'
+import { MIN_MESH_NODES } from '../mesh/api.js'
 import { MIN_POOL_SIZES, POOL_SIZES } from '../scenarios/pool.js'
 import { PEERS } from '../systems/peers.js'
+import type { MeshOptions } from '../mesh/measure.js'
 import type { PoolSizes } from '../scenarios/pool.js'
 import type { PeerName } from '../systems/peers.js'
 
@@ -36,13 +38,14 @@ export interface BenchOptions {
   readonly namespaces: readonly number[]
   readonly groups: readonly number[]
   readonly pool: PoolSizes
+  readonly mesh: MeshOptions
   /** `factors` are the offered rates, as multiples of the capacity. */
   readonly overload: { readonly operation: 'set' | 'push', readonly seconds: number, readonly factors: readonly number[] }
 }
 
 const PARTS = [
   'callers', 'writes', 'reads', 'failover', 'groups', 'namespaces', 'pool', 'planner', 'sizes', 'ranges', 'endurance', 'locks', 'queues',
-  'distance', 'cold', 'overload', 'hosted', 'calls'
+  'distance', 'cold', 'overload', 'hosted', 'calls', 'mesh'
 ] as const
 /** The parts that run by default. The others take a minute or more each. */
 export const DEFAULT_PARTS: readonly Part[] = ['callers', 'writes', 'reads', 'failover']
@@ -73,6 +76,7 @@ export const help = `npm run bench [-- OPTIONS]
                         overload    more writes than a group can do, beside a process that holds a lock, against etcd
                         hosted      members inside busy applications, with createNode and spawnNode, against etcd's Node client
                         calls       functions, messages, system calls, timers, promises and CPU time of one call
+                        mesh        connections, idle traffic and requests of a node and a client, in a small and a large mesh
   --load PATTERN      measure only the rows of callers, locks, queues, hosted and calls that match this regular expression
   --peers LIST        what to compare the client with: own,etcd,hashicorp-raft,bullmq,nats (default), some of them, or none. "own" is
                       the leader's own handle. etcd, hashicorp-raft and nats need Go, which builds them and their load. An etcd, or a
@@ -84,6 +88,9 @@ export const help = `npm run bench [-- OPTIONS]
   --pool-nodes N      number of processes for --only pool (default 7, at least 5)
   --pool-names N      number of namespaces for --only pool (default 300, at least 10)
   --repair-after N    seconds until a node counts as lost, for --only pool (default 10)
+  --mesh-nodes LIST   sizes of the meshes for --only mesh (default 20,200, at least ${MIN_MESH_NODES}), or none
+  --mesh-replicas N   number of replicas of one namespace for --only mesh (default 50), or none
+  --mesh-minutes N    minutes of test time over which --only mesh averages the idle figures (default 30)
   --factors LIST      offered rates for --only overload, as multiples of the capacity (default 0.5,1,2,5)
   --pushes            for --only overload: raftmesh gets pushes to a queue instead of writes of keys
   --value BYTES       size of a value (default 256)
@@ -148,6 +155,13 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
       seconds: number(values.seconds, 15, 'seconds', 3_600),
       factors: (values.factors ?? '0.5,1,2,5').split(',').map(text => number(text, 1, 'factors', 100))
     },
+    mesh: {
+      nodes: values['mesh-nodes'] === 'none'
+        ? []
+        : (values['mesh-nodes'] ?? '20,200').split(',').map(text => atLeast(MIN_MESH_NODES, text, 1, 'mesh-nodes', 10_000)),
+      replicas: values['mesh-replicas'] === 'none' ? 0 : atLeast(1, values['mesh-replicas'], 50, 'mesh-replicas', 1_000),
+      idleMinutes: atLeast(1, values['mesh-minutes'], 30, 'mesh-minutes', 10_000)
+    },
     pool: {
       nodes: atLeast(MIN_POOL_SIZES.nodes, values['pool-nodes'], POOL_SIZES.nodes, 'pool-nodes', 100),
       namespaces: atLeast(MIN_POOL_SIZES.namespaces, values['pool-names'], POOL_SIZES.namespaces, 'pool-names', 100_000),
@@ -179,6 +193,9 @@ interface Values {
   'pool-nodes'?: string
   'pool-names'?: string
   'repair-after'?: string
+  'mesh-nodes'?: string
+  'mesh-replicas'?: string
+  'mesh-minutes'?: string
   factors?: string
   pushes?: boolean
   value?: string
@@ -209,6 +226,9 @@ function parse (argv: readonly string[]): { values: Values } {
         'pool-nodes': { type: 'string' },
         'pool-names': { type: 'string' },
         'repair-after': { type: 'string' },
+        'mesh-nodes': { type: 'string' },
+        'mesh-replicas': { type: 'string' },
+        'mesh-minutes': { type: 'string' },
         factors: { type: 'string' },
         pushes: { type: 'boolean' },
         value: { type: 'string' },

@@ -1,0 +1,13 @@
+/** Runs one mesh under the test clock, which needs a process of its own. The argument is a MeshPlan as JSON. */
+import { Mesh } from '../../integration/support/mesh/mesh.js'
+import { Scenario } from './scenario.js'
+import type { MeshMessage, MeshPlan } from './api.js'
+
+// A channel for messages would keep the process from being idle, so test time would stand still.
+const send = (message: MeshMessage, onSent?: () => void): void => { process.stdout.write(`${JSON.stringify(message)}\n`, onSent) }
+
+// Unlike the default action, an exit deletes the directory of the mesh.
+for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => { process.exit(130) })
+
+const scenario = new Scenario(await Mesh.create(), JSON.parse(process.argv[2]) as MeshPlan, progress => { send({ progress }) })
+send({ result: await scenario.run() }, () => { process.exit(0) })
