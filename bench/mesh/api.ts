@@ -6,6 +6,8 @@ export interface MeshPlan {
   readonly nodes: number
   /** Test time over which the idle figures are averaged. */
   readonly idleMinutes: number
+  /** Whether libp2p pings each connection. Otherwise the bytes of its pings are measured on one connection, and added for each. */
+  readonly pings: boolean
 }
 
 export const ENTRY_NODES = 3
@@ -21,7 +23,7 @@ export interface Requests {
 /** The average of some nodes while no program makes a request. */
 export interface IdleCost {
   readonly connections: number
-  /** Sent and received. */
+  /** Sent and received, with pings. */
   readonly bytesPerSecond: number
   readonly dialsPerMinute: number
   readonly requestsPerMinute: Requests
@@ -44,6 +46,8 @@ export interface MeshResult {
   readonly start: Omit<EventCost, 'own'>
   /** Number of namespaces that had several groups for a while. */
   readonly splits: number
+  /** Bytes per second that were added for the pings of each connection. 0 if the nodes have sent their pings. */
+  readonly pingBytes: number
   readonly idle: Readonly<Record<'node' | 'client' | 'entry', IdleCost>>
   /** Samples of a new namespace. A run of replicas has none. */
   readonly formings: readonly EventCost[]

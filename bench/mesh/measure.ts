@@ -13,6 +13,7 @@ export interface MeshOptions {
   /** Number of replicas of one namespace, in a mesh of their own. 0 leaves that run out. */
   readonly replicas: number
   readonly idleMinutes: number
+  readonly pings: boolean
 }
 
 /** Every node would warn that its namespaces have no key. The other flags save real time: libp2p makes much garbage, and many errors. */
@@ -20,10 +21,10 @@ const NODE_FLAGS = ['--no-warnings', '--min-semi-space-size=64', '--max-semi-spa
 /** Test time stands still while a node waits for its disk, so a real disk would only make the run longer. */
 const MEMORY_DISK = '/dev/shm'
 
-export async function measureMeshes ({ nodes, replicas, idleMinutes }: MeshOptions, say: (text: string) => void): Promise<MeshResult[]> {
+export async function measureMeshes ({ nodes, replicas, ...common }: MeshOptions, say: (text: string) => void): Promise<MeshResult[]> {
   const results: MeshResult[] = []
-  for (const count of nodes) results.push(await run({ kind: 'namespaces', nodes: count, idleMinutes }, `mesh of ${count}`, say))
-  if (replicas > 0) results.push(await run({ kind: 'replicas', nodes: ENTRY_NODES + replicas, idleMinutes }, `${replicas} replicas`, say))
+  for (const count of nodes) results.push(await run({ kind: 'namespaces', nodes: count, ...common }, `mesh of ${count}`, say))
+  if (replicas > 0) results.push(await run({ kind: 'replicas', nodes: ENTRY_NODES + replicas, ...common }, `${replicas} replicas`, say))
   return results
 }
 

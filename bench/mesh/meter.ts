@@ -15,7 +15,8 @@ export class Meter {
   readonly #counters = new Map<MeshNode, RequestCounter>()
   readonly #idle = new Map<MeshNode, IdleCost>()
 
-  constructor (private readonly clock: TestClock) {}
+  /** `pingBytes` are the bytes per second to add for each connection. */
+  constructor (private readonly clock: TestClock, readonly pingBytes: number) {}
 
   /** Call it right after the start of the node. */
   watch (node: MeshNode): MeshNode {
@@ -26,7 +27,7 @@ export class Meter {
   }
 
   /** Lets time pass, and records the idle cost of each running node. */
-  async measureIdle (minutes: number, onMinute: (minute: number) => void): Promise<void> {
+  async measureIdle (minutes: number): Promise<void> {
     const nodes = this.#running()
     const before = nodes.map(node => this.#read(node))
     const connections = nodes.map(() => 0)
@@ -35,16 +36,13 @@ export class Meter {
       samples++
       for (const [i, { host }] of nodes.entries()) connections[i] += host.connections.size
     }, SAMPLE_MS)
-    for (let minute = 1; minute <= minutes; minute++) {
-      await this.clock.sleep(MINUTE)
-      onMinute(minute)
-    }
+    await this.clock.sleep(minutes * MINUTE)
     clearInterval(sampler)
     for (const [i, node] of nodes.entries()) {
       const { bytes, dials, requests } = this.#read(node)
       this.#idle.set(node, {
         connections: connections[i] / samples,
-        bytesPerSecond: (bytes - before[i].bytes) / (minutes * 60),
+        bytesPerSecond: (bytes - before[i].bytes) / (minutes * 60) + this.pingBytes * connections[i] / samples,
         dialsPerMinute: (dials - before[i].dials) / minutes,
         requestsPerMinute: weightedSum([[requests, 1 / minutes], [before[i].requests, -1 / minutes]])
       })
@@ -75,6 +73,9 @@ export class Meter {
     }))
     return { ms, mesh: added(this.#running()), own: added(own) }
   }
+
+  /** Returns the requests of all nodes since their start. */
+  requests (): Requests { return weightedSum([...this.#counters.values()].map(counter => [counter, 1])) }
 
   #running (): MeshNode[] { return [...this.#counters.keys()].filter(node => node.isRunning) }
 

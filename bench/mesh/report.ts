@@ -17,6 +17,7 @@ function idleRows (role: keyof MeshResult['idle'], name: string): Row[] {
   return [
     { name: `${name}: connections`, value: ({ idle }) => idle[role].connections, hasTarget },
     { name: '  bytes/s, sent and received', value: ({ idle }) => idle[role].bytesPerSecond, hasTarget },
+    { name: '  bytes/s without the added pings', value: ({ idle, pingBytes }) => idle[role].bytesPerSecond - pingBytes * idle[role].connections },
     { name: '  dials/min', value: ({ idle }) => idle[role].dialsPerMinute },
     { name: '  raftmesh requests/min', value: ({ idle }) => total(idle[role].requestsPerMinute, 'raftmesh') },
     { name: '  DHT requests/min', value: ({ idle }) => total(idle[role].requestsPerMinute, 'dht') }

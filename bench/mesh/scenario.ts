@@ -1,9 +1,11 @@
 import { MINUTE, realNow, SECOND } from '../../integration/support/mesh/clock.js'
 import { ENTRY_NODES } from './api.js'
-import { Meter } from './meter.js'
 import { Namespace } from './namespace.js'
+import { WITHOUT_PINGS } from './pings.js'
 import { Placement } from './placement.js'
 import type { EventCost, MeshPlan, MeshResult } from './api.js'
+import type { Meter } from './meter.js'
+import type { CreateNodeOptions } from '../../src/index.js'
 import type { Mesh } from '../../integration/support/mesh/mesh.js'
 import type { MeshNode } from '../../integration/support/mesh/mesh-node.js'
 
@@ -20,15 +22,17 @@ const PAUSE_MS = 10 * SECOND
 
 /** Builds a mesh, lets it settle, and measures it: idle, with new clients, and with new namespaces. */
 export class Scenario {
-  readonly #meter: Meter
+  readonly #options: CreateNodeOptions
   readonly #entries: MeshNode[] = []
   readonly #nodes: MeshNode[] = []
   readonly #namespaces: Namespace[] = []
   readonly #faults = new Set<string>()
   #clients = 0
 
-  constructor (private readonly mesh: Mesh, private readonly plan: MeshPlan, private readonly say: (text: string) => void) {
-    this.#meter = new Meter(mesh.clock)
+  constructor (
+    private readonly mesh: Mesh, private readonly meter: Meter, private readonly plan: MeshPlan, private readonly say: (text: string) => void
+  ) {
+    this.#options = plan.pings ? {} : WITHOUT_PINGS
   }
 
   async run (): Promise<MeshResult> {
@@ -46,9 +50,10 @@ export class Scenario {
     while (clients.length < IDLE_CLIENTS) clients.push(await this.#addClient())
     await clock.sleep(SETTLE_MINUTES * MINUTE)
     say('the mesh has settled')
-    await this.#meter.measureIdle(plan.idleMinutes, minute => { if (minute % 5 === 0) say(`idle for ${minute} of ${plan.idleMinutes} minutes`) })
+    await this.meter.measureIdle(plan.idleMinutes)
+    say(`measured ${plan.idleMinutes} idle minutes`)
 
-    const lookUps = await this.#sample('new clients', async () => await this.#meter.measureEvent(async () => [await this.#addClient()]))
+    const lookUps = await this.#sample('new clients', async () => await this.meter.measureEvent(async () => [await this.#addClient()]))
     const formings = plan.kind === 'replicas' ? [] : await this.#sample('new namespaces', async () => await this.#form([placement.next()]))
     this.#checkGroups()
     return {
@@ -56,7 +61,8 @@ export class Scenario {
       namespaces: groups.length,
       start: { ms: start.ms, mesh: start.mesh },
       splits: this.#namespaces.filter(({ hasSplit }) => hasSplit).length,
-      idle: { node: this.#meter.idleCost(this.#nodes), client: this.#meter.idleCost(clients), entry: this.#meter.idleCost(this.#entries) },
+      pingBytes: this.meter.pingBytes,
+      idle: { node: this.meter.idleCost(this.#nodes), client: this.meter.idleCost(clients), entry: this.meter.idleCost(this.#entries) },
       formings,
       lookUps,
       faults: [...this.#faults],
@@ -67,11 +73,11 @@ export class Scenario {
   /** The entry nodes know each other, and host nothing. Each other node knows one of them. */
   async #startNodes (): Promise<void> {
     const { mesh, plan } = this
-    for (let i = 0; i < ENTRY_NODES; i++) this.#entries.push(this.#meter.watch(await mesh.addNode(`entry-${i}`, this.#entries)))
+    for (let i = 0; i < ENTRY_NODES; i++) this.#entries.push(this.meter.watch(await mesh.addNode(`entry-${i}`, this.#entries, this.#options)))
     const count = plan.nodes - ENTRY_NODES
     for (let i = 0; i < count; i++) {
       if (i === 0 || plan.kind === 'namespaces') await mesh.clock.sleep(SPREAD_MS / count)
-      this.#nodes.push(this.#meter.watch(await mesh.addNode(`node-${i}`, [this.#entries[i % ENTRY_NODES]])))
+      this.#nodes.push(this.meter.watch(await mesh.addNode(`node-${i}`, [this.#entries[i % ENTRY_NODES]], this.#options)))
     }
   }
 
@@ -80,7 +86,7 @@ export class Scenario {
     const { clock } = this.mesh
     const added = groups.map((members, i) => new Namespace(`/raft/mesh-${this.#namespaces.length + i}`, members))
     this.#namespaces.push(...added)
-    const cost = await this.#meter.measureEvent(async () => {
+    const cost = await this.meter.measureEvent(async () => {
       for (const [i, namespace] of added.entries()) setTimeout(() => { namespace.join() }, i * SPREAD_MS / added.length)
       await clock.until(() => added.filter(namespace => namespace.fault() !== undefined).length === 0, SPREAD_MS + FORMING_LIMIT_MS)
       return [...new Set(groups.flat())]
@@ -93,7 +99,7 @@ export class Scenario {
   async #addClient (): Promise<MeshNode> {
     const number = this.#clients++
     const namespace = this.#namespaces[number % this.#namespaces.length]
-    const client = this.#meter.watch(await this.mesh.addClient(`client-${number}`, [this.#entries[number % ENTRY_NODES]]))
+    const client = this.meter.watch(await this.mesh.addClient(`client-${number}`, [this.#entries[number % ENTRY_NODES]], this.#options))
     await this.#attempt(`The look-up of ${namespace.name} by ${client.name}`, namespace.lookUp(client))
     return client
   }

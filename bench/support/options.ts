@@ -91,6 +91,7 @@ export const help = `npm run bench [-- OPTIONS]
   --mesh-nodes LIST   sizes of the meshes for --only mesh (default 20,200, at least ${MIN_MESH_NODES}), or none
   --mesh-replicas N   number of replicas of one namespace for --only mesh (default 50), or none
   --mesh-minutes N    minutes of test time over which --only mesh averages the idle figures (default 30)
+  --mesh-pings        for --only mesh: send libp2p's pings instead of adding their bytes. Takes several times as long
   --factors LIST      offered rates for --only overload, as multiples of the capacity (default 0.5,1,2,5)
   --pushes            for --only overload: raftmesh gets pushes to a queue instead of writes of keys
   --value BYTES       size of a value (default 256)
@@ -160,7 +161,8 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
         ? []
         : (values['mesh-nodes'] ?? '20,200').split(',').map(text => atLeast(MIN_MESH_NODES, text, 1, 'mesh-nodes', 10_000)),
       replicas: values['mesh-replicas'] === 'none' ? 0 : atLeast(1, values['mesh-replicas'], 50, 'mesh-replicas', 1_000),
-      idleMinutes: atLeast(1, values['mesh-minutes'], 30, 'mesh-minutes', 10_000)
+      idleMinutes: atLeast(1, values['mesh-minutes'], 30, 'mesh-minutes', 10_000),
+      pings: values['mesh-pings'] === true
     },
     pool: {
       nodes: atLeast(MIN_POOL_SIZES.nodes, values['pool-nodes'], POOL_SIZES.nodes, 'pool-nodes', 100),
@@ -196,6 +198,7 @@ interface Values {
   'mesh-nodes'?: string
   'mesh-replicas'?: string
   'mesh-minutes'?: string
+  'mesh-pings'?: boolean
   factors?: string
   pushes?: boolean
   value?: string
@@ -229,6 +232,7 @@ function parse (argv: readonly string[]): { values: Values } {
         'mesh-nodes': { type: 'string' },
         'mesh-replicas': { type: 'string' },
         'mesh-minutes': { type: 'string' },
+        'mesh-pings': { type: 'boolean' },
         factors: { type: 'string' },
         pushes: { type: 'boolean' },
         value: { type: 'string' },
