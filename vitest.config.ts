@@ -8,10 +8,12 @@ const RISKS = [
   'api/sessions.test.ts',
   'cli/job-control.test.ts',
   'gateway/gateway-roles.test.ts',
+  'mesh/first-hours.test.ts',
+  'mesh/old-hubs.test.ts',
   'overload/open-loop.test.ts',
   'spawn/processes.test.ts',
   'storage/damage-repair.test.ts',
-  'upgrade-set-7.test.ts'
+  'upgrade-set-10.test.ts'
 ].map(file => `integration/long/${file}`)
 
 /** The tests that run a second time, with `spawnNode` in the place of `createNode`. */
