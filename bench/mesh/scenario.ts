@@ -17,8 +17,8 @@ const SETTLE_MINUTES = 3
 const IDLE_CLIENTS = 2 * ENTRY_NODES
 /** Number of new namespaces, and of new clients. */
 const SAMPLES = 6
-/** Pause after each sample, in which the work that it has caused ends. */
-const PAUSE_MS = 10 * SECOND
+/** Pause before each sample, in which the work of the last one ends. It is odd, so that a sample does not meet the polls of clients. */
+const PAUSE_MS = 10.3 * SECOND
 
 /** Builds a mesh, lets it settle, and measures it: idle, with new clients, and with new namespaces. */
 export class Scenario {
@@ -53,7 +53,7 @@ export class Scenario {
     await this.meter.measureIdle(plan.idleMinutes)
     say(`measured ${plan.idleMinutes} idle minutes`)
 
-    const lookUps = await this.#sample('new clients', async () => await this.meter.measureEvent(async () => [await this.#addClient()]))
+    const lookUps = await this.#sample('new clients', async () => await this.#measureLookUp())
     const formings = plan.kind === 'replicas' ? [] : await this.#sample('new namespaces', async () => await this.#form([placement.next()]))
     this.#checkGroups()
     return {
@@ -104,11 +104,19 @@ export class Scenario {
     return client
   }
 
+  /** Stops the client afterwards. It has no idle rate, so its polls would count for later samples. */
+  async #measureLookUp (): Promise<EventCost> {
+    let client: MeshNode | undefined
+    const cost = await this.meter.measureEvent(async () => [client = await this.#addClient()])
+    await client?.stop()
+    return cost
+  }
+
   async #sample (what: string, measure: () => Promise<EventCost>): Promise<EventCost[]> {
     const costs: EventCost[] = []
     while (costs.length < SAMPLES) {
-      costs.push(await measure())
       await this.mesh.clock.sleep(PAUSE_MS)
+      costs.push(await measure())
     }
     this.say(`measured ${SAMPLES} ${what}`)
     return costs
