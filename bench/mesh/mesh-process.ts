@@ -10,7 +10,7 @@ import type { MeshMessage, MeshPlan } from './api.js'
 const send = (message: MeshMessage, onSent?: () => void): void => { process.stdout.write(`${JSON.stringify(message)}\n`, onSent) }
 
 // Unlike the default action, an exit deletes the directory of the mesh.
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => { process.exit(130) })
+for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => { process.exit(130) })
 
 const plan = JSON.parse(process.argv[2]) as MeshPlan
 const mesh = await Mesh.create()
