@@ -51,6 +51,9 @@ export class Population {
       await this.#end(newcomer, 'crashes')
       return
     }
+    // Its read has gone through another member. If that is its only bootstrap node and dies now, the newcomer knows no running node.
+    const isMember = await this.mesh.clock.until(() => group.on(newcomer).members().some(({ self }) => self), MINUTE)
+    if (!isMember) throw new Error(`${newcomer.name} has found ${group.namespace}, but has not become a member`)
     members.push(newcomer)
     const [leaver] = members.splice(this.random.int(1, 3), 1)
     await this.#untilDispensable(group, leaver)
