@@ -8,6 +8,7 @@ export interface Kad extends TypedEventTarget<{ peer: CustomEvent<PeerInfo> }> {
   readonly peerInfoMapper?: (peer: PeerInfo) => PeerInfo
   readonly routingTable: TypedEventTarget<Record<'peer:add' | 'peer:remove', CustomEvent<PeerId>>> & {
     readonly size: number
+    readonly kb: { readonly toIterable: () => Iterable<{ readonly peerId: PeerId }> }
     readonly add: (peer: PeerId) => Promise<void>
     readonly remove: (peer: PeerId) => Promise<void>
   }
@@ -21,7 +22,8 @@ export function findKad (components: object, protocol: string): Kad | undefined 
 
 function isKad (service: unknown): service is Kad {
   return hasFields(service, { protocol: 'string', getMode: 'function', addEventListener: 'function', routingTable: 'object' }) &&
-    hasFields(service['routingTable'], { size: 'number', add: 'function', remove: 'function', addEventListener: 'function' })
+    hasFields(service['routingTable'], { size: 'number', add: 'function', remove: 'function', addEventListener: 'function', kb: 'object' }) &&
+    hasFields(service['routingTable']['kb'], { toIterable: 'function' })
 }
 
 /** Sets the time between kad-dht's queries for random keys, for which it has no option. A version without that field is left as it is. */

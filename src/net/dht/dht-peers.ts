@@ -183,6 +183,8 @@ export class DhtPeers {
 
   #look (): void {
     const { clock, components: { connectionManager }, kad, records } = this.init
+    // kad-dht sends no event for a new entry if its write to the peer store has timed out.
+    for (const { peerId } of kad.routingTable.kb.toIterable()) if (!this.#table.has(peerId.toString())) this.#onAdded(peerId)
     const now = clock.now()
     const connected = new Set(connectionManager.getConnections().map(({ remotePeer }) => remotePeer.toString()))
     const stale: string[] = []

@@ -5,6 +5,7 @@ import { TypedEventEmitter } from 'main-event'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { DhtPeers } from '../../../src/net/dht/dht-peers.js'
 import { NEAREST } from '../../../src/net/dht/distance.js'
+import { peerIdOf } from '../../../src/wire/index.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
 import type { ProviderWatch } from '../../../src/net/dht/dht-records.js'
 import type { AddressUser } from '../../../src/net/peers/address-keeper.js'
@@ -36,6 +37,7 @@ class World {
 
   constructor () {
     const routingTable = Object.assign(this.tableEvents, {
+      kb: { toIterable: () => [...this.table].map(peer => ({ peerId: peerIdOf(peer) })) },
       add: async (peer: PeerId) => { this.add(peer) },
       remove: async (peer: PeerId) => { if (this.table.delete(peer.toString())) this.tableEvents.safeDispatchEvent('peer:remove', { detail: peer }) }
     })
@@ -174,6 +176,13 @@ it('a node that does not listen stays connected to its nearest peers only while 
   expect(world.peers.needs(a)).toBe(false)
   world.namespaces = 1
   expect(world.peers.needs(a)).toBe(true)
+})
+
+it('a dead peer also leaves the table if kad-dht has added it without an event', async () => {
+  world.table.add(a.toString())
+  world.dead.add(a.toString())
+  await world.clock.advance(MINUTE)
+  expect(world.has(a)).toBe(false)
 })
 
 it('a connected peer leaves the table while it does not answer', async () => {
