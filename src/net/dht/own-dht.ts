@@ -82,7 +82,10 @@ export class OwnDht {
   }
 }
 
-function peerStoreFor (stock: PeerStore): Pick<PeerStore, 'all' | 'get' | 'getInfo' | 'merge'> {
+/** The methods of the peer store that kad-dht uses. It ignores the result of `merge`. */
+type KadPeerStore = Pick<PeerStore, 'all' | 'get' | 'getInfo'> & { merge: (...args: Parameters<PeerStore['merge']>) => Promise<void> }
+
+function peerStoreFor (stock: PeerStore): KadPeerStore {
   const infos = new Map<string, Promise<PeerInfo>>()
   return {
     all: async (...args) => await stock.all(...args),
@@ -93,10 +96,10 @@ function peerStoreFor (stock: PeerStore): Pick<PeerStore, 'all' | 'get' | 'getIn
       infos.set(peer.toString(), info)
       return await info
     },
-    // kad-dht has libp2p redial the nearest peers that it has ever seen, dead or not. DhtPeers stays connected to the present ones.
+    // kad-dht tags the nearest peers that it has ever seen, so that libp2p redials them, and stores a row for one that died long ago
+    // when it removes the tag. DhtPeers stays connected to the present ones.
     merge: async (peer, data, options) => {
-      const tags = Object.entries(data.tags ?? {}).filter(([name, tag]) => tag === undefined || !name.startsWith(KEEP_ALIVE))
-      return await stock.merge(peer, { ...data, tags: Object.fromEntries(tags) }, options)
+      if (!Object.keys(data.tags ?? {}).some(name => name.startsWith(KEEP_ALIVE))) await stock.merge(peer, data, options)
     }
   }
 }

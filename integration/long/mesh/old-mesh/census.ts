@@ -9,8 +9,8 @@ const UNREACHABLE_MS = HOUR
 const SILENT_STEPS = 12
 /** Time that a node needs to forget a peer for which it has no more use. */
 const FORGETTING_MS = 10 * HOUR
-/** Time after which nothing of a dead node may be left. A dead member stays in its group for `removeAfter`, which is 24 hours. */
-const FORGOTTEN_MS = 24 * HOUR + FORGETTING_MS
+/** Time after which nothing of a dead node may be left, from the last hour in which it was a member. That lasts for `removeAfter`. */
+const FORGOTTEN_MS = HOUR + FORGETTING_MS
 
 /** What the nodes keep and do in one hour. Each size is that of the node that has most. */
 export interface Sample {
@@ -32,6 +32,9 @@ export class Census {
   /** The last time at which each node was seen offline. It learns only after its return whom its group has removed. */
   readonly #offlineAt = new Map<MeshNode, number>()
 
+  /** The last time at which a running node had each peer in one of its groups. */
+  readonly #memberAt = new Map<string, number>()
+
   constructor (private readonly mesh: Mesh, private readonly stepMs: number) {
     this.#start = mesh.clock.now()
     this.#last = this.#counters()
@@ -40,6 +43,10 @@ export class Census {
   async take (): Promise<Sample> {
     const [last, now] = [this.#last, this.#last = this.#counters()]
     const goneFor = (ms: number): MeshNode[] => this.mesh.nodes.filter(({ stoppedAt }) => now.at - stoppedAt > ms)
+    for (const { node: { raft } } of this.mesh.running) {
+      for (const { peer } of raft.namespaces().flatMap(namespace => raft.joined(namespace)?.members() ?? [])) this.#memberAt.set(peer.toString(), now.at)
+    }
+    const forgotten = goneFor(FORGOTTEN_MS).filter(({ id }) => now.at - (this.#memberAt.get(id) ?? -Infinity) > FORGOTTEN_MS)
     const unreachable = [...goneFor(UNREACHABLE_MS).filter(({ host }) => host.isOnline), ...goneFor(UNREACHABLE_MS + SILENT_STEPS * this.stepMs)]
     const sizes = { routingTable: 0, peerStoreRows: 0, diskRows: 0, connections: 0 }
     const leftovers: string[] = []
@@ -59,12 +66,12 @@ export class Census {
         if (table.includes(dead.id)) leftovers.push(`${dead.name} is in the routing table of ${node.name}`)
         if (connected.includes(dead.id)) leftovers.push(`${dead.name} is connected to ${node.name}`)
       }
-      for (const dead of wasAway(node) ? [] : goneFor(FORGOTTEN_MS)) {
+      for (const dead of wasAway(node) ? [] : forgotten) {
         if (!node.bootstrap.includes(dead) && rowsAbout(rows, dead).length > 0) leftovers.push(`${dead.name} is on the disk of ${node.name}`)
       }
     }
     const bootstrap = [...last.online, ...now.online].flatMap(node => node.bootstrap)
-    for (const dead of this.mesh.running.some(wasAway) ? [] : goneFor(FORGOTTEN_MS + HOUR)) {
+    for (const dead of this.mesh.running.some(wasAway) ? [] : forgotten) {
       if (!bootstrap.includes(dead) && now.dialed.get(dead) !== last.dialed.get(dead)) leftovers.push(`${dead.name} is still dialled`)
     }
     return { hour: Math.round((now.at - this.#start) / HOUR), ...sizes, dials: Math.round((now.dials - last.dials) * HOUR / (now.at - last.at)), leftovers }
