@@ -20,9 +20,8 @@ const ANNOUNCE_MS = 20 * 60_000
 const QUERY_LIMIT_MS = 20_000
 /** Pauses after failed announcements. */
 const ANNOUNCE_AGAIN = { minMs: 250, maxMs: 60_000 }
-/** Pauses between the searches of a namespace that has no leader, and of one that has. A node that comes later finds this one. */
-const SEARCH_EAGER = { minMs: 1_000, maxMs: 15_000 }
-const SEARCH_SETTLED = { minMs: 30_000, maxMs: ANNOUNCE_MS }
+/** Pauses between the searches of a namespace that has no leader. A node that comes later finds this one. */
+const SEARCH_AGAIN = { minMs: 1_000, maxMs: 15_000 }
 /** How long a search counts for a founder, in ms. */
 const RECENT_MS = 10_000
 /** Delay before a namespace that found a group during its head start begins its regular announcements and searches. */
@@ -411,10 +410,11 @@ export class RendezvousPlace {
       this.#searchedAt = startedAt
       this.#endConfirmation(undefined)
     }
-    const pauses = this.#isSettled ? SEARCH_SETTLED : SEARCH_EAGER
-    const pause = backoffMs(this.#confirmation === undefined ? this.#searches++ : 0, pauses)
+    // The next search follows the next announcement. Each one opens connections to twenty peers.
+    if (this.#isSettled) return ANNOUNCE_MS
+    const pause = backoffMs(this.#confirmation === undefined ? this.#searches++ : 0, SEARCH_AGAIN)
     // The peers that were found name the others.
-    return Math.max(pause, hasFound && isDone && wasAnnounced ? SEARCH_EAGER.maxMs : 0) * (0.75 + random() / 4)
+    return Math.max(pause, hasFound && isDone && wasAnnounced ? SEARCH_AGAIN.maxMs : 0) * (0.75 + random() / 4)
   }
 
   /** Makes a query for each key, and returns whether all have worked. It waits for all, so that nothing continues in the background. */
