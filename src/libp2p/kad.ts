@@ -22,7 +22,7 @@ export function findKad (components: object, protocol: string): Kad | undefined 
 
 function isKad (service: unknown): service is Kad {
   return hasFields(service, { protocol: 'string', getMode: 'function', addEventListener: 'function', routingTable: 'object' }) &&
-    hasFields(service['routingTable'], { size: 'number', add: 'function', remove: 'function', addEventListener: 'function', kb: 'object' }) &&
+    hasFields(service['routingTable'], { size: 'number', add: 'function', remove: 'function', kb: 'object' }) &&
     hasFields(service['routingTable']['kb'], { toIterable: 'function' })
 }
 
@@ -40,4 +40,13 @@ export function filterNewPeers (kad: object, lacks: (peer: PeerId) => boolean): 
   if (!hasFields(kad, { onPeerConnect: 'function' })) return
   const stock = kad['onPeerConnect'] as (peer: PeerInfo) => Promise<void>
   kad['onPeerConnect'] = async (peer: PeerInfo): Promise<void> => { if (lacks(peer.id)) await stock.call(kad, peer) }
+}
+
+/** Lets `choose` decide which providers of a key kad-dht names. Returns a function that undoes this. */
+export function chooseProviders (kad: object, choose: (providers: PeerId[]) => Promise<PeerId[]>): () => void {
+  const { providers } = kad as { providers?: unknown }
+  if (!hasFields(providers, { getProviders: 'function' })) return () => {}
+  const stock = providers['getProviders'] as (...args: unknown[]) => Promise<PeerId[]>
+  providers['getProviders'] = async (...args: unknown[]): Promise<PeerId[]> => await choose(await stock.apply(providers, args))
+  return () => { providers['getProviders'] = stock }
 }

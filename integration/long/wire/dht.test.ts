@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
 import { afterEach, expect, it, vi } from 'vitest'
 import { rendezvousCids } from '../../../src/formation/index.js'
 import { createNode } from '../../../src/index.js'
@@ -45,8 +46,11 @@ it('a group that is founded by force is announced at once, unless it does not us
   expect(await providersAt(hub, asker, rendezvousCids('/raft/unlisted')[0])).toEqual([])
 })
 
-it('a provider that died seven hours ago does not hide the living ones', async () => {
-  const hub = await start()
+it.each([
+  ['the DHT of createNode', {}],
+  ['a DHT of the program', { libp2p: { services: { dht: kadDHT({ protocol: '/raft/kad/1.0.0', clientMode: false, peerInfoMapper: passthroughMapper }) } } }]
+])('a provider that died seven hours ago does not hide the living ones, in %s', async (_, options) => {
+  const hub = await start(undefined, options as CreateNodeOptions)
   // A node that does not listen stays out of the routing table. The hub would otherwise dial it again, which renews its peer record.
   const dead = await start(hub, { listen: [], announce: [hub.addresses()[0].decapsulate('/p2p/' + hub.peerId.toString())] })
   await dead.libp2p.contentRouting.provide(cid, soon())

@@ -2,8 +2,10 @@ import { setMaxListeners } from 'node:events'
 import { raceSignal } from 'race-signal'
 import { limited, pause } from '../../base/async/signals.js'
 import { asError, ClosedError, UnavailableError } from '../../errors.js'
+import { chooseProviders } from '../../libp2p/kad.js'
 import { peerIdOf, usableConnections } from '../../wire/index.js'
 import { storedPeer } from '../peers/stored-addresses.js'
+import { MAX_NAMED } from './dht-records.js'
 import { distanceFrom, isNear, isWanted, NEAREST } from './distance.js'
 import { LostPeers } from './lost-peers.js'
 import type { DhtRecords, ProviderState } from './dht-records.js'
@@ -79,6 +81,7 @@ export class DhtPeers {
     events.addEventListener('connection:open', ({ detail }) => { this.#onAnswer(detail.remotePeer) }, { signal })
     events.addEventListener('connection:close', event => { this.#onClosed(event) }, { signal })
     records?.follow({ onProvider: peer => { this.#seenAt.set(peer, this.init.clock.now()) }, stateOf: peer => this.#stateOf(peer) })
+    if (records === undefined) signal.addEventListener('abort', chooseProviders(kad, async all => await this.#nameable(all)))
     addresses.keep({ peers: () => this.#seenAt.keys() })
     this.#lookLater()
   }
@@ -141,6 +144,15 @@ export class DhtPeers {
   #stateOf (provider: string): ProviderState {
     if (this.#seenAt.has(provider)) return 'live'
     return this.#lost.ageMs(provider) < RESTART_MS ? 'lost' : 'gone'
+  }
+
+  /** Does for a DHT of the program's own what {@link DhtRecords} does. Its node closes no connections, so live providers are connected. */
+  async #nameable (providers: readonly PeerId[]): Promise<PeerId[]> {
+    const { peerId: self, peerStore } = this.init.components
+    const isLive = (peer: PeerId): number => Number(peer.equals(self) || this.#connectionTo(peer) !== undefined)
+    const first = providers.toSorted((a, b) => isLive(b) - isLive(a)).slice(0, MAX_NAMED)
+    const areStored = await Promise.all(first.map(async peer => await peerStore.has(peer)))
+    return first.filter((_, i) => areStored[i])
   }
 
   #onAdded (peer: PeerId): void {

@@ -9,6 +9,8 @@ import type { Pair, Query } from 'interface-datastore'
 const MAX_RECORDS = 16_384
 /** Maximum size of a record in bytes. A provider record has 8 bytes, a public key a few hundred. */
 const MAX_BYTES = 1_024
+/** Maximum number of providers in a response. A search ends at twenty, so dead ones could otherwise hide the others. */
+export const MAX_NAMED = NEAREST - 1
 /** Prefix by which kad-dht reads the providers of one key. */
 const PROVIDERS_OF_KEY = /\/provider\/[^/]+$/
 /** Name of a provider record: that prefix, and the provider's peer id. */
@@ -45,9 +47,9 @@ export class DhtRecords extends MemoryDatastore {
   hasProvider (peer: string): boolean { return this.#counts.has(peer) }
 
   /**
-   * Names the live providers of a key first, and of those the ones that have announced themselves last. A search ends at twenty
-   * providers, so no response has that many: dead ones could hide the others. A shorter validity would not do, because a node with
-   * thousands of namespaces needs hours to renew all its records. kad-dht's hourly sweep sees all records, and deletes them after two days.
+   * Names the live providers of a key first, and of those the ones that have announced themselves last. A shorter validity would
+   * not do, because a node with thousands of namespaces needs hours to renew all its records. kad-dht's hourly sweep sees all records, and
+   * deletes them after two days.
    */
   override async * query (query: Query, options?: AbortOptions): AsyncGenerator<Pair> {
     const { prefix = '' } = query
@@ -57,7 +59,7 @@ export class DhtRecords extends MemoryDatastore {
     }
     const providers = [...this.#providers.get(prefix) ?? []].reverse()
     const named = (['live', 'lost'] as const).flatMap(state => providers.filter(peer => this.#stateOf(peer) === state))
-    for (const peer of named.slice(0, NEAREST - 1)) {
+    for (const peer of named.slice(0, MAX_NAMED)) {
       const key = new Key(`${prefix}/${peer}`)
       if (await this.#isStored(peer, options) && this.#keys.has(key.toString())) yield { key, value: await this.get(key, options) }
     }
