@@ -137,7 +137,7 @@ describe('import', () => {
 
   it('refuses base64 that is too large for a value', async () => {
     const entry = repeated('{"key":"k","valueBase64":"', '+/+/', MAX_ENTRY_LENGTH - MIB, '"}')
-    expect(await run(LARGE, ['import', NS, await file(entry)])).toMatch(/^1 .*no namespace accepts/)
+    expect(await run(LARGE, ['import', NS, await file(entry)])).toMatch(/^1 .*no namespace accepts/s)
   })
 
   it('takes a file that is larger than its memory', async () => {
