@@ -30,6 +30,11 @@ const QUESTION_MS = 1_000
 const DIAL_BACK = 'dial back'
 /** How long a dial that libp2p has begun for another service runs alone, in ms. */
 const PENDING_MS = 250
+/**
+ * How long a dial without an address waits for one before it searches the DHT, in ms. Nodes that start together hear of each other a moment
+ * before they get the addresses. Fifty of them would make hundreds of queries.
+ */
+const SEARCH_AFTER_MS = 250
 /** Maximum number of paths in one dial. Peers of the DHT can invent addresses without end. */
 const MAX_PATHS = 4 * MAX_ADDRESSES
 /** Maximum number of peers whose last failure is kept. */
@@ -198,6 +203,8 @@ export class PeerDialer implements Dialer {
     const isPending = stored.length > 0 && (isSecond || connectionManager.getDialQueue().some(({ peerId }) => peer.equals(peerId)))
     this.#add(dial, stored, isPending ? [this.#pendingPath()] : [])
     if (race.size > 0 || goal !== 'any' || ended.signal.aborted) return
+    await Promise.race([race.started, pause(this.clock, SEARCH_AFTER_MS, ended.signal)])
+    if (race.size > 0) return
     // With its cache, the DHT answers from the peer store, also if all addresses there have expired.
     const found = peerRouting.findPeer(peer, { signal: ended.signal, useCache: false })
     // As soon as another source names an address, the dial no longer waits for the DHT.

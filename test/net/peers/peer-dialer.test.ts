@@ -275,7 +275,7 @@ describe('an address at which another peer answers', () => {
 describe('a peer without an address', () => {
   it('is dialled as soon as somebody has named its address, although the DHT still searches for it', async () => {
     const opening = open()
-    await world.pass()
+    await world.pass(250)
     expect(world.searches).toHaveLength(1)
     world.store(peer, [PUBLIC])
     await world.pass()
@@ -283,9 +283,18 @@ describe('a peer without an address', () => {
     expect(String(await opening)).toContain(`${PUBLIC}: refused`)
   })
 
+  it('is not searched if its address arrives a moment later', async () => {
+    const opening = open()
+    await world.pass(100)
+    world.store(peer, [PUBLIC])
+    await world.pass(1_000)
+    expect(world.dials[0].connect()).toBe(await opening)
+    expect(world.searches).toEqual([])
+  })
+
   it('is dialled after the DHT has found its address', async () => {
     const opening = open()
-    await world.pass()
+    await world.pass(250)
     world.searches[0].resolve({ multiaddrs: [multiaddr(PUBLIC)] })
     await world.pass()
     expect(world.dials[0].connect()).toBe(await opening)
@@ -293,7 +302,7 @@ describe('a peer without an address', () => {
 
   it('is not dialled if the DHT finds none', async () => {
     const opening = open()
-    await world.pass()
+    await world.pass(250)
     world.searches[0].reject(new Error('not found'))
     expect(await opening).toBeInstanceOf(UnavailableError)
     expect(dialer.lastFailure(peer.toString())).toEqual({ addresses: [], reason: 'no address is known, and the DHT has none: not found' })
