@@ -6,7 +6,7 @@ import { diskRows, rowsAbout } from '../../support/mesh/remains.js'
 import { playScenario } from '../../support/mesh/scenario.js'
 
 export interface ForgettingResult {
-  /** What the member and the clients found while they were there. */
+  /** The outcomes of the look-ups of the member and the clients. */
   readonly outcomes: string[]
   /** The rows about the member, right after it has left. */
   readonly rowsAtFirst: string[]

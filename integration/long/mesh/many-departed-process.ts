@@ -8,7 +8,7 @@ import { playScenario } from '../../support/mesh/scenario.js'
 interface Settings {
   readonly departed: number
   readonly namespaces: number
-  /** What the address of a node does with dials after the node has stopped. */
+  /** The behaviour of the address of a node that has stopped. */
   readonly addresses: 'refusing' | 'silent'
 }
 

@@ -12,7 +12,7 @@ const FORGETTING_MS = 10 * HOUR
 /** Time after which nothing of a dead node may be left, from the last hour in which it was a member. That lasts for `removeAfter`. */
 const FORGOTTEN_MS = HOUR + FORGETTING_MS
 
-/** What the nodes keep and do in one hour. Each size is that of the node that has most. */
+/** The sizes and dials of the nodes in one hour. Each size is that of the node that has most. */
 export interface Sample {
   readonly hour: number
   readonly routingTable: number
@@ -21,7 +21,7 @@ export interface Sample {
   readonly connections: number
   /** Dials by all nodes since the last sample, for each hour. */
   readonly dials: number
-  /** What is left of nodes that have been gone for too long. */
+  /** The traces of nodes that have been gone for too long. */
   readonly leftovers: string[]
 }
 
