@@ -58,7 +58,7 @@ export class DhtPeers {
   /** The times at which the peers in the table and the live providers were last connected. */
   readonly #seenAt = new Map<string, number>()
   readonly #lost: LostPeers
-  readonly #checks = new Map<string, Promise<void>>()
+  readonly #checks = new Set<string>()
   readonly #dials = new Map<string, Promise<Connection>>()
   /** Peers that have closed their last connection themselves, until they are checked. */
   readonly #left = new Set<string>()
@@ -224,7 +224,8 @@ export class DhtPeers {
   #check (peer: PeerId, addresses: readonly Multiaddr[] = []): void {
     const key = peer.toString()
     if (this.#checks.has(key) || this.#stopping.signal.aborted) return
-    this.#checks.set(key, this.#verify(peer, addresses).catch(this.#onError).finally(() => { this.#checks.delete(key) }))
+    this.#checks.add(key)
+    void this.#verify(peer, addresses).catch(this.#onError).finally(() => { this.#checks.delete(key) })
   }
 
   async #verify (peer: PeerId, addresses: readonly Multiaddr[]): Promise<void> {

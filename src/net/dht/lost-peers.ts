@@ -48,10 +48,9 @@ export class LostPeers {
   }
 
   /** Forgets a peer that has answered. If it was lost, the cause may have been the network, so the others get a new chance too. */
-  found (peer: string): boolean {
-    if (!this.#losses.delete(peer)) return false
+  found (peer: string): void {
+    if (!this.#losses.delete(peer)) return
     for (const loss of this.#losses.values()) loss.isAvoided = false
-    return true
   }
 
   /** Makes a peer worth a dial again if one of these addresses is new. */

@@ -1,7 +1,7 @@
 import { peerIdFromString } from '@libp2p/peer-id'
-import { prefixRange } from '../../base/bytes.js'
 import { nodeKey } from '../../storage/index.js'
 import { peerIdOrNone } from './addresses.js'
+import { BackgroundWrites, nodeRows } from './node-rows.js'
 import { readRecord } from './peer-record.js'
 import { readMembers, recordMembers } from './stored-members.js'
 import type { AddressKeeper } from './address-keeper.js'
@@ -86,7 +86,8 @@ export class AddressBook {
   #timer: Timer | undefined
   readonly #stopping = new AbortController()
   #pruning: Promise<void> | undefined
-  #saving: Promise<void> = Promise.resolve()
+  /** Addresses that a crash loses are found again on the network. */
+  readonly #writes: BackgroundWrites
   readonly #onUpdate = (event: CustomEvent<PeerUpdate>): void => {
     const { peer } = event.detail
     // First, because this event comes for each new stream.
@@ -98,13 +99,16 @@ export class AddressBook {
     for (const peer of before) this.#release(peer)
   }
 
-  constructor (private readonly init: AddressBookInit) {}
+  constructor (private readonly init: AddressBookInit) {
+    const { store, log } = init
+    this.#writes = new BackgroundWrites(store, ({ message }) => { log.error('could not store the addresses of members: %s', message) })
+  }
 
   /** Reads the stored addresses, and adds them to the peer store. */
   async start (): Promise<void> {
     const { store, events, keeper } = this.init
-    for await (const [peer, record] of storedByPeer(store, PREFIX)) this.#keep(peer, record)
-    for await (const [peer, name] of storedByPeer(store, NAME_PREFIX)) this.#names.set(peer, new TextDecoder().decode(name))
+    for await (const [peer, record] of nodeRows(store, PREFIX)) this.#keep(peer, record)
+    for await (const [peer, name] of nodeRows(store, NAME_PREFIX)) this.#names.set(peer, new TextDecoder().decode(name))
     await this.#feed()
     events.addEventListener('peer:update', this.#onUpdate)
     keeper.keep({ peers: () => this.#known.keys(), recordOf: peer => this.recordOf(peer) })
@@ -116,13 +120,15 @@ export class AddressBook {
     this.#stopping.abort()
     this.init.events.removeEventListener('peer:update', this.#onUpdate)
     await this.#pruning
-    await this.#saving
+    await this.#writes.ended
   }
 
   /** Adds a group of this node, which has no members yet. */
   enter (namespace: string): BookedMembers {
     const { store, clock } = this.init
-    return new BookedMembers(this.#replace, group => { this.#save(async () => await recordMembers(store, namespace, group, clock.wall())) })
+    return new BookedMembers(this.#replace, group => {
+      this.#writes.add(async () => await recordMembers(store, namespace, group, clock.wall()))
+    })
   }
 
   addressesOf (peer: string): Multiaddr[] { return [...this.#known.get(peer)?.addresses ?? []] }
@@ -135,7 +141,7 @@ export class AddressBook {
   setName (peer: string, name: string): void {
     if (!this.#uses.has(peer) || this.#names.get(peer) === name) return
     this.#names.set(peer, name)
-    this.#save(() => [{ type: 'put', key: keyOf(peer, NAME_PREFIX), value: new TextEncoder().encode(name) }])
+    this.#writes.add(() => [{ type: 'put', key: keyOf(peer, NAME_PREFIX), value: new TextEncoder().encode(name) }])
   }
 
   #retain (peer: string): void {
@@ -158,7 +164,7 @@ export class AddressBook {
   #learn (peer: string, record: Uint8Array | undefined): void {
     if (record === undefined || !this.#uses.has(peer) || peer === this.init.self.toString() || !this.#keep(peer, record)) return
     const ops: StoreOp[] = [{ type: 'put', key: keyOf(peer), value: record }, ...this.#surplus().flatMap(gone => this.#forget(gone))]
-    this.#save(() => ops)
+    this.#writes.add(() => ops)
   }
 
   /** Returns the writes that delete a peer. */
@@ -181,15 +187,6 @@ export class AddressBook {
     return surplus <= 0 ? [] : [...this.#known.keys()].filter(peer => !this.#uses.has(peer)).slice(0, surplus)
   }
 
-  /** `writes` is called after all earlier ones are done. */
-  #save (writes: () => StoreOp[] | Promise<StoreOp[]>): void {
-    this.#saving = this.#saving.then(async () => {
-      const ops = await writes()
-      // Without a sync: addresses that a crash loses are found again on the network.
-      if (ops.length > 0) await this.init.store.batch(ops, { sync: false })
-    }).catch((error: Error) => { this.init.log.error('could not store the addresses of members: %s', error.message) })
-  }
-
   #pruneLater (): void {
     this.#timer = this.init.clock.setTimer(PRUNE_MS, () => {
       this.#pruneLater()
@@ -200,7 +197,7 @@ export class AddressBook {
   async #prune (): Promise<void> {
     const { store, clock, storedNamespaces, otherPeers } = this.init
     const others = await otherPeers({ signal: this.#stopping.signal })
-    this.#save(async () => {
+    this.#writes.add(async () => {
       const { peers: members, unused: rows } = await readMembers(store, await storedNamespaces(), clock.wall())
       if (members === undefined || others === undefined) return rows
       const isUnused = (peer: string): boolean => !this.#uses.has(peer) && !members.has(peer) && !others.includes(peer)
@@ -225,18 +222,11 @@ export class AddressBook {
 /** Reads the stored addresses of all peers, for a node that is not running. */
 export async function storedAddresses (store: OrderedStore): Promise<Map<string, Multiaddr[]>> {
   const found = new Map<string, Multiaddr[]>()
-  for await (const [peer, record] of storedByPeer(store, PREFIX)) {
+  for await (const [peer, record] of nodeRows(store, PREFIX)) {
     const id = peerIdOrNone(peer)
     if (id !== undefined) found.set(peer, [...readRecord(id, record)?.addresses ?? []])
   }
   return found
-}
-
-async function * storedByPeer (store: OrderedStore, prefix: string): AsyncGenerator<[peer: string, value: Uint8Array]> {
-  const range = prefixRange(nodeKey(prefix))
-  for await (const page of store.range(range)) {
-    for (const [key, value] of page) yield [new TextDecoder().decode(key.subarray(range.gte.length)), value]
-  }
 }
 
 function keyOf (peer: string, prefix = PREFIX): Uint8Array { return nodeKey(`${prefix}${peer}`) }

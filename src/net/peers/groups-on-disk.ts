@@ -1,5 +1,6 @@
-import { hex, prefixRange } from '../../base/bytes.js'
+import { hex } from '../../base/bytes.js'
 import { KeyLayout, nodeKey } from '../../storage/index.js'
+import { BackgroundWrites, nodeRows } from './node-rows.js'
 import type { Log } from '../../base/log.js'
 import type { OrderedStore, StoreOp } from '../../storage/index.js'
 
@@ -16,26 +17,26 @@ const keyOf = (namespace: string): Uint8Array => nodeKey(PREFIX + namespace)
 export class GroupsOnDisk {
   readonly #digests = new Map<string, string>()
   readonly #namespaces = new Map<string, string>()
-  #saving: Promise<void> = Promise.resolve()
+  /** The next write of a group's log syncs them. */
+  readonly #writes: BackgroundWrites
 
-  constructor (private readonly store: OrderedStore | undefined, private readonly log: Log) {}
+  constructor (private readonly store: OrderedStore | undefined, log: Log) {
+    this.#writes = new BackgroundWrites(store, ({ message }) => { log.error('could not store the digests of a namespace: %s', message) })
+  }
 
   async load (): Promise<void> {
-    const prefix = keyOf('')
-    for await (const page of this.store?.range(prefixRange(prefix)) ?? []) {
-      for (const [key, value] of page) this.#set(Buffer.from(key.subarray(prefix.length)).toString(), Buffer.from(value).toString())
-    }
+    for await (const [namespace, value] of nodeRows(this.store, PREFIX)) this.#set(namespace, Buffer.from(value).toString())
   }
 
   /** Resolves when all writes have ended. */
-  async close (): Promise<void> { await this.#saving }
+  async close (): Promise<void> { await this.#writes.ended }
 
   /** Stores the digests of a namespace that has a group and a key. */
   record (namespace: string, digests: readonly Uint8Array[]): void {
     const text = digests.map(hex).join()
     if (this.#digests.get(namespace) === text) return
     this.#set(namespace, text)
-    this.#save(async () => [{ type: 'put', key: keyOf(namespace), value: Buffer.from(text) }])
+    this.#writes.add(async () => [{ type: 'put', key: keyOf(namespace), value: Buffer.from(text) }])
   }
 
   /** Deletes the digests of the namespaces that have no group on disk any more. It skips those of which a digest is `isOpen`. */
@@ -43,7 +44,7 @@ export class GroupsOnDisk {
     const isClosed = (namespace: string): boolean => {
       return this.#digests.get(namespace)?.split(',').some(digest => isOpen(Buffer.from(digest, 'hex'))) === false
     }
-    this.#save(async () => {
+    this.#writes.add(async () => {
       const ops: StoreOp[] = []
       for (const namespace of [...this.#digests.keys()].filter(isClosed)) {
         if (await this.#hasGroup(namespace) || !isClosed(namespace)) continue
@@ -70,13 +71,5 @@ export class GroupsOnDisk {
     for (const digest of text?.split(',') ?? []) this.#namespaces.set(digest, namespace)
     if (text === undefined) this.#digests.delete(namespace)
     else this.#digests.set(namespace, text)
-  }
-
-  #save (writes: () => Promise<StoreOp[]>): void {
-    this.#saving = this.#saving.then(async () => {
-      const ops = await writes()
-      // The next write of the group's log syncs it.
-      if (ops.length > 0) await this.store?.batch(ops, { sync: false })
-    }).catch((error: Error) => { this.log.error('could not store the digests of a namespace: %s', error.message) })
   }
 }

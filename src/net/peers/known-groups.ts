@@ -1,9 +1,10 @@
 import { fromString } from 'uint8arrays/from-string'
-import { hex, prefixRange } from '../../base/bytes.js'
+import { hex } from '../../base/bytes.js'
 import { RaftMeshError } from '../../errors.js'
 import { rendezvousDigests } from '../../formation/index.js'
 import { nodeKey } from '../../storage/keys.js'
 import { decodeReport, encodeReport } from './group-report.js'
+import { nodeRows } from './node-rows.js'
 import { nodeRequest } from '../../protocol/requests.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { OrderedStore, StoreOp } from '../../storage/index.js'
@@ -37,13 +38,10 @@ export class KnownGroups {
   constructor (private readonly self: string, private readonly port: CommandPort, private readonly store: OrderedStore | undefined) {}
 
   async load (): Promise<void> {
-    const prefix = nodeKey(PREFIX)
-    for await (const page of this.store?.range(prefixRange(prefix)) ?? []) {
-      for (const [key, value] of page) {
-        const [namespace, text] = [decoder.decode(key.subarray(prefix.length)), decoder.decode(value)]
-        this.#stored.set(namespace, text)
-        this.#reports.set(namespace, JSON.parse(text) as Reports)
-      }
+    for await (const [namespace, value] of nodeRows(this.store, PREFIX)) {
+      const text = decoder.decode(value)
+      this.#stored.set(namespace, text)
+      this.#reports.set(namespace, JSON.parse(text) as Reports)
     }
   }
 

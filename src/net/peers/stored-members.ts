@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
-import { prefixRange } from '../../base/bytes.js'
 import { nodeKey } from '../../storage/index.js'
+import { nodeRows } from './node-rows.js'
 import type { OrderedStore, StoreOp } from '../../storage/index.js'
 
 /** Keys in the node's store: this, then a digest of the namespace. */
@@ -54,13 +54,10 @@ export async function readMembers (
 ): Promise<{ readonly peers: Set<string> | undefined, readonly unused: StoreOp[] }> {
   const missing = new Set(namespaces.map(digestOf))
   const [peers, unused] = [new Set<string>(), [] as StoreOp[]]
-  const range = prefixRange(keyOf(''))
-  for await (const page of store.range(range)) {
-    for (const [key, value] of page) {
-      const row = decode(value)
-      if (row === undefined || !missing.delete(Buffer.from(key.subarray(range.gte.length)).toString())) unused.push({ type: 'del', key })
-      else for (const peer of [...row.peers, ...replacedPeers(row, now)]) peers.add(peer)
-    }
+  for await (const [digest, value] of nodeRows(store, PREFIX)) {
+    const row = decode(value)
+    if (row === undefined || !missing.delete(digest)) unused.push({ type: 'del', key: keyOf(digest) })
+    else for (const peer of [...row.peers, ...replacedPeers(row, now)]) peers.add(peer)
   }
   return { peers: missing.size === 0 ? peers : undefined, unused }
 }
