@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { isMultiaddr } from '@multiformats/multiaddr'
 import {
   BusyError, EncryptionKeyError, ForeignClusterError, NamespaceDeletedError, NotAuthorizedError, UnknownNamespaceError
@@ -87,6 +88,8 @@ export class ClientFinder implements PeerFinder {
   ) {
     this.#log = node.logger.forComponent('raft:client')
     this.#steps = new SearchSteps(node.clock)
+    // Each peer that is asked adds a listener.
+    setMaxListeners(0, this.#closing.signal)
     this.#endBelief = node.introductions?.believe(peer => this.#isNamed(peer) || this.#members.some(member => member.equals(peer)))
     this.#addSelf()
     const { registrar, events } = node.components
