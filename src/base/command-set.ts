@@ -17,14 +17,17 @@ import type { Configuration } from '../raft/types.js'
  * 8. The kind of a program's own state machine in the policy.
  * 9. The floor of the sequences of queues.
  * 10. The times of items, the stack of their last error, and the errors of finished items.
+ * 11. The times of an item count for no key of a quota.
+ *     The decision of a group to give way to a recovery, in the policy.
  */
-export const COMMAND_SET = 10
+export const COMMAND_SET = 11
 
 /** The first command set that has each of these features. */
 export const NEEDED_SETS = {
   marks: 2, appointedVoters: 3, kvCommands: 4, deletion: 5, quotas: 5, shownTokens: 5,
   dates: 6, sparedClock: 6, timedRates: 6, claimedTakes: 6, refundedRates: 6, cronRewind: 6, importedIds: 6,
-  followedJobs: 7, keyedJobs: 7, givingUp: 7, machineKind: 8, sequenceFloor: 9, itemTimes: 10, errorStacks: 10
+  followedJobs: 7, keyedJobs: 7, givingUp: 7, machineKind: 8, sequenceFloor: 9, itemTimes: 10, errorStacks: 10,
+  uncountedTimes: 11, recoveryVerdicts: 11
 } as const
 
 /** Returns the command set that a configuration requires, or that a message of a node names. Nodes that know only set 1 name none. */
