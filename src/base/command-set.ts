@@ -18,7 +18,7 @@ import type { Configuration } from '../raft/types.js'
  * 9. The floor of the sequences of queues.
  * 10. The times of items, the stack of their last error, and the errors of finished items.
  * 11. The times of an item count for no key of a quota.
- *     The decision of a group to give way to a recovery, in the policy.
+ *     The founder of a recovered group in its origin, and the retirement of the old group into it.
  */
 export const COMMAND_SET = 11
 

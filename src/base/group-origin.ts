@@ -12,8 +12,10 @@ export interface GroupOrigin {
   readonly kind: 'restore' | 'recovery' | 'copy'
   /** Cluster id of the group whose data it got. */
   readonly from: string
-  /** Time of the restore or recovery in ms since 1970. It is for people, and decides nothing. */
+  /** Time of the restore or recovery in ms since 1970. Only the founder may compare it with its clock. */
   readonly at: number
+  /** Peer id of the node whose disk was recovered. Absent for the other kinds, and before command set 11. */
+  readonly founder?: string | undefined
   /** The most recent one first. */
   readonly predecessors: readonly Predecessor[]
 }
@@ -32,9 +34,9 @@ export function newOrigin (kind: GroupOrigin['kind'], source: OriginSource, at: 
 }
 
 export function isGroupOrigin (value: unknown): value is GroupOrigin {
-  const { kind, from, at, predecessors } = Object(value) as Record<string, unknown>
+  const { kind, from, at, founder = '', predecessors } = Object(value) as Record<string, unknown>
   return (kind === 'restore' || kind === 'recovery' || kind === 'copy') && isClusterId(from) && Number.isFinite(at) &&
-    Array.isArray(predecessors) && predecessors.length <= MAX_PREDECESSORS && predecessors.every(isPredecessor)
+    typeof founder === 'string' && Array.isArray(predecessors) && predecessors.length <= MAX_PREDECESSORS && predecessors.every(isPredecessor)
 }
 
 export const isClusterId = (value: unknown): value is string => typeof value === 'string' && /^[0-9a-f]{1,128}$/.test(value)

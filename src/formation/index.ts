@@ -9,9 +9,14 @@ export type { EntryPoint } from './pure/entries.js'
 export type { WitnessedPeer } from './pure/witnesses.js'
 export { GREETING_MS } from './pure/timings.js'
 export {
-  afterCancel, factsAfterImport, factsAfterOutliving, factsOfSuccessor, nextMergeFacts, nextStep, noMerge, prove, WILLINGNESS
+  afterCancel, factsAfterImport, factsAfterOutliving, factsAfterYielding, factsOfSuccessor, nextMergeFacts, nextStep, noMerge, prove,
+  WILLINGNESS
 } from './pure/merge.js'
 export type { GroupFacts, MergeFacts, Proven, Step, Willingness, Witness } from './pure/merge.js'
+export { verdictOn } from './pure/recovery.js'
+export type { Verdict } from './pure/recovery.js'
+export { joinUptimes, MAX_REMOVALS, MAX_SPANS, noUptime, withoutHoles } from './pure/uptime.js'
+export type { Span, Uptime } from './pure/uptime.js'
 export { clusterIdOf } from './pure/proposal.js'
 export { Candidates } from './candidates.js'
 export { Rendezvous, rendezvousCids, rendezvousDigests } from './rendezvous.js'

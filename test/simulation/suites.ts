@@ -176,5 +176,16 @@ export const suites: readonly Suite[] = [
       const [{ inMacrotask }, { runMerge }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/merge.js')])
       return await inMacrotask(() => runMerge(seed))
     }
+  },
+  {
+    name: 'recovery',
+    // `npm test` runs a few in nodes/recovery/recovery.test.ts.
+    seeds: 0,
+    longSeeds: 1_000,
+    hangMs: HANG_MS,
+    run: async seed => {
+      const [{ inMacrotask }, { runRecovery }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/recovery/run.js')])
+      return await inMacrotask(() => runRecovery(seed))
+    }
   }
 ]

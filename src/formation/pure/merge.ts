@@ -1,3 +1,6 @@
+import type { Recovery } from './recovery.js'
+import type { Uptime } from './uptime.js'
+
 /**
  * Rules for merging two groups of the same namespace. The code is pure: the same facts always lead to the same step.
  *
@@ -26,7 +29,7 @@ export interface MergeFacts {
    * they have retired, so their members trust a peer that they know.
    */
   readonly replaced?: readonly string[]
-  /** The group into which this one has retired. It never changes afterwards. */
+  /** The group into which this one has retired, in a merge or after a recovery. It never changes afterwards. */
   readonly retired?: string
 }
 
@@ -126,6 +129,11 @@ export function factsAfterOutliving (own: MergeFacts, clusterId: string): MergeF
   return { ...mergeFactsOf(own), declines: [...declines, clusterId] }
 }
 
+/** Returns the facts with which `own` gives way to the group that replaces it. Undefined if it has committed a decision already. */
+export function factsAfterYielding (own: MergeFacts, clusterId: string): MergeFacts | undefined {
+  return own.retired !== undefined || own.declines.includes(clusterId) ? undefined : { ...mergeFactsOf(own), retired: clusterId }
+}
+
 function mergeFactsOf ({ accepts, declines, absorbed, replaced, retired }: MergeFacts): MergeFacts {
   return { accepts, declines, absorbed, ...(replaced === undefined ? {} : { replaced }), ...(retired === undefined ? {} : { retired }) }
 }
@@ -166,9 +174,19 @@ export interface Witness {
   /** Peer ids of the voters. */
   readonly voters: readonly string[]
   readonly facts: GroupFacts
+  /** Absent if the peer has an older version. */
+  readonly uptime?: Uptime | undefined
+  /** Absent unless the group was recovered with command set 11 or later. */
+  readonly recovery?: Recovery | undefined
 }
 
-export interface Proven { readonly facts: GroupFacts, readonly configurationIndex: number, readonly voters: readonly string[] }
+export interface Proven {
+  readonly facts: GroupFacts
+  readonly configurationIndex: number
+  readonly voters: readonly string[]
+  /** The statements of the voters that have responded. The other voters are only named by these. */
+  readonly witnesses: readonly Witness[]
+}
 
 /**
  * Returns the facts of a group if they are proven: a majority of the voters of one configuration must report it as their last, committed
@@ -183,7 +201,7 @@ export function prove (clusterId: string, witnesses: readonly Witness[]): Proven
     if (!isMajority || !agreeing.every(other => sameCommitted(other, { voters, facts }))) continue
     // The leader's option decides, but it is not certain who leads. So the least willing voter counts.
     const willingness = WILLINGNESS[Math.min(...agreeing.map(other => WILLINGNESS.indexOf(other.facts.willingness)))]
-    return { configurationIndex, voters, facts: { ...facts, willingness } }
+    return { configurationIndex, voters, witnesses: agreeing, facts: { ...facts, willingness } }
   }
   return undefined
 }

@@ -11,6 +11,7 @@ import type { DialFailure, PeerDialer } from '../../net/peers/peer-dialer.js'
 import type { PeerExchange } from '../../net/peers/peer-exchange.js'
 import type { PollLimit } from '../../net/peers/poll-limit.js'
 import type { RaftComponents } from '../../net/peers/raft-components.js'
+import type { ProcessPauses } from './process-pauses.js'
 import type { Scrubs } from './scrubs.js'
 import type { StopWindow } from './stop-window.js'
 import type { Answer, Query, QueryType } from '../../protocol/queries.js'
@@ -116,6 +117,8 @@ export interface NodeContext {
   readonly backups: BackupTargets | undefined
   /** Knows the stalled disks, and the nodes that do not reach each other. Undefined without a data directory. */
   readonly health: NodeHealth | undefined
+  /** Undefined without a data directory. */
+  readonly pauses: Pick<ProcessPauses, 'list'> | undefined
   /** Reports trouble that an operator must know of, also if no logging is turned on. */
   readonly warn: (message: string, kind?: 'chosenGroup' | 'damage' | 'dht' | 'repair' | 'skipped' | 'split' | 'waiting') => void
   /** The names of this node and of the other members. */

@@ -29,6 +29,7 @@ import { SnapshotReads } from './requests/snapshot-reads.js'
 import { retentionFor } from './quota-retention.js'
 import { readStoredClock, writeStoredClock } from './stored-clock.js'
 import { splitWarning } from './membership/split-warning.js'
+import { GroupUptime } from '../merge/group-uptime.js'
 import { closesLog, isDeleted } from '../../access/policy.js'
 import { LocalKv } from '../../kv-service/local/local-kv.js'
 import { MemberQueries } from '../../kv-service/local/member-queries.js'
@@ -51,7 +52,7 @@ import type { Scrubs } from '../context/scrubs.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { Engine, GroupHandle, LeaderChange } from '../../engine/index.js'
 import type { MemberId } from '../../raft/types.js'
-import type { AtRest, DamagedStorage, GroupStorage, GroupStorageOptions, OrderedStore, SetAside } from '../../storage/index.js'
+import type { AtRest, DamagedStorage, GroupStorage, GroupStorageOptions, OrderedStore, SetAside, StoreOp } from '../../storage/index.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { PeerId } from '@libp2p/interface'
 
@@ -475,6 +476,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     const { keys, timings, snapshots, limits, leaseReads } = this.options
     const machine = this.#makeMachine(storage, scrubsAll ? undefined : node.scrubs)
     const lastReading = machine instanceof KvMachine ? await readStoredClock(storage) : undefined
+    const uptime = new GroupUptime(node, timings.electionMs)
+    await uptime.load(storage)
     this.#isMachineUsed = true
     // Before the group is open, so that no unsealed frame of a peer reaches the engine.
     if (storage.identity !== undefined) node.keyRings?.open(storage.identity.clusterId, { namespace, keys })
@@ -501,7 +504,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     })
     group.addEventListener('configuration', ({ detail: { index } }) => { if (this.group === group) this.#onConfiguration(group, index) })
     group.addEventListener('failed', ({ detail }) => { if (this.group === group) this.#onGroupFailure(detail) })
-    this.membership.opened(group)
+    this.membership.opened(group, uptime)
     if (this.options.keepsVotes !== true) this.#beginFirstCatchUp(group)
     // A leader that was announced before the membership was ready for it is announced again.
     const { leader, role, term } = group.status()
@@ -686,7 +689,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     if (this.#onNodeFacts !== undefined) this.node.health?.unwatch(this.#onNodeFacts)
     this.#stopBackups()
     this.snapshots.close()
-    const storing = this.#storeClock()
+    const storing = this.#storeNotes()
     this.kv.close()
     await this.#running
     await storing
@@ -702,13 +705,15 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     }
   }
 
-  /** A failure does not fail the close, because it only makes delays and ttls end later. */
-  async #storeClock (): Promise<void> {
+  /** The write is not synced, and its failure does not fail the close. The group does without these notes after a crash, too. */
+  async #storeNotes (): Promise<void> {
     try {
-      const reading = this.kv.clockReading
-      if (reading !== undefined) await writeStoredClock(this.node.store as OrderedStore, this.#storage as GroupStorage, reading)
+      const [ops, storage, reading] = [[] as StoreOp[], this.#storage as GroupStorage, this.kv.clockReading]
+      if (reading !== undefined) writeStoredClock(ops, storage, reading)
+      if (this.member.failure === undefined) this.membership.uptime?.store(ops, storage)
+      if (ops.length > 0) await (this.node.store as OrderedStore).batch(ops, { sync: false })
     } catch (error) {
-      this.log('the time of the clock was not stored: %e', error)
+      this.log('the time of the clock and the uptime were not stored: %e', error)
     }
   }
 

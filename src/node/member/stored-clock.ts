@@ -1,7 +1,7 @@
 import { Reader, Writer } from '../../base/codec.js'
 import { decodeStored } from '../../storage/index.js'
 import type { ClockReading } from '../../kv-service/leader/member-clock.js'
-import type { GroupStorage, OrderedStore, StoreOp } from '../../storage/index.js'
+import type { GroupStorage, StoreOp } from '../../storage/index.js'
 
 const NAME = 'clock'
 
@@ -15,11 +15,7 @@ export async function readStoredClock (storage: Pick<GroupStorage, 'getStable' |
   })
 }
 
-/** The write is not synced, because a lost reading only makes entries late. */
-export async function writeStoredClock (
-  store: OrderedStore, storage: Pick<GroupStorage, 'putStable'>, { revision, now }: ClockReading
-): Promise<void> {
-  const ops: StoreOp[] = []
+/** A lost reading only makes delays and ttls end later. */
+export function writeStoredClock (ops: StoreOp[], storage: Pick<GroupStorage, 'putStable'>, { revision, now }: ClockReading): void {
   storage.putStable(ops, NAME, new Writer().u64(revision).u64(now).finish())
-  await store.batch(ops, { sync: false })
 }

@@ -3,9 +3,12 @@ import { Repeater } from '../../base/async/repeater.js'
 import { MembershipError } from '../../errors.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { hex } from '../../base/bytes.js'
-import { factsAfterImport, factsAfterOutliving, nextMergeFacts, nextStep, noMerge, WILLINGNESS } from '../../formation/index.js'
+import {
+  factsAfterImport, factsAfterOutliving, factsAfterYielding, nextMergeFacts, nextStep, noMerge, WILLINGNESS
+} from '../../formation/index.js'
 import { adoptQuota, importState, raiseRevision } from './importer.js'
 import { OtherGroupReader } from './other-group-reader.js'
+import { RecoveryClaims } from './recovery-claims.js'
 import { policyOf } from '../../access/policy-edits.js'
 import { digestOfRules, encodePolicy, setRole } from '../../access/policy.js'
 import { peerPart } from '../../protocol/group-view.js'
@@ -13,8 +16,9 @@ import { LazySet } from '../../base/memory/lazy-collections.js'
 import type { ImporterPorts } from './importer.js'
 import type { EditPolicy } from '../leader/leader-edits.js'
 import type { OtherGroupReaderInit } from './other-group-reader.js'
+import type { ClaimResponse, RecoveryClaimsInit } from './recovery-claims.js'
+import type { GroupUptime } from './group-uptime.js'
 import type { Access } from '../../access/access.js'
-import type { OtherGroup } from '../../api/api.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { GroupHandle } from '../../engine/index.js'
 import type { GroupFacts, MergeFacts, Proven, Willingness, Step } from '../../formation/index.js'
@@ -27,20 +31,14 @@ const LOOK_MS = 1_000
 /** Bounded, because an attacker can generate any number of cluster ids. */
 const MAX_REPORTED = 16
 
-export interface MergerInit extends OtherGroupReaderInit {
+export interface MergerInit extends OtherGroupReaderInit, RecoveryClaimsInit {
   readonly options: Pick<ResolvedJoinOptions, 'keys' | 'machine' | 'onSplit'>
-  /** Cluster id in hex that an operator has chosen for this node. */
-  readonly chosen: string | undefined
   readonly access: Pick<Access, 'checkJoin' | 'holdsAll'>
   /** The group of this node. Undefined while it is not open. */
   readonly group: () => GroupHandle | undefined
   /** Cluster id of that group. Undefined while forming. */
   readonly groupId: () => Uint8Array | undefined
-  readonly isLeading: () => boolean
-  /** The other groups in sight. */
-  readonly otherGroups: () => readonly OtherGroup[]
-  /** Peers that may host the namespace, in any group. */
-  readonly candidates: () => readonly string[]
+  readonly uptime: () => Pick<GroupUptime, 'add' | 'encode' | 'isWorking' | 'record'>
   /** Returns a row of this group's KV as this member has applied it. */
   readonly ownRow: (key: Uint8Array, signal: AbortSignal) => Promise<KvRow | undefined>
   /** Whether this group has a quota, as this member has applied it. */
@@ -61,9 +59,8 @@ export interface MergerInit extends OtherGroupReaderInit {
 export class Merger {
   readonly #repeater: Repeater
   readonly #reader: OtherGroupReader
+  readonly #claims: RecoveryClaims
   #absorbed: ((clusterId: Uint8Array) => void) | undefined
-  /** Groups that claim to replace this one, which has gone on without them. It covers the time until this node's log says so. */
-  readonly #outlived = new LazySet<string>()
   readonly #reported = new LazySet<string>()
 
   constructor (private readonly init: MergerInit) {
@@ -72,6 +69,7 @@ export class Merger {
       log('merging with another group of %s failed, and is tried again: %s', namespace, (error as Error).message)
     }
     this.#reader = new OtherGroupReader(init)
+    this.#claims = new RecoveryClaims(init, this.#reader)
     this.#repeater = new Repeater(clock, async ({ signal }) => await this.#examineOthers(signal), onError, LOOK_MS)
   }
 
@@ -111,6 +109,8 @@ export class Merger {
     }
     const { configuration, configurationIndex, configurationPending } = group.status()
     const { accepts, declines, absorbed, replaced = [], retired, provisional, willingness, rules } = this.#factsOf(group, configuration)
+    const { from = '', founder, predecessors } = policyOf(configuration).origin ?? {}
+    const index = predecessors?.find(({ clusterId }) => clusterId === from)?.index
     return {
       clusterId: group.clusterId,
       configurationIndex,
@@ -123,7 +123,9 @@ export class Merger {
       absorbed: [...absorbed],
       replaced: [...replaced],
       rules,
-      ...(retired === undefined ? {} : { retired })
+      uptime: this.init.uptime().encode(),
+      ...(retired === undefined ? {} : { retired }),
+      ...(founder === undefined || index === undefined ? {} : { recovery: { from, founder, index } })
     }
   }
 
@@ -160,19 +162,7 @@ export class Merger {
   async #act (group: GroupHandle, other: Proven, signal: AbortSignal): Promise<void> {
     const { clusterId } = other.facts
     const step = nextStep(this.#factsOf(group, group.status().configuration), other.facts)
-    if (step === 'move') {
-      const isReplaced = this.#isReplaced(group, other)
-      if (this.#hasOutlived(group, other)) {
-        if (isReplaced && this.init.isLeading()) await this.#commit(group, [], own => factsAfterOutliving(own, clusterId))
-        return this.#report('none', clusterId, OUTLIVED)
-      }
-      if (await this.#staysWithOwn(group, other, signal)) return
-      if (!isReplaced && !await this.#hasRetired(group, clusterId, signal)) return
-      this.#report(step, clusterId, isReplaced ? REPLACED : undefined)
-      this.#absorbed?.(fromString(clusterId, 'base16'))
-      this.#absorbed = undefined
-      return
-    }
+    if (step === 'move') return await this.#considerMove(group, other, signal)
     if (step === 'none' || !this.init.isLeading()) return
     if ((step === 'accept' || step === 'retire') && !await this.#admits(other, signal)) return
     this.#report(step, clusterId)
@@ -182,6 +172,26 @@ export class Merger {
       if (step === 'import') return factsAfterImport(own, other.facts)
       return nextStep(own, other.facts) === step ? nextMergeFacts(own, other.facts) : undefined
     })
+  }
+
+  /** The other group says that it has the state of this one, from a merge or from a recovery. */
+  async #considerMove (group: GroupHandle, other: Proven, signal: AbortSignal): Promise<void> {
+    const { clusterId, replaced } = other.facts
+    const isClaim = replaced?.includes(hex(group.clusterId)) === true
+    const { step, why }: ClaimResponse = isClaim ? await this.#claims.respond(group, other, signal) : { step: 'unproven' }
+    if (step === 'decline') await this.#commit(group, [], own => factsAfterOutliving(own, clusterId))
+    if (step === 'retire') {
+      await this.#commit(group, [], own => factsAfterYielding(own, clusterId))
+      this.#repeater.kick()
+    }
+    const moves = step === 'move' || (step === 'unproven' && await this.#hasRetired(group, clusterId, signal))
+    if (!moves) {
+      if (why !== undefined) this.#report('none', clusterId, why)
+      return
+    }
+    this.#report('move', clusterId, step === 'move' ? why : undefined)
+    this.#absorbed?.(fromString(clusterId, 'base16'))
+    this.#absorbed = undefined
   }
 
   /**
@@ -208,57 +218,6 @@ export class Merger {
       this.#report('none', facts.clusterId, `it does not pass the admission rules of this group: ${(error as Error).message}`)
       return false
     }
-  }
-
-  /**
-   * Whether the other group was recovered from the disk of a node that does not vote here, while this group has a leader. That disk is
-   * probably a retired one, and this group was never lost. The leader commits that answer, so that no election or restart changes it.
-   */
-  #hasOutlived (group: GroupHandle, { facts, voters }: Proven): boolean {
-    if (!claimsToReplace(facts, group)) return false
-    const { leader, configuration, committedConfiguration: { voters: own, outgoing } } = group.status()
-    if (this.#factsOf(group, configuration).declines.includes(facts.clusterId)) return true
-    const isAtWork = leader !== undefined && ![...own, ...outgoing].some(voter => voters.includes(peerPart(voter)))
-    if (isAtWork) this.#noteOutlived(facts.clusterId)
-    return isAtWork || this.#outlived.has(facts.clusterId)
-  }
-
-  #noteOutlived (clusterId: string): void { if (this.#outlived.size < MAX_REPORTED) this.#outlived.add(clusterId) }
-
-  /**
-   * Whether this node must stay although the other group claims to replace its own. The log of a new member, or of one that was away, lacks
-   * the decision of its group, so it asks the others. A new member also stays while a majority of the voters is there to decide.
-   */
-  async #staysWithOwn (group: GroupHandle, { facts: other }: Proven, signal: AbortSignal): Promise<boolean> {
-    if (!claimsToReplace(other, group)) return false
-    const { self, chosen, candidates, otherGroups } = this.init
-    const own = hex(group.clusterId)
-    const { leader, configuration: { voters } } = group.status()
-    const isNew = voters.length === 0
-    const strangers = new Set([self, ...otherGroups().flatMap(({ peers }) => peers)])
-    const peers = new Set(isNew ? candidates() : [leader ?? [], voters].flat().map(peerPart))
-    const witnesses = await this.#reader.ask([...peers].filter(peer => !strangers.has(peer)), signal)
-    const fellows = witnesses.filter(({ facts }) => facts.clusterId === own)
-    if (fellows.some(({ facts }) => facts.declines.includes(other.clusterId))) {
-      this.#noteOutlived(other.clusterId)
-      return true
-    }
-    if (!isNew) return false
-    if (await this.#reader.prove(own, fellows.map(({ peer }) => peer), signal) !== undefined) return true
-    if (chosen === own) this.#report('none', other.clusterId, CHOSEN)
-    return chosen === own
-  }
-
-  /**
-   * Whether an operator has put the other group in the place of this one, which had lost its quorum. The other members may return as well
-   * and go on with this group, so they cannot prove it. It is enough that one voter of the other group was a member of this one, or that
-   * all of its voters have the encryption key of the namespace.
-   */
-  #isReplaced (group: GroupHandle, { facts, voters }: Proven): boolean {
-    if (!claimsToReplace(facts, group)) return false
-    const { voters: own, outgoing, learners } = group.status().committedConfiguration
-    const known = new Set([...own, ...outgoing, ...learners].map(peerPart))
-    return this.init.options.keys !== undefined || voters.some(peer => known.has(peer))
   }
 
   /**
@@ -300,12 +259,6 @@ export class Merger {
     this.init.onProgress(text)
   }
 }
-
-const claimsToReplace = ({ replaced }: GroupFacts, group: GroupHandle): boolean => replaced?.includes(hex(group.clusterId)) === true
-
-const CHOSEN = 'it replaces the group that the option clusterId (--cluster) has chosen. To join it instead, start without that option'
-const OUTLIVED = 'it was recovered from a node that has no vote here, and this group works. So both stay until you decide'
-const REPLACED = 'it replaces this group after a restore or recovery. This node joins it, and sets its data aside, with any later writes'
 
 const STEP_TEXTS: Readonly<Record<Step, string>> = {
   none: 'nothing is to be done',

@@ -6,6 +6,7 @@ import { limited } from '../../base/async/signals.js'
 import { prove, WILLINGNESS } from '../../formation/index.js'
 import { queryCodecs } from '../../protocol/query-codec.js'
 import { requireField, peerTimeout } from '../../protocol/requests.js'
+import { decodeUptime } from './uptime-codec.js'
 import type { CommandPort } from '../../protocol/requests.js'
 import type { Query } from '../../protocol/queries.js'
 import type { Clock } from '../../base/async/clock.js'
@@ -48,7 +49,7 @@ export class OtherGroupReader {
       try {
         const id = peerIdFromString(peer)
         const response = await this.#request(id, { forwarded: false, readGroupFacts: {} }, signal)
-        return [witnessOf(peer, requireField(response.groupFacts, 'what its group has committed', id))]
+        return [witnessOf(peer, requireField(response.groupFacts, 'what its group has committed', id), this.init.clock.now())]
       } catch {
         signal.throwIfAborted()
         // The peer is out of reach or has another key, so it proves nothing.
@@ -115,11 +116,13 @@ export class OtherGroupReader {
   }
 }
 
-function witnessOf (peer: string, message: GroupFacts): Witness {
+function witnessOf (peer: string, message: GroupFacts, now: number): Witness {
   const {
     clusterId, configurationIndex, settled, voters, willingness, accepts, declines, absorbed, replaced, retired, provisional, rules
   } = message
   const merge = { accepts, declines, absorbed, replaced, ...(retired === undefined ? {} : { retired }) }
   const facts = { ...merge, clusterId: hex(clusterId), provisional, willingness: WILLINGNESS[willingness] ?? 'never', rules }
-  return { peer, configurationIndex, settled, voters, facts }
+  const uptime = message.uptime && decodeUptime(message.uptime, now)
+  const recovery = message.recovery && { ...message.recovery, at: uptime?.recoveredAt }
+  return { peer, configurationIndex, settled, voters, facts, uptime, recovery }
 }

@@ -17,6 +17,7 @@ import { NodeNames } from '../../net/peers/node-names.js'
 import { PeerExchange } from '../../net/peers/peer-exchange.js'
 import { PollLimit, SCANS, SHARED_WAITS, WAITS_PER_POLL } from '../../net/peers/poll-limit.js'
 import { Scrubs } from '../context/scrubs.js'
+import { ProcessPauses } from '../context/process-pauses.js'
 import { StopWindow } from '../context/stop-window.js'
 import { NodeSpace } from '../space/node-space.js'
 import { storedNamespaces } from '../successor/stored-groups.js'
@@ -141,6 +142,7 @@ export class AssembledNode {
       forming: new FormingSlots(clock),
       inquiries: new TaskLimit(inner.inquiries),
       joinings: new Turns(clock, JOININGS, JOINING_MS),
+      pauses: stops.of(store && new ProcessPauses(clock)),
       stopWindow: new StopWindow(clock),
       memberChecks: new PeriodicSweep(clock, MEMBER_CHECK_MS),
       scrubs: new Scrubs(clock, inner.scrubs),

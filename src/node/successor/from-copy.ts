@@ -26,7 +26,8 @@ export async function foundFromCopy (
   const { policy } = initial.configurations.at(-1)?.configuration ?? {}
   const { origin } = policy === undefined ? emptyPolicy : decodePolicy(policy)
   const source = { clusterId: hex(storage.identity?.clusterId as Uint8Array), index: last.index, origin }
-  const configuration = firstConfiguration(self, identity, policy, replaces, newOrigin('recovery', source, now, ended))
+  const recovered = { ...newOrigin('recovery', source, now, ended), ...(replaces === undefined ? {} : { founder: self }) }
+  const configuration = firstConfiguration(self, identity, policy, replaces, recovered)
   entries.push(configurationEntry(next(), configuration))
   // After the configuration, which names the command set that this entry needs.
   if (isKv) {

@@ -11,7 +11,7 @@ import type { Lists } from '../stream/list-budget.js'
 import type { Failure, LeaderLoad, Refused, Request, Response, Row } from './pb/command.js'
 
 export const COMMAND_MAJOR = 1
-export const COMMAND_MINOR = 6
+export const COMMAND_MINOR = 7
 
 /** Maximum number of requests, of responses and of cancellations in one frame. */
 const MAX_ITEMS = 16_384
@@ -202,6 +202,7 @@ export function responseBytes (r: Response): number {
   if (r.leaseList !== undefined) size += ELEMENT_BYTES * r.leaseList.leases.length
   if (r.leaseState !== undefined) for (const k of r.leaseState.keys) size += k.byteLength + ELEMENT_BYTES
   if (r.messageList !== undefined) for (const { data, publisher } of r.messageList.messages) size += data.byteLength + textBytes(publisher)
+  if (r.groupFacts?.uptime !== undefined) size += r.groupFacts.uptime.byteLength
   if (r.policy !== undefined) size += textBytes(r.policy.text)
   if (r.introduction !== undefined) size += textBytes(r.introduction.observed ?? '')
   if (r.peerList?.missingPath !== undefined) size += textBytes(r.peerList.missingPath)
@@ -218,7 +219,7 @@ export function responseBytes (r: Response): number {
 }
 
 function healthBytes ({ groupHealth, healthReport }: Request | Response): number {
-  let size = 0
+  let size = groupHealth?.uptime?.byteLength ?? 0
   for (const fault of groupHealth?.faults ?? []) size += textBytes(fault)
   for (const relay of healthReport?.relays ?? []) size += textBytes(relay)
   for (const { peer, relay = '' } of healthReport?.paths ?? []) size += textBytes(peer, relay) + ELEMENT_BYTES

@@ -3,6 +3,7 @@ import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { NotAuthorizedError } from '../../../src/errors.js'
 import { editAsLeader } from '../../../src/node/leader/leader-edits.js'
+import { GroupUptime } from '../../../src/node/merge/group-uptime.js'
 import { Merger } from '../../../src/node/merge/merger.js'
 import { decodePolicy, encodePolicy, provisionalPolicy } from '../../../src/access/policy.js'
 import { ManualClock } from '../support/manual-clock.js'
@@ -33,6 +34,7 @@ class Member {
   readonly checkJoin = vi.fn(async () => {})
   readonly commit = vi.fn(async (_changes: unknown, { policy }: { policy: string }) => { this.policy = policy })
   readonly merger: Merger
+  readonly uptime = new GroupUptime({ clock: this.clock, pauses: undefined }, 1_000)
   policy = encodePolicy(provisionalPolicy)
   /** The voters in this member's log. */
   voters = own
@@ -60,6 +62,7 @@ class Member {
       candidates: () => [...others, ...own],
       group: () => group,
       groupId: () => bytes(OWN),
+      uptime: () => this.uptime,
       isLeading: () => true,
       port: {
         request: async peer => {

@@ -6,6 +6,8 @@ import type { Scheduler } from '../scheduler.js'
 const GRAIN_MS = 0.001
 const EPOCH = 1_800_000_000_000
 
+export const wallTime = (simulatedMs: number, offset: number): number => Math.floor(EPOCH + simulatedMs + offset)
+
 /**
  * One run of a process, from start to crash. All events from outside, such as timers, frames and completed writes, pass through `deliver`.
  * So a paused process misses no events, and a dead one gets none.
@@ -91,7 +93,7 @@ export class LifeClock implements Clock {
 
   now (): number { return 1_000 + (this.scheduler.now + this.life.spent - this.origin - this.lost) * this.rate }
 
-  wall (): number { return Math.floor(EPOCH + this.scheduler.now + this.wallOffset()) }
+  wall (): number { return wallTime(this.scheduler.now, this.wallOffset()) }
 
   get stoodStill (): boolean { return this.lost > 0 }
 

@@ -105,12 +105,17 @@ export class SimDisk {
   }
 
   /** Changes a store that is not open. */
-  alter (ops: readonly StoreOp[]): void {
+  alter (ops: readonly StoreOp[]): void { this.offline(async store => { await store.batch(ops, { sync: true }) }) }
+
+  /** Runs a task on a store that is not open, as a command for a stopped node does. Do not call it from a promise reaction. */
+  offline<T> (task: (store: MemoryOrderedStore) => Promise<T>): T {
     const { life } = this
+    let outcome = (): T => { throw new Error('the task waits for something outside the simulation') }
     this.life = undefined
-    void this.store.batch(ops, { sync: true })
+    task(this.store).then(value => { outcome = () => value }, (error: Error) => { outcome = () => { throw error } })
     drain()
     this.life = life
+    return outcome()
   }
 
   /** Replaces all rows of a store that is not open. */

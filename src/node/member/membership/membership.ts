@@ -27,6 +27,8 @@ import type { ChangeRequestOptions } from '../../../protocol/member-changes.js'
 import type { MemberState } from '../member-state.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
 import type { EditPolicy } from '../../leader/leader-edits.js'
+import type { GroupSafety } from '../../../base/group-safety.js'
+import type { GroupUptime } from '../../merge/group-uptime.js'
 import type { MergerInit } from '../../merge/merger.js'
 import type { NodeContext } from '../../context/node-context.js'
 import type { GroupHandle } from '../../../engine/index.js'
@@ -78,6 +80,7 @@ interface Incarnation {
   /** Whether a leader has confirmed a request to join, which also says whether this node wants a vote. */
   hasAsked: boolean
   readonly seniority: Seniority
+  readonly uptime: GroupUptime
 }
 
 /**
@@ -128,8 +131,8 @@ export class Membership {
     this.health = new GroupHealth({
       clock,
       random,
-      tell: async (peer, safety) => { await this.peers.request(peer, { groupHealth: safetyOnWire(safety) }) },
-      ask: async leader => safetyFromWire((await this.peers.request(leader, { groupHealth: safetyOnWire(undefined) })).groupHealth)
+      tell: async (peer, safety) => { await this.#exchangeHealth(peer, safety) },
+      ask: async leader => await this.#exchangeHealth(leader, undefined)
     })
     node.health?.noteElectionTimeout(options.timings.electionMs)
   }
@@ -149,6 +152,9 @@ export class Membership {
 
   /** Undefined if no group was opened yet, or if it had the newest command set by then. */
   get commandSets (): CommandSets | undefined { return this.#current?.commandSets }
+
+  /** Undefined while no group is open. */
+  get uptime (): GroupUptime | undefined { return this.init.member.group === this.#current?.group ? this.#current?.uptime : undefined }
 
   /** Call this with the storage loaded, before the group is opened. Peers get answers from here on. */
   async start (storage: MembershipStorage): Promise<void> {
@@ -234,7 +240,7 @@ export class Membership {
     this.#started.setFormed(clusterId)
   }
 
-  opened (group: GroupHandle): void {
+  opened (group: GroupHandle, uptime: GroupUptime): void {
     const { member, node: { clock, policyStaggerer, random }, options: { bootstrap }, log } = this.init
     const takeTurn = (): number => policyStaggerer.take()
     const provisionalTimer = new ProvisionalTimer({
@@ -253,11 +259,13 @@ export class Membership {
       })
     const own: Incarnation = this.#current = {
       group, commandSets, provisionalTimer, departures: new Departures(), isEnforcing: false, isStarted: false, wasSettled: false,
-      hasAsked: false, seniority: new Seniority(group.self, this.#foundedAt)
+      hasAsked: false, seniority: new Seniority(group.self, this.#foundedAt), uptime
     }
     group.addEventListener('liveness', () => { own.steward?.changed() })
     group.addEventListener('unknown-sender', ({ detail }) => { this.#unknownSenders(own).met(detail) })
     this.onConfiguration()
+    const { origin } = this.access.policy ?? {}
+    if (origin?.founder === peerPart(group.self)) uptime.noteRecovery(origin.at)
     this.#watchPaths()
   }
 
@@ -292,7 +300,12 @@ export class Membership {
     this.#joiner(own).changed()
     // The event may be of an earlier configuration than the status.
     const gone = own.departures.note(allMembers(configuration), configurationPending)
-    if (this.init.member.leading) for (const member of gone) this.#tellRemoved(peerPart(member), configurationIndex)
+    if (!this.init.member.leading) return
+    for (const peer of gone.map(peerPart)) {
+      // Only the leader knows that a removal has just happened. Members of older versions keep no record of the time before it.
+      if (commandSetOf(configuration) >= NEEDED_SETS.recoveryVerdicts) own.uptime.noteRemoval(peer)
+      this.#tellRemoved(peer, configurationIndex)
+    }
   }
 
   onLeader (leading: boolean): void {
@@ -309,6 +322,7 @@ export class Membership {
   #followLeader (own: Incarnation, leading: boolean): void {
     const { group } = own
     const { leader } = group.status()
+    own.uptime.follow(leader !== undefined)
     // Before the steward starts, because it measures the number at once.
     this.health.follow(leading || leader === undefined ? undefined : peerPart(leader), leading)
     if (leading) void this.#enforceAllowList(own)
@@ -321,6 +335,14 @@ export class Membership {
     this.#joiner(own).changed()
     if (leader !== undefined) this.#strand(undefined)
     this.#noteSettled(group)
+  }
+
+  /** The uptime goes along, because every new leader and every member that has started again exchanges this message anyway. */
+  async #exchangeHealth (peer: string, safety: GroupSafety | undefined): Promise<GroupSafety | undefined> {
+    const { uptime } = this.#open
+    const { groupHealth } = await this.peers.request(peer, { groupHealth: { ...safetyOnWire(safety), uptime: uptime.encode() } })
+    uptime.addEncoded(groupHealth?.uptime)
+    return safetyFromWire(groupHealth)
   }
 
   #noteSettled (group: GroupHandle): void {
@@ -500,6 +522,7 @@ export class Membership {
       access: this.access,
       group: () => member.group,
       groupId: () => member.groupId,
+      uptime: () => this.#open.uptime,
       isLeading: () => member.leading,
       chosen: isOfPool(options) ? undefined : options.clusterId,
       otherGroups: () => this.peers.otherGroups.list,

@@ -373,12 +373,14 @@ const leave: Handler<NonNullable<Request['leave']>> = async (host, { force }, op
 function groupHealth ({ member, membership }: RequestHost, body: NonNullable<Request['groupHealth']>, { peer }: Caller): Answer {
   const told = safetyFromWire(body)
   const { access, health } = membership
-  if (told !== undefined) {
-    health.heard(peer, told)
-    return {}
-  }
-  access.checkAnyRead(peer, 'see how the group stands')
-  return { groupHealth: safetyOnWire(member.leading ? health.safety : undefined) }
+  if (told === undefined) access.checkAnyRead(peer, 'see how the group stands')
+  else health.heard(peer, told)
+  const safety = safetyOnWire(told === undefined && member.leading ? health.safety : undefined)
+  // A node that joins follows its leader before it knows the members.
+  const uptime = access.isMember(peer) || member.leader?.toString() === peer ? membership.uptime : undefined
+  const own = uptime?.encode()
+  uptime?.addEncoded(body.uptime)
+  return { groupHealth: { ...safety, uptime: own } }
 }
 
 const verify: Handler<unknown> = async (host, _body, options, { by }) => {

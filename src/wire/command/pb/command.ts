@@ -7931,6 +7931,7 @@ export interface GroupHealth {
   faultTolerance?: number
   faults: string[]
   lacksOnlySpace?: boolean
+  uptime?: Uint8Array
 }
 
 export namespace GroupHealth {
@@ -7958,6 +7959,11 @@ export namespace GroupHealth {
         if (obj.lacksOnlySpace != null) {
           w.uint32(608)
           w.bool(obj.lacksOnlySpace)
+        }
+
+        if (obj.uptime != null) {
+          w.uint32(618)
+          w.bytes(obj.uptime)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -7988,6 +7994,10 @@ export namespace GroupHealth {
             }
             case 76: {
               obj.lacksOnlySpace = reader.bool()
+              break
+            }
+            case 77: {
+              obj.uptime = reader.bytes()
               break
             }
             default: {
@@ -9361,6 +9371,8 @@ export interface GroupFacts {
   retired?: string
   rules: string
   replaced: string[]
+  uptime?: Uint8Array
+  recovery?: Recovery
 }
 
 export namespace GroupFacts {
@@ -9441,6 +9453,16 @@ export namespace GroupFacts {
             w.uint32(98)
             w.string(value)
           }
+        }
+
+        if (obj.uptime != null) {
+          w.uint32(106)
+          w.bytes(obj.uptime)
+        }
+
+        if (obj.recovery != null) {
+          w.uint32(114)
+          Recovery.codec().encode(obj.recovery, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -9535,6 +9557,16 @@ export namespace GroupFacts {
               obj.replaced.push(reader.string())
               break
             }
+            case 13: {
+              obj.uptime = reader.bytes()
+              break
+            }
+            case 14: {
+              obj.recovery = Recovery.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.recovery
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -9555,6 +9587,88 @@ export namespace GroupFacts {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<GroupFacts>): GroupFacts {
     return decodeMessage(buf, GroupFacts.codec(), opts)
+  }
+}
+
+export interface Recovery {
+  from: string
+  founder: string
+  index: number
+}
+
+export namespace Recovery {
+  let _codec: Codec<Recovery>
+
+  export const codec = (): Codec<Recovery> => {
+    if (_codec == null) {
+      _codec = message<Recovery>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.from != null && obj.from !== '')) {
+          w.uint32(10)
+          w.string(obj.from)
+        }
+
+        if ((obj.founder != null && obj.founder !== '')) {
+          w.uint32(18)
+          w.string(obj.founder)
+        }
+
+        if ((obj.index != null && obj.index !== 0)) {
+          w.uint32(24)
+          w.uint64Number(obj.index)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          from: '',
+          founder: '',
+          index: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.from = reader.string()
+              break
+            }
+            case 2: {
+              obj.founder = reader.string()
+              break
+            }
+            case 3: {
+              obj.index = reader.uint64Number()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<Recovery>): Uint8Array {
+    return encodeMessage(obj, Recovery.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Recovery>): Recovery {
+    return decodeMessage(buf, Recovery.codec(), opts)
   }
 }
 

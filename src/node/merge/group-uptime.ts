@@ -1,0 +1,90 @@
+import { equalBytes } from '../../base/bytes.js'
+import { Reader, Writer } from '../../base/codec.js'
+import { joinUptimes, noUptime, withoutHoles } from '../../formation/index.js'
+import { decodeStored } from '../../storage/index.js'
+import { decodeUptime, encodeUptime } from './uptime-codec.js'
+import type { NodeContext } from '../context/node-context.js'
+import type { Uptime } from '../../formation/index.js'
+import type { GroupStorage, StoreOp } from '../../storage/index.js'
+
+const STORED_NAME = 'uptime'
+/** A group without a leader for at most this many election timeouts has had an election, and no outage. */
+const ELECTION_TIMEOUTS = 3
+
+type UptimeStorage = Pick<GroupStorage, 'getStable' | 'identity' | 'namespace' | 'putStable'>
+
+/**
+ * Records when a group had a leader, for the case that it meets a group that was recovered in its place. The record is not replicated.
+ * Members add to each other's records, and each stores its own at an orderly stop. So it lasts until all members crash at once.
+ */
+export class GroupUptime {
+  #past = noUptime
+  /** Start of the span in which this member has followed a leader, apart from elections. It is not in `#past` yet. */
+  #since: number | undefined
+  /** End of that span. Undefined while there is a leader. */
+  #until: number | undefined
+
+  constructor (private readonly node: Pick<NodeContext, 'clock' | 'pauses'>, private readonly electionMs: number) {}
+
+  get record (): Uptime {
+    const { clock, pauses } = this.node
+    if (this.#since === undefined) return this.#past
+    const holes = pauses?.list ?? []
+    return joinUptimes(this.#past, { ...noUptime, spans: withoutHoles({ from: this.#since, to: this.#until ?? clock.now() }, holes) })
+  }
+
+  /** Whether the group has a leader, or is probably electing one. */
+  get isWorking (): boolean { return this.#isRecent(this.record.spans.at(-1)?.to) }
+
+  /** Call it whenever the leader changes. */
+  follow (hasLeader: boolean): void {
+    const now = this.node.clock.now()
+    if (!hasLeader) {
+      // A member notices the loss of its leader only after a timeout.
+      if (this.#since !== undefined) this.#until ??= Math.max(this.#since, now - this.electionMs)
+      return
+    }
+    if (this.#since === undefined || (this.#until !== undefined && !this.#isRecent(this.#until))) {
+      this.#past = this.record
+      this.#since = now
+    }
+    this.#until = undefined
+  }
+
+  noteRemoval (peer: string): void { this.add({ ...noUptime, removals: [[peer, this.node.clock.now()]] }) }
+
+  /** Call it on the node whose disk was recovered. `wallTime`: the time of that, by the clock of this machine. */
+  noteRecovery (wallTime: number): void {
+    const { clock } = this.node
+    if (wallTime <= clock.wall()) this.add({ ...noUptime, recoveredAt: clock.now() - (clock.wall() - wallTime) })
+  }
+
+  /** Adds the record of another member. */
+  add (other: Uptime): void { this.#past = joinUptimes(this.#past, other) }
+
+  /** Like {@link add}, for the result of {@link encode}. Members of older versions send none. */
+  addEncoded (bytes: Uint8Array | undefined): void { if (bytes !== undefined) this.add(decodeUptime(bytes, this.node.clock.now())) }
+
+  encode (): Uint8Array<ArrayBuffer> { return encodeUptime(this.record, this.node.clock.now()) as Uint8Array<ArrayBuffer> }
+
+  /** Adds the record that this member stored at its last orderly stop. Only the wall clock knows how long ago that was. */
+  async load (storage: UptimeStorage): Promise<void> {
+    const { clock } = this.node
+    const stored = await storage.getStable(STORED_NAME)
+    if (stored === undefined) return
+    decodeStored(storage.namespace, 'its note of the uptime', () => {
+      const input = new Reader(stored)
+      const [clusterId, stoppedMs] = [input.bytes(), clock.wall() - input.u64()]
+      // A recovery gives the stored group another cluster id.
+      const isOfGroup = storage.identity !== undefined && equalBytes(clusterId, storage.identity.clusterId)
+      if (isOfGroup && stoppedMs >= 0) this.add(decodeUptime(input.bytes(), clock.now() - stoppedMs))
+    })
+  }
+
+  store (ops: StoreOp[], storage: UptimeStorage): void {
+    if (storage.identity === undefined) return
+    storage.putStable(ops, STORED_NAME, new Writer().bytes(storage.identity.clusterId).u64(this.node.clock.wall()).bytes(this.encode()).finish())
+  }
+
+  #isRecent (time = -Infinity): boolean { return this.node.clock.now() - time <= ELECTION_TIMEOUTS * this.electionMs }
+}

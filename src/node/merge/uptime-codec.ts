@@ -1,0 +1,35 @@
+import { CodecError, Reader, Writer } from '../../base/codec.js'
+import { MAX_REMOVALS, MAX_SPANS } from '../../formation/index.js'
+import type { Uptime } from '../../formation/index.js'
+
+const MAX_PEER_LENGTH = 128
+
+/**
+ * Encodes each time as its age at `now`, in ms as u64. First come the spans, then the removals, then the time of the recovery if there is
+ * one. Each of the three begins with its count as u8. Later versions may append fields.
+ */
+export function encodeUptime ({ spans, removals, recoveredAt }: Uptime, now: number): Uint8Array {
+  const age = (time: number): number => Math.max(0, Math.round(now - time))
+  const out = new Writer().u8(spans.length)
+  for (const { from, to } of spans) out.u64(age(from)).u64(age(to))
+  out.u8(removals.length)
+  for (const [peer, at] of removals) out.text(peer).u64(age(at))
+  return (recoveredAt === undefined ? out.u8(0) : out.u8(1).u64(age(recoveredAt))).finish()
+}
+
+/** @throws CodecError */
+export function decodeUptime (bytes: Uint8Array, now: number): Uptime {
+  const input = new Reader(bytes)
+  const time = (): number => now - input.u64()
+  const list = <T>(most: number, read: () => T): T[] => {
+    const length = input.u8()
+    if (length > most) throw new CodecError(`the uptime of a group has a list of ${length}, and at most ${most} are allowed`)
+    return Array.from({ length }, read)
+  }
+  const spans = list(MAX_SPANS, () => ({ from: time(), to: time() }))
+  const removals = list(MAX_REMOVALS, () => [input.text(), time()] as const)
+  if (spans.some(({ from, to }) => from > to) || removals.some(([peer]) => peer.length > MAX_PEER_LENGTH)) {
+    throw new CodecError('the uptime of a group has a span that ends before it begins, or a name that is no peer id')
+  }
+  return { spans, removals, recoveredAt: list(1, time).at(0) }
+}
