@@ -336,7 +336,7 @@ export class Engine implements GroupHost {
  * Returns the command set at the applied index. Earlier versions could store a snapshot whose configuration is ahead of the state, and that
  * one is the nearest then.
  */
-function appliedCommandSet ({ configurations, applied }: InitialState): number {
+export function appliedCommandSet ({ configurations, applied }: InitialState): number {
   const known = configurations.findLast(({ index }) => index <= applied) ?? configurations.at(0)
   return commandSetOf(known?.configuration ?? {})
 }

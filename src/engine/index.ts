@@ -1,4 +1,4 @@
-export { Engine } from './engine.js'
+export { appliedCommandSet, Engine } from './engine.js'
 export { defaultGroupLimits } from './loop/options.js'
 export type { EngineObserver } from './engine.js'
 export type { EngineOptions, GroupInit, Retention } from './loop/options.js'

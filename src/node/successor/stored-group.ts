@@ -1,4 +1,5 @@
 import { EncryptionKeyError, NotFoundError } from '../../errors.js'
+import { decodePolicy } from '../../access/policy.js'
 import { decodeBundle, isBundle } from '../../machine/kv/commands/bundle.js'
 import { KvMachine } from '../../machine/index.js'
 import { decodeKvCommand } from '../../machine/kv/definitions/kv-command.js'
@@ -52,14 +53,19 @@ export async function openAsStored (store: NodeStore['store'], namespace: string
   }
 }
 
-/** Returns the entries of the log from `from` on, in pages. */
-export async function * storedEntries (storage: Pick<GroupStorage, 'read'>, from: number, last: number): AsyncGenerator<Entry> {
+/** Returns the entries of the log from `from` to `last`, in pages. */
+export async function * storedPages (storage: Pick<GroupStorage, 'read'>, from: number, last: number): AsyncGenerator<Entry[]> {
   for (let index = from; index <= last;) {
-    const page = await storage.read(index, PAGE_BYTES)
+    const page = (await storage.read(index, PAGE_BYTES)).slice(0, last - index + 1)
     if (page.length === 0) return
-    yield * page
-    index = (page.at(-1) as Entry).index + 1
+    yield page
+    index += page.length
   }
+}
+
+/** Returns the entries of the log from `from` to `last`. */
+export async function * storedEntries (storage: Pick<GroupStorage, 'read'>, from: number, last: number): AsyncGenerator<Entry> {
+  for await (const page of storedPages(storage, from, last)) yield * page
 }
 
 /** Returns a revision that the KV has not passed after all entries of the log. */
@@ -83,7 +89,10 @@ export function highestAfter (before: number, data: Uint8Array): number {
   return command?.type === 'raise' ? Math.max(before, command.revision) : before + 1
 }
 
-async function hasKv (storage: GroupStorage, { prevIndex, lastIndex }: InitialState): Promise<boolean> {
+async function hasKv (storage: GroupStorage, { prevIndex, lastIndex, configurations }: InitialState): Promise<boolean> {
+  // A command of a program's own state machine may look like one of the KV.
+  const { policy } = configurations.at(-1)?.configuration ?? {}
+  if (policy !== undefined && decodePolicy(policy).machine !== undefined) return false
   const [newest] = storage.snapshots()
   if (newest !== undefined) for await (const piece of storage.openSnapshot(newest)) return isKvSnapshot(piece)
   // Only the built-in KV has checkpoints.

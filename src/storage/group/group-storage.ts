@@ -66,6 +66,18 @@ export async function openDamagedStorage (store: OrderedStore, namespace: string
 }
 
 /**
+ * Opens and checks the storage of a membership that has ended, without starting any work on it. Opening writes to the store, so pass a
+ * `CopyOnWriteStore`.
+ *
+ * @throws the errors of {@link openGroupStorage}
+ */
+export async function openEndedStorage (
+  store: OrderedStore, namespace: string, slot: number, options: GroupStorageOptions
+): Promise<GroupStorage> {
+  return await DiskGroupStorage.openEnded(store, namespace, slot, options)
+}
+
+/**
  * Reads the records of a namespace in advance if they are few, as those of most are. Opening its storage and its state machine is then much
  * cheaper. Call the returned function after that.
  */
@@ -107,6 +119,15 @@ class DiskGroupStorage implements GroupStorage, DamagedStorage {
     if (storage.#identity === undefined && rejoin !== undefined) await storage.create({ clusterId: rejoin, incarnation: randomId() })
     await storage.#openSetAside(slots, options)
     storage.#sealed?.start()
+    return storage
+  }
+
+  static async openEnded (store: OrderedStore, namespace: string, slot: number, options: GroupStorageOptions): Promise<DiskGroupStorage> {
+    const storage = new DiskGroupStorage(store, namespace, slot, options)
+    await storage.#openVault(options)
+    await storage.#load()
+    const [slots, { randomId }] = [new Slots(store, namespace), storage.#snapshotOptions]
+    storage.#setAside = SetAsideData.none({ store, namespace, slots, ring: undefined, randomId, log: silentLog })
     return storage
   }
 

@@ -51,6 +51,9 @@ export class SetAsideData {
     return data
   }
 
+  /** Returns an instance that looks after no data, for a storage that is set aside itself. */
+  static none (init: SetAsideDataOptions): SetAsideData { return new SetAsideData(init, []) }
+
   /** Newest first. */
   get list (): SetAside[] { return this.#kept.map(({ clusterId, incarnation, at, reason }) => ({ clusterId, incarnation, at, reason })) }
 

@@ -1,8 +1,9 @@
 import { concat, hex, prefixRange } from '../../base/bytes.js'
-import { StoreIdentityError } from '../../errors.js'
+import { StoreCorruptError, StoreIdentityError } from '../../errors.js'
 import { CodecError, Reader, readU32, withChecksum, u32, verifyChecksum, Writer } from '../../base/codec.js'
 import { decodeStored } from '../damage.js'
-import { nodeKey } from '../keys.js'
+import { firstKey } from '../delete-range.js'
+import { KeyLayout, nodeKey } from '../keys.js'
 import type { OrderedStore, SetAside, StoreOp } from '../types.js'
 
 /** Continues the numbers of records.ts and epochs.ts. */
@@ -59,6 +60,19 @@ export class Slots {
         ...page.map(([key, stored]) => decodeStored(this.namespace, 'the record of data that was set aside', () => decodeOld(key, stored))))
     }
     return found
+  }
+
+  /** Returns whether a slot has a log entry, a snapshot or a checkpoint. */
+  async hasData (slot: number): Promise<boolean> {
+    const { log, manifests, checkpoint } = new KeyLayout(this.namespace, slot)
+    try {
+      for (const prefix of [log, manifests, checkpoint]) if (await firstKey(this.store, prefixRange(prefix)) !== undefined) return true
+      return false
+    } catch (error) {
+      // Damaged data is set aside, too.
+      if (error instanceof StoreCorruptError) return true
+      throw error
+    }
   }
 
   /** Ends the use of `slot` and begins the next one, in one batch. */
