@@ -153,7 +153,7 @@ export interface ClusterStats {
   readonly disk?: DiskStats | undefined
   /** Progress of the encryption of this node's disk. */
   readonly atRest?: AtRest | undefined
-  /** Data of earlier memberships that this node keeps: two at most, newest first. `dropSetAside` deletes it. */
+  /** Earlier memberships that this node keeps, newest first. At most two of them have data. `dropSetAside` deletes them. */
   readonly setAside?: readonly SetAside[] | undefined
   /**
    * On the leader, how far each member is; empty on the others. `match` is the last log entry that the member is known to have. `state` is

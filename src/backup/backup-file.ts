@@ -9,12 +9,15 @@ import { StreamReader } from '../machine/stream-reader.js'
 import { MAX_POLICY_LENGTH } from '../raft/configuration.js'
 import { decompress, MAX_CHUNKS, MAX_STORED_CHUNK } from '../storage/group/chunks.js'
 import { u32 } from '../base/codec.js'
+import { decodeLogBlock, encodeLog, MAX_LOG_BLOCK } from './backup-log.js'
 import type { GroupOrigin } from '../base/group-origin.js'
 import type { KeyRing } from '../crypto/index.js'
+import type { Entry } from '../raft/types.js'
 
 /**
  * A backup file begins with a line of JSON, which `head -1` shows: the {@link BackupHeader}. Records follow: the manifest as
  * JSON, and then each chunk of the snapshot, as the members store it. A record has its length (4 bytes), a hash (32) and the data.
+ * In format 2, blocks of log entries follow the chunks.
  *
  * The hash is SHA-256 of the hash before it and the data, and the first one continues from the header's. So no record can be changed, left
  * out or taken from another file unnoticed. With an encryption key, the data is sealed with AES-256-GCM, and the header is authenticated
@@ -31,6 +34,14 @@ export interface BackupHeader {
   readonly createdAt: string
   /** The settings that a pool's directory has for the namespace. Absent outside a pool, and if an older member has served the backup. */
   readonly poolSettings?: object | undefined
+  /**
+   * Present if the backup has data that a node had set aside. `createdAt` is then the time at which it did so, and the backup has only the
+   * writes that had reached that node. It ends at the log index `index`. Writes up to the index `committed`, which has the revision
+   * `committedRevision`, are certain. Later ones may or may not have been acknowledged.
+   */
+  readonly setAside?: {
+    readonly incarnation: string, readonly index: number, readonly committed: number, readonly committedRevision?: number | undefined
+  } | undefined
   /** Id of the encryption key, and the salt for the key of this file, in hex. Absent if the namespace has no key. */
   readonly key?: { readonly id: string, readonly salt: string } | undefined
 }
@@ -52,6 +63,8 @@ export interface BackupManifest {
   readonly commandSet?: number
   /** Absent unless the group was restored or recovered. */
   readonly origin?: GroupOrigin | undefined
+  /** Only in format 2: the log after the snapshot follows, up to this index. If `index` is 0, there is only the log. */
+  readonly lastIndex?: number
 }
 
 export interface OpenedBackup {
@@ -59,9 +72,13 @@ export interface OpenedBackup {
   readonly manifest: BackupManifest
   /** The chunks as they are stored. Read them once. */
   readonly chunks: AsyncIterable<Uint8Array>
+  /** The entries after the snapshot, in pages. Only format 2 has any. Read them once, after the chunks. */
+  readonly log: AsyncIterable<Entry[]>
 }
 
-const VERSION = 1
+/** The newest format. Only a backup with a log has it, so that older versions can read all others. */
+const VERSION = 2
+const WITHOUT_LOG = 1
 const HASH_BYTES = 32
 const SALT_BYTES = 32
 export const MAX_HEADER = 4_096
@@ -69,13 +86,15 @@ export const MAX_MANIFEST = 1024 * 1024
 
 type HeaderFields = Omit<BackupHeader, 'raftmesh' | 'version' | 'key'>
 
-/** Encodes a backup. With `keys`, it is sealed with the ring's current key. */
+/** Encodes a backup. With `keys`, it is sealed with the ring's current key. `log` has the entries up to `manifest.lastIndex`. */
 export async function * encodeBackup (
-  fields: HeaderFields, manifest: BackupManifest, chunks: AsyncIterable<Uint8Array>, keys: KeyRing | undefined
+  fields: HeaderFields, manifest: BackupManifest, chunks: AsyncIterable<Uint8Array>, keys: KeyRing | undefined,
+  log?: AsyncIterable<readonly Entry[]>
 ): AsyncGenerator<Uint8Array> {
   const salt = randomBytes(SALT_BYTES)
   const sealing = keys === undefined ? {} : { key: { id: keys.current.id, salt: hex(salt) } }
-  const header: BackupHeader = { raftmesh: 'backup', version: VERSION, ...fields, ...sealing }
+  const version = manifest.lastIndex === undefined ? WITHOUT_LOG : VERSION
+  const header: BackupHeader = { raftmesh: 'backup', version, ...fields, ...sealing }
   const line = new TextEncoder().encode(`${JSON.stringify(header)}\n`)
   const key = keys?.current.derive('backup', salt, [fields.namespace])
   let hash = sha256(line)
@@ -90,6 +109,7 @@ export async function * encodeBackup (
   yield copyOf(line)
   yield record(new TextEncoder().encode(JSON.stringify(manifest)))
   for await (const chunk of chunks) yield record(chunk)
+  if (log !== undefined) for await (const block of encodeLog(log)) yield record(block)
 }
 
 /**
@@ -118,15 +138,42 @@ export async function openBackup (source: AsyncIterable<Uint8Array>, keys: KeyRi
     return key === undefined ? data : open(key, at, data, line, what)
   }
   const manifest = parseManifest(await record(MAX_MANIFEST))
+  const { lastIndex } = manifest
+  if ((lastIndex === undefined) !== (header.version === WITHOUT_LOG)) throw invalidBackup('its manifest does not match its format')
+  if (lastIndex !== undefined && header.revision !== undefined) throw invalidBackup('it has both a revision and a log')
+  const checkEnd = async (): Promise<void> => {
+    if (!await input.ended()) throw new BackupError('Something follows the end of the backup: copy the file again')
+  }
   const chunks = async function * (): AsyncGenerator<Uint8Array> {
+    let logFollows = false
     try {
       for (let i = 0; i < manifest.chunks; i++) yield await record(2 * MAX_STORED_CHUNK)
-      if (!await input.ended()) throw new BackupError('Something follows the end of the backup: copy the file again')
+      logFollows = lastIndex !== undefined
+      if (!logFollows) await checkEnd()
+    } finally {
+      if (!logFollows) await input.close()
+    }
+  }
+  const log = async function * (): AsyncGenerator<Entry[]> {
+    if (lastIndex === undefined) return
+    try {
+      for (let last: Pick<Entry, 'index' | 'term'> = manifest; last.index < lastIndex;) {
+        const block = await record(MAX_LOG_BLOCK)
+        let entries: Entry[]
+        try {
+          entries = decodeLogBlock(block, last, lastIndex)
+        } catch (cause) {
+          throw invalidBackup(messageOf(cause), cause)
+        }
+        last = entries[entries.length - 1]
+        yield entries
+      }
+      await checkEnd()
     } finally {
       await input.close()
     }
   }
-  return { header, manifest, chunks: chunks() }
+  return { header, manifest, chunks: chunks(), log: log() }
 }
 
 /** Returns the first line of a backup that begins with these bytes. It needs no key, and proves nothing. */
@@ -158,9 +205,9 @@ export function parseHeader (line: Uint8Array): BackupHeader {
     throw foreign()
   }
   if (header?.raftmesh !== 'backup') throw foreign()
-  if (header.version !== VERSION) {
-    throw new BackupError(`The backup has format ${describe(header.version)}, and this version of raftmesh reads format ${VERSION}: ` +
-      'use the version that made it, or a newer one')
+  if (header.version !== VERSION && header.version !== WITHOUT_LOG) {
+    throw new BackupError(`The backup has format ${describe(header.version)}, and this version of raftmesh reads formats up to ` +
+      `${VERSION}: use the version that made it, or a newer one`)
   }
   const isWhole = typeof header.namespace === 'string' && typeof header.clusterId === 'string' && typeof header.createdAt === 'string' &&
     (header.revision === undefined || isCount(header.revision)) &&
@@ -180,6 +227,10 @@ function parseManifest (bytes: Uint8Array): BackupManifest {
   const isWhole = [chunks, rawBytes, storedBytes, index, term, time, commandSetOf(manifest)].every(isCount) &&
     [id, digest, policy].every(text => typeof text === 'string') && /^(?:[0-9a-f]{2}){0,32}$/.test(digest)
   if (!isWhole) throw invalidBackup('its manifest has invalid fields')
+  const { lastIndex } = manifest
+  if (lastIndex !== undefined && (!isCount(lastIndex) || lastIndex <= index || (index === 0 && chunks > 0))) {
+    throw invalidBackup('its manifest has an invalid log')
+  }
   if (chunks > MAX_CHUNKS) throw invalidBackup(`it has ${chunks} chunks, and at most ${MAX_CHUNKS} are possible`)
   if (policy.length > MAX_POLICY_LENGTH) {
     throw invalidBackup(`its policy has ${policy.length} characters, and at most ${MAX_POLICY_LENGTH} are possible`)

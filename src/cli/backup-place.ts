@@ -3,13 +3,16 @@ import { stat } from 'node:fs/promises'
 import { systemClock } from '../base/async/clock.js'
 import { BackupError, InvalidArgumentError } from '../errors.js'
 import { STANDARD_STREAM } from './input-file.js'
-import { toJson } from './output.js'
+import { isStandardOutput, writeNewFile } from './new-file.js'
+import { printPieces, toJson } from './output.js'
 import { UsageError } from './usage-error.js'
+import type { BackupHeader } from '../backup/backup-file.js'
 import type { BackupFilter, BackupProgress, BackupStore } from '../backup/store/index.js'
 import type { OptionSpec, Parsed, RunContext } from './command.js'
 import type { Output } from './output.js'
 
-const PROGRESS_MS = 2_000
+/** Time between two lines of progress. */
+export const PROGRESS_MS = 2_000
 
 /** The options that name a place of backups, and choose among those of a namespace. */
 export const backupChoice = {
@@ -55,6 +58,34 @@ export async function readBackupFile (file: string, parsed: Parsed, { signal, ou
     }
   }
   return pieces()
+}
+
+export const asOf = (revision: number | undefined): string => revision === undefined ? '' : ` as of revision ${revision}`
+
+/** Writes a backup to a new file, or to standard output, and reports that. `facts` and `lines` add to the report as JSON and as text. */
+export async function writeBackupFile (
+  path: string, backup: AsyncIterable<Uint8Array>, output: Output, more: { json: boolean, facts?: object, lines?: readonly string[] }
+): Promise<void> {
+  let header: BackupHeader | undefined
+  let bytes = 0
+  const pieces = async function * (): AsyncGenerator<Uint8Array> {
+    for await (const piece of backup) {
+      header ??= JSON.parse(new TextDecoder().decode(piece)) as BackupHeader
+      bytes += piece.length
+      yield piece
+    }
+  }
+  const isOutput = isStandardOutput(path)
+  if (!isOutput) await writeNewFile(path, 'backup', pieces())
+  else if (!await printPieces(output, pieces(), '')) {
+    throw new BackupError('Standard output is closed or full, so the backup there is incomplete: check its reader or disk, and try again')
+  }
+  const { namespace, revision, key } = header as BackupHeader
+  const sealed = key === undefined ? '' : `, sealed with key ${key.id}`
+  const report = isOutput ? output.err : output.out
+  const wrote = `wrote ${namespace}${asOf(revision)} to ${isOutput ? 'standard output' : path} (${bytes} bytes${sealed})`
+  const lines = more.json ? [toJson({ file: path, bytes, revision, key: key?.id, ...more.facts })] : [wrote, ...more.lines ?? []]
+  for (const line of lines) report(line)
 }
 
 /** Returns the choice of `--cluster` and `--backup`. */

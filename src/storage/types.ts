@@ -176,7 +176,7 @@ export interface GroupStorage {
    */
   refound: (ops: StoreOp[], identity: GroupIdentity, write: Pick<StorageWrite, 'snapshot' | 'entries' | 'hardState'>) => void
   /** Adds the operations for a write of the Raft core: installed snapshot, truncation, one log record of entries, hard state. */
-  append: (ops: StoreOp[], write: StorageWrite) => void
+  append: (ops: StoreOp[], write: Partial<StorageWrite> & Pick<StorageWrite, 'entries'>) => void
   /** Returns entries from `from` on: up to `maxBytes`, and at least one. Returns none if they are compacted. */
   read: (from: number, maxBytes: number) => Promise<Entry[]>
   /** Adds the operations that delete whole log records at or below `prevIndex`. */
@@ -231,7 +231,7 @@ export interface GroupStorage {
   discardStaged: () => Promise<void>
   /**
    * Ends this node's membership, and keeps its data under other keys. It takes one synced batch of a few small records. The data of the
-   * newest two memberships is kept.
+   * newest two memberships that have any is kept.
    *
    * This object must not be used afterwards: close it and open the storage again. The new storage is empty. With `rejoin`, it has a new
    * incarnation in the group of that cluster id.

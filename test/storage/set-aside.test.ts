@@ -93,6 +93,22 @@ describe('data that is set aside', () => {
     await expect(group.dropSetAside()).rejects.toThrow(/join it again/)
   })
 
+  it('is not displaced by memberships that have ended empty', async () => {
+    const on = new MemoryOrderedStore()
+    let { group } = await populate(on, undefined)
+    const end = async (at: number, { hasData }: { hasData: boolean }): Promise<number[]> => {
+      if (hasData) await store(group, on, write(commands(1, 3, 1), { term: 1, commit: 0 }))
+      group = await removed(group, on, { ...removal, at })
+      return group.setAsideData.map(old => old.at)
+    }
+    group = await removed(group, on, { ...removal, at: 1 })
+    expect(await end(2, { hasData: false })).toEqual([2, 1])
+    expect(await end(3, { hasData: false })).toEqual([3, 2, 1])
+    expect(await end(4, { hasData: false })).toEqual([4, 3, 1])
+    expect(await end(5, { hasData: true })).toEqual([5, 4, 1])
+    expect(await end(6, { hasData: true })).toEqual([6, 5])
+  })
+
   it.each([['in clear', undefined], ['sealed', ring(OLD)]])('leaves the old member or a new incarnation of its group, after a crash at any batch (%s)', async (_form, keys) => {
     const on = new MemoryOrderedStore({ record: true })
     let group = await open(on, keys)

@@ -13,7 +13,7 @@ import type { BackupName } from './layout.js'
  */
 export async function verifyBackup (source: AsyncIterable<Uint8Array>, keys: KeyRing | undefined): Promise<BackupHeader> {
   return await closing(source, async pieces => {
-    const { header, manifest, chunks } = await openBackup(pieces, keys)
+    const { header, manifest, chunks, log } = await openBackup(pieces, keys)
     const tally = new ChunkTally()
     let bytes = 0
     for await (const data of chunks) {
@@ -23,6 +23,8 @@ export async function verifyBackup (source: AsyncIterable<Uint8Array>, keys: Key
     if (bytes !== manifest.bytes || tally.storedBytes !== manifest.storedBytes || hex(tally.digest()) !== manifest.digest) {
       throw invalidBackup('its chunks do not match its manifest')
     }
+    // The decoder checks each page.
+    for (const pages = log[Symbol.asyncIterator](); (await pages.next()).done !== true;);
     return header
   })
 }

@@ -70,7 +70,9 @@ async function isTyped (clusterId: string, signal: AbortSignal): Promise<boolean
 
 function groupLines (group: NamespaceReport): string[] {
   if ('problem' in group) return [`PROBLEM: ${group.problem}`]
-  const setAside = group.setAside.map(old => ['set aside', `cluster ${old.clusterId}: ${old.reason}`])
+  const setAside = group.setAside.map(old => {
+    return ['set aside', `cluster ${old.clusterId}: ${old.reason} (incarnation ${old.incarnation}, ${new Date(old.at).toISOString()})`]
+  })
   if (group.clusterId === null) return table([['cluster', 'none: this node has no group yet'], ...setAside])
   const { clusterId, incarnation, term, vote, log, committed, voters, learners, snapshots, kv } = group
   const rows: Array<[string, string]> = [

@@ -6,10 +6,10 @@ import { KvMachine } from '../../machine/index.js'
 import { sha256 } from '../../storage/group/chunks.js'
 import { isClusterId, newOrigin } from '../../base/group-origin.js'
 import { CodecError } from '../../base/codec.js'
-import { firstConfiguration, POSITIONS, raiseEntry, startAbove } from './successor.js'
+import { configurationEntry, firstConfiguration, POSITIONS, raiseEntry, startAbove, TERMS } from './successor.js'
 import type { Founding } from './successor.js'
 import type { OpenedBackup } from '../../backup/backup-file.js'
-import type { SnapshotMeta } from '../../raft/types.js'
+import type { Configuration, Entry, SnapshotMeta } from '../../raft/types.js'
 import type { GroupStorage, SnapshotManifest, StoreOp } from '../../storage/index.js'
 
 /** Fills an empty storage with a new group that has the state of a backup. This node is its only member. */
@@ -17,12 +17,14 @@ export async function foundFromBackup (
   founding: Founding, storage: GroupStorage, backup: OpenedBackup, signal?: AbortSignal
 ): Promise<void> {
   const { store, self, identity, now, ended, revision: reached = 0 } = founding
-  const { term, time, policy } = backup.manifest
-  const index = startAbove(backup.manifest.index, time, POSITIONS, now)
+  const { term, time, policy, lastIndex } = backup.manifest
   const { clusterId, namespace: source } = backup.header
   if (!isClusterId(clusterId)) throw invalidBackup('its cluster id is not in hex')
-  const origin = newOrigin(source === storage.namespace ? 'restore' : 'copy', { ...backup.manifest, clusterId }, now, ended)
+  const from = { ...backup.manifest, clusterId, index: lastIndex ?? backup.manifest.index }
+  const origin = newOrigin(source === storage.namespace ? 'restore' : 'copy', from, now, ended)
   const configuration = firstConfiguration(self, identity, policy, undefined, origin)
+  if (lastIndex !== undefined) return await foundWithLog(founding, storage, backup, configuration, signal)
+  const index = startAbove(backup.manifest.index, time, POSITIONS, now)
   const meta: SnapshotMeta = { index, term, time, configuration, configurationIndex: index }
   const manifest = await stage(storage, backup, meta, signal)
   const { namespace, vault, slot } = storage
@@ -43,6 +45,38 @@ export async function foundFromBackup (
   } finally {
     await machine.close()
   }
+}
+
+/**
+ * Fills the storage from a backup with a log, which the program's own state machine applies at its start. The machine sees the index and
+ * term of each command, and must reach the state that it had. So the entries keep both, and only the term jumps, as in a recovery.
+ */
+async function foundWithLog (
+  { store, identity, now }: Founding, storage: GroupStorage, backup: OpenedBackup, configuration: Configuration, signal?: AbortSignal
+): Promise<void> {
+  const { index, term, time } = backup.manifest
+  const meta: SnapshotMeta = { index, term, time, configuration, configurationIndex: index }
+  const manifest = index === 0 ? undefined : await stage(storage, backup, meta, signal)
+  const pages: Entry[][] = []
+  try {
+    for await (const page of backup.log) {
+      signal?.throwIfAborted()
+      // Without a snapshot, the first entry has the configuration.
+      pages.push(page.map(entry => entry.index === 1 ? configurationEntry(entry, configuration) : entry))
+    }
+  } catch (error) {
+    await storage.discardStaged()
+    throw error
+  }
+  const last = pages.at(-1)?.at(-1) as Entry
+  const ops: StoreOp[] = []
+  const promoted = manifest === undefined ? undefined : storage.promoteStaged(ops, manifest)
+  const hardState = { term: startAbove(last.term, last.time, TERMS, now), commit: last.index }
+  storage.refound(ops, identity, { ...manifest === undefined ? {} : { snapshot: meta }, entries: [], hardState })
+  // One record for each page, because a read of the log loads whole records.
+  for (const entries of pages) storage.append(ops, { entries, hardState })
+  await store.batch(ops, { sync: true })
+  promoted?.()
 }
 
 /** Stores the snapshot of the backup, and verifies all of it. */

@@ -12,7 +12,7 @@ const SET_ASIDE = 12
 /** In the place of the record of the current slot. So versions that know no migration refuse the namespace, too. */
 const UNMIGRATED = 20
 
-/** Number of memberships whose data a namespace keeps after they have ended. Older ones are deleted. */
+/** Number of memberships whose data a namespace keeps after they have ended. Empty ones never displace those with data. */
 const KEPT = 2
 
 /** The slot that a namespace uses, and the group that it belongs to if it has no identity yet. */
@@ -77,11 +77,11 @@ export class Slots {
 
   /** Ends the use of `slot` and begins the next one, in one batch. */
   async advance (slot: number, ended: SetAside, rejoin: Uint8Array | undefined): Promise<void> {
-    const kept = (await this.old()).filter(({ isDropped }) => !isDropped)
+    const surplus = await this.#surplus(slot)
     await this.store.batch([
       { type: 'put', key: this.#current, value: encodeCurrent(this.#current, { slot: slot + 1, rejoin }) },
       this.#put({ ...ended, slot, isDropped: false }),
-      ...kept.slice(KEPT - 1).map(old => this.#put({ ...old, isDropped: true }))
+      ...surplus.map(old => this.#put({ ...old, isDropped: true }))
     ], { sync: true })
   }
 
@@ -119,6 +119,15 @@ export class Slots {
   /** Removes the record of a slot whose data is deleted. */
   async forget (slot: number): Promise<void> {
     await this.store.batch([{ type: 'del', key: this.#keyOf(slot) }], { sync: true })
+  }
+
+  /** Returns the slots to drop when `ending` is set aside. The newest memberships stay, and so do the newest that have data. */
+  async #surplus (ending: number): Promise<OldSlot[]> {
+    const kept = (await this.old()).filter(({ isDropped }) => !isDropped)
+    if (kept.length < KEPT) return []
+    const withData: number[] = []
+    for (const slot of [ending, ...kept.map(old => old.slot)]) if (withData.length < KEPT && await this.hasData(slot)) withData.push(slot)
+    return kept.slice(KEPT - 1).filter(({ slot }) => !withData.includes(slot))
   }
 
   get #current (): Uint8Array { return nodeKey(`slot${this.namespace}`) }
