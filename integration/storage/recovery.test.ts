@@ -10,8 +10,10 @@ import { BackupError, ConflictError } from '../../src/errors.js'
 import { inspectNode } from '../../src/offline/inspect.js'
 import { readPeerId } from '../../src/offline/node-identity.js'
 import { recoverGroup } from '../../src/offline/recover.js'
+import { withSetAside } from '../../src/offline/set-aside-backup.js'
 import { restoreGroup } from '../../src/offline/restore.js'
 import { bytes, openLevel } from '../../test/storage/support.js'
+import type { RecoveryFacts } from '../../src/offline/recover.js'
 import type { Cluster, Command, CreateNodeOptions, JoinOptions, RaftNode, Row, StateMachine } from '../../src/index.js'
 
 const NS = '/raft/orders'
@@ -221,6 +223,47 @@ describe('a group of which two of three nodes are destroyed', { timeout: 280_000
       expect(utf8(await member.get('after', soon()))).toBe('new')
       expect(member.stats().setAside).toMatchObject([{ clusterId: old }])
     }
+  })
+})
+
+describe('a group whose voters are all down while its learner is recovered', { timeout: 120_000 }, () => {
+  it.each([3, 1])('gives way, although its %i voters have a leader again when they meet the new group', async count => {
+    const options: JoinOptions = { preset: 'local', minVoters: 1, bootstrap: { mode: 'join' } }
+    const names = ['a', 'b', 'c'].slice(0, count)
+    const startVoters = async (more: JoinOptions): Promise<[RaftNode[], Cluster[]]> => {
+      const first = await start('a')
+      const all = [first, ...await Promise.all(names.slice(1).map(async name => await start(name, 0, [first])))]
+      const clusters = await Promise.all(all.map(async node => await node.join(NS, { ...options, ...more })))
+      await Promise.all(clusters.map(async cluster => await cluster.waitForLeader(soon())))
+      return [all, clusters]
+    }
+    const [voters, [before]] = await startVoters({ bootstrap: { mode: 'expect', expect: count } })
+    await before.set('balance', '100', soon())
+    const learner = await start('learner', 0, voters)
+    await (await learner.join(NS, { ...options, role: 'learner' })).ready(soon())
+    const old = before.clusterId
+    await Promise.all([...voters, learner].map(stop))
+
+    const told: RecoveryFacts[] = []
+    const recovered = await recoverGroup({ dataDir: join(directory, 'learner'), namespace: NS, confirm: async facts => told.push(facts) > 0 })
+    expect(told).toMatchObject([{ role: 'learner', decidesTogether: true }])
+    // All nodes get new ports, so the two groups do not find each other.
+    const founder = await start('learner')
+    const successor = await founder.join(NS, options)
+    await successor.set('balance', '0', soon())
+    await successor.lock('payout', soon())
+    const [returned, members] = await startVoters({})
+    await members[0].set('late', 'acknowledged', soon())
+    expect(members[0].clusterId).toBe(old)
+
+    await returned[0].libp2p.dial(founder.libp2p.getMultiaddrs())
+    for (const member of members) {
+      await until(member, () => member.clusterId === recovered?.clusterId && member.state() === 'follower')
+      expect([await member.getText('balance', soon()), await member.tryLock('payout', soon())]).toEqual(['0', undefined])
+    }
+    await Promise.all(returned.map(stop))
+    const late = await Promise.all(names.map(async name => await withSetAside(join(directory, name), NS, {}, async ({ kv }) => utf8((await kv?.row(bytes('late')))?.value))))
+    expect(late).toContain('acknowledged')
   })
 })
 

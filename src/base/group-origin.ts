@@ -35,8 +35,9 @@ export function newOrigin (kind: GroupOrigin['kind'], source: OriginSource, at: 
 
 export function isGroupOrigin (value: unknown): value is GroupOrigin {
   const { kind, from, at, founder = '', predecessors } = Object(value) as Record<string, unknown>
-  return (kind === 'restore' || kind === 'recovery' || kind === 'copy') && isClusterId(from) && Number.isFinite(at) &&
-    typeof founder === 'string' && Array.isArray(predecessors) && predecessors.length <= MAX_PREDECESSORS && predecessors.every(isPredecessor)
+  const isKind = kind === 'restore' || kind === 'recovery' || kind === 'copy'
+  return isKind && isClusterId(from) && Number.isFinite(at) && typeof founder === 'string' &&
+    Array.isArray(predecessors) && predecessors.length <= MAX_PREDECESSORS && predecessors.every(isPredecessor)
 }
 
 export const isClusterId = (value: unknown): value is string => typeof value === 'string' && /^[0-9a-f]{1,128}$/.test(value)

@@ -1,7 +1,9 @@
 import { resolve } from 'node:path'
 import { hex } from '../base/bytes.js'
+import { commandSetOf, NEEDED_SETS } from '../base/command-set.js'
 import { ConflictError, StoreCorruptError } from '../errors.js'
 import { storedAddresses } from '../net/peers/address-book.js'
+import { makeConfiguration } from '../raft/configuration.js'
 import { isQuorum } from '../raft/quorum.js'
 import { copyDataDirectory } from '../storage/index.js'
 import { peerOf } from '../wire/index.js'
@@ -37,6 +39,10 @@ export interface RecoveryFacts {
   readonly lastIndex: number
   /** When that entry was written, by the clock of the leader at that time. */
   readonly lastWrite: Date
+  /** The role of this node by its own disk. The group may have changed it since. */
+  readonly role: 'voter' | 'learner' | 'none'
+  /** Whether the group has the command set with which it gives way also if it has a leader again, and this node has no vote. */
+  readonly decidesTogether: boolean
 }
 
 /** The group that has replaced the old one. */
@@ -48,7 +54,7 @@ export interface Recovered {
 
 /**
  * Makes a new group from the data of one member, after the group has lost its quorum for good. The node is its only member. The others set
- * their old data aside and join as soon as they meet it.
+ * their old data aside and join when they meet it, unless their group was working meanwhile: see `verdictOn`.
  *
  * The new group has everything that is in this node's log, also writes that were not acknowledged. It lacks writes that only lost members
  * had. It keeps the rules about who may join, read and write. Revisions go on far above the old ones, so that no fencing token is used
@@ -104,7 +110,11 @@ async function inspectForRecovery (options: RecoverOptions): Promise<RecoveryFac
     // This scrubs the rows. The operator must learn of damage before confirming, and choose another node.
     if (group.isKv) await highestRevision(store.store, group)
     const last = await lastEntry(group)
-    return { ...facts, lastIndex: last.index, lastWrite: new Date(last.time) }
+    const self = await identityOf(store)
+    const { configuration = makeConfiguration([]) } = group.initial.configurations.at(-1) ?? {}
+    const role = facts.voters.includes(self) ? 'voter' : configuration.learners.map(peerOf).includes(self) ? 'learner' : 'none'
+    const decidesTogether = commandSetOf(configuration) >= NEEDED_SETS.recoveryVerdicts
+    return { ...facts, lastIndex: last.index, lastWrite: new Date(last.time), role, decidesTogether }
   })
 }
 

@@ -38,13 +38,15 @@ async function runRecover (parsed: Parsed, { signal, output }: RunContext): Prom
   printLines(output, parsed.flag('json') ? [toJson({ namespace, ...recovered })] : [
     `${namespace} is now cluster ${recovered.clusterId}, and this node is its only member.`,
     `The data as it was before is in ${recovered.copy}.`,
-    'Start this node, and then the others one at a time, with their old data or without. They join this group.',
+    'Start this node, and then the others one at a time, with their old data or without.',
+    `After each, run "raftmesh ready ${namespace}" there. It fails if two groups remain.`,
     'If it is a namespace of a pool, run "raftmesh pool recover" after the start. The pool then continues from this group'
   ])
   return 0
 }
 
-function warning (namespace: string, { clusterId, voters, reached, lastIndex, lastWrite }: RecoveryFacts): string[] {
+function warning (namespace: string, facts: RecoveryFacts): string[] {
+  const { clusterId, voters, reached, lastIndex, lastWrite } = facts
   const written = lastWrite.getTime() === 0 ? '' : `, which was written at ${lastWrite.toISOString()}`
   return [
     `${namespace}, cluster ${clusterId}: besides this node, ${reached.length} of its ${voters.length} voters respond.`,
@@ -53,7 +55,22 @@ function warning (namespace: string, { clusterId, voters, reached, lastIndex, la
     'If another node of the group is left, compare with "raftmesh inspect" there, and recover the one whose log has the higher last term,',
     'or with the same last term the higher last index.',
     'If the other nodes can come back, start them instead.',
+    ...outlook(facts),
     'To replace the group by a new one with the data of this node, type the cluster id:'
+  ]
+}
+
+/** Says what the nodes of the old group do if they return. */
+function outlook ({ role, decidesTogether }: RecoveryFacts): string[] {
+  const split = 'Two groups then serve this name, and both grant locks, until you choose one: see docs/guide/two-groups.md.'
+  if (role === 'none') return ['By its own disk, this node is no member. If the old group returns, it keeps its data.', split]
+  const join = 'Old nodes that return join the new group, and set their data aside.'
+  if (decidesTogether) return [join, 'But the old group stays if it works right now out of reach, or has removed this node.', split]
+  return [
+    join,
+    'But this group was last used with raftmesh 0.2.0 or older. It stays if it has a leader when it meets the new group,',
+    role === 'voter' ? 'and has taken the vote from this node.' : 'because this node has no vote. So start the old voters one at a time.',
+    split
   ]
 }
 

@@ -83,7 +83,8 @@ export class GroupUptime {
 
   store (ops: StoreOp[], storage: UptimeStorage): void {
     if (storage.identity === undefined) return
-    storage.putStable(ops, STORED_NAME, new Writer().bytes(storage.identity.clusterId).u64(this.node.clock.wall()).bytes(this.encode()).finish())
+    const note = new Writer().bytes(storage.identity.clusterId).u64(this.node.clock.wall()).bytes(this.encode())
+    storage.putStable(ops, STORED_NAME, note.finish())
   }
 
   #isRecent (time = -Infinity): boolean { return this.node.clock.now() - time <= ELECTION_TIMEOUTS * this.electionMs }

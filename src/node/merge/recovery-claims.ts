@@ -92,7 +92,9 @@ export class RecoveryClaims {
     return { step: this.init.isLeading() && 2 * heard.length > voters.length ? 'retire' : 'stay' }
   }
 
-  #decline (isBelieved: boolean, why: string): ClaimResponse { return { step: isBelieved && this.init.isLeading() ? 'decline' : 'stay', why } }
+  #decline (isBelieved: boolean, why: string): ClaimResponse {
+    return { step: isBelieved && this.init.isLeading() ? 'decline' : 'stay', why }
+  }
 
   #noteDeclined (clusterId: string): void { if (this.#declined.size < MAX_DECLINED) this.#declined.add(clusterId) }
 

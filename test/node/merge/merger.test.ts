@@ -1,6 +1,9 @@
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
+import { generateEncryptionKey, KeyRing } from '../../../src/crypto/index.js'
+import { noUptime } from '../../../src/formation/index.js'
+import { encodeUptime } from '../../../src/node/merge/uptime-codec.js'
 import { NotAuthorizedError } from '../../../src/errors.js'
 import { editAsLeader } from '../../../src/node/leader/leader-edits.js'
 import { GroupUptime } from '../../../src/node/merge/group-uptime.js'
@@ -8,7 +11,7 @@ import { Merger } from '../../../src/node/merge/merger.js'
 import { decodePolicy, encodePolicy, provisionalPolicy } from '../../../src/access/policy.js'
 import { ManualClock } from '../support/manual-clock.js'
 import { silentLog } from '../../../src/base/log.js'
-import type { MergeFacts } from '../../../src/formation/index.js'
+import type { MergeFacts, Uptime } from '../../../src/formation/index.js'
 import type { LeaderEditsInit } from '../../../src/node/leader/leader-edits.js'
 import type { GroupHandle } from '../../../src/engine/index.js'
 import type { RaftStatus } from '../../../src/raft/types.js'
@@ -38,11 +41,18 @@ class Member {
   policy = encodePolicy(provisionalPolicy)
   /** The voters in this member's log. */
   voters = own
+  learners: string[] = []
+  commandSet = 10
+  leader: string | undefined
+  isLeading = true
+  readonly options: { keys?: KeyRing } = {}
   readonly stopping = new AbortController()
 
   constructor (chosen?: string) {
-    const configuration = (): object => ({ voters: this.voters.map(peer => `${peer}.1`), outgoing: [], learners: [], learnersNext: [], policy: this.policy })
-    const status = (): object => ({ configuration: configuration(), committedConfiguration: configuration(), configurationIndex: 4, configurationPending: false })
+    const configuration = (): object => ({
+      voters: this.voters.map(peer => `${peer}.1`), outgoing: [], learners: this.learners.map(peer => `${peer}.1`), learnersNext: [], policy: this.policy, commandSet: this.commandSet
+    })
+    const status = (): object => ({ configuration: configuration(), committedConfiguration: configuration(), configurationIndex: 4, configurationPending: false, lastIndex: 20, leader: this.leader })
     const group = { clusterId: bytes(OWN), status, changeMembers: this.commit } as unknown as GroupHandle
     const leader: LeaderEditsInit = {
       namespace: '/raft/t',
@@ -57,13 +67,13 @@ class Member {
     this.merger = new Merger({
       ...leader,
       self: own[0],
-      options: { machine: undefined, onSplit: undefined },
+      options: Object.assign(this.options, { machine: undefined, onSplit: undefined }),
       chosen,
       candidates: () => [...others, ...own],
       group: () => group,
       groupId: () => bytes(OWN),
       uptime: () => this.uptime,
-      isLeading: () => true,
+      isLeading: () => this.isLeading,
       port: {
         request: async peer => {
           const groupFacts = this.answers.get(peer.toString())
@@ -175,6 +185,12 @@ describe('a member that sees another group', () => {
       expect(member.moved).not.toHaveBeenCalled()
     })
 
+    it('does not believe strangers that only name one of its voters as theirs', async () => {
+      member.says(others, OTHER, { absorbed: [OWN], replaced: [OWN], voters: [others[0], others[1], own[1]] })
+      await member.look()
+      expect(member.moved).not.toHaveBeenCalled()
+    })
+
     it('as a new member, moves only once the majority of its voters is gone', async () => {
       member.voters = []
       claim(others)
@@ -190,6 +206,103 @@ describe('a member that sees another group', () => {
       member = new Member(OWN)
       member.voters = []
       claim(others)
+      await member.look()
+      expect(member.moved).not.toHaveBeenCalled()
+    })
+  })
+
+  describe('which was recovered from its learner a minute ago', () => {
+    const MINUTE = 60_000
+    /** Times are relative to now. */
+    const encoded = (uptime: Partial<Uptime>): Uint8Array<ArrayBuffer> => new Uint8Array(encodeUptime({ ...noUptime, ...uptime }, 0))
+    const claim = (voter = others[0], uptime: Partial<Uptime> = { recoveredAt: -MINUTE }): void => {
+      const recovery = { from: OWN, founder: others[0], index: 10 }
+      member.says([others[0], voter], OTHER, { absorbed: [OWN], replaced: [OWN], voters: [voter], recovery, uptime: encoded(uptime) })
+    }
+    const follow = (leader: string): void => {
+      Object.assign(member, { leader: `${leader}.1`, isLeading: leader === own[0] })
+      member.uptime.follow(true)
+    }
+    const worked = { uptime: encoded({ spans: [{ from: -2 * MINUTE, to: -MINUTE / 2 }] }) }
+
+    beforeEach(() => {
+      Object.assign(member, { commandSet: 11, learners: [others[0]], isLeading: false })
+      member.says(own.slice(1), OWN)
+      claim()
+    })
+
+    it('as the leader, closes the log of its group and then moves', async () => {
+      follow(own[0])
+      await member.look()
+      expect(member.merge).toMatchObject({ retired: OTHER, declines: [] })
+      expect(member.commit.mock.invocationCallOrder[0]).toBeLessThan(member.moved.mock.invocationCallOrder[0])
+    })
+
+    it('as the leader, declines if another member knows that the group was working', async () => {
+      follow(own[0])
+      member.says([own[2]], OWN, worked)
+      await member.look()
+      expect([member.merge?.declines, member.moved.mock.calls]).toEqual([[OTHER], []])
+    })
+
+    it('as the leader, gives way only after it has heard a majority', async () => {
+      follow(own[0])
+      for (const peer of own) member.answers.delete(peer)
+      await member.look()
+      expect([member.commit.mock.calls, member.moved.mock.calls]).toEqual([[], []])
+    })
+
+    it.each([
+      ['its group lacks the command set', (): void => { member.commandSet = 10 }],
+      ['the time of the recovery is unknown', (): void => { claim(others[0], {}) }]
+    ])('as the leader, declines if %s', async (_, prepare) => {
+      follow(own[0])
+      prepare()
+      await member.look()
+      expect([member.merge?.declines, member.moved.mock.calls]).toEqual([[OTHER], []])
+    })
+
+    it('as the leader, believes another voter of that group only if it has the key and would be admitted', async () => {
+      follow(own[0])
+      claim(others[1])
+      await member.look()
+      expect(member.commit).not.toHaveBeenCalled()
+      member.options.keys = new KeyRing(generateEncryptionKey())
+      await member.look()
+      expect(member.merge?.retired).toBe(OTHER)
+
+      const { answers, options: { keys } } = member
+      member = Object.assign(new Member(), { commandSet: 11, learners: [others[0]], answers })
+      member.options.keys = keys as KeyRing
+      member.checkJoin.mockRejectedValue(new NotAuthorizedError('not on the list'))
+      follow(own[0])
+      await member.look()
+      expect(member.merge).toEqual({ accepts: [], declines: [OTHER], absorbed: [] })
+    })
+
+    it('as a follower, waits for the decision of its leader, also during an election', async () => {
+      follow(own[1])
+      await member.look()
+      member.leader = undefined
+      member.uptime.follow(false)
+      await member.clock.advance(1_500)
+      expect(member.moved).not.toHaveBeenCalled()
+      member.says([own[1]], OWN, { retired: OTHER })
+      await member.clock.advance(1_000)
+      expect(member.moved).toHaveBeenCalledOnce()
+    })
+
+    it('without a leader, moves by itself', async () => {
+      await member.look()
+      expect(member.moved).toHaveBeenCalledOnce()
+    })
+
+    it.each([
+      ['its group was working', (): void => { member.says([own[2]], OWN, worked) }],
+      ['that node was removed, although it has the key', (): void => { Object.assign(member, { learners: [] }).options.keys = new KeyRing(generateEncryptionKey()) }]
+    ])('without a leader, stays if %s', async (_, prepare) => {
+      prepare()
+      await member.look()
       await member.look()
       expect(member.moved).not.toHaveBeenCalled()
     })

@@ -1,4 +1,3 @@
-import { drain } from '../drain.js'
 import { planOf } from '../everyday/setting.js'
 import { wallTime } from '../life.js'
 import { bringBack } from '../nemesis.js'
@@ -8,8 +7,9 @@ import { endsInOneGroup } from './plan.js'
 import { hex } from '../../../../src/base/bytes.js'
 import { RaftMeshError } from '../../../../src/errors.js'
 import { foundFromCopy } from '../../../../src/node/successor/from-copy.js'
+import { openSetAside } from '../../../../src/node/successor/set-aside-group.js'
 import { readStoredGroup } from '../../../../src/node/successor/stored-group.js'
-import { openGroupStorage } from '../../../../src/storage/index.js'
+import { openGroupStorage, Slots } from '../../../../src/storage/index.js'
 import type { Event, RecoveryPlan } from './plan.js'
 import type { SimNode } from '../sim-node.js'
 import type { RunResult } from '../world.js'
@@ -227,11 +227,17 @@ export class RecoveryWorld extends World {
 
   /** Only a minority of the disks is ever lost, so every acknowledged write is on one that has survived. */
   private checkWrites (source: SimNode): void {
-    const keys = new Set(this.await('all is read', SETTLE_MS, async () => await this.clusterOf(source).keys()))
+    const found = new Set(this.await('all is read', SETTLE_MS, async () => await this.clusterOf(source).keys()))
     this.close()
-    drain()
-    const missing = this.acknowledged.filter(key => !keys.has(key))
-    this.trace(`${missing.length} of ${this.acknowledged.length} writes are not in the group`)
+    for (const node of [source, ...this.old]) {
+      node.disk.offline(async store => {
+        if ((await new Slots(store, NAME).old()).length === 0) return
+        await using aside = await openSetAside(store, NAME)
+        for (const key of this.acknowledged) if (!found.has(key) && await aside.kv?.row(Buffer.from(key)) !== undefined) found.add(key)
+      })
+    }
+    const missing = this.acknowledged.filter(key => !found.has(key))
+    if (missing.length > 0) throw new Violation('every acknowledged write is in the group or in what was set aside last', `${missing.join(', ')} are in neither`)
   }
 
   private shuffled (nodes: readonly SimNode[]): SimNode[] {

@@ -1,0 +1,71 @@
+import { describe, expect, it } from 'vitest'
+import { CodecError } from '../../../src/base/codec.js'
+import { joinUptimes, MAX_SPANS, noUptime } from '../../../src/formation/index.js'
+import { GroupUptime } from '../../../src/node/merge/group-uptime.js'
+import { decodeUptime, encodeUptime } from '../../../src/node/merge/uptime-codec.js'
+import type { Clock } from '../../../src/base/async/clock.js'
+import type { Span } from '../../../src/formation/index.js'
+
+/** A member with an election timeout of a second. */
+function member (now: number, wall = 0, pauses: Span[] = []): { uptime: GroupUptime, at: (time: number) => GroupUptime } {
+  const uptime = new GroupUptime({ clock: { now: () => now, wall: () => wall + now } as Clock, pauses: { list: pauses } }, 1_000)
+  const at = (time: number): GroupUptime => {
+    now = time
+    return uptime
+  }
+  return { uptime, at }
+}
+
+describe('the uptime of a group', () => {
+  it('goes on through an election, and ends with an outage', () => {
+    const { at } = member(0)
+    at(0).follow(true)
+    at(10_000).follow(false)
+    at(11_500).follow(true)
+    at(20_000).follow(false)
+    expect([at(21_000).isWorking, at(23_000).isWorking]).toEqual([true, false])
+    at(30_000).follow(true)
+    expect(at(40_000).record.spans).toEqual([{ from: 0, to: 19_000 }, { from: 30_000, to: 40_000 }])
+  })
+
+  it('leaves out a pause of the process, unless another member had a leader in that time', () => {
+    const [paused, other] = [member(0, 0, [{ from: 5_000, to: 15_000 }]), member(500_000)]
+    paused.uptime.follow(true)
+    other.at(501_000).follow(true)
+    expect(paused.at(20_000).record.spans).toEqual([{ from: 0, to: 5_000 }, { from: 15_000, to: 20_000 }])
+    paused.uptime.addEncoded(other.at(520_000).encode())
+    expect(paused.uptime.record.spans).toEqual([{ from: 0, to: 20_000 }])
+  })
+
+  it('forgets the shortest outages first', () => {
+    const spans = Array.from({ length: MAX_SPANS + 1 }, (_, i) => ({ from: 100 * i, to: 100 * i + (i === 7 ? 99 : 50) }))
+    expect(joinUptimes(noUptime, { ...noUptime, spans }).spans).toEqual([...spans.slice(0, 7), { from: 700, to: 850 }, ...spans.slice(9)])
+  })
+
+  it('is loaded only for the same group, and not after the clock was set back', async () => {
+    let stored: Uint8Array | undefined
+    const storage = (id: number): Parameters<GroupUptime['load']>[0] => ({
+      namespace: '/raft/t',
+      identity: { clusterId: new Uint8Array(32).fill(id), incarnation: '1' },
+      getStable: async () => stored,
+      putStable: (_ops, _name, value) => { stored = value }
+    })
+    const first = member(0, 1_000_000)
+    first.uptime.follow(true)
+    first.at(5_000).store([], storage(1))
+    const loaded = async (id: number, wall: number): Promise<readonly Span[]> => {
+      const { uptime } = member(0, wall)
+      await uptime.load(storage(id))
+      return uptime.record.spans
+    }
+    expect([await loaded(1, 1_060_000), await loaded(2, 1_060_000), await loaded(1, 0)]).toEqual([[{ from: -60_000, to: -55_000 }], [], []])
+  })
+
+  it('has a fixed encoding, and refuses every truncation of it', () => {
+    const uptime = { spans: [{ from: 1, to: 8 }], removals: [['p', 7] as const], recoveredAt: 0 }
+    const bytes = encodeUptime(uptime, 10)
+    expect(Buffer.from(bytes).toString('hex')).toBe('01' + '0000000000000009' + '0000000000000002' + '01' + '0000000170' + '0000000000000003' + '01' + '000000000000000a')
+    expect(decodeUptime(bytes, 10)).toEqual(uptime)
+    for (let length = 0; length < bytes.length; length++) expect(() => decodeUptime(bytes.subarray(0, length), 10)).toThrow(CodecError)
+  })
+})
