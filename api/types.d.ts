@@ -58,6 +58,12 @@ declare module 'raftmesh' {
     readonly revision?: number | undefined;
     readonly createdAt: string;
     readonly poolSettings?: object | undefined;
+    readonly setAside?: {
+      readonly incarnation: string;
+      readonly index: number;
+      readonly committed: number;
+      readonly committedRevision?: number | undefined;
+    } | undefined;
     readonly key?: {
       readonly id: string;
       readonly salt: string;

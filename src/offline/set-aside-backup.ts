@@ -13,11 +13,13 @@ import type { SetAsideGroup, SetAsideOptions } from '../node/successor/set-aside
 import type { CompressedChunk } from '../storage/group/chunks.js'
 import type { Entry } from '../raft/types.js'
 
+type Step = 'read' | 'write'
+
 export interface SetAsideBackupOptions extends AbortOptions {
   /** Seal the backup with their current key. */
   readonly keys?: KeyRing | undefined
-  /** Called with the bytes of the state that are read so far. The KV is read twice. */
-  readonly onRead?: ((bytes: number) => void) | undefined
+  /** Called with the bytes of the state that a step has passed. The KV is read once before it is written. */
+  readonly onBytes?: ((step: Step, bytes: number) => void) | undefined
 }
 
 interface Contents {
@@ -61,7 +63,7 @@ export async function * setAsideBackup (
 async function kvContents ({ membership, end }: SetAsideGroup, kv: KvMachine, options: SetAsideBackupOptions): Promise<Contents> {
   const tally = new ChunkTally()
   let bytes = 0
-  for await (const chunk of kvChunks(kv, options)) {
+  for await (const chunk of kvChunks(kv, 'read', options)) {
     tally.add(chunk)
     bytes += chunk.rawBytes
   }
@@ -69,7 +71,7 @@ async function kvContents ({ membership, end }: SetAsideGroup, kv: KvMachine, op
   const snapshot = { meta: end, id: membership.incarnation, chunks: count, storedBytes, bytes, digest: tally.digest() }
   const chunks = async function * (): AsyncGenerator<Uint8Array> {
     const again = new ChunkTally()
-    for await (const chunk of kvChunks(kv, options)) {
+    for await (const chunk of kvChunks(kv, 'write', options)) {
       again.add(chunk)
       yield chunk.data
     }
@@ -78,14 +80,14 @@ async function kvContents ({ membership, end }: SetAsideGroup, kv: KvMachine, op
   return { manifest: describeSnapshot(snapshot), chunks: chunks() }
 }
 
-async function * kvChunks (kv: KvMachine, { signal, onRead }: SetAsideBackupOptions): AsyncGenerator<CompressedChunk> {
+async function * kvChunks (kv: KvMachine, step: Step, { signal, onBytes }: SetAsideBackupOptions): AsyncGenerator<CompressedChunk> {
   const { source, close } = await kv.snapshot()
   try {
     let bytes = 0
     for await (const chunk of compressChunks(rechunk(source))) {
       signal?.throwIfAborted()
       bytes += chunk.rawBytes
-      onRead?.(bytes)
+      onBytes?.(step, bytes)
       yield chunk
     }
   } finally {
@@ -94,7 +96,7 @@ async function * kvChunks (kv: KvMachine, { signal, onRead }: SetAsideBackupOpti
 }
 
 /** Only the program can apply the commands of its own state machine. So the backup has the newest snapshot, and the log after it. */
-function ownContents ({ membership, storage, end }: SetAsideGroup, { onRead }: SetAsideBackupOptions): Contents {
+function ownContents ({ membership, storage, end }: SetAsideGroup, { onBytes }: SetAsideBackupOptions): Contents {
   const snapshot = storage.snapshots().at(0)
   const none = { id: membership.incarnation, chunks: 0, storedBytes: 0, bytes: 0, digest: new ChunkTally().digest() }
   const { index = 0, term = 0, time = 0 } = snapshot?.meta ?? {}
@@ -104,7 +106,7 @@ function ownContents ({ membership, storage, end }: SetAsideGroup, { onRead }: S
     let bytes = 0
     for await (const { data } of storage.chunks(snapshot, 0)) {
       bytes += data.length
-      onRead?.(bytes)
+      onBytes?.('write', bytes)
       yield data
     }
   }

@@ -34,13 +34,15 @@ export async function backUpSetAside (file: string | undefined, parsed: Parsed, 
   const onProgress = (index: number, last: number): void => {
     show(`applying its log, index ${index} of ${last}`, { step: 'apply', index, last })
   }
-  const onRead = (bytes: number): void => { show(`reading, ${bytes.toLocaleString('en-US')} bytes`, { step: 'read', bytes }) }
+  const onBytes = (step: 'read' | 'write', bytes: number): void => {
+    show(`${step === 'read' ? 'reading' : 'writing'}, ${bytes.toLocaleString('en-US')} bytes`, { step, bytes })
+  }
   const { setAsideBackup, withSetAside } = await import('../../offline/set-aside-backup.js')
   const options = { keys, incarnation, committedOnly: parsed.flag('committed'), signal, onProgress }
   await withSetAside(dataDir, namespace, options, async group => {
     const { membership: { clusterId, at, reason }, committed, committedRevision, lastIndex, end: { index }, others } = group
     const facts = { clusterId, incarnation: group.membership.incarnation, at, reason, index, committed, committedRevision, lastIndex }
-    await writeBackupFile(file, setAsideBackup(namespace, group, { keys, signal, onRead }), output, { json, facts, lines: describe(group) })
+    await writeBackupFile(file, setAsideBackup(namespace, group, { keys, signal, onBytes }), output, { json, facts, lines: describe(group) })
     for (const other of others) {
       output.err(warningLine(`This node has also set aside data of cluster ${other.clusterId} (${other.reason}). ` +
         `To read that, add --incarnation ${other.incarnation}`, json))
