@@ -42,7 +42,8 @@ export async function backUpSetAside (file: string | undefined, parsed: Parsed, 
   await withSetAside(dataDir, namespace, options, async group => {
     const { membership: { clusterId, at, reason }, committed, committedRevision, lastIndex, end: { index }, others } = group
     const facts = { clusterId, incarnation: group.membership.incarnation, at, reason, index, committed, committedRevision, lastIndex }
-    await writeBackupFile(file, setAsideBackup(namespace, group, { keys, signal, onBytes }), output, { json, facts, lines: describe(group) })
+    const backup = setAsideBackup(namespace, group, { keys, signal, onBytes })
+    await writeBackupFile(file, backup, output, { json, facts, lines: describe(group) })
     for (const other of others) {
       output.err(warningLine(`This node has also set aside data of cluster ${other.clusterId} (${other.reason}). ` +
         `To read that, add --incarnation ${other.incarnation}`, json))
