@@ -2,7 +2,7 @@ import { equalBytes } from '../../base/bytes.js'
 import { Reader, Writer } from '../../base/codec.js'
 import { joinUptimes, noUptime, withoutHoles } from '../../formation/index.js'
 import { decodeStored } from '../../storage/index.js'
-import { decodeUptime, encodeUptime } from './uptime-codec.js'
+import { decodeUptime, encodeUptime, MAX_ROUND_TRIP_MS } from './uptime-codec.js'
 import type { NodeContext } from '../context/node-context.js'
 import type { Uptime } from '../../formation/index.js'
 import type { GroupStorage, StoreOp } from '../../storage/index.js'
@@ -15,7 +15,7 @@ type UptimeStorage = Pick<GroupStorage, 'getStable' | 'identity' | 'namespace' |
 
 /**
  * Records when a group had a leader, for the case that it meets a group that was recovered in its place. The record is not replicated.
- * Members add to each other's records, and each stores its own at an orderly stop. So it lasts until all members crash at once.
+ * Members ask each other for their records, and each stores its own at an orderly stop. So it lasts until all members crash at once.
  */
 export class GroupUptime {
   #past = noUptime
@@ -23,6 +23,7 @@ export class GroupUptime {
   #since: number | undefined
   /** End of that span. Undefined while there is a leader. */
   #until: number | undefined
+  #lacksPast = false
 
   constructor (private readonly node: Pick<NodeContext, 'clock' | 'pauses'>, private readonly electionMs: number) {}
 
@@ -36,6 +37,9 @@ export class GroupUptime {
   /** Whether the group has a leader, or is probably electing one. */
   get isWorking (): boolean { return this.#isRecent(this.record.spans.at(-1)?.to) }
 
+  /** Whether this member was away or without a leader, and has not got the record of another one since. */
+  get lacksPast (): boolean { return this.#lacksPast }
+
   /** Call it whenever the leader changes. */
   follow (hasLeader: boolean): void {
     const now = this.node.clock.now()
@@ -47,6 +51,7 @@ export class GroupUptime {
     if (this.#since === undefined || (this.#until !== undefined && !this.#isRecent(this.#until))) {
       this.#past = this.record
       this.#since = now
+      this.#lacksPast = true
     }
     this.#until = undefined
   }
@@ -62,8 +67,13 @@ export class GroupUptime {
   /** Adds the record of another member. */
   add (other: Uptime): void { this.#past = joinUptimes(this.#past, other) }
 
-  /** Like {@link add}, for the result of {@link encode}. Members of older versions send none. */
-  addEncoded (bytes: Uint8Array | undefined): void { if (bytes !== undefined) this.add(decodeUptime(bytes, this.node.clock.now())) }
+  /** Adds the record in the response of another member. `askedAt`: the time of the request. Members of older versions send none. */
+  addResponse (bytes: Uint8Array | undefined, askedAt: number): void {
+    const now = this.node.clock.now()
+    if (now - askedAt > MAX_ROUND_TRIP_MS) return
+    this.#lacksPast = false
+    if (bytes !== undefined) this.add(decodeUptime(bytes, { from: askedAt, to: now }))
+  }
 
   encode (): Uint8Array<ArrayBuffer> { return encodeUptime(this.record, this.node.clock.now()) as Uint8Array<ArrayBuffer> }
 
@@ -77,7 +87,8 @@ export class GroupUptime {
       const [clusterId, stoppedMs] = [input.bytes(), clock.wall() - input.u64()]
       // A recovery gives the stored group another cluster id.
       const isOfGroup = storage.identity !== undefined && equalBytes(clusterId, storage.identity.clusterId)
-      if (isOfGroup && stoppedMs >= 0) this.add(decodeUptime(input.bytes(), clock.now() - stoppedMs))
+      const storedAt = clock.now() - stoppedMs
+      if (isOfGroup && stoppedMs >= 0) this.add(decodeUptime(input.bytes(), { from: storedAt, to: storedAt }))
     })
   }
 

@@ -6,11 +6,11 @@ import { limited } from '../../base/async/signals.js'
 import { prove, WILLINGNESS } from '../../formation/index.js'
 import { queryCodecs } from '../../protocol/query-codec.js'
 import { requireField, peerTimeout } from '../../protocol/requests.js'
-import { decodeUptime } from './uptime-codec.js'
+import { decodeUptime, MAX_ROUND_TRIP_MS } from './uptime-codec.js'
 import type { CommandPort } from '../../protocol/requests.js'
 import type { Query } from '../../protocol/queries.js'
 import type { Clock } from '../../base/async/clock.js'
-import type { Proven, Witness } from '../../formation/index.js'
+import type { Proven, Span, Witness } from '../../formation/index.js'
 import type { KvRow, QuotaLimits } from '../../machine/kv/commands/kv-types.js'
 import type { GroupFacts, RequestBody, Response } from '../../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
@@ -48,8 +48,12 @@ export class OtherGroupReader {
     const witnesses = await Promise.all(peers.slice(0, MAX_ASKED).map(async (peer): Promise<Witness[]> => {
       try {
         const id = peerIdFromString(peer)
+        const from = this.init.clock.now()
         const response = await this.#request(id, { forwarded: false, readGroupFacts: {} }, signal)
-        return [witnessOf(peer, requireField(response.groupFacts, 'what its group has committed', id), this.init.clock.now())]
+        const made = { from, to: this.init.clock.now() }
+        // After a pause of this process, a response can come before its timeout fires.
+        if (made.to - from > MAX_ROUND_TRIP_MS) return []
+        return [witnessOf(peer, requireField(response.groupFacts, 'what its group has committed', id), made)]
       } catch {
         signal.throwIfAborted()
         // The peer is out of reach or has another key, so it proves nothing.
@@ -116,13 +120,13 @@ export class OtherGroupReader {
   }
 }
 
-function witnessOf (peer: string, message: GroupFacts, now: number): Witness {
+function witnessOf (peer: string, message: GroupFacts, made: Span): Witness {
   const {
     clusterId, configurationIndex, settled, voters, willingness, accepts, declines, absorbed, replaced, retired, provisional, rules
   } = message
   const merge = { accepts, declines, absorbed, replaced, ...(retired === undefined ? {} : { retired }) }
   const facts = { ...merge, clusterId: hex(clusterId), provisional, willingness: WILLINGNESS[willingness] ?? 'never', rules }
-  const uptime = message.uptime && decodeUptime(message.uptime, now)
+  const uptime = message.uptime && decodeUptime(message.uptime, made)
   const recovery = message.recovery && { ...message.recovery, at: uptime?.recoveredAt }
   return { peer, configurationIndex, settled, voters, facts, uptime, recovery }
 }

@@ -1,7 +1,9 @@
 import { CodecError, Reader, Writer } from '../../base/codec.js'
 import { MAX_REMOVALS, MAX_SPANS } from '../../formation/index.js'
-import type { Uptime } from '../../formation/index.js'
+import type { Span, Uptime } from '../../formation/index.js'
 
+/** Longest time from a request to its response, in ms. The ages in a later response are too uncertain. */
+export const MAX_ROUND_TRIP_MS = 3_000
 const MAX_PEER_LENGTH = 128
 
 /**
@@ -17,19 +19,21 @@ export function encodeUptime ({ spans, removals, recoveredAt }: Uptime, now: num
   return (recoveredAt === undefined ? out.u8(0) : out.u8(1).u64(age(recoveredAt))).finish()
 }
 
-/** @throws CodecError */
-export function decodeUptime (bytes: Uint8Array, now: number): Uptime {
+/**
+ * Decodes a record that was encoded at an unknown moment within `made`. Each span is cut to the part that is certain. Otherwise a delay
+ * would move time with a leader into an outage.
+ *
+ * @throws CodecError
+ */
+export function decodeUptime (bytes: Uint8Array, made: Span): Uptime {
   const input = new Reader(bytes)
-  const time = (): number => now - input.u64()
   const list = <T>(most: number, read: () => T): T[] => {
     const length = input.u8()
     if (length > most) throw new CodecError(`the uptime of a group has a list of ${length}, and at most ${most} are allowed`)
     return Array.from({ length }, read)
   }
-  const spans = list(MAX_SPANS, () => ({ from: time(), to: time() }))
-  const removals = list(MAX_REMOVALS, () => [input.text(), time()] as const)
-  if (spans.some(({ from, to }) => from > to) || removals.some(([peer]) => peer.length > MAX_PEER_LENGTH)) {
-    throw new CodecError('the uptime of a group has a span that ends before it begins, or a name that is no peer id')
-  }
-  return { spans, removals, recoveredAt: list(1, time).at(0) }
+  const spans = list(MAX_SPANS, () => ({ from: made.to - input.u64(), to: made.from - input.u64() })).filter(({ from, to }) => from <= to)
+  const removals = list(MAX_REMOVALS, () => [input.text(), made.from - input.u64()] as const)
+  if (removals.some(([peer]) => peer.length > MAX_PEER_LENGTH)) throw new CodecError('the uptime of a group has a name that is no peer id')
+  return { spans, removals, recoveredAt: list(1, () => (made.from + made.to) / 2 - input.u64()).at(0) }
 }

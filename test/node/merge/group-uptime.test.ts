@@ -33,8 +33,18 @@ describe('the uptime of a group', () => {
     paused.uptime.follow(true)
     other.at(501_000).follow(true)
     expect(paused.at(20_000).record.spans).toEqual([{ from: 0, to: 5_000 }, { from: 15_000, to: 20_000 }])
-    paused.uptime.addEncoded(other.at(520_000).encode())
+    paused.uptime.addResponse(other.at(520_000).encode(), 20_000)
     expect(paused.uptime.record.spans).toEqual([{ from: 0, to: 20_000 }])
+  })
+
+  it('takes only the certain part of a slow response, and nothing of a late one', () => {
+    const bytes = encodeUptime({ ...noUptime, spans: [{ from: 0, to: 10_000 }] }, 20_000)
+    const { uptime, at } = member(40_000)
+    uptime.follow(true)
+    at(40_000).addResponse(bytes, 20_000)
+    expect([uptime.lacksPast, uptime.record.spans]).toEqual([true, [{ from: 40_000, to: 40_000 }]])
+    at(42_000).addResponse(bytes, 40_000)
+    expect([uptime.lacksPast, uptime.record.spans[0]]).toEqual([false, { from: 22_000, to: 30_000 }])
   })
 
   it('forgets the shortest outages first', () => {
@@ -65,7 +75,7 @@ describe('the uptime of a group', () => {
     const uptime = { spans: [{ from: 1, to: 8 }], removals: [['p', 7] as const], recoveredAt: 0 }
     const bytes = encodeUptime(uptime, 10)
     expect(Buffer.from(bytes).toString('hex')).toBe('01' + '0000000000000009' + '0000000000000002' + '01' + '0000000170' + '0000000000000003' + '01' + '000000000000000a')
-    expect(decodeUptime(bytes, 10)).toEqual(uptime)
-    for (let length = 0; length < bytes.length; length++) expect(() => decodeUptime(bytes.subarray(0, length), 10)).toThrow(CodecError)
+    expect(decodeUptime(bytes, { from: 10, to: 10 })).toEqual(uptime)
+    for (let length = 0; length < bytes.length; length++) expect(() => decodeUptime(bytes.subarray(0, length), { from: 10, to: 10 })).toThrow(CodecError)
   })
 })

@@ -12,6 +12,8 @@ export interface GroupHealthPorts {
   readonly random: () => number
   /** Sends the number to a member. */
   readonly tell: (peer: string, safety: GroupSafety) => Promise<void>
+  /** Whether this member needs a response of the leader at once, for what comes with the number. */
+  readonly mustAsk: () => boolean
   /** Asks the leader for the number. */
   readonly ask: (leader: string) => Promise<GroupSafety | undefined>
 }
@@ -63,7 +65,7 @@ export class GroupHealth {
     this.#safety = undefined
     this.#timer?.cancel()
     this.#backoff.reset()
-    if (leader !== undefined) this.#plan(ASK_MS, async () => { await this.#ask(leader) })
+    if (leader !== undefined) this.#plan(this.ports.mustAsk() ? 0 : ASK_MS, async () => { await this.#ask(leader) })
   }
 
   /** The leader has measured the number. `members`: peers of the members that answer it. */
@@ -118,10 +120,11 @@ export class GroupHealth {
   }
 
   async #ask (leader: string): Promise<void> {
-    if (this.#safety !== undefined || this.#leader !== leader) return
+    if ((this.#safety !== undefined && !this.ports.mustAsk()) || this.#leader !== leader) return
     const answer = await this.ports.ask(leader).catch(() => undefined)
     if (this.#leader !== leader) return
-    if (answer !== undefined) this.heard(leader, answer)
-    else this.#plan(this.#backoff.next(), async () => { await this.#ask(leader) })
+    // The leader may have sent a later number meanwhile.
+    this.#safety ??= answer
+    if (this.#safety === undefined || this.ports.mustAsk()) this.#plan(this.#backoff.next(), async () => { await this.#ask(leader) })
   }
 }

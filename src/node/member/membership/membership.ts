@@ -132,6 +132,7 @@ export class Membership {
       clock,
       random,
       tell: async (peer, safety) => { await this.#exchangeHealth(peer, safety) },
+      mustAsk: () => this.#open.uptime.lacksPast,
       ask: async leader => await this.#exchangeHealth(leader, undefined)
     })
     node.health?.noteElectionTimeout(options.timings.electionMs)
@@ -337,11 +338,11 @@ export class Membership {
     this.#noteSettled(group)
   }
 
-  /** The uptime goes along, because every new leader and every member that has started again exchanges this message anyway. */
+  /** The response has the peer's record of the uptime. So each new leader collects those of all members. */
   async #exchangeHealth (peer: string, safety: GroupSafety | undefined): Promise<GroupSafety | undefined> {
-    const { uptime } = this.#open
-    const { groupHealth } = await this.peers.request(peer, { groupHealth: { ...safetyOnWire(safety), uptime: uptime.encode() } })
-    uptime.addEncoded(groupHealth?.uptime)
+    const [{ uptime }, askedAt] = [this.#open, this.init.node.clock.now()]
+    const { groupHealth } = await this.peers.request(peer, { groupHealth: safetyOnWire(safety) })
+    uptime.addResponse(groupHealth?.uptime, askedAt)
     return safetyFromWire(groupHealth)
   }
 

@@ -376,11 +376,7 @@ function groupHealth ({ member, membership }: RequestHost, body: NonNullable<Req
   if (told === undefined) access.checkAnyRead(peer, 'see how the group stands')
   else health.heard(peer, told)
   const safety = safetyOnWire(told === undefined && member.leading ? health.safety : undefined)
-  // A node that joins follows its leader before it knows the members.
-  const uptime = access.isMember(peer) || member.leader?.toString() === peer ? membership.uptime : undefined
-  const own = uptime?.encode()
-  uptime?.addEncoded(body.uptime)
-  return { groupHealth: { ...safety, uptime: own } }
+  return { groupHealth: { ...safety, uptime: access.isMember(peer) ? membership.uptime?.encode() : undefined } }
 }
 
 const verify: Handler<unknown> = async (host, _body, options, { by }) => {

@@ -18,6 +18,7 @@ beforeEach(() => {
   answer = 1
   const request = async (): Promise<void> => { if (failures-- > 0) throw new Error('the connection closed') }
   health = new GroupHealth({
+    mustAsk: () => false,
     clock,
     random: () => 1,
     tell: async (peer, { faultTolerance }) => {

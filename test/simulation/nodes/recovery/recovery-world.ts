@@ -4,6 +4,7 @@ import { bringBack } from '../nemesis.js'
 import { Violation } from '../oracle.js'
 import { World } from '../world.js'
 import { endsInOneGroup } from './plan.js'
+import { systemClock } from '../../../../src/base/async/clock.js'
 import { hex } from '../../../../src/base/bytes.js'
 import { RaftMeshError } from '../../../../src/errors.js'
 import { foundFromCopy } from '../../../../src/node/successor/from-copy.js'
@@ -24,6 +25,8 @@ const WRITE_EVERY_MS = 400
 /** Time that an operator needs from the outage to the end of the recovery. A member that runs takes a shorter outage for an election. */
 const OPERATOR_MS = 8_000
 const REMOVE_AFTER_MS = 120_000
+/** The state machine would otherwise yield to the real event loop when it has worked for a while. */
+const STANDING_CLOCK = { ...systemClock, now: () => 0 }
 
 /** A group is recovered from one disk, with or without need. The outcome must be the one that the manual predicts. */
 export class RecoveryWorld extends World {
@@ -232,7 +235,7 @@ export class RecoveryWorld extends World {
     for (const node of [source, ...this.old]) {
       node.disk.offline(async store => {
         if ((await new Slots(store, NAME).old()).length === 0) return
-        await using aside = await openSetAside(store, NAME)
+        await using aside = await openSetAside(store, NAME, { clock: STANDING_CLOCK })
         for (const key of this.acknowledged) if (!found.has(key) && await aside.kv?.row(Buffer.from(key)) !== undefined) found.add(key)
       })
     }

@@ -21,10 +21,15 @@ describe('a recovery ends as the manual predicts', () => {
     ['the disk is a retired one, and the voters return one by one', { source: 'retired', returnGapMs: 15_000, meetsLate: false }]
   ])('if %s', async (_, plan) => { expect(await run(plan)).toBeGreaterThan(0) })
 
+  it('if frozen voters get messages long after they were sent', async () => {
+    const plan = { learners: 2, outage: 'freeze', hasSurvivors: true, returnGapMs: 15_000 } as const
+    expect((await inMacrotask(() => runRecovery(15, { ...NEEDED, ...plan }))).acknowledged).toBeGreaterThan(0)
+  })
+
   it.each<[string, Partial<RecoveryPlan>, () => void, RegExp]>([
     ['frozen voters notice their pause', { outage: 'freeze' }, () => { vi.spyOn(ProcessPauses.prototype, 'list', 'get').mockReturnValue([]) }, /^a recovery ends in one group/],
     ['members pass on that the group was working', { source: 'voter', outage: undefined, meanwhile: ['rolling-crash'] }, () => {
-      vi.spyOn(GroupUptime.prototype, 'addEncoded').mockReturnValue()
+      vi.spyOn(GroupUptime.prototype, 'addResponse').mockReturnValue()
     }, /^a (group that was at work|split is loud)/],
     ['members store that the group was working', { outage: undefined, meanwhile: ['restart-of-all'] }, () => {
       vi.spyOn(GroupUptime.prototype, 'store').mockReturnValue()
