@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { createReadStream, createWriteStream } from 'node:fs'
@@ -254,6 +255,7 @@ describe('a group whose voters are all down while its learner is recovered', { t
     await successor.lock('payout', soon())
     const [returned, members] = await startVoters({})
     await members[0].set('late', 'acknowledged', soon())
+    const lateLock = await members[0].lock('payout', { ttl: 3_600_000, ...soon() })
     expect(members[0].clusterId).toBe(old)
 
     await returned[0].libp2p.dial(founder.libp2p.getMultiaddrs())
@@ -261,6 +263,8 @@ describe('a group whose voters are all down while its learner is recovered', { t
       await until(member, () => member.clusterId === recovered?.clusterId && member.state() === 'follower')
       expect([await member.getText('balance', soon()), await member.tryLock('payout', soon())]).toEqual(['0', undefined])
     }
+    if (!lateLock.signal.aborted) await once(lateLock.signal, 'abort', soon())
+    expect(members.flatMap(member => member.stats().otherGroups ?? []).map(({ clusterId }) => clusterId)).not.toContain(recovered?.clusterId)
     await Promise.all(returned.map(stop))
     const late = await Promise.all(names.map(async name => await withSetAside(join(directory, name), NS, {}, async ({ kv }) => utf8((await kv?.row(bytes('late')))?.value))))
     expect(late).toContain('acknowledged')

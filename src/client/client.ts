@@ -84,7 +84,8 @@ export class Client extends KvHandle implements ClientApi {
     this.#requests = new ClientRequests(init, () => { this.#writes.drain() })
     const { signal, routing } = this.#requests
     this.context = {
-      self, clock, random, newId, log, work, signal, checkPeer: peer => { this.#chosen(peer) }, whyUnserved: () => routing.report()
+      self, clock, random, newId, log, work, signal, checkPeer: peer => { this.#chosen(peer) }, whyUnserved: () => routing.report(),
+      clusterId: () => this.clusterId
     }
     const backlog: BacklogContext = this.#backlog = {
       clock,

@@ -70,6 +70,8 @@ export interface HandleContext {
   readonly log: Log
   /** Aborts when the handle is closed. */
   readonly signal: AbortSignal
+  /** Returns the cluster id of the group that the handle uses now. A merge or a recovery changes it. */
+  readonly clusterId?: () => string | undefined
   /** The option `limits.batch`. Only members know it. */
   readonly maxOperations?: number
   /** Checks the option `peer` of a call. Only clients have it. */
@@ -369,6 +371,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
     const { namespace, context: { clock, log, signal } } = this
     const renewals = new Renewals({
       namespace, clock, log,
+      clusterId: () => this.context.clusterId?.(),
       send: async (leases, limits) => {
         const kept = await this.ask({ type: 'keepAlive', leases }, limits)
         return leases.map((id, i) => kept[i].ttl === 0 ? noLease(this, id) : undefined)

@@ -197,9 +197,11 @@ export class BackupStore {
     return expired
   }
 
-  /** Records that a group was deleted on purpose. Its backups stay. */
-  async markDeleted (namespace: string, clusterId: string, { signal }: AbortOptions = {}): Promise<void> {
-    await this.#mark(namespace, deletionMarkers(await this.groupsIfAllowed(namespace, { signal }), clusterId), { signal })
+  /** Records that a group was deleted on purpose, or has closed its log for the group `retiredInto`. Its backups stay. */
+  async markDeleted (
+    namespace: string, clusterId: string, { signal, retiredInto }: AbortOptions & { readonly retiredInto?: string | undefined } = {}
+  ): Promise<void> {
+    await this.#mark(namespace, deletionMarkers(await this.groupsIfAllowed(namespace, { signal }), clusterId, retiredInto), { signal })
   }
 
   /** Returns the groups that have files of a namespace. */

@@ -54,8 +54,13 @@ export function pruningMarkers (groups: Groups, pruned: string): Marker[] {
   })
 }
 
-export function deletionMarkers (groups: Groups, clusterId: string): Marker[] {
+/** `retiredInto`: the group for which this one has closed its log. That ends a dispute with it. */
+export function deletionMarkers (groups: Groups, clusterId: string, retiredInto?: string): Marker[] {
   const group = groupIn(groups, clusterId)
+  if (retiredInto !== undefined && group.claims.some(({ by, state }) => by === retiredInto && state === 'disputed')) {
+    if (hasClaim(group, 'dismissed', 'holds')) return []
+    return [{ clusterId, name: unusedName('dismissed', group.markers), details: { chosen: retiredInto } }]
+  }
   return hasClaim(group, 'deleted', 'holds') ? [] : [{ clusterId, name: unusedName('deleted', group.markers) }]
 }
 

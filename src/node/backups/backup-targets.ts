@@ -32,7 +32,7 @@ export interface BackupTargetsInit {
 
 export interface BackupTarget { readonly store: BackupStore, readonly queue: TargetQueue }
 
-interface Marker { readonly to: string, readonly namespace: string, readonly clusterId: string }
+interface Marker { readonly to: string, readonly namespace: string, readonly clusterId: string, readonly retiredInto?: string | undefined }
 
 /** The places where a node keeps scheduled backups. It also delivers the markers of deleted groups, across restarts. */
 export class BackupTargets {
@@ -93,8 +93,8 @@ export class BackupTargets {
   }
 
   /** Resolves once this node's disk has the marker. It reaches the target in the background. */
-  async markDeleted ({ to }: { readonly to: string }, namespace: string, clusterId: string): Promise<void> {
-    const marker = { to, namespace, clusterId }
+  async markDeleted ({ to }: { readonly to: string }, namespace: string, clusterId: string, retiredInto?: string): Promise<void> {
+    const marker = { to, namespace, clusterId, retiredInto }
     const key = keyOf(marker)
     try {
       await this.init.store.batch([{ type: 'put', key: nodeKey(key), value: Buffer.from(JSON.stringify(marker)) }], { sync: true })
@@ -108,14 +108,14 @@ export class BackupTargets {
 
   async #deliver (stopping: AbortSignal): Promise<number> {
     const failed = new Set<string>()
-    for (const [key, { to, namespace, clusterId }] of this.#markers) {
+    for (const [key, { to, namespace, clusterId, retiredInto }] of this.#markers) {
       if (failed.has(to)) continue
       try {
         const { store, queue } = this.get(to)
         // Without a slot, so that it does not wait for a thousand backups.
         await queue.runNow(async ({ signal, onProgress }) => {
           onProgress()
-          await store.markDeleted(namespace, clusterId, { signal })
+          await store.markDeleted(namespace, clusterId, { signal, retiredInto })
         }, stopping)
         await this.init.store.batch([{ type: 'del', key: nodeKey(key) }], { sync: false })
         this.#markers.delete(key)

@@ -111,7 +111,8 @@ export class Cluster extends KvHandle implements ClusterApi {
   protected get context (): HandleContext {
     const { member: { signal }, node: { clock, random, newId, self, work }, log, options } = this.host
     const whyUnserved = (): string => this.#whyLeaderless()
-    return { self: self.toString(), clock, random, newId, log, work, signal, maxOperations: options.limits.batch, whyUnserved }
+    const clusterId = (): string | undefined => this.clusterId
+    return { self: self.toString(), clock, random, newId, log, work, signal, maxOperations: options.limits.batch, whyUnserved, clusterId }
   }
 
   get clusterId (): string | undefined { return this.#member.clusterId }

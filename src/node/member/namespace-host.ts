@@ -30,6 +30,7 @@ import { retentionFor } from './quota-retention.js'
 import { readStoredClock, writeStoredClock } from './stored-clock.js'
 import { splitWarning } from './membership/split-warning.js'
 import { GroupUptime } from '../merge/group-uptime.js'
+import { policyOf } from '../../access/policy-edits.js'
 import { closesLog, isDeleted } from '../../access/policy.js'
 import { LocalKv } from '../../kv-service/local/local-kv.js'
 import { MemberQueries } from '../../kv-service/local/member-queries.js'
@@ -51,6 +52,7 @@ import type { GuestClient, NodeContext } from '../context/node-context.js'
 import type { Scrubs } from '../context/scrubs.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { Engine, GroupHandle, LeaderChange } from '../../engine/index.js'
+import type { ClockReading } from '../../kv-service/leader/member-clock.js'
 import type { MemberId } from '../../raft/types.js'
 import type { AtRest, DamagedStorage, GroupStorage, GroupStorageOptions, OrderedStore, SetAside, StoreOp } from '../../storage/index.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -417,10 +419,12 @@ export class NamespaceHost implements ClusterHost, RequestHost {
    * `successor`: cluster id of the group that has taken over the state.
    */
   async #retire (next: ClusterState, successor?: Uint8Array): Promise<void> {
-    const { clusterId } = this.group as GroupHandle
+    const group = this.group as GroupHandle
+    const { clusterId } = group
+    const { retired } = policyOf(group.status().committedConfiguration).merge ?? {}
     await this.#closeGroup(next, successor)
     // Otherwise a restore could not tell which of the two groups is meant.
-    if (successor !== undefined) await this.#endBackupsOf(clusterId)
+    if (successor !== undefined) await this.#endBackupsOf(clusterId, retired)
     const reason = successor === undefined ? 'removed from the group' : `merged into cluster ${hex(successor)}`
     await this.#storage?.setAside({ reason, at: this.node.clock.wall(), rejoin: successor ?? clusterId })
   }
@@ -504,6 +508,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     })
     group.addEventListener('configuration', ({ detail: { index } }) => { if (this.group === group) this.#onConfiguration(group, index) })
     group.addEventListener('failed', ({ detail }) => { if (this.group === group) this.#onGroupFailure(detail) })
+    const storeUptime = (): void => { if (this.group === group && !member.isStopping) void this.#storeNotes(undefined) }
+    group.addEventListener('applied', () => { uptime.noteWork(storeUptime) })
     this.membership.opened(group, uptime)
     if (this.options.keepsVotes !== true) this.#beginFirstCatchUp(group)
     // A leader that was announced before the membership was ready for it is announced again.
@@ -539,10 +545,10 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     return this.backups ??= scheduleBackups(this, { group, machine, storage })
   }
 
-  /** Leaves the marker of a deleted group among the backups. */
-  async #endBackupsOf (clusterId: Uint8Array): Promise<void> {
+  /** Leaves the marker of a deleted group among the backups. `retiredInto`: the group to which it has committed to give way. */
+  async #endBackupsOf (clusterId: Uint8Array, retiredInto?: string): Promise<void> {
     const { backups } = this.options
-    if (backups !== undefined) await this.node.backups?.markDeleted(backups, this.namespace, hex(clusterId))
+    if (backups !== undefined) await this.node.backups?.markDeleted(backups, this.namespace, hex(clusterId), retiredInto)
   }
 
   #stopBackups (): void {
@@ -689,7 +695,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     if (this.#onNodeFacts !== undefined) this.node.health?.unwatch(this.#onNodeFacts)
     this.#stopBackups()
     this.snapshots.close()
-    const storing = this.#storeNotes()
+    const storing = this.#storeNotes(this.kv.clockReading)
     this.kv.close()
     await this.#running
     await storing
@@ -705,10 +711,10 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     }
   }
 
-  /** The write is not synced, and its failure does not fail the close. The group does without these notes after a crash, too. */
-  async #storeNotes (): Promise<void> {
+  /** Stores the uptime, and a reading of the clock. The write is not synced and may fail, because the group can do without both. */
+  async #storeNotes (reading: ClockReading | undefined): Promise<void> {
     try {
-      const [ops, storage, reading] = [[] as StoreOp[], this.#storage as GroupStorage, this.kv.clockReading]
+      const [ops, storage] = [[] as StoreOp[], this.#storage as GroupStorage]
       if (reading !== undefined) writeStoredClock(ops, storage, reading)
       if (this.member.failure === undefined) this.membership.uptime?.store(ops, storage)
       if (ops.length > 0) await (this.node.store as OrderedStore).batch(ops, { sync: false })

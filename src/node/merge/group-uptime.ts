@@ -4,18 +4,24 @@ import { joinUptimes, noUptime, withoutHoles } from '../../formation/index.js'
 import { decodeStored } from '../../storage/index.js'
 import { decodeUptime, encodeUptime, MAX_ROUND_TRIP_MS } from './uptime-codec.js'
 import type { NodeContext } from '../context/node-context.js'
+import type { Clock } from '../../base/async/clock.js'
 import type { Uptime } from '../../formation/index.js'
 import type { GroupStorage, StoreOp } from '../../storage/index.js'
 
 const STORED_NAME = 'uptime'
 /** A group without a leader for at most this many election timeouts has had an election, and no outage. */
 const ELECTION_TIMEOUTS = 3
+/** Time from a change of the state until the record is stored, in ms. */
+const STORE_MS = 5_000
+
+/** After the wall clock was set back, it returns the present. A time that is too late favours a split over the loss of a working group. */
+const monotonicTime = (clock: Clock, wallTime: number): number => clock.now() - Math.max(0, clock.wall() - wallTime)
 
 type UptimeStorage = Pick<GroupStorage, 'getStable' | 'identity' | 'namespace' | 'putStable'>
 
 /**
  * Records when a group had a leader, for the case that it meets a group that was recovered in its place. The record is not replicated.
- * Members ask each other for their records, and each stores its own at an orderly stop. So it lasts until all members crash at once.
+ * Members ask each other for their records, and each stores its own after changes of the state and at an orderly stop.
  */
 export class GroupUptime {
   #past = noUptime
@@ -24,6 +30,7 @@ export class GroupUptime {
   /** End of that span. Undefined while there is a leader. */
   #until: number | undefined
   #lacksPast = false
+  #isStoreDue = false
 
   constructor (private readonly node: Pick<NodeContext, 'clock' | 'pauses'>, private readonly electionMs: number) {}
 
@@ -61,7 +68,7 @@ export class GroupUptime {
   /** Call it on the node whose disk was recovered. `wallTime`: the time of that, by the clock of this machine. */
   noteRecovery (wallTime: number): void {
     const { clock } = this.node
-    if (wallTime <= clock.wall()) this.add({ ...noUptime, recoveredAt: clock.now() - (clock.wall() - wallTime) })
+    this.add({ ...noUptime, recoveredAt: monotonicTime(clock, wallTime) })
   }
 
   /** Adds the record of another member. */
@@ -77,18 +84,27 @@ export class GroupUptime {
 
   encode (): Uint8Array<ArrayBuffer> { return encodeUptime(this.record, this.node.clock.now()) as Uint8Array<ArrayBuffer> }
 
-  /** Adds the record that this member stored at its last orderly stop. Only the wall clock knows how long ago that was. */
+  /** Adds the record that this member stored last. Only the wall clock knows how long ago that was. */
   async load (storage: UptimeStorage): Promise<void> {
     const { clock } = this.node
     const stored = await storage.getStable(STORED_NAME)
     if (stored === undefined) return
     decodeStored(storage.namespace, 'its note of the uptime', () => {
       const input = new Reader(stored)
-      const [clusterId, stoppedMs] = [input.bytes(), clock.wall() - input.u64()]
+      const [clusterId, storedAt] = [input.bytes(), monotonicTime(clock, input.u64())]
       // A recovery gives the stored group another cluster id.
       const isOfGroup = storage.identity !== undefined && equalBytes(clusterId, storage.identity.clusterId)
-      const storedAt = clock.now() - stoppedMs
-      if (isOfGroup && stoppedMs >= 0) this.add(decodeUptime(input.bytes(), { from: storedAt, to: storedAt }))
+      if (isOfGroup) this.add(decodeUptime(input.bytes(), { from: storedAt, to: storedAt }))
+    })
+  }
+
+  /** Call it when entries were applied. It calls `save` a few seconds later, so an idle group writes nothing. */
+  noteWork (save: () => void): void {
+    if (this.#isStoreDue) return
+    this.#isStoreDue = true
+    this.node.clock.setTimer(STORE_MS, () => {
+      this.#isStoreDue = false
+      save()
     })
   }
 

@@ -81,10 +81,7 @@ export class RecoveryClaims {
     const { isWorking } = uptime
     if (verdict === undefined && !this.#isBelieved(group, other)) return isWorking ? { step: 'stay' } : UNPROVEN
     if (verdict === undefined && isWorking && !sharesVoter(group, other)) return this.#decline(true, WHY_STAY.unknown)
-    if (verdict !== undefined && verdict !== 'was-down') {
-      // A group without a leader may have given way, because its leader lacked a fact that this member has.
-      return isWorking ? this.#decline(true, WHY_STAY[verdict]) : { step: 'unproven', why: WHY_STAY[verdict] }
-    }
+    if (verdict !== undefined && verdict !== 'was-down') return this.#decline(true, WHY_STAY[verdict])
     if (!isWorking) return GIVE_WAY
     // Another member may be the only one to know that the group was working.
     const { voters } = group.status().configuration

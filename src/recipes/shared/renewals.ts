@@ -16,6 +16,8 @@ const MAX_WAIT_MS = 30_000
 const REQUESTS = 8
 /** Maximum number of leases in a request. The leader may have to read the keys of each to check the rights. */
 const MAX_REQUEST_LEASES = 32
+/** How often the cluster id of the handle is looked at while it has leases, in ms. That needs no request. */
+const GROUP_LOOK_MS = 1_000
 
 /** A lease, as its holder sees it. The holder notices by itself when the deadline has passed, and stops the renewals. */
 export interface RenewedLease {
@@ -41,6 +43,7 @@ export interface RenewalsInit {
   readonly namespace: string
   readonly clock: Clock
   readonly log: Log
+  readonly clusterId: () => string | undefined
   /** Sends one keep-alive. Returns an error for each lease that does not exist, and undefined for the others. */
   readonly send: (ids: readonly number[], limits: RenewalLimits) => Promise<ReadonlyArray<Error | undefined>>
 }
@@ -76,6 +79,7 @@ function nextRenewal ({ ttl, deadline }: RenewedLease): number {
  */
 export class Renewals {
   readonly #slots = new Map<string, Slot>()
+  #groupLook: Timer | undefined
 
   constructor (private readonly init: RenewalsInit) {}
 
@@ -83,10 +87,27 @@ export class Renewals {
   keep (lease: RenewedLease): () => void {
     const kept: Kept = { lease, slot: undefined, requests: [], isAlone: false }
     this.#plan(kept, nextRenewal(lease))
+    this.#groupLook ??= this.#watchGroup(this.init.clusterId())
     return () => {
       this.#unplan(kept)
+      if (this.#slots.size === 0) {
+        this.#groupLook?.cancel()
+        this.#groupLook = undefined
+      }
       for (const { leases, unwanted } of kept.requests) if (leases.every(isStopped)) unwanted.abort()
     }
+  }
+
+  /** After a merge or a recovery, the handle serves a group that may lack its leases, and grants their locks again. */
+  #watchGroup (known: string | undefined): Timer {
+    const { clock, clusterId } = this.init
+    return clock.setTimer(GROUP_LOOK_MS, () => {
+      const present = clusterId()
+      this.#groupLook = this.#watchGroup(present)
+      if (present === known) return
+      const now = clock.now()
+      for (const kept of [...this.#slots.values()].flatMap(({ due }) => [...due])) this.#plan(kept, now)
+    })
   }
 
   #plan (kept: Kept, at: number): void {

@@ -111,6 +111,19 @@ describe('the newest backup of a namespace', () => {
     await expect(store.newest(NS)).rejects.toThrow(ConflictError)
   })
 
+  it('is of a restored group if the old one has disputed that, and has then retired into it', async () => {
+    await add({ index: 100, createdAt: daysAgo(1) })
+    const restored = await add({ clusterId: B, index: RESTORED, createdAt: daysAgo(1) })
+    await store.markAlive(NS, await store.groups(NS), A)
+    await add({ index: 101 })
+    for (const retiredInto of [undefined, C]) {
+      await store.markDeleted(NS, A, { retiredInto })
+      await expect(store.newest(NS)).rejects.toThrow(ConflictError)
+    }
+    await store.markDeleted(NS, A, { retiredInto: B })
+    expect(await store.newest(NS)).toMatchObject({ ...restored, standing: 'current' })
+  })
+
   it('must still be chosen after a restored group without an origin has pruned its first backup', async () => {
     await add({ clusterId: B, index: RESTORED, createdAt: daysAgo(3) })
     await add({ index: 100, createdAt: daysAgo(2) })

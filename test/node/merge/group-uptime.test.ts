@@ -52,7 +52,7 @@ describe('the uptime of a group', () => {
     expect(joinUptimes(noUptime, { ...noUptime, spans }).spans).toEqual([...spans.slice(0, 7), { from: 700, to: 850 }, ...spans.slice(9)])
   })
 
-  it('is loaded only for the same group, and not after the clock was set back', async () => {
+  it('is loaded only for the same group, and never lies in the future', async () => {
     let stored: Uint8Array | undefined
     const storage = (id: number): Parameters<GroupUptime['load']>[0] => ({
       namespace: '/raft/t',
@@ -68,7 +68,7 @@ describe('the uptime of a group', () => {
       await uptime.load(storage(id))
       return uptime.record.spans
     }
-    expect([await loaded(1, 1_060_000), await loaded(2, 1_060_000), await loaded(1, 0)]).toEqual([[{ from: -60_000, to: -55_000 }], [], []])
+    expect([await loaded(1, 1_060_000), await loaded(2, 1_060_000), await loaded(1, 0)]).toEqual([[{ from: -60_000, to: -55_000 }], [], [{ from: -5_000, to: 0 }]])
   })
 
   it('has a fixed encoding, and refuses every truncation of it', () => {

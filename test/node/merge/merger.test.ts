@@ -298,6 +298,10 @@ describe('a member that sees another group', () => {
     })
 
     it.each([
+      ['its group was working, although most voters have moved', (): void => {
+        member.uptime.add({ ...noUptime, spans: [{ from: member.clock.now() - 2 * MINUTE, to: member.clock.now() - MINUTE / 2 }] })
+        member.says(own.slice(1), OTHER)
+      }],
       ['its group was working', (): void => { member.says([own[2]], OWN, worked) }],
       ['that node was removed, although it has the key', (): void => { Object.assign(member, { learners: [] }).options.keys = new KeyRing(generateEncryptionKey()) }]
     ])('without a leader, stays if %s', async (_, prepare) => {

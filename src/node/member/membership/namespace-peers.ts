@@ -128,7 +128,10 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
   }
 
   /** This node's group has another cluster id now. */
-  groupChanged (): void { this.init.node.exchange.changed(this) }
+  groupChanged (): void {
+    this.otherGroups.moved()
+    this.init.node.exchange.changed(this)
+  }
 
   /** The group has these members now. Their addresses are kept on disk. */
   setMembers (group: GroupHandle): void {

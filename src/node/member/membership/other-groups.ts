@@ -65,6 +65,9 @@ export class OtherGroups {
     this.#timer ??= this.clock.setTimer(LOOK_MS, () => { this.#refreshPeers() })
   }
 
+  /** This node has moved, so a group in the list may be its own now. */
+  moved (): void { if (this.#list.length > 0 && !this.#closed) this.#announce() }
+
   close (): void {
     this.#closed = true
     this.#timer?.cancel()

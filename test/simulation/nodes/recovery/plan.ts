@@ -20,7 +20,7 @@ export interface RecoveryPlan {
   readonly meanwhile: readonly Event[]
 }
 
-const EVENTS = ['election', 'rolling-restart', 'rolling-crash', 'restart-of-all', 'replacement', 'removal'] as const
+const EVENTS = ['election', 'rolling-restart', 'rolling-crash', 'restart-of-all', 'crash-of-all', 'replacement', 'removal'] as const
 export type Event = typeof EVENTS[number]
 
 export function drawRecoveryPlan (random: Random): RecoveryPlan {

@@ -185,6 +185,12 @@ export class RecoveryWorld extends World {
     if (event === 'election') restart([this.leader() as SimNode], !mayCrash)
     if (event === 'rolling-restart' || event === 'rolling-crash') for (const node of this.shuffled(this.old)) restart([node], event === 'rolling-restart' || !mayCrash)
     if (event === 'restart-of-all') restart(this.old, true)
+    if (event === 'crash-of-all') {
+      // Members store the uptime some seconds after a write.
+      this.await('the old group takes a write', SETTLE_MS, async () => { await this.clusterOf(this.leader()).set('before-crash', 'x') })
+      this.pass(6_000)
+      restart(this.old, false)
+    }
     if (event === 'replacement') this.old.push(this.newcomer('voter'))
     if (event === 'removal') {
       const isOut = (): boolean => this.leader() !== undefined && !this.clusterOf(this.leader()).members().some(({ peer }) => peer.toString() === source.peer)

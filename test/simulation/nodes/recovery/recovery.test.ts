@@ -29,7 +29,10 @@ describe('a recovery ends as the manual predicts', () => {
   it.each<[string, Partial<RecoveryPlan>, () => void, RegExp]>([
     ['frozen voters notice their pause', { outage: 'freeze' }, () => { vi.spyOn(ProcessPauses.prototype, 'list', 'get').mockReturnValue([]) }, /^a recovery ends in one group/],
     ['members pass on that the group was working', { source: 'voter', outage: undefined, meanwhile: ['rolling-crash'] }, () => {
-      vi.spyOn(GroupUptime.prototype, 'addResponse').mockReturnValue()
+      for (const method of ['addResponse', 'store'] as const) vi.spyOn(GroupUptime.prototype, method).mockReturnValue()
+    }, /^a (group that was at work|split is loud)/],
+    ['members store their record after writes', { outage: undefined, meanwhile: ['crash-of-all'] }, () => {
+      vi.spyOn(GroupUptime.prototype, 'noteWork').mockReturnValue()
     }, /^a (group that was at work|split is loud)/],
     ['members store that the group was working', { outage: undefined, meanwhile: ['restart-of-all'] }, () => {
       vi.spyOn(GroupUptime.prototype, 'store').mockReturnValue()
