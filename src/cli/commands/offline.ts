@@ -38,9 +38,9 @@ async function runRecover (parsed: Parsed, { signal, output }: RunContext): Prom
   printLines(output, parsed.flag('json') ? [toJson({ namespace, ...recovered })] : [
     `${namespace} is now cluster ${recovered.clusterId}, and this node is its only member.`,
     `The data as it was before is in ${recovered.copy}.`,
-    'Start this node, and then the others one at a time, with their old data or without.',
-    `After each, run "raftmesh ready ${namespace}" there. It fails if two groups remain.`,
-    'If it is a namespace of a pool, run "raftmesh pool recover" after the start. The pool then continues from this group'
+    'Start this node, and then the others one at a time. Keep their data: it may have writes that this node lacks.',
+    `After each, run "raftmesh ready ${namespace}" there. It fails while that node sees two groups.`,
+    'If it is a tenant of a pool, run "raftmesh pool recover" after the start. The pool then continues from this group'
   ])
   return 0
 }

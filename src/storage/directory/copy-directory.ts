@@ -1,5 +1,5 @@
 import { constants } from 'node:fs'
-import { cp, readdir, realpath } from 'node:fs/promises'
+import { cp, readdir, realpath, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { assertLevelUnlocked, lockDirectory } from './directory-lock.js'
 import { diskError } from './disk-errors.js'
@@ -20,8 +20,11 @@ export async function copyDataDirectory (dataDir: string, to: string): Promise<v
     // `cp` would copy a symbolic link, and not the directory behind it.
     const from = await realpath(path)
     const filter = (file: string): boolean => !file.endsWith('.sock') && file !== join(from, LOST_AND_FOUND)
-    await cp(from, to, { recursive: true, mode: constants.COPYFILE_FICLONE, filter })
-    await giveToOwnerOf(from, async () => [...await entriesOf(to), to])
+    // Nobody must take an interrupted copy for a whole one.
+    const partial = `${to}.partial`
+    await cp(from, partial, { recursive: true, mode: constants.COPYFILE_FICLONE, filter })
+    await giveToOwnerOf(from, async () => [...await entriesOf(partial), partial])
+    await rename(partial, to)
   } catch (error) {
     throw diskError(to, error)
   } finally {

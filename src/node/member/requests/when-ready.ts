@@ -39,7 +39,10 @@ export async function whenReady (parts: Parts, options: WhenReadyOptions & { rea
     let why: string
     const limitMs = Math.min(requestMs, Math.max(1, endsAt - clock.now()))
     try {
-      const readiness = (withoutSplit ? splitOf(parts) : undefined) ?? await look(parts, limitMs, signal)
+      const split = (): Readiness | undefined => withoutSplit ? splitOf(parts) : undefined
+      const own = split() ?? await look(parts, limitMs, signal)
+      // A node that has just started may meet the other group while it waits for its own.
+      const readiness = split() ?? own
       if (readiness.ready) return readiness
       why = readiness.why
     } catch (error) {

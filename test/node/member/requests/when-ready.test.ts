@@ -1,0 +1,16 @@
+import { expect, it } from 'vitest'
+import { whenReady } from '../../../../src/node/member/requests/when-ready.js'
+import { ManualClock } from '../../support/manual-clock.js'
+
+it.each([[true, /2 groups are named/], [false, /^ready$/]])('a group that comes into sight during the wait counts if withoutSplit is %s', async (withoutSplit, outcome) => {
+  const list: unknown[] = []
+  const status = { id: 'a.1', configurationPending: false, configuration: { voters: ['a.1'], outgoing: [], learners: [], learnersNext: [] } }
+  const parts = {
+    member: { namespace: '/raft/t', clusterId: 'aa', state: 'leader', checkOpen: () => {}, group: { status: () => status } },
+    membership: { peers: { otherGroups: { list } } },
+    node: { clock: new ManualClock() },
+    options: { requestMs: 1_000 },
+    operations: { readIndex: async () => list.push({ clusterId: 'bb', peers: ['b'] }), readiness: async () => ({ ready: true }) }
+  } as unknown as Parameters<typeof whenReady>[0]
+  expect(await whenReady(parts, { timeoutMs: 0, withoutSplit }).then(() => 'ready', (error: Error) => error.message)).toMatch(outcome)
+})
