@@ -34,6 +34,9 @@ export class CoreNemesis {
       const [node, other] = random.shuffle(nodes)
       if (other !== undefined) node.link(other.id, !random.chance(0.7))
     })
+    world.every(every.stall ?? Infinity, () => this.stall())
+    world.every(every.block ?? Infinity, () => this.block())
+    world.every(every.lateAppends ?? Infinity, () => this.delayAppends())
   }
 
   /** Call this when a membership change begins, which is the worst moment to lose the leader. */
@@ -106,6 +109,43 @@ export class CoreNemesis {
     if (how === 'forget' || how === 'campaign') world.after(3 + random.exponential(5), () => successor.with(raft => raft.campaign(false)))
   }
 
+  /** Stops the ticks of the leader, and cuts it off with one or two others. Without ticks, it does not notice that it has no majority. */
+  private stall (): void {
+    const { world } = this
+    const { random, nodes } = world
+    const leader = world.leader()
+    if (leader === undefined) return
+    const side = [leader, ...random.shuffle(nodes.filter(n => n !== leader)).slice(0, random.int(1, 2))]
+    world.trace(() => `the ticks of ${leader.id} stop`)
+    leader.isStalled = true
+    this.outage(() => { leader.isStalled = false })
+    this.isolate(...side)
+  }
+
+  /** Blocks the leader with a burst of calls. Like the engine, it sends heartbeats without ticks, and then gives up its place. */
+  private block (): void {
+    const { world } = this
+    const { plan, random } = world
+    const leader = world.leader()
+    if (leader === undefined) return
+    world.trace(() => `${leader.id} is blocked`)
+    leader.isStalled = true
+    leader.with(raft => raft.heartbeat())
+    world.after(random.next() * plan.electionTicks * TICK_MS / 2, () => {
+      leader.isStalled = false
+      if (!world.healed) leader.with(raft => raft.abdicate())
+    })
+  }
+
+  /** Lets heartbeats and reads overtake the appends. A follower then knows a new leader for long before its log is repaired. */
+  private delayAppends (): void {
+    const { world } = this
+    const { plan, random, network } = world
+    network.appendLagMs = random.next() * plan.electionTicks * TICK_MS / 2
+    world.trace(() => `appends take ${network.appendLagMs.toFixed(0)} ms more`)
+    this.outage(() => { network.appendLagMs = 0 })
+  }
+
   /** Delays all messages to a node, from it, or both, by about the length of an election. */
   private lag (): void {
     const { world } = this
@@ -144,8 +184,9 @@ export class CoreNemesis {
     this.cut(cut)
   }
 
-  private isolate (node: CoreNode): void {
-    this.cut(this.world.nodes.filter(n => n !== node).flatMap(n => [[node.id, n.id], [n.id, node.id]]))
+  private isolate (...side: readonly CoreNode[]): void {
+    const others = this.world.nodes.filter(n => !side.includes(n))
+    this.cut(side.flatMap(node => others.flatMap(n => [[node.id, n.id], [n.id, node.id]])))
   }
 
   private cut (links: ReadonlyArray<readonly MemberId[]>): void {

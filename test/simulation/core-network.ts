@@ -9,6 +9,8 @@ export class CoreNetwork {
   private readonly cut = new Set<string>()
   /** Additional latency of each link, in ms. */
   private readonly slowed = new Map<string, number>()
+  /** Additional latency of all appends, in ms. Real links have a lane for them, so other messages overtake. */
+  appendLagMs = 0
   private healed = false
 
   constructor (
@@ -40,6 +42,7 @@ export class CoreNetwork {
     this.healed = true
     this.cut.clear()
     this.slowed.clear()
+    this.appendLagMs = 0
   }
 
   /** Returns whether a message that is sent now gets lost. */
@@ -59,9 +62,10 @@ export class CoreNetwork {
     const { from, to } = message
     if (this.loses(from, to)) return
     const copies = !this.healed && this.random.chance(this.plan.network.duplicate) ? 2 : 1
+    const lag = message.type === 'append' ? this.appendLagMs : 0
     for (let i = 0; i < copies; i++) {
       // Messages that are in flight still arrive after a cut. Such late messages cause stale reads.
-      this.scheduler.after(this.delay() + (this.slowed.get(`${from}>${to}`) ?? 0), () => this.deliver(message))
+      this.scheduler.after(this.delay() + (this.slowed.get(`${from}>${to}`) ?? 0) + lag, () => this.deliver(message))
     }
   }
 }

@@ -19,6 +19,8 @@ export class CoreNode implements NodeView {
   ticks = 0
   applied = 0
   digest = 0
+  /** Whether its ticks have stopped. It still handles messages and calls, like a process whose timers are starved. */
+  isStalled = false
   private options!: RaftOptions
   private readonly storage: CoreStorage
   private readonly callers: CoreCallers
@@ -60,6 +62,7 @@ export class CoreNode implements NodeView {
     this.life++
     this.up = true
     this.ticks = 0
+    this.isStalled = false
     this.idleTicks = 0
     this.unlinked.clear()
     this.inbox = undefined
@@ -124,7 +127,7 @@ export class CoreNode implements NodeView {
     this.world.after(delay, () => {
       if (this.life !== life) return
       this.scheduleTick(this.period)
-      if (this.inbox !== undefined) return
+      if (this.inbox !== undefined || this.isStalled) return
       this.ticks++
       this.raft.tick(this.world.now)
       for (const oracle of this.world.oracles) oracle.ticked(this)

@@ -204,6 +204,7 @@ export class CoreWorld implements Surroundings, WorldView {
     this.trace(() => 'heal')
     this.network.heal()
     for (const node of this.nodes) {
+      node.isStalled = false
       if (node.up) node.resume()
       else node.start()
     }

@@ -43,6 +43,10 @@ export interface Plan {
     readonly change: number
     readonly transfer: number
     readonly campaign: number
+    /** Only {@link drawReadsPlan} draws these. */
+    readonly stall?: number
+    readonly block?: number
+    readonly lateAppends?: number
   }
   readonly outageMs: number
   /** Probability that the end of a partition starts another one, which cuts off the current leader. */
@@ -114,6 +118,35 @@ function drawStaleReads (random: Random): Partial<Plan> {
     },
     outageMs: random.int(1, 20) * TICK_MS,
     chaosMs: random.int(100, 250) * TICK_MS
+  }
+}
+
+/**
+ * Draws a run of the suite `reads`. Its groups have learners or more than three voters, so a leader and one follower need not be a quorum.
+ * All members read all the time, also those that are cut off together with their leader.
+ */
+export function drawReadsPlan (random: Random): Plan {
+  const every = (absent: number, low: number, high: number): number => random.chance(absent) ? Infinity : random.int(low, high) * TICK_MS
+  const plan = { ...drawMix(random), ...drawStaleReads(random) }
+  const founders = random.pick([3, 4, 5, 5])
+  return {
+    ...plan,
+    founders,
+    learners: random.int(founders === 3 ? 1 : 0, 2),
+    network: { ...plan.network, loss: random.pick([0, 0, 0.1]), meanMs: random.pick([1, 5]), straggle: random.pick([0, 0.02]) },
+    every: {
+      ...plan.every,
+      crash: every(0.6, 30, 100),
+      partition: every(0.7, 30, 100),
+      usurp: every(0.6, 30, 100),
+      transfer: every(0.7, 30, 100),
+      campaign: every(0.7, 30, 100),
+      change: every(0.6, 10, 40),
+      stall: every(0.1, 20, 60),
+      block: every(0.5, 20, 60),
+      lateAppends: every(0.3, 10, 40)
+    },
+    outageMs: random.int(10, 40) * TICK_MS
   }
 }
 

@@ -1,4 +1,6 @@
 import { CoreWorld } from './core-world.js'
+import { drawReadsPlan } from './plan.js'
+import { Random } from './random.js'
 import { digestOf, SimulationError, tailOf } from './replay.js'
 import type { RunOptions, RunResult } from './core-world.js'
 
@@ -11,6 +13,11 @@ export function runSeed (seed: number, options: RunOptions = {}): RunResult {
   } catch (error) {
     throw new SimulationError(`${(error as Error).message}\n\n${tail(seed, options)}`, { cause: error })
   }
+}
+
+/** Runs one seed of the suite `reads`. */
+export function runReads (seed: number, options: RunOptions = {}): RunResult {
+  return runSeed(seed, { ...options, plan: drawReadsPlan(new Random(~seed)) })
 }
 
 function tail (seed: number, options: RunOptions): string {

@@ -31,6 +31,16 @@ export const suites: readonly Suite[] = [
     }
   },
   {
+    name: 'reads',
+    seeds: 50,
+    longSeeds: 5_000,
+    hangMs: HANG_MS,
+    run: async seed => {
+      const { runReads } = await import('./run.js')
+      return runReads(seed)
+    }
+  },
+  {
     name: 'nodes',
     seeds: 12,
     longSeeds: 5_000,
