@@ -62,6 +62,16 @@ export const suites: readonly Suite[] = [
     }
   },
   {
+    name: 'leases',
+    seeds: 2,
+    longSeeds: 500,
+    hangMs: HANG_MS,
+    run: async seed => {
+      const [{ inMacrotask }, { runLeases }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/leases.js')])
+      return await inMacrotask(() => runLeases(seed))
+    }
+  },
+  {
     name: 'many',
     seeds: 1,
     longSeeds: 300,

@@ -5,6 +5,7 @@ import { Lockers } from './lockers.js'
 import { Pollers } from './pollers.js'
 import { Readers } from './readers.js'
 import { Reporters } from './reporters.js'
+import { Tenants } from './tenants.js'
 import { Timekeepers } from './timekeepers.js'
 import { Versions } from './versions.js'
 import { Watchers } from './watchers.js'
@@ -13,12 +14,12 @@ import type { Program } from './program.js'
 import type { World } from '../world.js'
 
 export const programKinds = ['versions', 'watchers', 'lockers', 'writers', 'handlers', 'timekeepers', 'readers', 'expirers', 'dispatchers', 'pollers'] as const
-/** No plan draws the reporters. They have a suite of their own. */
-export type ProgramKind = typeof programKinds[number] | 'reporters'
+/** No plan draws the reporters and the tenants. They have suites of their own. */
+export type ProgramKind = typeof programKinds[number] | 'reporters' | 'tenants'
 
 const makers: Readonly<Record<ProgramKind, new (world: World) => Program>> = {
   versions: Versions, watchers: Watchers, lockers: Lockers, writers: Writers, handlers: Handlers, timekeepers: Timekeepers, readers: Readers,
-  expirers: Expirers, dispatchers: Dispatchers, pollers: Pollers, reporters: Reporters
+  expirers: Expirers, dispatchers: Dispatchers, pollers: Pollers, reporters: Reporters, tenants: Tenants
 }
 
 export const programsOf = (world: World, kinds: readonly ProgramKind[]): Program[] => kinds.map(kind => new makers[kind](world))

@@ -1,5 +1,6 @@
 import { RaftMeshError } from '../../../../src/errors.js'
 import { byteString } from '../../../../src/base/bytes.js'
+import { LeaseFaults } from '../lease-faults.js'
 import { Program } from './program.js'
 import type { Place } from './program.js'
 import type { NamespacePlan } from '../plan.js'
@@ -18,6 +19,7 @@ const PREFIX = 's/'
 export class Writers extends Program {
   readonly name = 'writes of a session are done once'
   private readonly written: Written[] = []
+  private readonly faults = this.world.plan.programs.includes('tenants') ? new LeaseFaults(this.world, this.random.fork()) : undefined
   private values = 0
 
   start (): void {
@@ -47,12 +49,15 @@ export class Writers extends Program {
 
   private async once (place: Place): Promise<void> {
     const { kv, life, node, namespace } = place
-    const session = await kv.session({ ttl: this.random.pick([100, 300, 1_000]) })
+    const ttl = this.random.pick([100, 300, 1_000])
+    const session = await kv.session({ ttl })
     if (!life.alive) return
     this.trace(() => `${node.name} has the session ${session.id} in ${namespace.group}`)
     try {
       for (let rounds = this.random.int(1, 10); rounds > 0 && !this.stopped && !session.signal.aborted; rounds--) {
         await life.sleep(this.random.exponential(20))
+        // The session then expires between two attempts of a write that has been applied.
+        if (this.faults !== undefined && node.isClient && ttl < 1_000 && this.random.chance(0.2)) this.faults.loseResponses(node, 3 * ttl)
         await Promise.all(Array.from({ length: this.random.pick([1, 1, 3]) }, async () => { await this.write(place, session) }))
       }
     } finally {
