@@ -62,6 +62,8 @@ export interface Plan {
   /** Programs that use raftmesh during the run. */
   readonly programs: readonly ProgramKind[]
   readonly older: readonly OlderNode[]
+  /** A node whose time of day is ahead of that of all others. */
+  readonly ahead?: { readonly index: number, readonly ms: number }
   /** Whether every other node has very small budgets of memory. Default: true. */
   readonly tight?: boolean
 }
@@ -159,6 +161,16 @@ export function withComebacks (plan: Plan, random: Random): Plan {
   const rare = Object.fromEntries(faultKinds.filter(() => random.chance(0.8)).map(kind => [kind, Infinity]))
   const every = { ...plan.every, ...rare, comeback: random.int(100, 300) }
   return { ...plan, programs, every, chaosMs: plan.chaosMs + 1_500, outageMs: Math.min(plan.outageMs, 200) }
+}
+
+/** Sets the time of day of one voter ahead, in runs with jobs that wait for a date. It has its own random generator, too. */
+export function withClockAhead (plan: Plan, random: Random): Plan {
+  const { programs, every, namespaces: [{ founders }] } = plan
+  const hasDates = programs.includes('dispatchers') && !programs.includes('timekeepers') && every.clockJump === Infinity
+  // One clock must never be a majority of the voters.
+  const staysMinority = plan.namespaces.every(namespace => namespace.founders.length >= 3) && every.remove === Infinity &&
+    every.removeUnheard === Infinity
+  return hasDates && staysMinority ? { ...plan, ahead: { index: random.pick(founders), ms: random.int(100, 400) } } : plan
 }
 
 /** Gives some nodes an older version, and adds programs whose commands depend on the set. It has its own random generator, too. */

@@ -2,7 +2,7 @@ import { drain } from './drain.js'
 import { Mesh } from './mesh.js'
 import { bringBack, Nemesis } from './nemesis.js'
 import { Violation } from './oracle.js'
-import { drawPlan, drawPrograms, withComebacks, withDamage, withOlderNodes, withVotes } from './plan.js'
+import { drawPlan, drawPrograms, withClockAhead, withComebacks, withDamage, withOlderNodes, withVotes } from './plan.js'
 import { programsOf } from './programs/index.js'
 import { SimNode } from './sim-node.js'
 import { Upgrades } from './upgrades.js'
@@ -57,6 +57,7 @@ const DAMAGE_SEED = 0x5bd1e995
 const VOTES_SEED = 0x707e5
 const OLDER_SEED = 0x01de5
 const COMEBACK_SEED = 0xc03eb
+const CLOCK_SEED = 0xc10c4
 const MIXED_SHARE = 0.2
 /** Time limit for the leaders to learn that all members are new, in ms. It is shorter than the longest timeout of a request. */
 const TELLING_MS = 2_000
@@ -93,7 +94,8 @@ export class World {
     const plan = options.plan === undefined ? withComebacks(whole, new Random(seed ^ COMEBACK_SEED)) : { ...whole, ...options.plan }
     const versions = new Random(seed ^ OLDER_SEED)
     const isDrawn = versions.chance(MIXED_SHARE) && options.plan === undefined
-    this.plan = (options.mixed ?? isDrawn) && options.plan?.older === undefined ? withOlderNodes(plan, versions) : plan
+    const mixed = (options.mixed ?? isDrawn) && options.plan?.older === undefined ? withOlderNodes(plan, versions) : plan
+    this.plan = options.plan === undefined ? withClockAhead(mixed, new Random(seed ^ CLOCK_SEED)) : mixed
     this.tracing = options.trace !== undefined
     const { nodes, clients, network, drift, namespaces } = this.plan
     this.mesh = new Mesh(this.scheduler, this.random.fork(), network, () => this.nodes)
@@ -103,6 +105,7 @@ export class World {
       this.nodes.push(node)
       this.byPeer.set(node.peer, node)
     }
+    if (this.plan.ahead !== undefined) this.nodes[this.plan.ahead.index].wallOffset = this.plan.ahead.ms
     for (const plan of namespaces) for (const i of [...plan.founders, ...plan.late]) this.nodes[i].wanted.set(plan.name, plan)
     if (this.plan.meetAfterMs !== undefined) this.mesh.apart = (a, b) => !a.isClient && !b.isClient && !namespaces.some(({ founders }) => founders.includes(a.index) && founders.includes(b.index))
     this.nemesis = new Nemesis(this)
