@@ -59,7 +59,7 @@ export class Dispatchers extends Program {
     }
   }
 
-  /** Does all remaining jobs, and deletes the queue. */
+  /** Does all remaining jobs, and deletes the queue. Its next item must not get the sequence of an earlier one. */
   override async prove (kv: Handle, namespace: NamespacePlan): Promise<void> {
     const queue = kv.queue(JOBS)
     const ledger = this.ledgerOf(namespace)
@@ -78,6 +78,10 @@ export class Dispatchers extends Program {
     // The holder of a take that was repeated stays until its lease ends.
     const rows = (await kv.scan({ prefix: keys.prefix })).rows.filter(({ key, lease }) => byteString(key) !== byteString(keys.holder(lease)))
     if (rows.length > 0) this.fail(`the deleted queue of ${namespace.group} still has the row ${JSON.stringify(byteString(rows[0].key))}`)
+    const replay = this.world.watch.replayOf(namespace.group)
+    const used = Math.max(0, ...[...sequencesByValue(replay).values()].flatMap(sequences => [...sequences].map(Number)))
+    const { sequence } = await queue.push('after the deletion')
+    if (sequence <= used) this.fail(`the deleted queue of ${namespace.group} has had item ${used}, and its next item is ${sequence}`)
   }
 
   override judge (replay: LogReplay, namespace: NamespacePlan): void {
