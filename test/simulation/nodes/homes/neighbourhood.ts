@@ -24,7 +24,9 @@ export function drawNeighbourhood (seed: number): Neighbourhood {
   const count = serverHosts ? random.int(2, 3) : random.pick([2, 3, 3, 3, 4])
   const hasSecond = random.chance(0.5)
   const [server, ...others] = random.shuffle(Array.from({ length: count + (hasSecond ? 2 : 1) }, (_, i) => i))
-  const timeoutMs = random.pick([1_500, 1_500, 3_000, 10_000])
+  const usualMs = random.pick([1_500, 1_500, 3_000, 10_000])
+  // With a short timeout, a node gives up on a silent peer before it would stand back for it. Only the statements then keep it from founding.
+  const timeoutMs = new Random(seed ^ 0x5407).chance(0.2) ? 300 : usualMs
   // A late node comes around the moment when the first one founds a group, or when it would give up on a silent peer.
   const late = (): number => Math.round(timeoutMs * random.pick([0, 0, 0.8, 1, 6, 7]) + random.exponential(random.pick([5, 300])))
   const isTogether = random.chance(0.4)
