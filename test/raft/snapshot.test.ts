@@ -210,6 +210,15 @@ describe('installing a snapshot', () => {
     expect(ofType(n.take(), 'append-reply').map(m => [m.to, m.term, m.index, m.rejected])).toEqual([['a', 4, 0, true], ['b', 4, 10, false]])
   })
 
+  it('proves nothing to the present leader about the entries behind it', () => {
+    const n = follower([entry(2, 1), entry(3, 1), entry(4, 2), entry(5, 2)])
+    n.step({ type: 'heartbeat', from: 'b', to: 'c', term: 4, commit: 0, read: 1 })
+    n.take()
+    n.step(install('c', 3, meta(3, 1, abc)))
+    expect(n.status).toMatchObject({ lastIndex: 5, commit: 3 })
+    expect(ofType(n.take(), 'append-reply').filter(m => m.to === 'b').map(m => m.index)).toEqual([3])
+  })
+
   it('is installed during an election, and does not make its sender the leader', () => {
     const n = follower()
     n.step({ type: 'vote', from: 'b', to: 'c', term: 4, lastIndex: 12, lastTerm: 3, transfer: true })
