@@ -12,8 +12,11 @@ export type Outcome =
   /** The run failed in another way, or also fails without the bug, so it proves nothing. */
   | { readonly result: 'invalid', readonly detail: string }
 
-/** A single seed takes much less time. If it never ends, the bug has stopped the process, and no oracle has found it. */
-const HANG_MS = 30_000
+/**
+ * Time limit of a seed, in ms. It includes the runs that shrink a failure. If a seed never ends, the bug has stopped the process, and no
+ * oracle has found it.
+ */
+const HANG_MS = 120_000
 
 export async function hunt (mutant: Mutant, tree: MutatedTree, root: string, baseline: Baseline): Promise<Outcome> {
   if (mutant.caughtBy.endsWith('.test.ts')) return await runTest(mutant, await tree.writeSource(mutant), root)
