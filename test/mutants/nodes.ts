@@ -368,6 +368,14 @@ export const formation = [
       replace: 'answered: question, peers: [] })',
       caughtBy: 'homes',
       seeds: 10
+    },
+    {
+      name: 'witnessed-peer-is-absent',
+      bug: 'A node founds a group without a peer that its bootstrap node has just named',
+      find: '&& witness.peers.every(named => this.contacts.hasAnswered(named.peer, question))',
+      replace: '',
+      caughtBy: 'homes',
+      seeds: 60
     }
   ]),
   ...inFile('src/formation/pure/ballot.ts', [

@@ -31,14 +31,16 @@ export const reads = [
       bug: 'A leader serves lease reads while it hands leadership over',
       find: 's.transfer === undefined && !s.leaseVoid &&',
       replace: '',
-      caughtBy: 'test/raft/read-index.test.ts'
+      caughtBy: 'reads',
+      seeds: 200
     },
     {
       name: 'lease-after-failed-transfer',
       bug: 'A leader uses its lease again after a failed transfer, although the target may still start an election',
       find: '&& !s.leaseVoid',
       replace: '',
-      caughtBy: 'test/raft/read-index.test.ts'
+      caughtBy: 'reads',
+      seeds: 600
     },
     {
       name: 'waiting-reads-forgotten',
@@ -47,6 +49,56 @@ export const reads = [
       replace: 's.reads.reset()',
       caughtBy: 'core',
       seeds: 400
+    },
+    {
+      name: 'follower-confirms-own-read',
+      bug: 'Any follower that has caught up confirms its own read, even among five voters',
+      find: 'if (s.tracker.isMajority(p => p.id === s.id || (isCaughtUp && p === reader))) {',
+      replace: 'if (s.tracker.isMajority(p => p.id === s.id) || (isCaughtUp && !reader.learner)) {',
+      caughtBy: 'core',
+      seeds: 200
+    },
+    {
+      name: 'learner-confirms-own-read',
+      bug: 'A learner that has caught up confirms its own read, as a voter does',
+      find: '(isCaughtUp && p === reader)',
+      replace: '(isCaughtUp && p === (reader.learner ? s.tracker.voters.find(v => v.id !== s.id) : reader))',
+      caughtBy: 'core',
+      seeds: 200
+    },
+    {
+      name: 'reply-commits-any-term',
+      bug: 'A follower commits up to a read index although its entry there is of another term',
+      find: 's.log.matches(m.index, m.term)',
+      replace: 'm.index <= s.log.lastIndex',
+      caughtBy: 'reads',
+      seeds: 1000
+    },
+    {
+      name: 'request-confirms-other-reads',
+      bug: "A follower's read request also confirms the reads that wait at the leader",
+      find: 'if (isCaughtUp) sendCommit(s, reader)',
+      replace: 'if (isCaughtUp) { sendCommit(s, reader); reader.ackedRound = reads.round }',
+      caughtBy: 'core',
+      seeds: 200
+    },
+    {
+      name: 'request-extends-lease',
+      bug: "A follower's read request extends the lease of the leader",
+      find: 'if (isCaughtUp) sendCommit(s, reader)',
+      replace: 'if (isCaughtUp) { sendCommit(s, reader); reads.leaseStart = s.now }',
+      caughtBy: 'core',
+      seeds: 1000
+    }
+  ]),
+  ...inFile('src/raft/tracker.ts', [
+    {
+      name: 'joint-read-by-new-half',
+      bug: 'In a joint configuration, a majority of the new voters alone confirms a read',
+      find: '&& (this.#outgoing.length === 0 || holdsIn(this.#outgoing))',
+      replace: '',
+      caughtBy: 'reads',
+      seeds: 2000
     }
   ]),
   ...inFile('src/raft/read-state.ts', [
@@ -84,6 +136,14 @@ export const reads = [
       find: 'this.unreachable(m.from)',
       replace: 'loseTarget(s, m.from)',
       caughtBy: 'test/engine/load.test.ts'
+    },
+    {
+      name: 'lease-after-abdication',
+      bug: 'A blocked leader that has told another member to campaign uses its lease again',
+      find: 's.transfer !== undefined) sendTimeoutNow(s, s.transfer.target)',
+      replace: "s.transfer !== undefined) s.send({ type: 'timeout-now', from: s.id, to: s.transfer.target, term: s.term })",
+      caughtBy: 'reads',
+      seeds: 600
     }
   ]),
   ...inFile('src/raft/state.ts', [
@@ -140,6 +200,16 @@ export const reads = [
       find: 'p.heardAt = lost.heardAt',
       replace: 'p.unreachable = false',
       caughtBy: 'test/raft/rest.test.ts'
+    }
+  ]),
+  ...inFile('src/node/member/requests/shared-reads.ts', [
+    {
+      name: 'shared-read-joins-late',
+      bug: 'A read shares the read index of a round that began before it arrived',
+      find: 'this.#next = undefined',
+      replace: 'void this.#next?.catch(() => {}).then(() => { this.#next = undefined })',
+      caughtBy: 'nodes',
+      seeds: 100
     }
   ]),
   ...inFile('src/node/member/requests/leader-route.ts', [

@@ -110,20 +110,32 @@ export const recipes = [
       caughtBy: 'test/kv-service/leader/clock-keeper.test.ts'
     }
   ]),
+  ...inFile('src/kv-service/leader/date-keeper.ts', [
+    {
+      name: 'date-by-leader-alone',
+      bug: "A job with a date becomes ready when the leader's clock alone has passed that date",
+      find: 'jointValue(voters.map(wallOf), outgoing.map(wallOf))',
+      replace: 'clock.wall()',
+      caughtBy: 'nodes',
+      seeds: 300
+    }
+  ]),
   ...inFile('src/kv-service/leader/lease-keeper.ts', [
     {
       name: 'keep-alive-by-deposed-leader',
       bug: 'A leader renews leases without checking that it still leads',
       find: 'await this.#confirm(leadership, group.confirmLeader())',
       replace: '',
-      caughtBy: 'test/kv-service/leader/lease-keeper.test.ts'
+      caughtBy: 'leases',
+      seeds: 60
     },
     {
       name: 'renewal-confirms-ended-lease',
       bug: 'A renewal confirms a lease whose end is committed, but not applied yet',
       find: 'leadership.pendingEnds.update()',
       replace: '',
-      caughtBy: 'test/kv-service/leader/lease-keeper.test.ts'
+      caughtBy: 'leases',
+      seeds: 60
     },
     {
       name: 'new-leader-ends-leases',
@@ -138,6 +150,54 @@ export const recipes = [
       find: 'if (lease?.ending === undefined) {',
       replace: 'if (lease?.ttl !== -1) {',
       caughtBy: 'test/kv-service/leader/lease-keeper.test.ts'
+    }
+  ]),
+  ...inFile('src/recipes/shared/renewals.ts', [
+    {
+      name: 'holder-counts-from-response',
+      bug: 'A holder counts the ttl from the response to a renewal, and not from its request',
+      find: 'kept.lease.onRenewed(sentAt)',
+      replace: 'kept.lease.onRenewed(this.init.clock.now())',
+      caughtBy: 'leases',
+      seeds: 60
+    },
+    {
+      name: 'renewal-of-a-neighbour',
+      bug: 'Leases that share a renewal all get the result of the first one',
+      find: 'this.#answered(kept, sentAt, ends[i])',
+      replace: 'this.#answered(kept, sentAt, ends[0])',
+      caughtBy: 'leases',
+      seeds: 60
+    }
+  ]),
+  ...inFile('src/recipes/shared/late-grant.ts', [
+    {
+      name: 'grant-counts-from-response',
+      bug: 'A holder counts the ttl from the response to its grant',
+      find: 'grant.ttl / 2) return grant.sentAt',
+      replace: 'grant.ttl / 2) return now',
+      caughtBy: 'leases',
+      seeds: 60
+    }
+  ]),
+  ...inFile('src/recipes/lock/entry.ts', [
+    {
+      name: 'join-counts-from-last-attempt',
+      bug: 'A holder counts the ttl from its last attempt to join the line, although an earlier one was applied',
+      find: 'sentAt: this.#firstSentAt ??= sentAt,',
+      replace: 'sentAt,',
+      caughtBy: 'leases',
+      seeds: 60
+    }
+  ]),
+  ...inFile('src/machine/kv/definitions/ended-leases.ts', [
+    {
+      name: 'renewal-overlooks-revocation',
+      bug: 'A renewal does not wait for a revocation of its lease that the leader has not applied yet',
+      find: "case 'revoke': return command.leases",
+      replace: "case 'revoke': return NONE",
+      caughtBy: 'leases',
+      seeds: 60
     }
   ]),
   ...inFile('src/recipes/lock/line.ts', [
@@ -160,6 +220,16 @@ export const recipes = [
       seeds: 200
     }
   ]),
+  ...inFile('src/handle/session-writes.ts', [
+    {
+      name: 'expired-session-forgets-doubt',
+      bug: 'A write is reported as refused when its session has ended, although an earlier attempt may have been applied',
+      find: 'this.#over(doubt !== undefined)',
+      replace: 'this.#over(false)',
+      caughtBy: 'leases',
+      seeds: 60
+    }
+  ]),
   ...inFile('src/machine/kv/rules/revoke.ts', [
     {
       name: 'taken-items-go-with-their-lease',
@@ -178,6 +248,16 @@ export const recipes = [
       replace: 'sequence)) !== undefined)',
       caughtBy: 'nodes',
       seeds: 200
+    }
+  ]),
+  ...inFile('src/machine/kv/rules/sequence-floor.ts', [
+    {
+      name: 'sequences-start-again',
+      bug: 'A queue that was deleted gives the sequences of its old items to new ones',
+      find: '{ ...counters, next: sequence, head: sequence, firstId: sequence }',
+      replace: 'counters',
+      caughtBy: 'nodes',
+      seeds: 100
     }
   ]),
   ...inFile('src/machine/kv/rules/queue-take.ts', [

@@ -27,6 +27,13 @@ export const snapshots = [
       replace: 'if (meta.index > 0) {\n',
       caughtBy: 'core',
       seeds: 1000
+    },
+    {
+      name: 'earlier-snapshot-acks-log',
+      bug: 'After the snapshot of an earlier leader, a member acknowledges its whole log to the present one',
+      find: 'acknowledge(s, s.leader, s.log.commit)',
+      replace: 'acknowledge(s, s.leader, s.log.lastIndex)',
+      caughtBy: 'test/raft/snapshot.test.ts'
     }
   ]),
   ...inFile('src/raft/log.ts', [
