@@ -31,6 +31,16 @@ export const suites: readonly Suite[] = [
     }
   },
   {
+    name: 'reads',
+    seeds: 50,
+    longSeeds: 5_000,
+    hangMs: HANG_MS,
+    run: async seed => {
+      const { runReads } = await import('./run.js')
+      return runReads(seed)
+    }
+  },
+  {
     name: 'nodes',
     seeds: 12,
     longSeeds: 5_000,
@@ -49,6 +59,16 @@ export const suites: readonly Suite[] = [
     run: async seed => {
       const [{ inMacrotask }, { runNodes }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/run.js')])
       return await inMacrotask(() => runNodes(seed, { plan: { programs: ['reporters'] } }, 'results'))
+    }
+  },
+  {
+    name: 'leases',
+    seeds: 2,
+    longSeeds: 500,
+    hangMs: HANG_MS,
+    run: async seed => {
+      const [{ inMacrotask }, { runLeases }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/leases.js')])
+      return await inMacrotask(() => runLeases(seed))
     }
   },
   {
