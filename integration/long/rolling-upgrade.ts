@@ -100,6 +100,8 @@ export async function upgradeUnderWork (release: Release, moreWork?: Work): Prom
   await using oldNode = await (await importBuilt<Raftmesh>(checkout, 'index.js')).createNode({ bootstrap, logger })
   await using newNode = await createNode({ bootstrap, logger })
   const clients = { old: oldNode.client(KV), new: newNode.client(KV) }
+  // The usage is part of the state, so `verify` also shows that both versions count alike.
+  await clients.old.setQuota({ keys: 1_000_000_000 })
   for (const [version, client] of Object.entries(clients)) {
     await client.set(`lasting/${version}`, version, { ttl: '1d' })
     await client.queue('lasting').pushMany([{ value: version, delay: '1d' }, { value: version, at: new Date(Date.now() + 24 * 60 * 60_000) }])

@@ -125,7 +125,7 @@ export interface KvObserver {
   ) => void
   /** Called after `changed`, when the history up to this revision was deleted. */
   compacted?: (revision: number) => void
-  /** Called when a namespace without a quota has got one. */
+  /** Called when a namespace has got a quota, or a command set that counts its usage in another way. */
   quotaSet?: () => void
   /** Called in a namespace with a quota, when the quota or its usage has changed, and when more history is in the store. */
   resized?: () => void
@@ -141,6 +141,8 @@ export interface KvState {
   readonly appliedIndex: number
   /** The quota and its usage. Undefined if there is none. */
   readonly quota: QuotaRecord | undefined
+  /** Whether the leader must propose `quota-count`. */
+  readonly needsQuotaCount: boolean
   /** The last compacted revision. */
   readonly compacted: number
   row: (key: Uint8Array) => Promise<KvRow | undefined>

@@ -10,14 +10,17 @@ import type { KvState } from '../../machine/index.js'
 const TRY_AGAIN_MS = 250
 
 export interface QuotaCounterInit {
-  readonly state: Pick<KvState, 'observe' | 'quota'>
+  readonly state: Pick<KvState, 'observe' | 'needsQuotaCount'>
   readonly clock: Clock
   readonly log: Log
   /** Resolves once the command is applied here. */
   readonly propose: (command: Uint8Array) => Promise<{ result: Uint8Array }>
 }
 
-/** Has the group count the rows that are older than its quota. It proposes one step at a time, so other writes run in between. */
+/**
+ * Has the group count the rows that are older than its quota, and subtract the timelines that an older command set has counted. It proposes
+ * one step at a time, so other writes run in between.
+ */
 export class QuotaCounter {
   #isLeading = false
   /** Set while this member leads, once there was something to count. */
@@ -46,7 +49,7 @@ export class QuotaCounter {
 
   #start (): void {
     const { state, clock, log } = this.init
-    if (!this.#isLeading || state.quota?.cursor === undefined) return
+    if (!this.#isLeading || !state.needsQuotaCount) return
     const onError = (error: unknown): void => { log('the count for the quota is tried again: %s', messageOf(error)) }
     this.#repeater ??= new Repeater(clock, async () => await this.#step(), onError, TRY_AGAIN_MS)
     this.#repeater.kick()
@@ -54,7 +57,7 @@ export class QuotaCounter {
 
   async #step (): Promise<number> {
     const { state, propose } = this.init
-    if (state.quota?.cursor === undefined) return Infinity
+    if (!state.needsQuotaCount) return Infinity
     const { result } = await propose(encodeKvCommand({ type: 'quota-count', limit: this.#limit }))
     this.#limit = Math.min(MAX_COUNTED_ROWS, 2 * readResultOf('counted', result).count + 1)
     return 0

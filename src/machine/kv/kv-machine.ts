@@ -25,7 +25,7 @@ import { decodeMeta } from './rows/kv-rows.js'
 import { LeaseTable } from './rules/lease-table.js'
 import { decodeLease, keyCountOf, leaseIdOf } from './rules/leases.js'
 import { quotaBudget } from './quota-budget.js'
-import { decodeQuota, QUOTA_KEY } from './rules/quota-record.js'
+import { decodeQuota, needsCount, QUOTA_KEY } from './rules/quota-record.js'
 import { restoreInto } from './store/kv-restore.js'
 import { ROW_OVERHEAD_BYTES, scrubState } from './store/kv-scrub.js'
 import { StateCheck } from './rows/state-check.js'
@@ -160,7 +160,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   /** Leases that were granted and that ended since observers were last called. */
   #granted: Array<{ id: number, ttl: number }> = []
   #ended: number[] = []
-  /** The record of the quota, and whether it was created or changed since observers were last called. */
+  /** The record of the quota, and whether it has begun to need a count or has changed since observers were last called. */
   #quota: Uint8Array | undefined
   #isQuotaNew = false
   #isQuotaChanged = false
@@ -205,6 +205,11 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   get history (): KvState['history'] { return this.#history }
 
   get quota (): QuotaRecord | undefined { return this.#quota === undefined ? undefined : decodeQuota(this.#quota) }
+
+  get needsQuotaCount (): boolean {
+    const { quota } = this
+    return quota !== undefined && needsCount(quota, { commandSet: this.#commandSet })
+  }
 
   /** Whether the state was checked since the machine was opened. */
   get isScrubbed (): boolean { return this.#isScrubbed }
@@ -327,7 +332,10 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     const { index } = entry
     if (index !== this.#applied + 1) throw new Error(`Cannot apply entry ${index} of ${this.#namespace} after entry ${this.#applied}`)
     this.#incomplete = index
-    if (entry.kind === 'config' && this.#commandSet < COMMAND_SET) this.#commandSet = commandSetOf(decodeConfiguration(entry.data))
+    if (entry.kind === 'config' && this.#commandSet < COMMAND_SET) {
+      this.#commandSet = commandSetOf(decodeConfiguration(entry.data))
+      this.#isQuotaNew ||= this.needsQuotaCount
+    }
     return openEntry(entry)
   }
 

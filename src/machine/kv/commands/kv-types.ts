@@ -143,7 +143,7 @@ export interface QuotaRecord {
   readonly limits: QuotaLimits
   /** Size of the keys and values of the rows that are counted. */
   readonly bytes: number
-  /** Number of these rows. */
+  /** Number of these rows, without the timelines of items below `timelinesFrom`. */
   readonly keys: number
   /** Size of the results that sessions keep, for sessions that were opened after `since`. */
   readonly results: number
@@ -151,6 +151,8 @@ export interface QuotaRecord {
   readonly since: number
   /** Older rows from this key on are not counted yet. Undefined when all are. */
   readonly cursor: Uint8Array | undefined
+  /** Timelines from this key on count as keys. It is empty before command set 11, and undefined when no timeline counts. */
+  readonly timelinesFrom: Uint8Array | undefined
 }
 
 /** The limit that a command would have exceeded. `needed`: what it would have added to `used`. */

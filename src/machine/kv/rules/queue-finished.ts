@@ -9,7 +9,7 @@ import {
   decodeFinishedCounters, decodeKeep, encodeFinished, encodeFinishedCounters, encodeKeep, keepsItems
 } from './queue-finished-rows.js'
 import { decodeSequence, MAX_PURGED_ITEMS } from './queue-rows.js'
-import { quotaAt } from './quota-record.js'
+import { keysOfRowAt, quotaAt } from './quota-record.js'
 import { deleteKey, written } from './write-row.js'
 import type { CommandContext, CommandOf, ItemResult, KvResult, KvRow, View } from '../commands/kv-types.js'
 import type { StoredKeep } from '../commands/queue-options.js'
@@ -83,7 +83,7 @@ export class FinishedItems {
   ): void {
     const { view, keys, context } = this.rows
     const place = this.#counters.next++
-    const { bytes: freed, rows: freedRows } = this.#prune(this.#firstByCount, 1)
+    const { bytes: freed, keys: freedKeys } = this.#prune(this.#firstByCount, 1)
     const finished = { time: context.time ?? 0, worker, result: this.#fitting(result, taken.value.length, freed), item: taken.value }
     const before = this.#size(keys.finishedCounters)
     this.rows.write(keys.finished(sequence), encodeFinished({ ...finished, itemKey }))
@@ -94,7 +94,8 @@ export class FinishedItems {
     if (view.excused === undefined) return
     const added = [...this.#keysOf(sequence), keys.place(place), keys.finishedCounters].reduce((sum, key) => sum + this.#size(key), 0)
     view.excused.bytes += Math.max(0, added - before - freed - this.#size(taken.key))
-    view.excused.keys += Math.max(0, (timeline === undefined ? 1 : 2) - freedRows) + Number(before === 0)
+    const addedKeys = 1 + (timeline === undefined ? 0 : keysOfRowAt(view, keys.finishedTimeline(sequence)))
+    view.excused.keys += Math.max(0, addedKeys - freedKeys) + Number(before === 0)
   }
 
   setProgress ({ lease, sequence, value }: CommandOf<'queue-progress'>): KvResult {
@@ -175,26 +176,29 @@ export class FinishedItems {
     return quota.bytes + (view.excused?.bytes ?? 0) - freed + result.length > quota.limits.bytes ? 'quota' : result
   }
 
-  /** Deletes up to `limit` places below `to`, with their `count` items. It reads single rows, as a tick must. `bytes` needs a quota. */
-  #prune (to: number, limit: number): { places: number, count: number, rows: number, bytes: number } {
+  /**
+   * Deletes up to `limit` places below `to`, with their `count` items. It reads single rows, as a tick must. `keys` and `bytes` are what
+   * it frees of the quota, if there is one.
+   */
+  #prune (to: number, limit: number): { places: number, count: number, keys: number, bytes: number } {
     const [{ view, keys }, counters] = [this.rows, this.#counters]
     const places = Math.max(0, Math.min(limit, Math.min(to, counters.next) - counters.first))
-    let [count, rows, bytes] = [0, 0, 0]
+    let [count, freedKeys, bytes] = [0, 0, 0]
     for (const end = counters.first + places; counters.first < end; counters.first++) {
       const row = view.row(keys.place(counters.first))
       const sequence = row === undefined ? undefined : decodeSequence(row.value)
       bytes += this.#size(keys.place(counters.first))
-      rows += Number(deleteKey(view, keys.place(counters.first)))
+      freedKeys += Number(deleteKey(view, keys.place(counters.first)))
       if (sequence === undefined) continue
       count += Number(view.rowMetadata(keys.finished(sequence)) !== undefined)
       for (const key of this.#keysOf(sequence)) {
         bytes += this.#size(key)
-        rows += Number(deleteKey(view, key))
+        if (deleteKey(view, key)) freedKeys += keysOfRowAt(view, key)
       }
     }
     counters.erased = Math.max(0, counters.erased - (places - count))
     counters.marks = counters.marks.filter(({ until }) => until > counters.first && until <= counters.next)
-    return { places, count, rows, bytes }
+    return { places, count, keys: freedKeys, bytes }
   }
 
   /** Returns the key of a finished item, and from set 10 on that of its timeline. */

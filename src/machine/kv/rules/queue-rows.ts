@@ -165,10 +165,19 @@ export function withoutRowsOfSet4 (keys: QueueKeys): QueueKeys { return { ...key
 
 /** Returns the keys of the queue that a row belongs to, or undefined if it belongs to none. */
 export function queueOfRow (key: Uint8Array): QueueKeys | undefined {
+  const length = queuePrefixLength(key)
+  return length === undefined ? undefined : keysUnder(key.slice(0, length))
+}
+
+function queuePrefixLength (key: Uint8Array): number | undefined {
   const zero = key.indexOf(0, QUEUE_ROWS.length)
-  if (zero < QUEUE_ROWS.length + 2 || key[zero - 1] !== SLASH) return undefined
-  if (!hasPrefix(key, QUEUE_ROWS)) return undefined
-  return keysUnder(key.slice(0, zero + 1))
+  return zero >= QUEUE_ROWS.length + 2 && key[zero - 1] === SLASH && hasPrefix(key, QUEUE_ROWS) ? zero + 1 : undefined
+}
+
+/** Returns whether a key is that of the timeline of an item, finished or not. */
+export function isTimelineKey (key: Uint8Array): boolean {
+  const tagAt = key.length - 9
+  return (key[tagAt] === tags.timeline || key[tagAt] === tags.finishedTimeline) && queuePrefixLength(key) === tagAt
 }
 
 export function queueName ({ prefix }: QueueKeys): string { return Buffer.from(prefix.subarray(QUEUE_ROWS.length, -2)).toString() }

@@ -2,6 +2,7 @@ import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { Output } from '../commands/kv-bytes.js'
 import { MAX_FAILURE_STACK } from '../commands/queue-codec.js'
 import { decodeRow, readFailures, writeFailures } from './queue-extras.js'
+import { keysOfRowAt } from './quota-record.js'
 import { deleteKey } from './write-row.js'
 import type { ItemTable, KvRow } from '../commands/kv-types.js'
 import type { StoredFailure } from './queue-extras.js'
@@ -78,7 +79,7 @@ export function saveTimeline (queue: QueueState, sequence: number, item: ItemRow
   if (!isNew || view.excused === undefined) return
   // An acknowledgement in a transaction moves the next item of its key, and must not be refused for that.
   view.excused.bytes += key.length + value.length
-  view.excused.keys++
+  view.excused.keys += keysOfRowAt(view, key)
 }
 
 export function deleteTimeline (queue: QueueState, sequence: number): void {

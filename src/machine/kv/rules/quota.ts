@@ -1,7 +1,9 @@
-import { byteString, hasPrefix, keyAfter } from '../../../base/bytes.js'
+import { byteString, hasPrefix, keyAfter, prefixEnd } from '../../../base/bytes.js'
+import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { CLOCK_ROWS } from './clock.js'
 import { dropStaleExpiry } from './expiry.js'
-import { QUOTA_KEY, quotaAt, saveQuota } from './quota-record.js'
+import { isTimelineKey, QUEUE_ROWS } from './queue-rows.js'
+import { ALL_TIMELINES, keysOfRow, needsCount, QUOTA_KEY, quotaAt, saveQuota } from './quota-record.js'
 import { runSteps } from './steps.js'
 import type { CommandContext, KvResult, KvRow, QuotaExcess, QuotaLimits, QuotaRecord, Steps, View } from '../commands/kv-types.js'
 
@@ -11,6 +13,9 @@ import type { CommandContext, KvResult, KvRow, QuotaExcess, QuotaLimits, QuotaRe
  *
  * Rows that are older than the quota are counted in steps, in key order. A write meanwhile subtracts the old row only if that was counted,
  * and always adds the new one. So the usage is never too high, and is exact when the count ends.
+ *
+ * From set 11 on, the timeline of an item counts with its bytes, but as no key. An older quota has counted timelines as keys, so further
+ * steps subtract them. The record says how far they are, and the command set alone changes no usage.
  */
 
 /** Maximum number of rows that one step counts, and the number that the command which sets the quota counts itself. */
@@ -23,38 +28,59 @@ const MAX_TIDIED_ROWS = 100_000
 
 const NOTHING = new Uint8Array(0)
 
-export function countForQuota (view: View, limit: number, { revision }: CommandContext): KvResult {
+export function countForQuota (view: View, limit: number, context: CommandContext): KvResult {
   const quota = quotaAt(view)
   if (limit < 1 || limit > MAX_COUNTED_ROWS) return { ok: false, reason: 'malformed' }
-  return { ok: true, type: 'counted', revision, count: quota === undefined ? 0 : countRows(view, quota, limit) }
+  const step = quota?.cursor === undefined ? subtractTimelines : countRows
+  const count = quota !== undefined && needsCount(quota, context) ? step(view, quota, limit) : 0
+  return { ok: true, type: 'counted', revision: context.revision, count }
 }
 
-export function setQuota (view: View, limits: QuotaLimits, { revision }: CommandContext): KvResult {
+export function setQuota (view: View, limits: QuotaLimits, context: CommandContext): KvResult {
   const quota = quotaAt(view)
   if (limits.bytes === undefined && limits.keys === undefined) {
     if (quota !== undefined) view.deleteRecord('answer', QUOTA_KEY)
   } else if (quota !== undefined) saveQuota(view, { ...quota, limits })
-  else countRows(view, { limits, bytes: 0, keys: 0, results: 0, since: view.revision, cursor: NOTHING }, FIRST_COUNTED_ROWS)
-  return { ok: true, type: 'written', revision }
+  else {
+    const timelinesFrom = hasSet(context, NEEDED_SETS.uncountedTimes) ? undefined : ALL_TIMELINES
+    countRows(view, { limits, bytes: 0, keys: 0, results: 0, since: view.revision, cursor: NOTHING, timelinesFrom }, FIRST_COUNTED_ROWS)
+  }
+  return { ok: true, type: 'written', revision: context.revision }
 }
 
 /** Counts the next rows, and saves the quota. Returns the number of rows that the cursor has passed. */
 function countRows (view: View, quota: QuotaRecord, limit: number): number {
-  if (quota.cursor === undefined) return 0
-  const rows = view.rows({ from: quota.cursor, limit, withoutValues: true })
+  const { rows, next } = readStep(view, { from: quota.cursor ?? NOTHING, limit })
   let { bytes, keys } = quota
-  let [passed, read] = [0, 0]
-  for (; passed < rows.length && read < MAX_COUNTED_BYTES; passed++) {
-    const { key, modRevision } = rows[passed]
-    const size = key.length + (view.valueBytes(key) ?? 0)
-    read += size
-    if (isOfClock(key) || modRevision > quota.since) continue
-    bytes += size
-    keys++
+  for (const row of rows) {
+    if (isOfClock(row.key) || row.modRevision > quota.since) continue
+    bytes += row.bytes
+    keys += keysOfRow(quota, row.key)
   }
-  const isDone = passed === rows.length && rows.length < limit
-  saveQuota(view, { ...quota, bytes, keys, cursor: isDone ? undefined : keyAfter(rows[passed - 1].key) })
-  return passed
+  saveQuota(view, { ...quota, bytes, keys, cursor: next })
+  return rows.length
+}
+
+/** Subtracts the keys of the next timelines from a complete count, and saves the quota. Returns the number of rows that it has passed. */
+function subtractTimelines (view: View, quota: QuotaRecord, limit: number): number {
+  const { timelinesFrom = ALL_TIMELINES } = quota
+  const { rows, next } = readStep(view, { from: timelinesFrom.length === 0 ? QUEUE_ROWS : timelinesFrom, to: prefixEnd(QUEUE_ROWS), limit })
+  saveQuota(view, { ...quota, keys: quota.keys - rows.filter(({ key }) => isTimelineKey(key)).length, timelinesFrom: next })
+  return rows.length
+}
+
+/** Returns the rows of one step, and the key at which the next one begins. That is undefined at the end of the range. */
+function readStep (view: View, range: Parameters<View['rows']>[0]): { rows: SizedRow[], next: Uint8Array | undefined } {
+  const found = view.rows({ ...range, withoutValues: true })
+  const rows: SizedRow[] = []
+  for (let read = 0; rows.length < found.length && read < MAX_COUNTED_BYTES;) {
+    const { key, modRevision } = found[rows.length]
+    const bytes = key.length + (view.valueBytes(key) ?? 0)
+    rows.push({ key, modRevision, bytes })
+    read += bytes
+  }
+  const isDone = rows.length === found.length && found.length < range.limit
+  return { rows, next: isDone ? undefined : keyAfter(rows[rows.length - 1].key) }
 }
 
 /** The rows of the clock do not count, because no program can delete them. A key or an item has at most two of them. */
@@ -85,28 +111,30 @@ interface Amount { bytes: number, keys: number }
 
 const less = (amount: Amount, part: Amount): Amount => ({ bytes: amount.bytes - part.bytes, keys: amount.keys - part.keys })
 
-/** A row as it was before the command. `modRevision` is 0 if it did not exist. */
-interface Touched { readonly key: Uint8Array, readonly modRevision: number, readonly bytes: number }
+/** A row with the size of its key and value. `modRevision` is 0 if it does not exist. */
+interface SizedRow { readonly key: Uint8Array, readonly modRevision: number, readonly bytes: number }
 
 /** `grown`: the change of the state. `added`: the change of the usage, which is larger if rows were not counted yet. */
-function measure (view: View, { since, cursor }: QuotaRecord, touched: Iterable<Touched>): { grown: Amount, added: Amount } {
+function measure (view: View, quota: QuotaRecord, touched: Iterable<SizedRow>): { grown: Amount, added: Amount } {
+  const { since, cursor } = quota
   const [grown, added] = [{ bytes: 0, keys: 0 }, { bytes: 0, keys: 0 }]
-  const add = (amount: Amount, bytes: number, sign: number): void => {
-    amount.bytes += sign * bytes
-    amount.keys += sign
+  const add = (amount: Amount, bytes: number, keys: number): void => {
+    amount.bytes += bytes
+    amount.keys += keys
   }
   for (const { key, modRevision, bytes } of touched) {
     const row = view.rowMetadata(key)
     // A part of the command was undone.
     if ((row?.modRevision ?? 0) === modRevision) continue
+    const keys = keysOfRow(quota, key)
     if (modRevision !== 0) {
-      add(grown, bytes, -1)
-      if (cursor === undefined || modRevision > since || Buffer.compare(key, cursor) < 0) add(added, bytes, -1)
+      add(grown, -bytes, -keys)
+      if (cursor === undefined || modRevision > since || Buffer.compare(key, cursor) < 0) add(added, -bytes, -keys)
     }
     if (row === undefined) continue
     const size = key.length + (view.valueBytes(key) ?? 0)
-    add(grown, size, 1)
-    add(added, size, 1)
+    add(grown, size, keys)
+    add(added, size, keys)
   }
   return { grown, added }
 }
@@ -121,7 +149,7 @@ function excessOf (quota: QuotaRecord, grown: Amount, added: Amount): QuotaExces
 
 /** A view that notes the state of each row before the command first changes it. */
 class MeteredView implements View {
-  touched = new Map<string, Touched>()
+  touched = new Map<string, SizedRow>()
   excused: Amount = { bytes: 0, keys: 0 }
 
   constructor (private readonly view: View) {}
@@ -164,7 +192,7 @@ class MeteredView implements View {
     return result
   }
 
-  * #withTouched<T> (steps: Steps<T>): Steps<{ result: T, touched: Map<string, Touched>, excused: Amount }> {
+  * #withTouched<T> (steps: Steps<T>): Steps<{ result: T, touched: Map<string, SizedRow>, excused: Amount }> {
     return { result: yield * steps, touched: this.touched, excused: this.excused }
   }
 

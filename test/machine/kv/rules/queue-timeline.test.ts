@@ -70,8 +70,8 @@ it('timelines are deleted with their items', () => {
   expect(tags(driver)).toBe('cegkx')
 })
 
-it('a full quota does not refuse an ack in a transaction for the timelines that it adds', () => {
-  const driver = new Driver()
+it.each([10, 11])('a full quota does not refuse an ack in a transaction for the timelines that it adds (set %i)', commandSet => {
+  const driver = inSet(commandSet)
   const keyed: TxnOp = { type: 'push', queue, value, priority: 0, delay: 0, key: bytes('k') }
   driver.run({ type: 'queue-keep', queue, count: 5 })
   driver.run(txn(keyed, keyed, push()))

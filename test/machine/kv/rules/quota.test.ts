@@ -1,12 +1,14 @@
 import { describe, expect, it } from 'vitest'
 import { encodeKvCommand, neededSet } from '../../../../src/machine/kv/definitions/kv-command.js'
 import { KvMachine } from '../../../../src/machine/kv/kv-machine.js'
-import { MIN_RESULT_ALLOWANCE, quotaAt } from '../../../../src/machine/kv/rules/quota-record.js'
+import { MIN_RESULT_ALLOWANCE, QUOTA_KEY, quotaAt } from '../../../../src/machine/kv/rules/quota-record.js'
+import { encodeConfiguration } from '../../../../src/raft/configuration.js'
 import { MemoryOrderedStore } from '../../../../src/storage/node/memory-store.js'
 import { bytes, random } from '../../../storage/support.js'
 import { MemoryKv } from '../../memory-view.js'
 import { entry, hex, kvDelete, kvPut, ManualTimers, metaAt, pieces, stateOf } from '../../support.js'
 import type { KvCommand, KvResult, QuotaLimits } from '../../../../src/machine/kv/commands/kv-types.js'
+import type { Entry } from '../../../../src/raft/types.js'
 
 const set = (limits: QuotaLimits): KvCommand => ({ type: 'quota-set', limits })
 const at = (now: number, command: KvCommand): KvCommand => ({ type: 'stamped', stamp: { now, wall: now, term: 1 }, command: encodeKvCommand(command) })
@@ -16,9 +18,13 @@ const OVER = { ok: false, reason: 'quota-exceeded' }
 
 /** Returns the usage that the rows have now, counted from scratch. */
 function recount (kv: MemoryKv): { bytes: number, keys: number } {
-  const rows = kv.rows().filter(({ key }) => !Buffer.from(key).toString('latin1').startsWith('\0clock/'))
-  return { bytes: rows.reduce((sum, { key, value }) => sum + key.length + value.length, 0), keys: rows.length }
+  const rows = kv.rows().filter(({ key }) => !nameOf(key).startsWith('\0clock/'))
+  const keys = rows.length - (kv.commandSet < 11 ? 0 : timelinesIn(kv))
+  return { bytes: rows.reduce((sum, { key, value }) => sum + key.length + value.length, 0), keys }
 }
+
+const nameOf = (key: Uint8Array): string => Buffer.from(key).toString('latin1')
+const timelinesIn = (kv: MemoryKv): number => kv.rows().filter(({ key }) => /^\0queue\/[^\0]+\/\0[jv].{8}$/s.test(nameOf(key))).length
 
 function withQuota (limits: QuotaLimits): MemoryKv {
   const kv = new MemoryKv()
@@ -166,5 +172,135 @@ describe('the count of older rows', () => {
       }
     }
     expect(machine.quota).toMatchObject({ ...recount(kv), cursor: undefined })
+  })
+})
+
+describe('the timelines of items', () => {
+  const count = (limit: number): KvCommand => ({ type: 'quota-count', limit })
+  const keep = (count: number): KvCommand => ({ type: 'queue-keep', queue: 'q', count })
+  const end = (type: 'queue-ack' | 'queue-release', lease: number): KvCommand => ({ type, queue: 'q', lease, items: [] })
+
+  /** Runs 500 jobs in a queue that keeps 200, under a quota of 500 keys. */
+  function runJobs (commandSet: number): { kv: MemoryKv, refused: number } {
+    const kv = new MemoryKv()
+    kv.commandSet = commandSet
+    for (const command of [set({ keys: 500 }), keep(200)]) kv.apply(command)
+    let refused = 0
+    for (let i = 0; i < 500; i++) {
+      if (kv.apply(push).result.ok) kv.apply(end('queue-ack', kv.apply(take).revision))
+      else refused++
+    }
+    expect(quotaAt(kv.view)).toMatchObject(recount(kv))
+    return { kv, refused }
+  }
+
+  it('take no key from set 11 on, as before they existed, and one in set 10', () => {
+    const outcomes = [9, 10, 11].map(runJobs).map(({ kv, refused }) => [quotaAt(kv.view)?.keys, refused])
+    expect(outcomes).toEqual([[404, 0], [502, 334], [404, 0]])
+  })
+
+  it('are subtracted from a full quota by the count of set 11, and not before', () => {
+    const { kv } = runJobs(10)
+    const before = kv.view.state()
+    kv.apply(count(1_000))
+    kv.commandSet = 11
+    expect([kv.apply(push).result.ok, kv.view.state()]).toEqual([false, before])
+    kv.apply(count(1_000))
+    expect(quotaAt(kv.view)).toMatchObject({ ...recount(kv), keys: 336, timelinesFrom: undefined })
+    expect(kv.apply(push).result.ok).toBe(true)
+  })
+
+  it('leave the record of the quota as a member with set 10 writes it', () => {
+    const kv = new MemoryKv()
+    kv.commandSet = 10
+    kv.apply(kvPut('a', '1'))
+    kv.apply(set({ keys: 5 }))
+    expect([...kv.view.record('answer', QUOTA_KEY) ?? []]).toEqual([0, 1, 5, 2, 1, 0, 1, 0])
+  })
+
+  it('count with their bytes, and rows that only look like them count as keys', () => {
+    const kv = withQuota({ keys: 3, bytes: 200 })
+    const tail = '/\0j12345678'
+    const results = [`\0queue/q/\0i${tail}`, `\0other/q${tail}`, `\0queue/q${tail}9`, `\0queue${tail}`].map(key => kv.apply(kvPut(key, '')).result.ok)
+    expect(results).toEqual([true, true, true, false])
+    expect(kv.apply(kvPut(`\0queue/q${tail}`, 'v'.repeat(200))).result).toMatchObject({ excess: { unit: 'bytes' } })
+  })
+
+  it('leave no room for another key in the transaction that writes them', () => {
+    const kv = new MemoryKv()
+    const keyed = { type: 'push', queue: 'q', value: bytes('item'), priority: 0, delay: 0, key: bytes('k') } as const
+    for (const command of [keep(5), push, push]) kv.apply(command)
+    kv.apply({ type: 'txn', compare: [], then: [keyed, keyed], else: [] })
+    const lease = kv.apply({ ...take, limit: 3 } as KvCommand).revision
+    kv.apply(set({ keys: 1 }))
+    const ack = (sequence: number, puts: number): boolean => {
+      const others = Array.from({ length: puts }, (_, i) => kvPut(`${sequence}/${i}`, ''))
+      return kv.apply({ type: 'txn', compare: [], then: [{ type: 'ack', queue: 'q', lease, sequence }, ...others], else: [] }).result.ok
+    }
+    // The end of item 3 frees the row of its link, and gives item 4 a timeline.
+    expect([ack(1, 1), ack(1, 0), ack(3, 2), ack(3, 1)]).toEqual([false, true, false, true])
+  })
+
+  it.each([1, 2, 3, 4, 5, 6])('are subtracted alike amid work, whenever a member restarts or installs a snapshot (seed %i)', async seed => {
+    const next = random(seed)
+    const pick = (n: number): number => Math.floor(next() * n)
+    const kv = new MemoryKv()
+    kv.commandSet = 10
+    const log: Entry[] = []
+    let store = new MemoryOrderedStore()
+    const configuration = { ...metaAt(0).configuration, commandSet: 11 }
+    let upgradedAt = Infinity
+    const open = async (): Promise<KvMachine> => {
+      const opened = new KvMachine({ store, namespace: '/raft/kv', clock: new ManualTimers() })
+      opened.setCommandSet(await opened.open() < upgradedAt ? 10 : 11)
+      return opened
+    }
+    let machine = await open()
+    const run = async (command: KvCommand): Promise<number> => {
+      const one = entry(log.length + 1, command)
+      log.push(one)
+      expect(hex(await machine.apply([one]))).toEqual(hex([kv.apply(one.data, one.time).answer]))
+      const dice = next()
+      if (dice < 0.1) await machine.flush()
+      else if (dice < 0.12) {
+        store = store.crash()
+        machine = await open()
+        await machine.apply(log.slice(machine.appliedIndex))
+      } else if (dice < 0.14) {
+        const state = await stateOf(machine)
+        store = new MemoryOrderedStore()
+        machine = await open()
+        const restore = await machine.prepareRestore(pieces(state, 10_000), { ...metaAt(one.index), ...one.index > upgradedAt ? { configuration } : {} })
+        await store.batch(restore.ops, { sync: true })
+        await restore.commit()
+      }
+      expect(machine.quota).toEqual(quotaAt(kv.view))
+      return kv.revision
+    }
+    const work = async (): Promise<void> => {
+      await run(push)
+      await run(end(pick(2) === 0 ? 'queue-ack' : 'queue-release', await run({ ...take, limit: 1 + pick(2) } as KvCommand)))
+    }
+
+    await run(keep(30))
+    for (let i = 0; i < 70; i++) await work()
+    await run(set({ keys: 10_000 }))
+    // Otherwise the first count is still under way at the upgrade.
+    if (seed % 2 === 0) await run(count(1_000))
+    expect([machine.needsQuotaCount, timelinesIn(kv) > 20]).toEqual([seed % 2 === 1, true])
+
+    let calls = 0
+    machine.observe({ quotaSet: () => { calls++ } })
+    upgradedAt = log.push({ ...entry(log.length + 1, push), kind: 'config', data: encodeConfiguration(configuration) })
+    await machine.apply(log.slice(-1))
+    kv.commandSet = 11
+    expect([machine.needsQuotaCount, calls]).toEqual([true, 1])
+    while (machine.needsQuotaCount) {
+      await work()
+      await run(count(1 + pick(12)))
+      if (machine.quota?.cursor === undefined) expect(machine.quota?.keys).toBeGreaterThanOrEqual(recount(kv).keys)
+    }
+    await work()
+    expect(machine.quota).toMatchObject(recount(kv))
   })
 })
