@@ -3,8 +3,9 @@ import { WorkQueue } from '../base/load/work-queue.js'
 import { BusyError, ClosedError } from '../errors.js'
 import { QUEUED_PART } from '../protocol/requests.js'
 import { ROUND_WORK, totalLoad } from '../protocol/write-load.js'
+import { OutageDetector } from './outage.js'
 import { WaitingAborts } from './waiting-aborts.js'
-import type { Clock } from '../base/async/clock.js'
+import type { OutageContext } from './outage.js'
 import type { Dispatcher, GatheredCall, Group, SendGroup } from '../base/async/gatherer.js'
 import type { LoadCounters, Task } from '../base/load/work-queue.js'
 import type { WindowLimits } from '../base/load/work-window.js'
@@ -27,9 +28,7 @@ const PART = { work: 128, calls: 64 }
 const REFUSALS_PER_TURN = 2_048
 
 /** The parts of a handle that its backlogs use. */
-export interface BacklogContext {
-  readonly namespace: string
-  readonly clock: Clock
+export interface BacklogContext extends OutageContext {
   /** Timeout of a call that names none, in ms. */
   readonly requestMs: number
   readonly counters: LoadCounters
@@ -40,8 +39,6 @@ export interface BacklogContext {
   readonly isClosed: () => boolean
   /** True while calls wait for a group that is forming. That time does not count towards their timeout. */
   readonly isForming?: () => boolean
-  /** Says why the group does not respond. Returns an empty string if no reason is known. */
-  readonly whyUnserved: () => string
 }
 
 export interface BacklogInit<I> {
@@ -60,12 +57,12 @@ interface Request<I, K> extends Group<I, K> { readonly madeAt: number, readonly 
  */
 export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
   readonly #queue: WorkQueue
+  readonly #outages: OutageDetector
   #aborts: WaitingAborts | undefined
   readonly #refusals = new Fifo<{ readonly calls: ReadonlyArray<GatheredCall<I>>, readonly error: Error }>()
   /** Time since which calls have been waiting, and the work that was sent since then. */
   #backlogSince = 0
   #sentWork = 0
-  #servedAt = -Infinity
   /** Latest time at which the group was seen to be forming. */
   #formingAt = -Infinity
   /** The newest call that ends a job or a lease, while it waits. */
@@ -73,16 +70,20 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
 
   constructor (private readonly context: BacklogContext, private readonly init: BacklogInit<I>) {
     const { clock, counters, isClosed } = context
-    this.#queue = new WorkQueue({
-      clock, counters, isClosed, window: init.window, probes: () => !this.#noteForming(), hurries: () => this.#hurries
-    })
+    this.#outages = new OutageDetector(context)
+    const probes = (): boolean => {
+      if (this.#noteForming()) return false
+      this.#outages.observe()
+      return true
+    }
+    this.#queue = new WorkQueue({ clock, counters, isClosed, window: init.window, probes, hurries: () => this.#hurries })
   }
 
   /** See {@link WorkQueue.drain}. */
   drain (): void { this.#queue.drain() }
 
   /** Call it when a part of a request is answered. */
-  noteServed (): void { this.#servedAt = this.context.clock.now() }
+  noteServed (): void { this.#outages.endSilence(this.context.clock.now()) }
 
   dispatch (groups: ReadonlyArray<Group<I, K>>, send: SendGroup<I, K>): void {
     const madeAt = this.context.clock.now()
@@ -91,9 +92,13 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
     const isWhole = this.#queue.isFree && groups.reduce((sum, { calls }) => sum + this.#loadOf(calls).work, 0) <= wholeWork
     let refusal: Error | undefined
     for (const { options, calls: all } of groups) {
-      const isHopeless = expectedMs > this.#timeoutOf(options) * QUEUED_PART
+      const timeoutMs = this.#timeoutOf(options)
+      const isHopeless = expectedMs > timeoutMs * QUEUED_PART
       const isRefused = this.#isFull(URGENT_WAITING) ? () => true : this.#isPlain
-      if (isHopeless) this.#reject(all.filter(isRefused), refusal ??= this.#overloaded(this.#backlogSince))
+      if (isHopeless) {
+        refusal ??= this.#refusal(Math.max(this.#backlogSince, madeAt - timeoutMs), timeoutMs)
+        this.#reject(all.filter(isRefused), refusal)
+      }
       const wanted = isHopeless ? all.filter(call => !isRefused(call)) : all
       for (const calls of isWhole ? [wanted] : this.#partsOf(wanted)) this.#add({ options, calls, madeAt, send })
     }
@@ -106,6 +111,7 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
     if (calls === 0) {
       this.#backlogSince = now
       this.#sentWork = 0
+      this.#outages.endSilence(now)
     }
     const ms = now - Math.max(this.#backlogSince, this.#formingAt)
     return work < FORECAST.work || ms < FORECAST.afterMs ? 0 : ms * work / Math.max(this.#sentWork, this.#queue.window.size)
@@ -178,7 +184,8 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
   #shed (request: Request<I, K>, isLastChance: boolean): Task | undefined {
     const kept = isLastChance ? [] : request.calls.filter(call => !this.#isPlain(call))
     const calls = kept.length === 0 ? request.calls : request.calls.filter(this.#isPlain)
-    const error = this.#refusals.last?.error ?? (this.#hurries ? this.#outOfGrace() : this.#overloaded(request.madeAt))
+    const { madeAt, options } = request
+    const error = this.#refusals.last?.error ?? (this.#hurries ? this.#outOfGrace() : this.#refusal(madeAt, this.#timeoutOf(options)))
     this.#endWait(calls)
     this.#refusals.push({ calls, error })
     if (this.#refusals.length === 1) this.#refuseSoon()
@@ -198,22 +205,18 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
   }
 
   #reject (calls: ReadonlyArray<GatheredCall<I>>, error: Error): void {
+    const isCounted = error instanceof BusyError || error instanceof ClosedError
     for (const { reject, signal } of calls) {
-      if (signal?.aborted !== true) this.context.counters.refusedCalls++
+      if (signal?.aborted !== true && isCounted) this.context.counters.refusedCalls++
       reject(signal?.aborted === true ? signal.reason : error)
     }
   }
 
-  /** Does not blame the load alone if the group has served nothing for seconds after `since`. */
-  #overloaded (since: number): BusyError {
-    const { namespace, clock, whyUnserved } = this.context
-    if (this.#servedAt >= since || clock.now() - since < RESERVE.ms) {
-      return new BusyError(`${namespace} is overloaded: this process makes more calls than the group can serve within their timeout. ` +
-        'This call was not sent. Make fewer calls at a time, try again after a pause, or raise timeouts.request')
-    }
-    const why = whyUnserved()
-    return new BusyError(`${namespace} is overloaded or out of reach: it has not answered the earlier calls of this process` +
-      `${why === '' ? '' : ` (${why})`}. This call was not sent. Try again after a pause`)
+  /** Returns the error for calls that cannot be sent in time. They have waited since `since`, or would wait behind calls that have. */
+  #refusal (since: number, timeoutMs: number): Error {
+    return this.#outages.errorFor(since, timeoutMs * (1 - QUEUED_PART) - 1) ??
+      new BusyError(`${this.context.namespace} is overloaded: this process makes more calls than the group can serve within their ` +
+        'timeout. This call was not sent. Make fewer calls at a time, try again after a pause, or raise timeouts.request')
   }
 
   #outOfGrace (): ClosedError {
@@ -223,7 +226,7 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
 
   #noteForming (): boolean {
     const isForming = this.context.isForming?.() === true
-    if (isForming) this.#formingAt = this.context.clock.now()
+    if (isForming) this.#outages.endSilence(this.#formingAt = this.context.clock.now())
     return isForming
   }
 

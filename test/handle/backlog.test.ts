@@ -1,11 +1,12 @@
 import { getEventListeners } from 'node:events'
 import { describe, expect, it } from 'vitest'
-import { ClosedError, UnknownOutcomeError } from '../../src/errors.js'
+import { ClosedError, NoLeaderError, UnknownOutcomeError } from '../../src/errors.js'
 import { decodeBundle, encodeKvCommand, isBundle } from '../../src/machine/index.js'
 import { GatheredReads } from '../../src/handle/gathered-reads.js'
 import { GatheredWrites } from '../../src/handle/gathered-writes.js'
 import { backlogContext } from '../node/support/backlog-context.js'
 import { ManualClock } from '../node/support/manual-clock.js'
+import type { OutageContext } from '../../src/handle/outage.js'
 import type { ProposeOptions } from '../../src/handle/handle.js'
 
 const push = (n: number) => encodeKvCommand({ type: 'queue-push', queue: 'q', value: Buffer.from(String(n)) })
@@ -14,11 +15,11 @@ const cron = encodeKvCommand({ type: 'txn', compare: [], then: [{ type: 'delete'
 const count = (ends: string[], end: string) => ends.filter(one => one.includes(end)).length
 
 /** A handle whose group applies 1,000 commands a second, in the order of their arrival. */
-function handle (requestMs = 10_000) {
+function handle (requestMs = 10_000, member: Pick<OutageContext, 'hasLeader' | 'leaderless'> = {}) {
   const clock = new ManualClock()
   const state = { freeAt: 0, isClosed: false, isForming: false, sent: [] as string[] }
   const work = { isClosed: false }
-  const context = { ...backlogContext(clock), requestMs, work, isClosed: () => state.isClosed, isForming: () => state.isForming }
+  const context = { ...backlogContext(clock), ...member, requestMs, work, isClosed: () => state.isClosed, isForming: () => state.isForming }
   const writes = new GatheredWrites({
     ...context,
     send: async (_what, bytes, _kv, { timeoutMs = state.isForming ? Infinity : requestMs }) => {
@@ -32,7 +33,7 @@ function handle (requestMs = 10_000) {
       return { index: 1, result: bytes }
     }
   })
-  const call = (command: Uint8Array, options?: ProposeOptions) => writes.propose('a write', command, options).then(() => 'done', (error: Error) => error.message)
+  const call = (command: Uint8Array, options?: ProposeOptions) => writes.propose('a write', command, options).then(() => 'done', String)
   const burst = (length: number, options?: ProposeOptions) => Promise.all(Array.from({ length }, (_, i) => call(push(i), options)))
   return { clock, state, work, counters: context.counters, writes, call, burst }
 }
@@ -123,12 +124,51 @@ describe('the backlog of a handle', () => {
     expect(count(await ends, 'done')).toBe(2_000)
   })
 
-  it('does not blame the load alone if the group answers nothing', async () => {
-    const { clock, state, burst } = handle()
+  const leaderless = { hasLeader: () => false, leaderless: () => new NoLeaderError('no leader') }
+
+  describe.each([
+    { who: 'a client', member: {}, error: 'UnavailableError: /raft/t was out of reach' },
+    { who: 'a member without a leader', member: leaderless, error: 'NoLeaderError' }
+  ])('of $who', ({ member, error }) => {
+    it.each([10_000, 400])('names an outage, and counts no overload (timeout %i)', async requestMs => {
+      const { clock, state, counters, burst } = handle(requestMs, member)
+      state.freeAt = Infinity
+      const ends = []
+      for (let i = 0; i < 5; i++) {
+        ends.push(burst(2_000))
+        await clock.advance(requestMs / 3)
+      }
+      await clock.advance(requestMs)
+      const all = (await Promise.all(ends)).flat()
+      expect([count(all, error), counters.refusedCalls]).toEqual([10_000 - state.sent.length, 0])
+      expect(state.sent.length).toBeLessThan(8_000)
+    })
+
+    it('names an outage to calls that it refuses at once', async () => {
+      const { clock, state, burst } = handle(10_000, member)
+      state.freeAt = Infinity
+      void burst(20_000)
+      await clock.advance(3_000)
+      const ends = burst(1)
+      await clock.advance(0)
+      expect(count(await ends, error)).toBe(1)
+    })
+
+    it.each([[5_000, 'out of reach'], [1_000, 'overloaded']])('after an outage of %i ms, says "%s"', async (ms, words) => {
+      const { clock, state, burst } = handle(10_000, member)
+      state.freeAt = clock.now() + ms
+      const ends = burst(15_000)
+      await clock.advance(10_000)
+      expect(count(await ends, words)).toBe(15_000 - state.sent.length)
+    })
+  })
+
+  it('blames the load while a member has a leader, however slow that is', async () => {
+    const { clock, state, burst } = handle(10_000, { ...leaderless, hasLeader: () => true })
     state.freeAt = Infinity
     const ends = burst(5_000)
     await clock.advance(10_000)
-    expect((await ends).at(-1)).toContain('out of reach')
+    expect(count(await ends, 'BusyError: /raft/t is overloaded')).toBe(5_000 - state.sent.length)
   })
 
   it('does not count the time in which the group forms', async () => {

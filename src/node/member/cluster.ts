@@ -425,9 +425,12 @@ export class Cluster extends KvHandle implements ClusterApi {
   }
 
   get #backlogContext (): BacklogContext {
-    const { namespace, host: { member, node: { clock, engine, work }, operations: { counters }, options: { requestMs } } } = this
+    const { namespace, host: { member, route, node: { clock, engine, work }, operations: { counters }, options: { requestMs } } } = this
     const whyUnserved = (): string => this.#whyLeaderless()
-    return { namespace, clock, engine, work, requestMs, counters, whyUnserved, isClosed: () => member.isStopping }
+    const hasLeader = (): boolean => member.leader !== undefined
+    // A guest and a member with an intermediary are served by other members, like a client.
+    const leaderless = (): Error | undefined => member.isGuest || route.servedThrough !== undefined ? undefined : member.leaderless()
+    return { namespace, clock, engine, work, requestMs, counters, whyUnserved, hasLeader, leaderless, isClosed: () => member.isStopping }
   }
 
   #whyLeaderless (): string { return this.#member.leader === undefined ? this.#member.leaderless().message : '' }
