@@ -10,6 +10,7 @@ import { LinkedSignal } from '../base/async/signals.js'
 import { ClosedError, InvalidArgumentError, UnknownNamespaceError } from '../errors.js'
 import { checkNamespace } from '../api/validate.js'
 import { createNode } from '../node/service/create-node.js'
+import { whyNotServing } from '../node/service/node-readiness.js'
 import { runDueJobs } from './due-jobs.js'
 import { checkTimersRun } from './fake-timers.js'
 import { Member } from './member.js'
@@ -24,6 +25,8 @@ import type { PrivateKey } from '@libp2p/interface'
 import type { Libp2pOptions } from 'libp2p'
 
 const WAIT_MS = 10_000
+/** A member whose request for a vote is refused gets ready only after ten seconds. */
+const READY_MS = 2 * WAIT_MS
 /**
  * The mesh connects all nodes itself, so it needs no DHT, which would take a quarter of the time of a start. The DHT and the monitor also
  * repeat their work on global timers, thousands of times if a test advances fake timers by a day.
@@ -38,8 +41,8 @@ interface Joined {
 }
 
 /**
- * Starts real nodes in this process, and resolves when they have joined a namespace and elected a leader. Close the mesh at the end of the
- * test. If the start fails, nothing keeps running and no file is left.
+ * Starts real nodes in this process, and resolves when they have joined a namespace, have elected a leader and are ready. Close the mesh at
+ * the end of the test. If the start fails, nothing keeps running and no file is left.
  *
  * While a mesh is open, the timeouts of all raftmesh nodes in the process follow real time, also under fake timers.
  *
@@ -119,6 +122,7 @@ class Mesh implements TestMesh {
       }))
       this.#joined.set(namespace, { options, founders, encryptionKey: own[0].encryptionKey })
       await this.leader({ namespace, signal: linked.signal })
+      await waitFor(`${namespace} is not ready`, { timeoutMs: READY_MS, signal: linked.signal }, () => checkReady(clusters))
       return clusters
     } catch (error) {
       if (clusters.length > 0) this.#joined.delete(namespace)
@@ -234,6 +238,15 @@ class Mesh implements TestMesh {
     const states = this.nodes.map(({ index }) => `node ${index}: ${handles[index]?.state() ?? 'stopped'}`)
     return { missing: `${states.join(', ')}. Start more nodes, or heal the partition` }
   }
+}
+
+/** Checks that all members have caught up. A node without a leader does not count, because a partition may keep it from ever having one. */
+function checkReady (clusters: readonly Cluster[]): Check<void> {
+  const reasons = clusters.flatMap((cluster, index) => {
+    const why = cluster.leader() === undefined ? undefined : whyNotServing(cluster)
+    return why === undefined ? [] : [`node ${index}: ${why}`]
+  })
+  return reasons.length === 0 ? { value: undefined } : { missing: reasons.join(', ') }
 }
 
 function withDefaults (own: JoinOptions, founders: string[]): JoinOptions {

@@ -86,7 +86,8 @@ export interface TestMesh extends AsyncDisposable {
    */
   client: (options?: ClientOptions & { namespace?: string | undefined }) => Promise<Client>
   /**
-   * Makes all nodes join one more namespace, and waits for its leader. Returns the handles in the order of `nodes`.
+   * Makes all nodes join one more namespace, and waits until it has a leader and the nodes are ready. Returns the handles in the order of
+   * `nodes`.
    *
    * @throws ClosedError if a node is stopped; UnavailableError if no leader is elected; the errors of `RaftNode.join`
    */

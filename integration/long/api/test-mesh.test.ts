@@ -43,6 +43,23 @@ describe('a test mesh', () => {
     await expect(mesh.client()).rejects.toThrow('The test mesh is closed')
   })
 
+  it.each([1, 3, 5])('has %i ready nodes after its start, and after each further namespace', async nodes => {
+    await using mesh = await testMesh({ nodes })
+    const unready = (): number[] => mesh.nodes.filter(({ node }) => !node.isReady()).map(({ index }) => index)
+    expect(unready()).toEqual([])
+    for (const name of ['a', 'b', 'c']) {
+      await mesh.join(`/raft/${name}`, index => ({ role: index === 2 ? 'learner' : 'voter' }))
+      expect(unready()).toEqual([])
+    }
+  })
+
+  it('does not wait for a learner that a partition keeps from a new namespace', async () => {
+    await using mesh = await testMesh()
+    await mesh.partition([mesh.at(2)])
+    const clusters = await mesh.join('/raft/other', index => ({ role: index === 2 ? 'learner' : 'voter' }))
+    expect(clusters.map(cluster => cluster.leader() !== undefined)).toEqual([true, true, false])
+  })
+
   it('keeps data and clients across a restart of all nodes, with an encryption key', async () => {
     await using mesh = await testMesh({ join: { encryptionKey: generateEncryptionKey() } })
     const client = await mesh.client()
