@@ -17,8 +17,14 @@ export const MAX_WAITING = { calls: 500_000, bytes: 512 << 20 }
 const URGENT_WAITING = 2
 /** From this backlog on, a new call is refused at once if the measured rate gives it no chance. That keeps a flood out of memory. */
 const FORECAST = { work: 32_768, afterMs: 1_000 }
-/** Time that a call must have left when it is sent, unless that is more than half of its timeout: ms, and multiples of the latency. */
-const RESERVE = { ms: 3_000, latencies: 4 }
+/**
+ * Time that a call must have left when it is sent, unless that is more than half of its timeout: multiples of the latency, and at least
+ * `leastMs`. In a flood it is at least `floodMs`. All calls are then sent at their last moment, so any pause of the group that is longer
+ * than the reserve leaves outcomes unknown.
+ */
+const RESERVE = { latencies: 2, leastMs: 250, floodLatencies: 4, floodMs: 3_000 }
+/** A backlog is a flood if sending it takes more than this multiple of the time that a call has left. The forecast is not exact. */
+const FLOOD_FACTOR = 1.5
 /** Part of its timeout that a call with a priority may wait. */
 const URGENT_PART = 9 / 10
 /** The calls of a turn with more work are sent in parts, because nothing else is applied during a bundle. */
@@ -63,6 +69,8 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
   /** Time since which calls have been waiting, and the work that was sent since then. */
   #backlogSince = 0
   #sentWork = 0
+  /** Until this time, calls need the reserve of a flood. So the refusals of a flood do not make it look like a burst that fits. */
+  #floodUntil = -Infinity
   /** Latest time at which the group was seen to be forming. */
   #formingAt = -Infinity
   /** The newest call that ends a job or a lease, while it waits. */
@@ -113,8 +121,14 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
       this.#sentWork = 0
       this.#outages.endSilence(now)
     }
-    const ms = now - Math.max(this.#backlogSince, this.#formingAt)
-    return work < FORECAST.work || ms < FORECAST.afterMs ? 0 : ms * work / Math.max(this.#sentWork, this.#queue.window.size)
+    return work < FORECAST.work || this.#backlogMs(now) < FORECAST.afterMs ? 0 : this.#sendingMs(now)
+  }
+
+  #backlogMs (now: number): number { return now - Math.max(this.#backlogSince, this.#formingAt) }
+
+  /** Returns how long it takes to send all waiting calls, at the rate so far. */
+  #sendingMs (now: number): number {
+    return this.#backlogMs(now) * this.#queue.waiting.work / Math.max(this.#sentWork, this.#queue.window.size)
   }
 
   #isFull (factor: number): boolean {
@@ -149,21 +163,22 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
     if (this.#lastEnding !== undefined && calls.includes(this.#lastEnding)) this.#lastEnding = undefined
   }
 
-  #taskOf (request: Request<I, K>, mayWait: boolean): Task {
+  /** `waitMs`: default until only the reserve of a flood is left. */
+  #taskOf (request: Request<I, K>, mayWait: boolean, waitMs?: number): Task {
     const { calls, options, send } = request
     const { work, priority } = this.#loadOf(calls)
     const isUrgent = priority !== 'plain'
     const timeoutMs = this.#timeoutOf(options)
     const reserveMs = isUrgent
       ? timeoutMs * (1 - URGENT_PART)
-      : Math.min(timeoutMs * (1 - QUEUED_PART), Math.max(RESERVE.ms, RESERVE.latencies * this.#queue.window.latencyMs))
+      : Math.min(timeoutMs * (1 - QUEUED_PART), Math.max(RESERVE.floodMs, RESERVE.floodLatencies * this.#queue.window.latencyMs))
     return {
       isUrgent,
       caller: priority === 'cron' ? priority : '',
       work: work + ROUND_WORK,
       calls: calls.length,
       bytes: mayWait ? calls.reduce((sum, { size }) => sum + size, 0) : 0,
-      waitMs: mayWait ? this.#leftOf(request) - reserveMs : 0,
+      waitMs: waitMs ?? (mayWait ? this.#leftOf(request) - reserveMs : 0),
       start: end => {
         if (mayWait) this.#endWait(calls)
         this.#sentWork += work + ROUND_WORK
@@ -174,10 +189,26 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
         })
       },
       onOverdue: () => {
-        const hasTime = this.#leftOf(request) > reserveMs + 1 && (isUrgent || !this.#hurries)
-        return hasTime ? this.#taskOf(request, true) : this.#shed(request, isUrgent)
+        if (!isUrgent && this.#hurries) return this.#shed(request, false)
+        if (this.#leftOf(request) > reserveMs + 1) return this.#taskOf(request, true)
+        if (isUrgent) return this.#shed(request, true)
+        const spareMs = this.#spareMs(request)
+        // The latency may rise meanwhile, so the call is looked at again soon.
+        if (spareMs > 1) return this.#taskOf(request, true, Math.min(spareMs, RESERVE.leastMs))
+        this.#floodUntil = Math.max(this.#floodUntil, this.context.clock.now() + reserveMs)
+        return this.#shed(request, false)
       }
     }
+  }
+
+  /** Returns how much longer a call may wait if the backlog is a burst that ends in time, and 0 in a flood. */
+  #spareMs (request: Request<I, K>): number {
+    const [now, leftMs] = [this.context.clock.now(), this.#leftOf(request)]
+    if (now < this.#floodUntil || this.#sendingMs(now) > FLOOD_FACTOR * leftMs) return 0
+    const responseMs = Math.max(this.#queue.window.latencyMs, this.#outages.silentMs)
+    // An acknowledgement or release behind this call must still be sent in time.
+    const urgentMs = this.#lastEnding === undefined ? 0 : this.#timeoutOf(request.options) * (1 - URGENT_PART)
+    return leftMs - Math.max(RESERVE.leastMs + urgentMs, RESERVE.latencies * responseMs)
   }
 
   /** Refuses the calls of an overdue request. Those with a priority wait a little longer, because all plain calls before them are gone. */

@@ -51,6 +51,47 @@ describe('the backlog of a handle', () => {
     expect(clock.pending).toBe(0)
   })
 
+  it.each(['pushes', 'applies'])('sends all of a burst that needs most of its timeout (%s)', async kind => {
+    const { clock, burst, writes } = handle()
+    const apply = async () => await writes.apply(Uint8Array.of(1)).then(() => 'done', String)
+    const ends = kind === 'pushes' ? burst(9_000) : Promise.all(Array.from({ length: 9_000 }, apply))
+    await clock.advance(10_000)
+    expect(count(await ends, 'done')).toBe(9_000)
+  })
+
+  it.each([9_800, 10_500, 11_500, 13_000])('leaves no outcome unknown in a burst of %i, which nearly fits', async length => {
+    const { clock, state, burst } = handle()
+    const ends = burst(length)
+    await clock.advance(10_000)
+    expect([count(await ends, 'done'), count(await ends, 'overloaded')]).toEqual([state.sent.length, length - state.sent.length])
+    expect(state.sent).toEqual(state.sent.map((_, i) => String(push(i))))
+  })
+
+  it('refuses the rest of a burst when its group stalls late', async () => {
+    const { clock, state, burst } = handle()
+    const ends = burst(9_000)
+    await clock.advance(7_500)
+    const sent = state.sent.length
+    state.freeAt = Infinity
+    await clock.advance(2_500)
+    expect(count(await ends, 'unknown')).toBeLessThan(400)
+    expect(count(await ends, 'overloaded')).toBeGreaterThan(9_000 - sent - 400)
+  })
+
+  it.each([130, 500])('keeps a reserve for a pause of the group in a steady flood (%i calls in 100 ms)', async calls => {
+    const { clock, state, burst } = handle()
+    const ends = []
+    for (let i = 1; i <= 600; i++) {
+      ends.push(burst(calls))
+      if (i > 300 && i % 70 === 0) state.freeAt += 2_000
+      await clock.advance(100)
+    }
+    await clock.advance(10_000)
+    const all = (await Promise.all(ends)).flat()
+    expect([count(all, 'unknown'), count(all, 'overloaded')]).toEqual([0, all.length - state.sent.length])
+    expect(all.length).toBeGreaterThan(state.sent.length)
+  })
+
   it('sends everything with a long timeout, and a lone call with a short one', async () => {
     const { clock, burst, call } = handle(60_000)
     const ends = burst(15_000)
