@@ -16,6 +16,8 @@ export interface MemberInit {
   readonly network: Network
   /** Returns the namespaces to join at a start, with their options. */
   readonly joins: () => ReadonlyArray<readonly [string, JoinOptions]>
+  /** Returns only the names of those namespaces. */
+  readonly namespaces: () => readonly string[]
   /** Aborts when the mesh closes. */
   readonly signal: AbortSignal
 }
@@ -82,7 +84,13 @@ export class Member implements TestNode {
     const node = this.#node
     if (node === undefined) return
     this.#node = undefined
-    this.#init.network.remove(node)
-    await node.stop()
+    const { network, namespaces, signal } = this.#init
+    network.remove(node)
+    try {
+      // When the mesh closes, no group needs its votes moved. An orderly stop of all nodes could wait for that for 20 s.
+      if (signal.aborted) await allFinished(namespaces().map(async namespace => await node.raft.joined(namespace)?.close()))
+    } finally {
+      await node.stop()
+    }
   }
 }

@@ -97,7 +97,7 @@ class Mesh implements TestMesh {
       const joins = (): Array<[string, JoinOptions]> => [...this.#joined].map(([name, { options, founders }]) => {
         return [name, withDefaults(joinOptionsOf(options, index), founders)]
       })
-      return new Member({ index, peerId, namespace, options, network, joins, signal })
+      return new Member({ index, peerId, namespace, options, network, joins, namespaces: () => [...this.#joined.keys()], signal })
     })
   }
 

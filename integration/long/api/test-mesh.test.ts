@@ -53,6 +53,22 @@ describe('a test mesh', () => {
     }
   })
 
+  it('waits for no vote to move when it closes, but does when one node stops', async () => {
+    await using mesh = await testMesh({ nodes: 4 })
+    await mesh.join('/raft/other')
+    const open: string[][] = []
+    for (const { node } of mesh.nodes) {
+      const stop = node.stop.bind(node)
+      vi.spyOn(node, 'stop').mockImplementation(async () => {
+        open.push(node.raft.namespaces())
+        await stop()
+      })
+    }
+    await mesh.at(0).stop()
+    await mesh.close()
+    expect(open.map(({ length }) => length)).toEqual([2, 0, 0, 0])
+  })
+
   it('does not wait for a learner that a partition keeps from a new namespace', async () => {
     await using mesh = await testMesh()
     await mesh.partition([mesh.at(2)])
