@@ -85,6 +85,13 @@ export interface Release {
   readonly tracksMembers: boolean
 }
 
+/** Sets a quota that is never reached. It uses a client of its own, so that the others stay without the role `admin`. */
+async function setQuota (mesh: Mesh, bootstrap: string[]): Promise<void> {
+  await using node = await createNode({ bootstrap })
+  await (await mesh.leader(KV)).call('setRole', { namespace: KV, peer: node.peerId.toString(), role: 'admin' })
+  await node.client(KV).setQuota({ keys: 1_000_000_000 })
+}
+
 /** Upgrades three members node by node, while an old and a new client do {@link TimedWork} and `moreWork`, which is disposed at the end. */
 export async function upgradeUnderWork (release: Release, moreWork?: Work): Promise<void> {
   await using mesh = await Mesh.create({ prefix: 'raftmesh-upgrade-' })
@@ -101,7 +108,7 @@ export async function upgradeUnderWork (release: Release, moreWork?: Work): Prom
   await using newNode = await createNode({ bootstrap, logger })
   const clients = { old: oldNode.client(KV), new: newNode.client(KV) }
   // The usage is part of the state, so `verify` also shows that both versions count alike.
-  await clients.old.setQuota({ keys: 1_000_000_000 })
+  await setQuota(mesh, bootstrap)
   for (const [version, client] of Object.entries(clients)) {
     await client.set(`lasting/${version}`, version, { ttl: '1d' })
     await client.queue('lasting').pushMany([{ value: version, delay: '1d' }, { value: version, at: new Date(Date.now() + 24 * 60 * 60_000) }])
