@@ -1,11 +1,12 @@
 import { getEventListeners } from 'node:events'
 import { describe, expect, it } from 'vitest'
-import { ClosedError, UnknownOutcomeError } from '../../src/errors.js'
+import { ClosedError, NoLeaderError, UnknownOutcomeError } from '../../src/errors.js'
 import { decodeBundle, encodeKvCommand, isBundle } from '../../src/machine/index.js'
 import { GatheredReads } from '../../src/handle/gathered-reads.js'
 import { GatheredWrites } from '../../src/handle/gathered-writes.js'
 import { backlogContext } from '../node/support/backlog-context.js'
 import { ManualClock } from '../node/support/manual-clock.js'
+import type { OutageContext } from '../../src/handle/outage.js'
 import type { ProposeOptions } from '../../src/handle/handle.js'
 
 const push = (n: number) => encodeKvCommand({ type: 'queue-push', queue: 'q', value: Buffer.from(String(n)) })
@@ -14,11 +15,11 @@ const cron = encodeKvCommand({ type: 'txn', compare: [], then: [{ type: 'delete'
 const count = (ends: string[], end: string) => ends.filter(one => one.includes(end)).length
 
 /** A handle whose group applies 1,000 commands a second, in the order of their arrival. */
-function handle (requestMs = 10_000) {
+function handle (requestMs = 10_000, member: Pick<OutageContext, 'hasLeader' | 'leaderless'> = {}) {
   const clock = new ManualClock()
   const state = { freeAt: 0, isClosed: false, isForming: false, sent: [] as string[] }
   const work = { isClosed: false }
-  const context = { ...backlogContext(clock), requestMs, work, isClosed: () => state.isClosed, isForming: () => state.isForming }
+  const context = { ...backlogContext(clock), ...member, requestMs, work, isClosed: () => state.isClosed, isForming: () => state.isForming }
   const writes = new GatheredWrites({
     ...context,
     send: async (_what, bytes, _kv, { timeoutMs = state.isForming ? Infinity : requestMs }) => {
@@ -32,7 +33,7 @@ function handle (requestMs = 10_000) {
       return { index: 1, result: bytes }
     }
   })
-  const call = (command: Uint8Array, options?: ProposeOptions) => writes.propose('a write', command, options).then(() => 'done', (error: Error) => error.message)
+  const call = (command: Uint8Array, options?: ProposeOptions) => writes.propose('a write', command, options).then(() => 'done', String)
   const burst = (length: number, options?: ProposeOptions) => Promise.all(Array.from({ length }, (_, i) => call(push(i), options)))
   return { clock, state, work, counters: context.counters, writes, call, burst }
 }
@@ -48,6 +49,47 @@ describe('the backlog of a handle', () => {
     expect(state.sent).toEqual(Array.from({ length: done }, (_, i) => String(push(i))))
     expect(counters).toEqual({ waitingCalls: 0, refusedCalls: 15_000 - done })
     expect(clock.pending).toBe(0)
+  })
+
+  it.each(['pushes', 'applies'])('sends all of a burst that needs most of its timeout (%s)', async kind => {
+    const { clock, burst, writes } = handle()
+    const apply = async () => await writes.apply(Uint8Array.of(1)).then(() => 'done', String)
+    const ends = kind === 'pushes' ? burst(9_000) : Promise.all(Array.from({ length: 9_000 }, apply))
+    await clock.advance(10_000)
+    expect(count(await ends, 'done')).toBe(9_000)
+  })
+
+  it.each([9_800, 10_500, 11_500, 13_000])('leaves no outcome unknown in a burst of %i, which nearly fits', async length => {
+    const { clock, state, burst } = handle()
+    const ends = burst(length)
+    await clock.advance(10_000)
+    expect([count(await ends, 'done'), count(await ends, 'overloaded')]).toEqual([state.sent.length, length - state.sent.length])
+    expect(state.sent).toEqual(state.sent.map((_, i) => String(push(i))))
+  })
+
+  it('refuses the rest of a burst when its group stalls late', async () => {
+    const { clock, state, burst } = handle()
+    const ends = burst(9_000)
+    await clock.advance(7_500)
+    const sent = state.sent.length
+    state.freeAt = Infinity
+    await clock.advance(2_500)
+    expect(count(await ends, 'unknown')).toBeLessThan(400)
+    expect(count(await ends, 'overloaded')).toBeGreaterThan(9_000 - sent - 400)
+  })
+
+  it.each([130, 500])('keeps a reserve for a pause of the group in a steady flood (%i calls in 100 ms)', async calls => {
+    const { clock, state, burst } = handle()
+    const ends = []
+    for (let i = 1; i <= 600; i++) {
+      ends.push(burst(calls))
+      if (i > 300 && i % 70 === 0) state.freeAt += 2_000
+      await clock.advance(100)
+    }
+    await clock.advance(10_000)
+    const all = (await Promise.all(ends)).flat()
+    expect([count(all, 'unknown'), count(all, 'overloaded')]).toEqual([0, all.length - state.sent.length])
+    expect(all.length).toBeGreaterThan(state.sent.length)
   })
 
   it('sends everything with a long timeout, and a lone call with a short one', async () => {
@@ -123,12 +165,51 @@ describe('the backlog of a handle', () => {
     expect(count(await ends, 'done')).toBe(2_000)
   })
 
-  it('does not blame the load alone if the group answers nothing', async () => {
-    const { clock, state, burst } = handle()
+  const leaderless = { hasLeader: () => false, leaderless: () => new NoLeaderError('no leader') }
+
+  describe.each([
+    { who: 'a client', member: {}, error: 'UnavailableError: /raft/t was out of reach' },
+    { who: 'a member without a leader', member: leaderless, error: 'NoLeaderError' }
+  ])('of $who', ({ member, error }) => {
+    it.each([10_000, 400])('names an outage, and counts no overload (timeout %i)', async requestMs => {
+      const { clock, state, counters, burst } = handle(requestMs, member)
+      state.freeAt = Infinity
+      const ends = []
+      for (let i = 0; i < 5; i++) {
+        ends.push(burst(2_000))
+        await clock.advance(requestMs / 3)
+      }
+      await clock.advance(requestMs)
+      const all = (await Promise.all(ends)).flat()
+      expect([count(all, error), counters.refusedCalls]).toEqual([10_000 - state.sent.length, 0])
+      expect(state.sent.length).toBeLessThan(8_000)
+    })
+
+    it('names an outage to calls that it refuses at once', async () => {
+      const { clock, state, burst } = handle(10_000, member)
+      state.freeAt = Infinity
+      void burst(20_000)
+      await clock.advance(3_000)
+      const ends = burst(1)
+      await clock.advance(0)
+      expect(count(await ends, error)).toBe(1)
+    })
+
+    it.each([[5_000, 'out of reach'], [1_000, 'overloaded']])('after an outage of %i ms, says "%s"', async (ms, words) => {
+      const { clock, state, burst } = handle(10_000, member)
+      state.freeAt = clock.now() + ms
+      const ends = burst(15_000)
+      await clock.advance(10_000)
+      expect(count(await ends, words)).toBe(15_000 - state.sent.length)
+    })
+  })
+
+  it('blames the load while a member has a leader, however slow that is', async () => {
+    const { clock, state, burst } = handle(10_000, { ...leaderless, hasLeader: () => true })
     state.freeAt = Infinity
     const ends = burst(5_000)
     await clock.advance(10_000)
-    expect((await ends).at(-1)).toContain('out of reach')
+    expect(count(await ends, 'BusyError: /raft/t is overloaded')).toBe(5_000 - state.sent.length)
   })
 
   it('does not count the time in which the group forms', async () => {
