@@ -7,6 +7,7 @@ import { pipeline } from 'node:stream/promises'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { findFreePorts } from '../../examples/shared/free-ports.js'
 import { createNode, EncryptionKeyError, generateEncryptionKey, KeyRing } from '../../src/index.js'
+import { recoveryWarning } from '../../src/cli/commands/offline.js'
 import { BackupError, ConflictError } from '../../src/errors.js'
 import { inspectNode } from '../../src/offline/inspect.js'
 import { readPeerId } from '../../src/offline/node-identity.js'
@@ -247,7 +248,10 @@ describe('a group whose voters are all down while its learner is recovered', { t
 
     const told: RecoveryFacts[] = []
     const recovered = await recoverGroup({ dataDir: join(directory, 'learner'), namespace: NS, confirm: async facts => told.push(facts) > 0 })
-    expect(told).toMatchObject([{ role: 'learner', decidesTogether: true }])
+    const warningFor = (facts: Partial<RecoveryFacts>): string => recoveryWarning(NS, { ...told[0], ...facts }).join(' ')
+    expect(warningFor({})).toMatch(/join the new group.*stays if it works right now out of reach, or has removed this node/)
+    expect(warningFor({ decidesTogether: false })).toMatch(/stays if it has a leader.*because this node has no vote/)
+    expect(warningFor({ role: 'none' })).toMatch(/no member. If the old group returns, it keeps its data/)
     // All nodes get new ports, so the two groups do not find each other.
     const founder = await start('learner')
     const successor = await founder.join(NS, options)

@@ -27,7 +27,7 @@ async function runRecover (parsed: Parsed, { signal, output }: RunContext): Prom
   checkNamespace(namespace)
   const { recoverGroup } = await import('../../offline/recover.js')
   const confirm = async (facts: RecoveryFacts): Promise<boolean> => {
-    for (const line of warning(namespace, facts)) output.err(line)
+    for (const line of recoveryWarning(namespace, facts)) output.err(line)
     return await isTyped(facts.clusterId, signal)
   }
   const recovered = await recoverGroup({ dataDir, namespace, keys: await keyRing(parsed), confirm, signal })
@@ -45,7 +45,8 @@ async function runRecover (parsed: Parsed, { signal, output }: RunContext): Prom
   return 0
 }
 
-function warning (namespace: string, facts: RecoveryFacts): string[] {
+/** Returns the lines that an operator must read before confirming. */
+export function recoveryWarning (namespace: string, facts: RecoveryFacts): string[] {
   const { clusterId, voters, reached, lastIndex, lastWrite } = facts
   const written = lastWrite.getTime() === 0 ? '' : `, which was written at ${lastWrite.toISOString()}`
   return [
