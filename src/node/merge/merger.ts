@@ -189,7 +189,7 @@ export class Merger {
       if (why !== undefined) this.#report('none', clusterId, why)
       return
     }
-    this.#report('move', clusterId, why)
+    this.#report('move', clusterId, step === 'move' ? why : undefined)
     this.#absorbed?.(fromString(clusterId, 'base16'))
     this.#absorbed = undefined
   }

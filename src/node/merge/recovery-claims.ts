@@ -81,6 +81,8 @@ export class RecoveryClaims {
     const { isWorking } = uptime
     if (verdict === undefined && !this.#isBelieved(group, other)) return isWorking ? { step: 'stay' } : UNPROVEN
     if (verdict === undefined && isWorking && !sharesVoter(group, other)) return this.#decline(true, WHY_STAY.unknown)
+    // The group may have given way, because its leader knew that the removal came after the recovery.
+    if (verdict === 'was-outside' && !isWorking) return { step: 'unproven', why: WHY_STAY[verdict] }
     if (verdict !== undefined && verdict !== 'was-down') return this.#decline(true, WHY_STAY[verdict])
     if (!isWorking) return GIVE_WAY
     // Another member may be the only one to know that the group was working.

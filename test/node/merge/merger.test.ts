@@ -292,6 +292,14 @@ describe('a member that sees another group', () => {
       expect(member.moved).toHaveBeenCalledOnce()
     })
 
+    it('without a leader, follows most of its voters, although it knows of no removal after the recovery', async () => {
+      member.learners = []
+      member.options.keys = new KeyRing(generateEncryptionKey())
+      member.says(own.slice(1), OTHER)
+      await member.look()
+      expect(member.moved).toHaveBeenCalledOnce()
+    })
+
     it('without a leader, moves by itself', async () => {
       await member.look()
       expect(member.moved).toHaveBeenCalledOnce()
