@@ -319,7 +319,7 @@ export const clients = [
       find: "if (write && error.outcome === 'unknown') throw error",
       replace: '',
       caughtBy: 'nodes',
-      seeds: 80
+      seeds: 200
     }
   ])
 ]
