@@ -40,6 +40,3 @@ export function drawRecoveryPlan (random: Random): RecoveryPlan {
     meanwhile: meetsLate ? EVENTS.filter(() => random.chance(0.3)) : []
   }
 }
-
-/** Returns what the manual predicts: the old group gives way only if it was down while one of its members was recovered. */
-export const endsInOneGroup = ({ outage, source }: RecoveryPlan): boolean => outage !== undefined && source !== 'retired'

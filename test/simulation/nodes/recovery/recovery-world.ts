@@ -3,7 +3,6 @@ import { wallTime } from '../life.js'
 import { bringBack } from '../nemesis.js'
 import { Violation } from '../oracle.js'
 import { World } from '../world.js'
-import { endsInOneGroup } from './plan.js'
 import { systemClock } from '../../../../src/base/async/clock.js'
 import { hex } from '../../../../src/base/bytes.js'
 import { RaftMeshError } from '../../../../src/errors.js'
@@ -57,13 +56,18 @@ export class RecoveryWorld extends World {
     if (story.source === 'retired') this.retire(source)
     const down = this.loseGroup(source)
     this.pass(OPERATOR_MS)
+    // Members that stop in order may have moved all votes to a survivor.
+    const isWorking = this.old.some(node => this.hostOf(node)?.leading === true && node.life?.paused === false)
+    // The manual predicts that the old group gives way only if it was down while one of its members was recovered.
+    const givesWay = !isWorking && story.source !== 'retired'
+    this.trace(`the old group is ${isWorking ? 'working' : 'down'}`)
     this.recover(source)
     this.letReturn(down)
     for (const event of story.meanwhile) this.undergo(event, source)
     this.trace('the two groups see each other')
     this.mesh.join()
-    if (!endsInOneGroup(story)) this.endSplit(source)
-    this.until('a recovery ends in one group', SETTLE_MS, () => this.areIn([source, ...this.old], endsInOneGroup(story) ? this.newId : this.oldId))
+    if (!givesWay) this.endSplit(source)
+    this.until('a recovery ends in one group', SETTLE_MS, () => this.areIn([source, ...this.old], givesWay ? this.newId : this.oldId))
     this.isWriting = false
     this.until('every call is answered', SETTLE_MS, () => this.calls === 0)
     this.checkWrites(source)
