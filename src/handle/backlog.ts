@@ -245,7 +245,8 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
 
   /** Returns the error for calls that cannot be sent in time. They have waited since `since`, or would wait behind calls that have. */
   #refusal (since: number, timeoutMs: number): Error {
-    return this.#outages.errorFor(since, timeoutMs * (1 - QUEUED_PART) - 1) ??
+    // A call is overdue after this part of its timeout at the earliest, and its timer may fire a millisecond early.
+    return this.#outages.errorFor(since, timeoutMs * QUEUED_PART - 1) ??
       new BusyError(`${this.context.namespace} is overloaded: this process makes more calls than the group can serve within their ` +
         'timeout. This call was not sent. Make fewer calls at a time, try again after a pause, or raise timeouts.request')
   }
