@@ -22,6 +22,8 @@ export interface StopPorts {
   readonly steward: Pick<Steward, 'changed' | 'leadingFor' | 'make' | 'storing' | 'view'>
   /** Returns whether this node has a connection to a member's node. */
   readonly isConnected?: (member: MemberId) => boolean
+  /** Asks a member's node whether it has closed the group. A node that is blocked does not respond. Never rejects. */
+  readonly hasClosed?: (member: MemberId) => Promise<boolean>
 }
 
 /**
@@ -33,7 +35,8 @@ export interface StopPorts {
  * @throws NotLeaderError or ClosedError if this member stops leading; UnavailableError after `timeoutMs`
  */
 export async function takeStopNotice (ports: StopPorts, member: MemberId, timeoutMs: number): Promise<void> {
-  const { clock, group, steward, isConnected = () => false } = ports
+  const { clock, group, steward } = ports
+  const mayRespond = watchLearners(ports)
   const startedAt = clock.now()
   const { health } = steward.view()
   const announce = (): void => { health.announceStop(member, startedAt + timeoutMs + CLOSING_MS) }
@@ -57,12 +60,26 @@ export async function takeStopNotice (ports: StopPorts, member: MemberId, timeou
         if (!await isMade(steward.make(plan, view.status, limit), limit)) continue
       }
       const { status: after } = steward.view()
-      if (after.configuration.voters.includes(member) && mayYetBeSaved({ ...view, status: after }, isConnected)) continue
+      if (after.configuration.voters.includes(member) && mayYetBeSaved({ ...view, status: after }, mayRespond)) continue
     }
     health.announceStop(member, clock.now() + CLOSING_MS)
     return
   }
   throw new UnavailableError(`The leader could not prepare for the stop of ${member} within ${Math.round(timeoutMs)} ms`)
+}
+
+/**
+ * Returns a check whether a silent member may only be blocked for the moment. A node that stops closes its groups one by one, and keeps its
+ * connections until the last one is closed.
+ */
+function watchLearners ({ isConnected, hasClosed }: StopPorts): (member: MemberId) => boolean {
+  const [asked, closed] = [new Set<MemberId>(), new Set<MemberId>()]
+  return member => {
+    if (closed.has(member) || isConnected?.(member) !== true) return false
+    if (!asked.has(member)) void hasClosed?.(member).then(isClosed => isClosed ? closed.add(member) : asked.delete(member))
+    asked.add(member)
+    return true
+  }
 }
 
 /** Returns false if another change came first, or if this one has not committed within `limit`. */

@@ -430,3 +430,19 @@ describe('a member with a stalled disk', () => {
     expect(group.status().configuration.voters).toEqual(['A.1', 'C.1', 'D.1'])
   })
 })
+
+describe('the last voter, whose connected learner is silent', () => {
+  it.each([
+    ['has closed the group', async (): Promise<boolean> => true, 'stops'],
+    ['still has the group', async (): Promise<boolean> => false, 'waits'],
+    ['is blocked', async (): Promise<boolean> => await new Promise(() => {}), 'waits']
+  ])('waits for it unless it has closed the group: its node %s', async (_, hasClosed, expected) => {
+    group.shape = { voters: ['A.1'], learners: ['B.1'], silent: ['B.1'] }
+    steward.setLeading(true)
+    let outcome = 'waits'
+    const notice = takeStopNotice({ clock, group, steward, isConnected: () => true, hasClosed }, 'A.1', 5_000)
+    void notice.then(() => { outcome = 'stops' }, () => { outcome = 'gives up' })
+    await clock.advance(4_000)
+    expect(outcome).toBe(expected)
+  })
+})

@@ -1,7 +1,7 @@
 import {
   changeByHand, Formation, isDeletionProven, Joiner, Seniority, signJoin, Steward, takeStopNotice, UnknownSenders
 } from '../../../formation/index.js'
-import { NotAuthorizedError } from '../../../errors.js'
+import { NotAuthorizedError, UnknownNamespaceError } from '../../../errors.js'
 import { successor } from '../../../engine/index.js'
 import { pause } from '../../../base/async/signals.js'
 import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
@@ -410,7 +410,10 @@ export class Membership {
     if (stopping !== group.self) this.init.node.stopWindow.otherStops()
     const { clock, components: { connectionManager } } = this.init.node
     const isConnected = (member: MemberId): boolean => connectionManager.getConnections(peerIdOf(peerPart(member))).length > 0
-    await takeStopNotice({ clock, group, steward: this.#steward(own), isConnected }, stopping, timeoutMs)
+    const hasClosed = async (member: MemberId): Promise<boolean> => {
+      return await this.peers.request(peerPart(member), { members: {} }).then(() => false, error => error instanceof UnknownNamespaceError)
+    }
+    await takeStopNotice({ clock, group, steward: this.#steward(own), isConnected, hasClosed }, stopping, timeoutMs)
   }
 
   /** See {@link Steward.awaitVote}. This member must lead. */
