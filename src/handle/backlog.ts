@@ -3,7 +3,7 @@ import { WorkQueue } from '../base/load/work-queue.js'
 import { BusyError, ClosedError } from '../errors.js'
 import { QUEUED_PART } from '../protocol/requests.js'
 import { ROUND_WORK, totalLoad } from '../protocol/write-load.js'
-import { OutageDetector } from './outage.js'
+import { OutageDetector, SILENCE_MS } from './outage.js'
 import { WaitingAborts } from './waiting-aborts.js'
 import type { OutageContext } from './outage.js'
 import type { Dispatcher, GatheredCall, Group, SendGroup } from '../base/async/gatherer.js'
@@ -121,7 +121,10 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
       this.#sentWork = 0
       this.#outages.endSilence(now)
     }
-    return work < FORECAST.work || this.#backlogMs(now) < FORECAST.afterMs ? 0 : this.#sendingMs(now)
+    const backlogMs = this.#backlogMs(now)
+    // Without a first response there is no rate, and an outage would pass for an overload.
+    const afterMs = this.#outages.silentMs >= backlogMs ? SILENCE_MS.unexplained : FORECAST.afterMs
+    return work < FORECAST.work || backlogMs < afterMs ? 0 : this.#sendingMs(now)
   }
 
   #backlogMs (now: number): number { return now - Math.max(this.#backlogSince, this.#formingAt) }

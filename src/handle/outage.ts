@@ -2,7 +2,7 @@ import { UnavailableError } from '../errors.js'
 import type { Clock } from '../base/async/clock.js'
 
 /** Time without a response after which a group counts as out of service, in ms: if it is known to have no leader, and otherwise. */
-const SILENCE_MS = { leaderless: 500, unexplained: 3_000 }
+export const SILENCE_MS = { leaderless: 500, unexplained: 3_000 }
 
 /** What a handle knows about the state of its group. */
 export interface OutageContext {

@@ -195,6 +195,16 @@ describe('the backlog of a handle', () => {
       expect(count(await ends, error)).toBe(1)
     })
 
+    it('does not blame the load before it can tell an outage', async () => {
+      const { clock, state, burst } = handle(10_000, member)
+      state.freeAt = Infinity
+      void burst(20_000)
+      await clock.advance(1_500)
+      const ends = burst(5_000)
+      await clock.advance(10_000)
+      expect([count(await ends, 'overloaded'), count(await ends, error) > 0]).toEqual([0, true])
+    })
+
     it.each([[5_000, 'out of reach'], [1_000, 'overloaded']])('after an outage of %i ms, says "%s"', async (ms, words) => {
       const { clock, state, burst } = handle(10_000, member)
       state.freeAt = clock.now() + ms
