@@ -98,5 +98,23 @@ export const membership = [
       caughtBy: 'core',
       seeds: 1000
     }
+  ]),
+  ...inFile('src/formation/pure/recovery.ts', [
+    {
+      name: 'returned-leader-stays',
+      bug: 'A group that was down during the recovery of its learner stays if it has a leader again',
+      find: "return at === undefined ? undefined : 'was-down'",
+      replace: 'return undefined',
+      caughtBy: 'recovery',
+      seeds: 50
+    },
+    {
+      name: 'working-group-gives-way',
+      bug: 'A group that was working gives way to the needless recovery of one of its members',
+      find: 'from <= at && at <= to',
+      replace: 'from <= at && at <= to && from > to',
+      caughtBy: 'recovery',
+      seeds: 50
+    }
   ])
 ]
