@@ -161,6 +161,12 @@ const set10: Release = {
       from: "fileURLToPath(new URL('../../..', import.meta.url))",
       to: JSON.stringify(root),
       reason: 'the project only links to the build, and the permission model follows links'
+    },
+    {
+      file: 'integration/long/nestjs/fleet.test.ts',
+      from: "'node_modules/raftmesh', path), { recursive: true })",
+      to: "'node_modules/raftmesh', path), { recursive: true, dereference: true })",
+      reason: 'the project only links to the build, and a copied link would find another version of Nest'
     }
   ]
 }
