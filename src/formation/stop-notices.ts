@@ -36,7 +36,7 @@ export interface StopPorts {
  */
 export async function takeStopNotice (ports: StopPorts, member: MemberId, timeoutMs: number): Promise<void> {
   const { clock, group, steward } = ports
-  const mayRespond = watchLearners(ports)
+  const mayRespond = mayRespondCheck(ports)
   const startedAt = clock.now()
   const { health } = steward.view()
   const announce = (): void => { health.announceStop(member, startedAt + timeoutMs + CLOSING_MS) }
@@ -69,10 +69,10 @@ export async function takeStopNotice (ports: StopPorts, member: MemberId, timeou
 }
 
 /**
- * Returns a check whether a silent member may only be blocked for the moment. A node that stops closes its groups one by one, and keeps its
- * connections until the last one is closed.
+ * Returns a function that says whether a silent member may respond again soon. A connection alone does not show that: a node that stops
+ * keeps its connections until its last group is closed.
  */
-function watchLearners ({ isConnected, hasClosed }: StopPorts): (member: MemberId) => boolean {
+function mayRespondCheck ({ isConnected, hasClosed }: StopPorts): (member: MemberId) => boolean {
   const [asked, closed] = [new Set<MemberId>(), new Set<MemberId>()]
   return member => {
     if (closed.has(member) || isConnected?.(member) !== true) return false

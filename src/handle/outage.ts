@@ -4,7 +4,7 @@ import type { Clock } from '../base/async/clock.js'
 /** Time without a response after which a group counts as out of service, in ms: if it is known to have no leader, and otherwise. */
 export const SILENCE_MS = { leaderless: 500, unexplained: 3_000 }
 
-/** What a handle knows about the state of its group. */
+/** The state of a group, as its handle sees it. */
 export interface OutageContext {
   readonly namespace: string
   readonly clock: Clock

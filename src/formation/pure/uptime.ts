@@ -2,8 +2,8 @@
 export interface Span { readonly from: number, readonly to: number }
 
 /**
- * The past of a group that decides whether it gives way to a recovery. All times are ms on the monotonic clock of the member that has
- * the record. Members exchange them as ages, so the clocks of two machines are never compared.
+ * A member's record of when its group worked. It decides whether the group gives way to a recovery. All times are ms on that member's
+ * monotonic clock. Members exchange them as ages, so the clocks of two machines are never compared.
  */
 export interface Uptime {
   /** Sorted, and without overlaps. */

@@ -14,7 +14,7 @@ const ELECTION_TIMEOUTS = 3
 /** Time from a change of the state until the record is stored, in ms. */
 const STORE_MS = 5_000
 
-/** After the wall clock was set back, it returns the present. A time that is too late favours a split over the loss of a working group. */
+/** Converts a past wall time to the monotonic clock. A time in the future becomes the present, because the wall clock was set back. */
 const monotonicTime = (clock: Clock, wallTime: number): number => clock.now() - Math.max(0, clock.wall() - wallTime)
 
 type UptimeStorage = Pick<GroupStorage, 'getStable' | 'identity' | 'namespace' | 'putStable'>
@@ -65,7 +65,7 @@ export class GroupUptime {
 
   noteRemoval (peer: string): void { this.add({ ...noUptime, removals: [[peer, this.node.clock.now()]] }) }
 
-  /** Call it on the node whose disk was recovered. `wallTime`: the time of that, by the clock of this machine. */
+  /** Notes the time of the recovery. Call it only on the recovered node, because `wallTime` is from that machine's clock. */
   noteRecovery (wallTime: number): void {
     const { clock } = this.node
     this.add({ ...noUptime, recoveredAt: monotonicTime(clock, wallTime) })

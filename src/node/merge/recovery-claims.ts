@@ -134,7 +134,7 @@ export class RecoveryClaims {
     return undefined
   }
 
-  /** Whether the word of a peer can make a group with a leader give way. It must be a member, or known and free to become one. */
+  /** Whether a peer's claim can end a working group. The peer must be a member, or a key holder or former member that may join. */
   async #mayEndGroup (group: GroupHandle, peer: string, signal: AbortSignal): Promise<boolean> {
     const { options, uptime, access } = this.init
     if (membersOf(group).includes(peer)) return true

@@ -16,7 +16,7 @@ const MAX_WAIT_MS = 30_000
 const REQUESTS = 8
 /** Maximum number of leases in a request. The leader may have to read the keys of each to check the rights. */
 const MAX_REQUEST_LEASES = 32
-/** How often the cluster id of the handle is looked at while it has leases, in ms. That needs no request. */
+/** Time between two checks of the handle's cluster id while it has leases, in ms. A check sends no request. */
 const GROUP_LOOK_MS = 1_000
 
 /** A lease, as its holder sees it. The holder notices by itself when the deadline has passed, and stops the renewals. */
@@ -98,7 +98,7 @@ export class Renewals {
     }
   }
 
-  /** After a merge or a recovery, the handle serves a group that may lack its leases, and grants their locks again. */
+  /** Renews all leases at once when the handle moves to another group. That group may lack them, and grant their locks to others. */
   #watchGroup (known: string | undefined): Timer {
     const { clock, clusterId } = this.init
     return clock.setTimer(GROUP_LOOK_MS, () => {

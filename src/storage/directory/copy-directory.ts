@@ -20,7 +20,7 @@ export async function copyDataDirectory (dataDir: string, to: string): Promise<v
     // `cp` would copy a symbolic link, and not the directory behind it.
     const from = await realpath(path)
     const filter = (file: string): boolean => !file.endsWith('.sock') && file !== join(from, LOST_AND_FOUND)
-    // Nobody must take an interrupted copy for a whole one.
+    // The copy gets its final name last, so an interrupted one does not look complete.
     const partial = `${to}.partial`
     await cp(from, partial, { recursive: true, mode: constants.COPYFILE_FICLONE, filter })
     await giveToOwnerOf(from, async () => [...await entriesOf(partial), partial])

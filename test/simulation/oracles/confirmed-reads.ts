@@ -4,7 +4,7 @@ import type { NodeView, Read } from '../oracle.js'
 
 interface Answer { readonly at: number, readonly roundBeganAt: number }
 
-/** What the messages show of one term of a leader. */
+/** One term of a leader, reconstructed from its messages. */
 class Leadership {
   /** The start of each round of heartbeats. */
   readonly rounds = new Map<number, number>()

@@ -12,7 +12,7 @@ export interface GroupHealthPorts {
   readonly random: () => number
   /** Sends the number to a member. */
   readonly tell: (peer: string, safety: GroupSafety) => Promise<void>
-  /** Whether this member needs a response of the leader at once, for what comes with the number. */
+  /** Whether this member must ask the leader even if it has the number. The response also carries the group's uptime. */
   readonly mustAsk: () => boolean
   /** Asks the leader for the number. */
   readonly ask: (leader: string) => Promise<GroupSafety | undefined>

@@ -303,7 +303,8 @@ export class Membership {
     const gone = own.departures.note(allMembers(configuration), configurationPending)
     if (!this.init.member.leading) return
     for (const peer of gone.map(peerPart)) {
-      // Only the leader knows that a removal has just happened. Members of older versions keep no record of the time before it.
+      // A follower may learn of a removal long afterwards, so only the leader notes its time. Older versions have recorded no uptime,
+      // so their group would seem to have been down before the removal.
       if (commandSetOf(configuration) >= NEEDED_SETS.recoveryVerdicts) own.uptime.noteRemoval(peer)
       this.#tellRemoved(peer, configurationIndex)
     }

@@ -28,6 +28,7 @@ export async function whenReady (parts: Parts, options: WhenReadyOptions & { rea
   const { member, node: { clock }, options: { requestMs } } = parts
   const { namespace } = member
   const endsAt = clock.now() + timeoutMs
+  const split = (): Readiness | undefined => withoutSplit ? splitOf(parts) : undefined
   for (let reported: string | undefined; ;) {
     signal?.throwIfAborted()
     member.checkOpen()
@@ -39,7 +40,6 @@ export async function whenReady (parts: Parts, options: WhenReadyOptions & { rea
     let why: string
     const limitMs = Math.min(requestMs, Math.max(1, endsAt - clock.now()))
     try {
-      const split = (): Readiness | undefined => withoutSplit ? splitOf(parts) : undefined
       const own = split() ?? await look(parts, limitMs, signal)
       // A node that has just started may meet the other group while it waits for its own.
       const readiness = split() ?? own

@@ -6,7 +6,7 @@ import type { Place } from './program.js'
 import type { NamespacePlan } from '../plan.js'
 import type { LogReplay, Step } from '../replay.js'
 
-/** What a holder was told about a lease. The times are those of the scheduler, and are never later than the true ones. */
+/** A lease as its holder knows it. Its times use the scheduler's clock, and are never later than the true times. */
 interface Assurance {
   readonly who: string
   readonly group: string
@@ -20,7 +20,7 @@ interface Assurance {
 
 /** Short enough that the drift of the clocks stays below the grace period of the leader. */
 const TTLS = [400, 600]
-/** How often a holder looks at its leases, in ms. */
+/** Time between two checks of a holder's leases, in ms. */
 const LOOK_MS = 20
 /** So many leases of one handle share requests. */
 const MANY = 12

@@ -6,7 +6,7 @@ export interface RecoveryPlan {
   readonly learners: number
   /** The node whose disk is recovered. A retired one was removed from the group before. */
   readonly source: 'voter' | 'learner' | 'retired'
-  /** How the old group is lost before the recovery. Undefined: it works, and the recovery is needless. */
+  /** The failure of the old group before the recovery. Undefined: the group works, and the recovery is needless. */
   readonly outage: 'crash' | 'stop' | 'freeze' | undefined
   /** Whether members that cannot form a majority keep running through the outage. */
   readonly hasSurvivors: boolean
