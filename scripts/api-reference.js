@@ -72,6 +72,13 @@ app.converter.on(Converter.EVENT_RESOLVE_END, ({ project }) => {
   }
 }, 1_000)
 
+// `raftmesh/spawn` exports hundreds of types and classes of `raftmesh` again. Its module comment says so.
+app.converter.on(Converter.EVENT_RESOLVE_END, ({ project }) => {
+  for (const reference of project.getReflectionsByKind(ReflectionKind.Reference)) {
+    if (reference.parent?.name === 'raftmesh/spawn') project.removeReflection(reference)
+  }
+}, 1_000)
+
 const project = await app.convert()
 if (project === undefined) throw new Error('TypeDoc could not read the sources: see its messages above')
 app.validate(project)

@@ -46,25 +46,27 @@ export const layers = {
       'member', 'service'
     ]
   },
-  'offline': {
-    uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'formation', 'backup', 'recipes', 'api', 'net', 'client', 'node'],
-    rooms: ['.', 'migration', 'format-1', 'inspect.ts', 'migrate.ts']
-  },
-  'deprecated.ts': { uses: ['crypto', 'recipes'] },
-  'index.ts': {
-    uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes', 'api', 'net', 'node', 'offline', 'deprecated.ts']
-  },
   'gateway': {
-    uses: ['machine', 'engine', 'recipes', 'api', 'protocol', 'access', 'net', 'kv-service', 'node', 'index.ts'],
+    uses: ['machine', 'engine', 'recipes', 'api', 'protocol', 'access', 'net', 'kv-service', 'node'],
     rooms: ['dashboard', '.', 'endpoints', 'gateway.ts', 'server.ts', 'index.ts']
   },
-  'spawn': { uses: ['crypto', 'recipes', 'api', 'protocol', 'access', 'handle', 'client', 'node', 'gateway'] },
+  'create-node.ts': { uses: ['libp2p', 'storage', 'formation', 'api', 'pool', 'net', 'node', 'gateway'] },
+  'offline': {
+    uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'formation', 'backup', 'recipes', 'api', 'net', 'client', 'node', 'create-node.ts'],
+    rooms: ['.', 'migration', 'format-1', 'inspect.ts', 'migrate.ts']
+  },
+  'handle-types.ts': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'engine', 'recipes', 'api'] },
+  'deprecated.ts': { uses: ['crypto', 'recipes'] },
+  'index.ts': {
+    uses: ['crypto', 'storage', 'machine', 'formation', 'backup', 'recipes', 'api', 'net', 'node', 'create-node.ts', 'offline', 'handle-types.ts', 'deprecated.ts']
+  },
+  'spawn': { uses: ['crypto', 'recipes', 'api', 'protocol', 'access', 'handle', 'kv-service', 'client', 'node', 'create-node.ts', 'handle-types.ts'] },
   'keyv': { uses: ['recipes'] },
-  'nestjs': { uses: ['recipes', 'node', 'index.ts', 'spawn'] },
+  'nestjs': { uses: ['recipes', 'node', 'create-node.ts', 'index.ts', 'spawn'] },
   'node-cron': { uses: ['recipes'] },
-  'testing': { uses: ['recipes', 'api', 'node'] },
+  'testing': { uses: ['recipes', 'api', 'node', 'create-node.ts'] },
   'cli': {
-    uses: ['crypto', 'storage', 'wire', 'machine', 'backup', 'recipes', 'api', 'pool', 'protocol', 'net', 'client', 'node', 'offline', 'gateway'],
+    uses: ['crypto', 'storage', 'wire', 'machine', 'backup', 'recipes', 'api', 'pool', 'protocol', 'net', 'client', 'node', 'gateway', 'create-node.ts', 'offline'],
     rooms: ['.', 'commands', 'args.ts', 'help.ts', 'environment.ts', 'main.ts']
   }
 }

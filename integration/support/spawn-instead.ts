@@ -4,7 +4,7 @@ import type { CreateNodeOptions } from '../../src/index.js'
 
 process.env.SPAWN_NODES = '1'
 
-vi.mock('../../src/node/service/create-node.js', async importOriginal => {
+vi.mock('../../src/create-node.js', async importOriginal => {
   const { spawnNode } = await import('../../src/spawn/index.js')
   return { ...await importOriginal<object>(), createNode: async (options?: CreateNodeOptions) => await spawnNode(options) }
 })

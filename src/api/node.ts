@@ -2,6 +2,7 @@ import type { RelayOptions } from './relay.js'
 import type { Client, ClientOptions } from './client.js'
 import type { Cluster } from './cluster.js'
 import type { Compacted, CompactOptions } from './disk.js'
+import type { HttpServer, HttpServerOptions } from './http.js'
 import type { JoinOptions } from './join-options.js'
 import type { LeaveOptions } from './membership.js'
 import type { Pool, PoolOptions } from './pool.js'
@@ -299,6 +300,13 @@ export interface RaftNode extends AsyncDisposable, TypedEventTarget<RaftNodeEven
   pool: (name: string, options?: PoolOptions) => Promise<Pool>
   /** Returns the pools that are open on this node. */
   pools: () => Pool[]
+  /**
+   * Starts an HTTP server with the API, the probes, the metrics and the dashboard of this node. The server ends when the node stops.
+   *
+   * @throws InvalidArgumentError for a wrong option, if the port is taken, or if other machines could reach the server without a secret
+   * and TLS; UnavailableError if the node has stopped
+   */
+  serveHttp: (options?: HttpServerOptions) => Promise<HttpServer>
   /**
    * Stops the node: closes every namespace, after handing over its leadership, then libp2p and the store. The node remains a member of its
    * groups and continues with its data at the next start.

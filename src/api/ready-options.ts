@@ -6,8 +6,6 @@ import type { ReadyOptions } from './membership.js'
 /** Limits of the timeout of a wait for other members, in ms. */
 export const TIMEOUT_RANGE = { min: 1, max: MAX_MEMBER_WAIT_MS }
 
-/** Key of an internal getter of a member's handle. It says what the member lacks since its start, until it has caught up once. */
-export const CATCHING_UP = Symbol('catching up')
 /** Key of an internal option of a client's `ready`. With true, the member is not ready while another group of its name answers it. */
 export const WITHOUT_SPLIT = Symbol('without split')
 

@@ -13,7 +13,8 @@ import { commandLogger } from './logger.js'
 import { oneNodeClient } from './one-node-client.js'
 import { NotRunningError } from './reached-node.js'
 import { nodeRequest } from '../protocol/requests.js'
-import type { Client, RaftNode } from '../api/api.js'
+import type { Client } from '../api/api.js'
+import type { InProcessNode } from '../create-node.js'
 import type { ClientInit, OneNode, ReachedNode } from './reached-node.js'
 import type { ControlGreeting } from '../node/service/control-address.js'
 import type { CommandPort, SendOptions } from '../protocol/requests.js'
@@ -39,7 +40,7 @@ export class LocalNode implements ReachedNode, CommandPort {
   readonly #keepAlive = setInterval(() => {}, 3_600_000)
   readonly #closing = new AbortController()
   #connection: Promise<CommandConnection>
-  #guest: RaftNode | undefined
+  #guest: InProcessNode | undefined
 
   private constructor (private readonly dataDir: string, readonly greeting: ControlGreeting, socket: Socket) {
     this.peerId = peerIdFromString(greeting.peer)
@@ -64,16 +65,14 @@ export class LocalNode implements ReachedNode, CommandPort {
     return oneNodeClient(this.asOperator, namespace, init)
   }
 
-  async guest ({ timeoutMs, signal }: ClientInit): Promise<RaftNode> {
+  async guest ({ timeoutMs, signal }: ClientInit): Promise<InProcessNode> {
     if (this.#guest !== undefined) return this.#guest
-    const [{ createNode }, { dialPeer }, { multiaddr }] = await Promise.all([
-      import('../node/service/create-node.js'), import('../node/service/raft-service.js'), import('@multiformats/multiaddr')
-    ])
-    const guest = this.#guest = await createNode({ signal, logger: commandLogger() })
+    const [{ startNode }, { multiaddr }] = await Promise.all([import('../create-node.js'), import('@multiformats/multiaddr')])
+    const guest = this.#guest = await startNode({ signal, logger: commandLogger() })
     const { addresses } = this.greeting
     try {
       const limit = AbortSignal.any([signal, timeLimit(systemClock, timeoutMs)])
-      await dialPeer(guest.raft, this.peerId, { addresses: addresses.map(address => multiaddr(address)), signal: limit })
+      await guest.raft.dial(this.peerId, { addresses: addresses.map(address => multiaddr(address)), signal: limit })
     } catch (cause) {
       throw new UnavailableError(`The node on ${this.dataDir} does not respond at ${addresses.join(', ')}: use --peer`, { cause })
     }

@@ -1,5 +1,6 @@
 import { UnavailableError } from '../errors.js'
-import type { Client, RaftNode } from '../api/api.js'
+import type { Client } from '../api/api.js'
+import type { InProcessNode } from '../create-node.js'
 import type { KeyRing } from '../crypto/index.js'
 import type { CommandPort } from '../protocol/requests.js'
 import type { Request, Response } from '../wire/index.js'
@@ -22,7 +23,7 @@ export interface ReachedNode extends AsyncDisposable {
   /** @throws UnknownNamespaceError if the node does not host the namespace */
   client: (namespace: string, init: ClientInit) => Promise<Client>
   /** Returns a node of this process that is connected to the running one, to reach others in its mesh. It stops when this is disposed. */
-  guest: (init: ClientInit) => Promise<RaftNode>
+  guest: (init: ClientInit) => Promise<InProcessNode>
   /** Sends a request that is for the node itself, and not for one of its namespaces. */
   ask: (
     body: Pick<Request, 'compact' | 'poolQuestion' | 'safeToStop'>, options: { timeoutMs: number, signal: AbortSignal }

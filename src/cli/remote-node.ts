@@ -2,8 +2,7 @@ import { raceSignal } from 'race-signal'
 import { systemClock } from '../base/async/clock.js'
 import { LinkedSignal, timeLimit } from '../base/async/signals.js'
 import { InvalidArgumentError, UnavailableError, UnknownNamespaceError } from '../errors.js'
-import { createNode, relayServiceOf } from '../node/service/create-node.js'
-import { commandPort } from '../node/service/raft-service.js'
+import { startNode } from '../create-node.js'
 import { endsAtRelay, isCircuit, namedPeer, peerOfAddress } from '../net/peers/addresses.js'
 import { nameResolver } from '../net/peers/dns-names.js'
 import { HOP_PROTOCOL } from '../net/relay/circuit.js'
@@ -15,7 +14,8 @@ import { requestConnection } from '../client/request-connection.js'
 import { readToken } from './token.js'
 import { checkAddress } from '../api/address.js'
 import { nodeRequest } from '../protocol/requests.js'
-import type { Client, RaftNode } from '../api/api.js'
+import type { Client } from '../api/api.js'
+import type { InProcessNode } from '../create-node.js'
 import type { CommandPort } from '../protocol/requests.js'
 import type { Parsed } from './command.js'
 import type { ClientInit, OneNode, ReachedNode } from './reached-node.js'
@@ -33,7 +33,7 @@ export class RemoteNode implements ReachedNode {
   readonly peerId: PeerId
 
   private constructor (
-    private readonly node: RaftNode, private readonly peers: readonly Multiaddr[], private readonly operatorToken: string | undefined,
+    private readonly node: InProcessNode, private readonly peers: readonly Multiaddr[], private readonly operatorToken: string | undefined,
     /** The addresses that were given without a peer id. */
     private readonly bare: readonly Multiaddr[], private readonly parsed: Parsed
   ) {
@@ -48,7 +48,7 @@ export class RemoteNode implements ReachedNode {
     }
     const operatorToken = await readToken(parsed)
     // Without a data directory and listening addresses, this node leaves no traces.
-    const node = await createNode({ signal, logger: commandLogger() })
+    const node = await startNode({ signal, logger: commandLogger() })
     try {
       const limit = AbortSignal.any([signal, timeLimit(systemClock, timeoutMs)])
       const bare = addresses.filter(address => namedPeer(address) === undefined)
@@ -63,7 +63,7 @@ export class RemoteNode implements ReachedNode {
     const { peerId, operatorToken } = this
     if (operatorToken === undefined) return undefined
     const port: CommandPort = {
-      request: async (_peer, body, options) => await commandPort(this.node.raft).request(peerId, { ...body, operatorToken }, options)
+      request: async (_peer, body, options) => await this.node.raft.parts.node.port.request(peerId, { ...body, operatorToken }, options)
     }
     return { peerId, port, label: `the node ${peerId.toString()}` }
   }
@@ -72,7 +72,7 @@ export class RemoteNode implements ReachedNode {
 
   async client (namespace: string, init: ClientInit): Promise<Client> {
     const { operatorToken } = this
-    relayServiceOf(this.node).addKeys(init.encryptionKey)
+    this.node.relays.addKeys(init.encryptionKey)
     await this.#checkHosted(namespace, init)
     const { encryptionKey, timeoutMs } = init
     return this.node.client(namespace, {
@@ -82,11 +82,11 @@ export class RemoteNode implements ReachedNode {
   }
 
   /** It is connected since the first call of {@link client}. */
-  async guest (): Promise<RaftNode> { return this.node }
+  async guest (): Promise<InProcessNode> { return this.node }
 
   readonly ask: ReachedNode['ask'] = async (body, { timeoutMs, signal }) => {
     // The request needs no key, but a relay may.
-    if (isCircuit(this.peers[0] as Multiaddr)) relayServiceOf(this.node).addKeys(await keyRing(this.parsed))
+    if (isCircuit(this.peers[0] as Multiaddr)) this.node.relays.addKeys(await keyRing(this.parsed))
     const limit = AbortSignal.any([signal, timeLimit(systemClock, timeoutMs)])
     const stream = await this.node.libp2p.dialProtocol(this.peers[0] as Multiaddr, COMMAND_PROTOCOL, { signal: limit })
     await using connection = requestConnection(stream, this.peerId.toString(), this.node.peerId.toString())
@@ -158,7 +158,7 @@ function hostedNamespaces (protocols: readonly string[]): string[] {
 }
 
 /** Adds the peer id to each address that has none, by connecting to it. A name stands for all nodes that respond at its addresses. */
-async function withPeerIds (node: RaftNode, addresses: readonly Multiaddr[], signal: AbortSignal): Promise<Multiaddr[]> {
+async function withPeerIds (node: InProcessNode, addresses: readonly Multiaddr[], signal: AbortSignal): Promise<Multiaddr[]> {
   const found = await Promise.all(addresses.map(async address => {
     if (namedPeer(address) !== undefined) return [address]
     try {
@@ -171,7 +171,7 @@ async function withPeerIds (node: RaftNode, addresses: readonly Multiaddr[], sig
 }
 
 /** Returns the peer ids of the nodes that respond at an address, in the order of the resolver. Rejects if none does. */
-async function peersAt (node: RaftNode, address: Multiaddr, signal: AbortSignal): Promise<string[]> {
+async function peersAt (node: InProcessNode, address: Multiaddr, signal: AbortSignal): Promise<string[]> {
   const addresses = await raceSignal(nameResolver()(address), signal)
   using ending = new LinkedSignal([signal])
   const dials = addresses.map(async each => (await node.libp2p.dial(each, { signal: ending.signal })).remotePeer.toString())

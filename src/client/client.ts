@@ -6,6 +6,7 @@ import { backupStream, decodeSnapshotFacts } from '../backup/backup.js'
 import { parseAddresses, peerIdOrNone, peerOfAddress } from '../net/peers/addresses.js'
 import { ClientRequests } from './client-requests.js'
 import { LongPolls } from '../handle/long-polls.js'
+import { clientPollMs } from '../handle/waits.js'
 import { GatheredReads } from '../handle/gathered-reads.js'
 import { GatheredWrites } from '../handle/gathered-writes.js'
 import { commandSetOf } from '../base/command-set.js'
@@ -62,8 +63,6 @@ const READY_MS = 10_000
 const FIRST_PROGRESS_MS = 1_000
 /** Longest time in which a member takes a snapshot for a backup, in ms. */
 const SNAPSHOT_MS = 5 * 60_000
-/** Longest single poll, in ms. A member that dies silently is only noticed when its response is overdue. */
-const MAX_POLL_MS = 10_000
 
 /** A handle on a namespace for a process that is not a member: see {@link ClientApi}. */
 export class Client extends KvHandle implements ClientApi {
@@ -117,7 +116,7 @@ export class Client extends KvHandle implements ClientApi {
   }
 
   /** Not longer than the client waits for a member that does not respond at all. */
-  protected get pollMs (): number { return Math.min(MAX_POLL_MS, this.init.options.attemptMs) }
+  protected get pollMs (): number { return clientPollMs(this.init.options.attemptMs) }
 
   async apply (command: Uint8Array, options?: CallOptions): Promise<Proposed> {
     warnOfIgnored(options, 'apply', [...CALL_OPTIONS, 'timeoutMs'])

@@ -26,7 +26,8 @@ import { SharedClients } from './shared-clients.js'
 import { SharedWatches } from './shared-watches.js'
 import { WebExchange } from './web-exchange.js'
 import type { GatewayContext } from './gateway-context.js'
-import type { GatewayNode, GatewayOptions } from './options.js'
+import type { GatewayNode } from './options.js'
+import type { GatewayOptions } from '../api/api.js'
 import type { Health } from './health.js'
 import type { Exchange } from './exchange.js'
 import type { Reply } from './reply.js'
@@ -99,9 +100,9 @@ function addHealthChecks (routes: Routes, context: GatewayContext): void {
       return json({ ok, ...(isKnown ? { reasons } : {}) }, ok ? 200 : 503)
     })
   }
-  add('/health', () => checkAlive(context.node.raft))
-  add('/ready', () => checkReady(context.node.raft, context.served, context.pools))
-  add('/safe-to-stop', async () => await checkSafeToStop(context.node.raft, context.served, context.pools))
+  add('/health', () => checkAlive(context))
+  add('/ready', () => checkReady(context))
+  add('/safe-to-stop', async () => await checkSafeToStop(context))
 }
 
 /** How often the gateway looks for new namespaces, closes unused clients, and advances the ids of quiet watches, in ms. */

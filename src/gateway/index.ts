@@ -2,5 +2,5 @@
 export { gateway } from './gateway.js'
 export { serveHttp } from './server.js'
 export type { Gateway } from './gateway.js'
-export type { GatewayLimits, GatewayNode, GatewayOptions } from './options.js'
-export type { HttpServer, HttpServerOptions } from './server.js'
+export type { GatewayNode } from './options.js'
+export type { GatewayLimits, GatewayOptions, HttpServer, HttpServerOptions } from '../api/http.js'

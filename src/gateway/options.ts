@@ -3,64 +3,13 @@ import { checkBoolean, checkNumber, checkOptions, checkSize, describe } from '..
 import { InvalidArgumentError } from '../errors.js'
 import { checkNamespace } from '../api/validate.js'
 import { warnIfBlank } from '../base/warn.js'
-import type { InNumbers, Size } from '../base/values.js'
-import type { RaftNode } from '../api/api.js'
+import type { InNumbers } from '../base/values.js'
+import type { GatewayLimits, GatewayOptions, RaftNode } from '../api/api.js'
 
 /** The part of a node that a gateway uses. A libp2p node of your own can provide it, too. */
 export type GatewayNode = Pick<RaftNode, 'raft' | 'peerId' | 'addresses'> & Partial<Pick<RaftNode, 'pools'>>
 
-/** Limits on what HTTP clients can make the gateway do. */
-export interface GatewayLimits {
-  /** Maximum size of a request's body, in bytes. Default 8 MiB. */
-  body?: Size | undefined
-  /** Maximum number of requests at the same time, without event streams. Default 1,000. */
-  requests?: number | undefined
-  /** Maximum number of open event streams, such as watches. Default 4,000. */
-  streams?: number | undefined
-  /** Maximum number of failed logins per minute from one address. Default 20. */
-  failedLogins?: number | undefined
-  /**
-   * Maximum number of requests at the same time from all access tokens of one namespace. Default: half of what the others leave of
-   * `requests`, if the gateway serves several namespaces or a pool.
-   */
-  namespaceRequests?: number | undefined
-  /** Maximum number of open event streams of all access tokens of one namespace. Default: a share of `streams`, as for requests. */
-  namespaceStreams?: number | undefined
-  /** Maximum bytes in all request bodies of one namespace's access tokens. Default: a share of 32 times `body`, as for requests. */
-  namespaceBytes?: Size | undefined
-  /** Maximum number of requests per second from all access tokens of one namespace. Default: no limit. */
-  namespaceRate?: number | undefined
-}
-
 type NamespaceLimit = Extract<keyof GatewayLimits, `namespace${string}`>
-
-/** Options of `gateway`. */
-export interface GatewayOptions {
-  /**
-   * Secret of at least 32 characters. Whoever has it may do everything. Requests send it as a bearer token, and browsers on the login page.
-   * Default: none. The gateway then serves only programs and browsers on this machine.
-   */
-  secret?: string | undefined
-  /** Namespaces to serve. Default: all that the node has joined, except those with an `encryptionKey`. */
-  namespaces?: readonly string[] | undefined
-  /**
-   * Pools to serve, with all their namespaces. Default: none if `namespaces` is given. Otherwise all that the node has opened, except those
-   * with an `encryptionKey`.
-   */
-  pools?: readonly string[] | undefined
-  /**
-   * Also offer changes of members, leadership, access tokens and pools, and the deletion of namespaces. Default: true with a `secret`.
-   */
-  admin?: boolean | undefined
-  /**
-   * Addresses of reverse proxies that speak TLS with the clients, such as `10.0.0.7` or `10.0.0.0/24`. Requests from other machines must
-   * come through one of them, or over TLS. Their `X-Forwarded-*` headers are believed.
-   */
-  proxies?: readonly string[] | undefined
-  /** Serve the dashboard at `/`. Default true. */
-  dashboard?: boolean | undefined
-  limits?: GatewayLimits | undefined
-}
 
 /** The checked options of a gateway, with all defaults. */
 export interface ResolvedGatewayOptions {

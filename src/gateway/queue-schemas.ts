@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { parseTime } from '../base/values.js'
 import { bytesSchema, durationSchema, queryDuration, queryNumber, requiredBytes, timeSchema } from './schemas.js'
-import type { NewItem } from '../index.js'
+import type { NewItem } from '../recipes/queue/queue.js'
 
 /** Schemas for new items of a queue, which the endpoints of queues and of transactions share. */
 

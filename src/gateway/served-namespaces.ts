@@ -51,16 +51,8 @@ export class ServedNamespaces {
     return [...this.#served.keys()].sort().flatMap(namespace => this.#served.get(namespace)?.cluster ?? [])
   }
 
-  /**
-   * Returns all namespaces of the node, and those that the gateway should serve but the node has not joined yet. `name` is absent for
-   * namespaces that are not served, because HTTP clients may not know their names.
-   */
-  ofNode (): Array<{ readonly name?: string, readonly cluster: Cluster | undefined }> {
-    const { raft, wanted = [] } = this
-    return [...new Set([...wanted.filter(name => !raft.isDeleted(name)), ...raft.namespaces()])].map(name => {
-      return { ...(wanted.includes(name) || this.find(name) !== undefined ? { name } : {}), cluster: raft.joined(name) }
-    })
-  }
+  /** Returns the names of the namespaces that the gateway should serve, but the node has not joined. Deleted ones do not count. */
+  missing (): string[] { return (this.wanted ?? []).filter(name => this.raft.joined(name) === undefined && !this.raft.isDeleted(name)) }
 
   /** Whether the gateway serves more than one namespace, or a pool. */
   get hasSeveral (): boolean { return this.#served.size > 1 || this.pools.all().length > 0 }
@@ -80,7 +72,7 @@ export class ServedNamespaces {
     if (pools.missing().some(pool => namespace === undefined || `${namespace}/`.startsWith(`${pool}/`))) return true
     if (namespace !== undefined && raft.isDeleted(namespace)) return false
     if (wanted === undefined) return this.#served.size === 0 && raft.namespaces().length === 0 && pools.all().length === 0
-    return wanted.some(name => (namespace === undefined || name === namespace) && raft.joined(name) === undefined && !raft.isDeleted(name))
+    return this.missing().some(name => namespace === undefined || name === namespace)
   }
 
   /** Returns whether the disk of this node takes no log entries, while another node may lead a namespace that the gateway serves. */

@@ -4,25 +4,9 @@ import { InvalidArgumentError } from '../errors.js'
 import { isLoopbackAddress } from './connection.js'
 import { gateway } from './gateway.js'
 import { handleClientErrors } from './client-errors.js'
-import type { GatewayNode, GatewayOptions } from './options.js'
+import type { GatewayNode } from './options.js'
+import type { GatewayOptions, HttpServer, HttpServerOptions } from '../api/api.js'
 import type { AddressInfo } from 'node:net'
-
-export interface HttpServerOptions extends GatewayOptions {
-  /** Address to listen on. Default 127.0.0.1, which only this machine can reach. */
-  host?: string | undefined
-  /** Port to listen on. Default 0: any free one. */
-  port?: number | undefined
-  /** Certificate and private key in PEM format, to serve HTTPS. */
-  tls?: { readonly cert: string | Uint8Array, readonly key: string | Uint8Array } | undefined
-}
-
-/** A running HTTP server of a node. */
-export interface HttpServer extends AsyncDisposable {
-  /** For example `http://127.0.0.1:8080`. */
-  readonly url: string
-  /** Ends all requests and event streams, and stops listening. */
-  close: () => Promise<void>
-}
 
 /** A client that sends its headers or its body more slowly than this is cut off, in ms. */
 const HEADERS_MS = 5_000

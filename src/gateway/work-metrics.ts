@@ -2,10 +2,10 @@ import { setImmediate } from 'node:timers/promises'
 import { Counter, Gauge } from 'prom-client'
 import { ITEM_TIME_BOUNDS } from '../kv-service/leader/queue-activity.js'
 import { MAX_MONITORED } from '../kv-service/leader/queue-monitor.js'
-import { READ_WORK } from '../kv-service/leader/work-reading.js'
+import { memberInternals } from '../node/service/node-readiness.js'
 import { histogram } from './histogram.js'
+import type { Cluster } from '../api/api.js'
 import type { QueueReading } from '../kv-service/leader/queue-monitor.js'
-import type { WorkSource } from '../kv-service/leader/work-reading.js'
 import type { JobReading } from '../recipes/cron/job-states.js'
 import type { Registry } from 'prom-client'
 
@@ -41,7 +41,7 @@ const ofJob: ReadonlyArray<Definition<JobReading>> = [
 ]
 
 /** Adds the metrics of the queues and cron jobs in those namespaces that this node leads. */
-export async function addWorkMetrics (registry: Registry, sources: readonly WorkSource[]): Promise<void> {
+export async function addWorkMetrics (registry: Registry, clusters: readonly Cluster[]): Promise<void> {
   const queues = new Selection<QueueReading>('queue', [
     queue => queue.unattendedMs > 0, queue => queue.items.dead > 0, queue => queue.oldestTakenMs > SLOW_MS
   ])
@@ -50,12 +50,17 @@ export async function addWorkMetrics (registry: Registry, sources: readonly Work
   const atLimit = new Gauge({
     name: 'raft_queue_monitor_full', help: '1 if further queues would not be monitored', labelNames: ['namespace'], registers: []
   })
-  for (const [i, source] of sources.entries()) {
-    if (i > 0 && i % PER_TURN === 0) await setImmediate()
-    const work = await source[READ_WORK]?.()
-    if (work?.queues.length === MAX_MONITORED) atLimit.set({ namespace: source.namespace }, 1)
-    for (const queue of work?.queues ?? []) queues.offer(source.namespace, queue)
-    for (const job of work?.jobs ?? []) jobs.offer(source.namespace, job)
+  for (let i = 0; i < clusters.length; i += PER_TURN) {
+    if (i > 0) await setImmediate()
+    // Together, because a spawned node needs a turn of the application's event loop for each response.
+    const readings = await Promise.all(clusters.slice(i, i + PER_TURN).map(async cluster => {
+      return { namespace: cluster.namespace, work: await memberInternals(cluster).readWork() }
+    }))
+    for (const { namespace, work } of readings) {
+      if (work.queues.length === MAX_MONITORED) atLimit.set({ namespace }, 1)
+      for (const queue of work.queues) queues.offer(namespace, queue)
+      for (const job of work.jobs) jobs.offer(namespace, job)
+    }
   }
   addMetrics(registry, ofQueue, queues)
   addMetrics(registry, ofJob, jobs)

@@ -40,7 +40,7 @@ export class RunningNode {
     checkModuleOptions(options)
     const { namespace, client, join } = options
     // Loaded on demand, because an application with a child needs neither libp2p nor LevelDB.
-    const startNode = options.spawn === true ? spawnNode : (await import('../node/service/create-node.js')).createNode
+    const startNode = options.spawn === true ? spawnNode : (await import('../create-node.js')).createNode
     const node = await startNode({
       ...options.node,
       logger: options.node.logger ?? {

@@ -1,5 +1,6 @@
 import { systemClock } from '../base/async/clock.js'
-import { beginDrain, checkGrace, endBackgroundWork } from '../node/service/end-work.js'
+import { checkGrace, endBackgroundWork } from '../node/service/end-work.js'
+import { internalsOf } from '../node/service/internals-of.js'
 import { logger } from './running-node.js'
 import type { OnApplicationShutdown, OnModuleDestroy } from '@nestjs/common'
 import type { RunningNode } from './running-node.js'
@@ -34,7 +35,7 @@ export class Shutdown {
     if (running.isStopped) return
     const graceMs = checkGrace(running.options)
     const waitMs = Math.max(graceMs, LEAST_WAIT_MS)
-    const work = beginDrain(running.node.raft, graceMs + waitMs)
+    const work = internalsOf(running.node.raft).beginDrain(graceMs + waitMs)
     const [abandoned] = await Promise.all([endBackgroundWork(work, graceMs), this.workers.endOnOtherNode(graceMs)])
     if (abandoned > 0) logger.warn(`The application stops while ${abandoned} of its handlers run: obey their signal, or raise grace`)
     else this.#waitsUntil = systemClock.now() + graceMs

@@ -5,11 +5,10 @@ import { systemClock } from '../base/async/clock.js'
 import { LinkedSignal } from '../base/async/signals.js'
 import { hex } from '../base/bytes.js'
 import { EncryptionKeyError, factsOf } from '../errors.js'
-import { createNode, relayServiceOf } from '../node/service/create-node.js'
+import { startNode } from '../create-node.js'
 import { COMMAND_PROTOCOL, RequestLostError } from '../wire/index.js'
 import { requestConnection } from '../client/request-connection.js'
 import { isCircuit } from '../net/peers/addresses.js'
-import { dialPeer } from '../node/service/raft-service.js'
 import type { KeyRing } from '../crypto/index.js'
 import type { Connection, PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -50,8 +49,8 @@ export async function askMembers ({ namespace, keys, members, signal }: MembersI
     met.add(peer.toString())
     return false
   }
-  await using node = await createNode({ signal, libp2p: { connectionGater: { denyOutboundEncryptedConnection } } })
-  relayServiceOf(node).addKeys(keys)
+  await using node = await startNode({ signal, libp2p: { connectionGater: { denyOutboundEncryptedConnection } } })
+  node.relays.addKeys(keys)
   using linked = new LinkedSignal([signal])
   linked.limit(systemClock, RESPONSE_MS, () => new Error(`no response within ${RESPONSE_MS} ms`))
   const limit = linked.signal
@@ -76,7 +75,7 @@ export async function askMembers ({ namespace, keys, members, signal }: MembersI
   }
   const direct = [...members.values()].flat().filter(address => !isCircuit(address)).map(address => address.decapsulateCode(CODE_P2P))
   const dials = [
-    ...[...members].map(([peer, addresses]) => async () => await dialPeer(node.raft, peerIdFromString(peer), { addresses, signal: limit })),
+    ...[...members].map(([peer, addresses]) => async () => await node.raft.dial(peerIdFromString(peer), { addresses, signal: limit })),
     ...[...new Map(direct.map(address => [address.toString(), address])).values()]
       .map(address => async () => await node.libp2p.dial(address, { signal: limit }))
   ]

@@ -31,6 +31,9 @@ export interface CallOptions {
   readonly limitMs?: number
 }
 
+/** Makes a call fail as soon as the other process counts as silent. */
+export const UNTIL_SILENT: CallOptions = { limitMs: 0 }
+
 interface Pending extends CallOptions {
   readonly method: string
   readonly resolve: (value: never) => void

@@ -1,8 +1,15 @@
+/**
+ * This entry point also exports the error classes, `KeyRing`, `generateEncryptionKey` and `presets` of `raftmesh`, and its types for nodes,
+ * handles and recipes, such as `Cluster`. It does not load libp2p or LevelDB.
+ *
+ * @module
+ */
 import '../base/polyfill.js'
 
 export { spawnNode } from './spawn-node.js'
 export type { SpawnedJoinOptions, SpawnedNode, SpawnedRaft, SpawnNodeOptions } from './types.js'
-// The same as in the main entry point, which would load libp2p and LevelDB.
+export type * from '../handle-types.js'
+export { presets } from '../api/presets.js'
 export { generateEncryptionKey, KeyRing } from '../crypto/key-ring.js'
 export { FinalError } from '../recipes/queue/queue-failures.js'
 export {

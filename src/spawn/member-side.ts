@@ -1,9 +1,8 @@
 import { whenAborted } from '../base/async/signals.js'
 import { ClosedError } from '../errors.js'
 import { PIPE_END } from '../handle/pipe-end.js'
-import { createNode } from '../node/service/create-node.js'
-import { partsOf } from '../node/service/raft-service.js'
-import { beginDrain } from '../node/service/end-work.js'
+import { startNode } from '../create-node.js'
+import { INTERNALS } from '../node/context/internals.js'
 import { counted } from '../recipes/shared/running-work.js'
 import { Calls } from './calls.js'
 import { Reporter } from './reporter.js'
@@ -11,13 +10,17 @@ import { Plain } from './values.js'
 import type { Message } from './calls.js'
 import type { Pipe } from './pipe.js'
 import type { ApplicationSide, ClientReport, ClusterReport, HandleReport, NodeReport } from './protocol.js'
-import type { ClientOptions, ClusterEvents, CreateNodeOptions, JoinOptions, Raft, RaftNode, RaftNodeEvents } from '../api/api.js'
+import type {
+  ClientOptions, ClusterEvents, CreateNodeOptions, HttpServer, HttpServerOptions, JoinOptions, Raft, RaftNodeEvents
+} from '../api/api.js'
 import type { Logger } from '../api/logger.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { LoadCounters } from '../base/load/work-queue.js'
-import type { HttpServer, HttpServerOptions } from '../gateway/index.js'
+import type { InProcessNode } from '../create-node.js'
 import type { Client } from '../client/client.js'
 import type { AskOptions, ProposeOptions } from '../handle/handle.js'
+import type { WorkReading } from '../kv-service/leader/work-reading.js'
+import type { Expected, Objection } from '../node/context/internals.js'
 import type { Cluster } from '../node/member/cluster.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { Answer, Query, QueryType } from '../protocol/queries.js'
@@ -40,7 +43,7 @@ export class MemberSide {
   readonly #servers = new Map<string, HttpServer>()
   /** The handles that have served a call, so that the report which a first result changes was sent. */
   readonly #used = new WeakSet<Handle>()
-  #node!: RaftNode
+  #node!: InProcessNode
   #report: NodeReport | undefined
   #isStopping = false
 
@@ -54,11 +57,11 @@ export class MemberSide {
   async start (options: CreateNodeOptions, hasLogger: boolean): Promise<{ peerId: PeerId }> {
     const at = (level: keyof Logger) => (line: string): void => { this.#reporter.log(level, line) }
     const logger = hasLogger ? { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') } : undefined
-    const node = this.#node = await createNode({ ...options, logger })
+    const node = this.#node = await startNode({ ...options, logger })
     this.#reporter.add(0, () => this.#report = {
       addresses: node.addresses(),
       bootstrap: node.bootstrap(),
-      isReady: node.isReady(),
+      whyNotReady: node.raft[INTERNALS].whyNotReady(),
       // A node that has stopped has none.
       stats: this.#isStopping && this.#report !== undefined ? this.#report.stats : node.raft.stats()
     })
@@ -92,9 +95,9 @@ export class MemberSide {
     whenAborted(client[PIPE_END].signal, () => { this.#forget(id) })
   }
 
-  /** Calls any method of a handle, or else of the node or its service. */
+  /** Calls any method of a handle, or with the id 0 of the raft service. */
   async forward (id: number, method: string, args: unknown[]): Promise<unknown> {
-    const target: Handle | RaftNode | Raft = id !== 0 ? this.#handle(id) : method in this.#node ? this.#node : this.#node.raft
+    const target: Handle | Raft = id === 0 ? this.#node.raft : this.#handle(id)
     try {
       return await Reflect.apply(Reflect.get(target, method) as () => unknown, target, args)
     } finally {
@@ -124,16 +127,18 @@ export class MemberSide {
     counters.refusedCalls += change.refusedCalls
   }
 
-  beginDrain (ms: number): void { beginDrain(this.#node.raft, ms) }
+  async readWork (id: number): Promise<Plain<WorkReading>> { return new Plain(await (this.#handle(id) as Cluster)[INTERNALS].readWork()) }
+  async objectionsToStop (expected?: Expected): Promise<Objection[]> { return await this.#node.raft[INTERNALS].objectionsToStop(expected) }
+  beginDrain (ms: number): void { this.#node.raft[INTERNALS].beginDrain(ms) }
 
   /** The node has no work of its own. It counts that of the application, which has ended when `whenEnded` resolves. */
   async drain (grace: number, whenEnded: () => Promise<unknown>): Promise<void> {
     const { raft } = this.#node
-    await Promise.all([counted(partsOf(raft).node.work, 'workers', whenEnded), raft.drain({ grace })])
+    await Promise.all([counted(raft.parts.node.work, 'workers', whenEnded), raft.drain({ grace })])
   }
 
   async serveHttp (options: HttpServerOptions | undefined): Promise<string> {
-    const server = await (await import('../gateway/index.js')).serveHttp(this.#node, options)
+    const server = await this.#node.serveHttp(options)
     this.#servers.set(server.url, server)
     return server.url
   }
@@ -153,7 +158,7 @@ export class MemberSide {
     let isRoutine = false
     try {
       const result = await call(handle)
-      isRoutine = this.#used.has(handle) && this.#report?.isReady === true
+      isRoutine = this.#used.has(handle) && this.#report?.whyNotReady.length === 0
       this.#used.add(handle)
       return new Plain(result)
     } finally {
@@ -206,7 +211,7 @@ function clusterReport (cluster: Cluster): ClusterReport {
   delete stats.late
   const { backups } = stats
   return {
-    ...handleReport(cluster), state: cluster.state(), leader: cluster.leader(),
+    ...handleReport(cluster), state: cluster.state(), leader: cluster.leader(), catchingUp: cluster[INTERNALS].catchingUp(),
     members: cluster.members(), policy: cluster.policy(), localQuota: cluster.localQuota(),
     stats: backups?.last === undefined ? stats : { ...stats, backups: { ...backups, last: { ...backups.last, ageMs: 0 } } }
   }

@@ -1,10 +1,14 @@
 import { checkKey, checkKvCommand } from '../api/kv-limits.js'
 import { GuardedEmitter } from '../base/guarded-emitter.js'
+import { INTERNALS } from '../node/context/internals.js'
+import { UNTIL_SILENT } from './calls.js'
 import { PipedHandle } from './piped-handle.js'
 import type { HandleState, PipedHandleInit } from './piped-handle.js'
 import type { ClusterReport } from './protocol.js'
 import type { Cluster, ClusterEvents, ClusterState, ClusterStats, GroupPolicy, Member, NodeStats, QuotaStatus } from '../api/api.js'
 import type { AskOptions, ProposeOptions } from '../handle/handle.js'
+import type { WorkReading } from '../kv-service/leader/work-reading.js'
+import type { MemberInternals, WithInternals } from '../node/context/internals.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { PeerId } from '@libp2p/interface'
@@ -15,7 +19,7 @@ export interface PipedClusterInit extends PipedHandleInit, Pick<Cluster, 'isEncr
 }
 
 /** The handle of a member that runs in the child. Methods that return at once answer from the last report. */
-export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements Cluster {
+export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements Cluster, WithInternals<MemberInternals> {
   readonly isEncrypted: boolean
   readonly #events = new GuardedEmitter<ClusterEvents>(this.context.log)
 
@@ -54,6 +58,10 @@ export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements
 
   get limits (): Cluster['limits'] { return { ...this.joined.limits } }
 
+  get [INTERNALS] (): MemberInternals {
+    return { catchingUp: () => this.known.report.catchingUp, readWork: async () => await this.#readWork() }
+  }
+
   isLeader (): boolean { return this.state() === 'leader' && !this.joined.isSilent() }
   leader (): PeerId | undefined { return this.known.report.leader }
   state (): ClusterState { return this.known.report.state }
@@ -84,4 +92,15 @@ export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements
   }
 
   protected barrierOptions ({ signal }: AskOptions): AskOptions { return { signal } }
+
+  async #readWork (): Promise<WorkReading> {
+    const { calls, id } = this.joined
+    try {
+      if (this.isLeader()) return await calls.call('readWork', [id], UNTIL_SILENT)
+    } catch (error) {
+      // A scrape still gets its other metrics if the handle has closed, or the child has hung or died.
+      if (this.isLeader()) throw error
+    }
+    return { queues: [], jobs: [] }
+  }
 }

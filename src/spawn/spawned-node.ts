@@ -1,17 +1,18 @@
 import { checkPeer, checkPeerOrAddress, resolveClientOptions } from '../api/options.js'
-import { checkReady } from '../api/ready-options.js'
 import { checkNamespace } from '../api/validate.js'
-import { checkBoolean, checkOptions, warnOfIgnored } from '../base/arguments.js'
 import { systemClock } from '../base/async/clock.js'
 import { logFailure, rareLog } from '../base/log.js'
 import { GroupFailedError, InvalidArgumentError, NamespaceDeletedError, UnavailableError, UnknownNamespaceError } from '../errors.js'
 import { isTokenName } from '../access/policy.js'
-import { GuardedEmitter } from '../base/guarded-emitter.js'
+import { clientPollMs, MEMBER_POLL_MS, sessionAttemptMs } from '../handle/waits.js'
 import { HandleClosedError } from '../protocol/retry.js'
-import { BEGIN_DRAIN, checkGrace, endWork, tooLateToLeave } from '../node/service/end-work.js'
+import { INTERNALS } from '../node/context/internals.js'
+import { checkDrain, endWork } from '../node/service/end-work.js'
+import { NodeBase } from '../node/service/node-base.js'
 import { NodeLogger } from '../node/service/node-logger.js'
+import { NOT_JOINED, SHUTTING_DOWN } from '../node/service/node-readiness.js'
 import { RunningWork } from '../recipes/shared/running-work.js'
-import { Calls } from './calls.js'
+import { Calls, UNTIL_SILENT } from './calls.js'
 import { notStarted } from './child.js'
 import { PipedClient } from './piped-client.js'
 import { PipedCluster } from './piped-cluster.js'
@@ -24,15 +25,13 @@ import type { PipedHandleInit } from './piped-handle.js'
 import type { ApplicationSide, ClientReport, ClusterReport, HandleReport, NodeReport } from './protocol.js'
 import type { SpawnedJoinOptions, SpawnedNode as SpawnedNodeApi, SpawnedRaft, SpawnNodeOptions } from './types.js'
 import type {
-  BootstrapStatus, Client, ClientOptions, Cluster, Drained, DrainOptions, JoinOptions, RaftNodeEvents, ShutdownOptions, StopOptions
+  BootstrapStatus, Client, ClientOptions, Cluster, Drained, DrainOptions, HttpServer, HttpServerOptions, JoinOptions
 } from '../api/api.js'
-import type { HttpServer, HttpServerOptions } from '../gateway/index.js'
+import type { Expected, NodeInternals, Objection, Unreadiness, WithInternals } from '../node/context/internals.js'
 import type { ComponentLogger, PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
-/** As for the handles in the child. */
-const POLL_MS = { member: 60_000, client: 10_000 }
-const SESSION_TRIES = 3
+const SILENT = 'its process does not respond'
 /** A shutdown does not wait for a child that has been silent for this long. Killing it loses no acknowledged write. */
 const STOP_LIMIT = { limitMs: 10_000 }
 
@@ -48,20 +47,19 @@ interface Entry {
 }
 
 /** A node in a child process. It is its own `raft`. */
-export class SpawnedNode extends GuardedEmitter<RaftNodeEvents> implements SpawnedNodeApi, SpawnedRaft {
+export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft, WithInternals<NodeInternals> {
   peerId!: PeerId
   failure: Error | undefined
   readonly #calls: Calls<MemberSide>
   readonly #report = {} as NodeReport
   readonly #entries = new Map<number, Entry>()
   readonly #joined = new Map<string, PipedCluster>()
+  /** The namespaces of the calls of `join` that are under way, by the ids of their handles. */
+  readonly #joining = new Map<number, string>()
   readonly #deleted = new Set<string>()
   readonly #work = new RunningWork()
   #lastId = 0
   #drained: Promise<Drained> | undefined
-  #stopped: Promise<void> | undefined
-  /** Whether the first call of `stop` has asked to leave. */
-  #leaves = false
   #hasEnded = false
 
   private constructor (private readonly child: Child, private readonly logger: NodeLogger) {
@@ -85,9 +83,18 @@ export class SpawnedNode extends GuardedEmitter<RaftNodeEvents> implements Spawn
 
   readonly compact = this.#forward('compact')
   readonly leaveAll = this.#forward('leaveAll')
-  readonly safeToStop = this.#forward('safeToStop')
 
-  get raft (): SpawnedRaft { return this }
+  readonly [INTERNALS]: NodeInternals = {
+    whyNotReady: () => this.#whyNotReady(),
+    objectionsToStop: async expected => await this.#objectionsToStop(expected),
+    beginDrain: ms => {
+      if (!this.#hasEnded) this.#calls.tell('beginDrain', ms)
+      this.#work.stopTaking()
+      return this.#work
+    }
+  }
+
+  get raft (): SpawnedRaft & WithInternals<NodeInternals> { return this }
   get pid (): number { return this.child.pid }
   get isDraining (): boolean { return this.#work.stopping.aborted }
   get libp2p (): never { throw notAcross('node.libp2p') }
@@ -100,23 +107,21 @@ export class SpawnedNode extends GuardedEmitter<RaftNodeEvents> implements Spawn
   joined (namespace: string): Cluster | undefined { return this.#joined.get(namespace) }
   isDeleted (namespace: string): boolean { return this.#deleted.has(namespace) }
 
-  isReady (): boolean {
-    return this.#report.isReady && !this.child.isSilent && !this.isDraining && (this.failure ?? this.#stopped) === undefined
-  }
-
   async join (namespace: string, options?: SpawnedJoinOptions): Promise<Cluster> {
     if ((options as JoinOptions | undefined)?.machine !== undefined) throw notAcross('The option machine')
     const [id, known] = [++this.#lastId, new HandleState({} as ClusterReport)]
     const entry: Entry = { known, early: [] }
     this.#entries.set(id, entry)
+    this.#joining.set(id, namespace)
     const followed = this.#calls.call('follow', [process.cwd(), { ...process.env }])
     const [facts] = await Promise.all([this.#calls.call('join', [id, namespace, options], known), followed]).catch((error: unknown) => {
       if (error instanceof NamespaceDeletedError) this.#deleted.add(namespace)
       this.#close(id, error)
       throw error
     })
+    this.#joining.delete(id)
     this.#deleted.delete(namespace)
-    const limits = { pollMs: POLL_MS.member, attemptMs: facts.requestMs / SESSION_TRIES }
+    const limits = { pollMs: MEMBER_POLL_MS, attemptMs: sessionAttemptMs(facts.requestMs) }
     const ofNode = { nodeStats: () => this.#report.stats, isSilent: () => this.child.isSilent }
     const init = { ...this.#handleInit(id, namespace, `raft:${namespace}`), ...facts, ...limits, ...ofNode }
     const cluster = entry.cluster = new PipedCluster(init, known)
@@ -150,47 +155,22 @@ export class SpawnedNode extends GuardedEmitter<RaftNodeEvents> implements Spawn
     return { url, close, [Symbol.asyncDispose]: close }
   }
 
-  [BEGIN_DRAIN] (ms: number): RunningWork {
-    if (!this.#hasEnded) this.#calls.tell('beginDrain', ms)
-    this.#work.stopTaking()
-    return this.#work
-  }
-
   async drain (options: DrainOptions = {}): Promise<Drained> {
-    checkOptions(options, ['grace'], 'the options of drain')
-    return await (this.#drained ??= this.#drain(checkGrace(options)))
+    const graceMs = checkDrain(options)
+    return await (this.#drained ??= this.#drain(graceMs))
   }
-
-  async shutdown (options: ShutdownOptions = {}): Promise<Drained> {
-    checkOptions(options, ['grace', 'leave', 'onProgress'], 'the options of shutdown')
-    checkReady({ onProgress: options.onProgress })
-    const leave = checkBoolean(options.leave, false, 'leave')
-    const drained = await this.drain({ grace: options.grace })
-    await this.stop({ leave })
-    return drained
-  }
-
-  /** `onProgress` has nothing to report, because it is for the copies of a pool. */
-  async stop (options: StopOptions = {}): Promise<void> {
-    warnOfIgnored(options, 'stop', ['leave', 'onProgress'])
-    const leave = Boolean(options.leave)
-    if (this.#stopped === undefined) this.#leaves = leave
-    await (this.#stopped ??= this.#stop(leave))
-    if (leave && !this.#leaves) throw tooLateToLeave()
-  }
-
-  async [Symbol.asyncDispose] (): Promise<void> { await this.stop() }
 
   async #drain (graceMs: number): Promise<Drained> {
     const ended = endWork(this.#work, graceMs)
     // Without a child, there are no other nodes to wait for.
     await this.#calls.call('drain', [graceMs, async () => await ended], STOP_LIMIT).catch((error: unknown) => {
-      if (!this.#hasEnded && !this.child.isSilent && this.#stopped === undefined) throw error
+      if (!this.#hasEnded && !this.child.isSilent && !this.isStopping) throw error
     })
     return await ended
   }
 
-  async #stop (leave: boolean): Promise<void> {
+  /** There is no progress to report, because that is for the copies of a pool. */
+  protected async stopOnce (leave: boolean): Promise<void> {
     try {
       await this.#calls.call('stop', [leave], STOP_LIMIT)
     } catch (error) {
@@ -200,7 +180,26 @@ export class SpawnedNode extends GuardedEmitter<RaftNodeEvents> implements Spawn
     }
   }
 
-  #forward<K extends 'compact' | 'dropData' | 'leaveAll' | 'safeToStop'> (method: K): (SpawnedNodeApi & SpawnedRaft)[K] {
+  /** Adds to the reasons of the child what it cannot know yet, or cannot say. */
+  #whyNotReady (): readonly Unreadiness[] {
+    if (this.#hasEnded) return [{ why: this.failure?.message ?? SHUTTING_DOWN }]
+    const why = this.isStopping || this.isDraining ? SHUTTING_DOWN : this.failure?.message ?? (this.child.isSilent ? SILENT : undefined)
+    const joining = [...this.#joining.values()].filter(name => !this.#joined.has(name)).map(namespace => ({ namespace, why: NOT_JOINED }))
+    return [...joining, ...this.#report.whyNotReady, ...why === undefined ? [] : [{ why }]]
+  }
+
+  async #objectionsToStop (expected: Expected | undefined): Promise<Objection[]> {
+    try {
+      return await this.#calls.call('objectionsToStop', [expected], UNTIL_SILENT)
+    } catch (error) {
+      // Its groups have lost a node without a process already. A child that hangs may come back, and they may need it.
+      if (this.#hasEnded) return []
+      if (this.child.isSilent) return [{ why: SILENT, summary: SILENT }]
+      throw error
+    }
+  }
+
+  #forward<K extends 'compact' | 'dropData' | 'leaveAll'> (method: K): SpawnedRaft[K] {
     return (async (...args: unknown[]) => await this.#calls.call('forward', [0, method, args])) as never
   }
 
@@ -211,14 +210,14 @@ export class SpawnedNode extends GuardedEmitter<RaftNodeEvents> implements Spawn
   #makeClient (namespace: string, options: ClientOptions | undefined, principal?: PeerId | string): Client {
     checkNamespace(namespace)
     const { requestMs, attemptMs, clusterId } = resolveClientOptions(options)
-    if (this.#stopped !== undefined || this.#hasEnded) throw this.failure ?? stopped()
+    if (this.isStopping || this.#hasEnded) throw this.failure ?? stopped()
     const id = ++this.#lastId
     const known = new HandleState<ClientReport>({ clusterId, starting: undefined, whyUnserved: '', deleted: false, peers: [] })
     this.#entries.set(id, { known })
     this.#calls.call('client', [id, namespace, options, principal], known).catch((error: unknown) => { this.#close(id, error) })
     return new PipedClient({
       ...this.#handleInit(id, namespace, `raft:client:${namespace}`), requestMs, attemptMs,
-      pollMs: Math.min(POLL_MS.client, attemptMs),
+      pollMs: clientPollMs(attemptMs),
       checkPeer: peer => { checkPeerOrAddress(peer, 'peer') }
     }, known)
   }
@@ -236,7 +235,7 @@ export class SpawnedNode extends GuardedEmitter<RaftNodeEvents> implements Spawn
 
   #emit (id: number, type: string, detail: unknown): void {
     const [entry, event] = [this.#entries.get(id), new CustomEvent(type, { detail })]
-    if (id === 0 && type === 'failed') this.failure ??= detail as Error
+    if (id === 0 && type === 'failed') this.failure = detail as Error
     if (type === 'deleted' && entry?.cluster !== undefined) this.#deleted.add(entry.cluster.namespace)
     if (entry?.early !== undefined) entry.early.push(event)
     else (id === 0 ? this : entry?.cluster)?.dispatchEvent(event)
@@ -246,6 +245,7 @@ export class SpawnedNode extends GuardedEmitter<RaftNodeEvents> implements Spawn
     const { known, cluster } = this.#entries.get(id) ?? {}
     if (known === undefined) return
     this.#entries.delete(id)
+    this.#joining.delete(id)
     if (cluster !== undefined && this.#joined.get(cluster.namespace) === cluster) this.#joined.delete(cluster.namespace)
     known.isClosed = true
     known.closing.abort(reason)
@@ -256,7 +256,7 @@ export class SpawnedNode extends GuardedEmitter<RaftNodeEvents> implements Spawn
     this.#hasEnded = true
     const failure = new GroupFailedError(`The process of this node is gone, because ${why}. ` +
       'Writes that were under way may have happened. End the application, so that its supervisor starts both again')
-    const isFailure = this.#stopped === undefined
+    const isFailure = !this.isStopping
     this.#calls.end(failure, isFailure ? failure : stopped())
     for (const [id, { known, cluster }] of this.#entries) {
       const [previous, state] = [cluster?.state(), isFailure ? 'failed' : 'closed']

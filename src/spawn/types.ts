@@ -1,5 +1,4 @@
-import type { Cluster, CreateNodeOptions, JoinOptions, Raft, RaftNode, RaftNodeEvents } from '../api/api.js'
-import type { HttpServer, HttpServerOptions } from '../gateway/index.js'
+import type { Cluster, CreateNodeOptions, HttpServer, HttpServerOptions, JoinOptions, Raft, RaftNode, RaftNodeEvents } from '../api/api.js'
 import type { TypedEventTarget } from '@libp2p/interface'
 
 /** Options of `spawnNode`: those of `createNode`, without options for libp2p. */
@@ -29,6 +28,6 @@ export interface SpawnedNode extends
   readonly pid: number
   /** Makes this node a member of a namespace, and returns the same kind of handle as a node of `createNode` does. */
   join: (namespace: string, options?: SpawnedJoinOptions) => Promise<Cluster>
-  /** Has the child serve the HTTP API, the metrics and the dashboard, as `serveHttp` of `raftmesh/gateway` does. */
+  /** Has the child serve HTTP, so that probes and scrapes are answered while the application is busy: see {@link RaftNode.serveHttp}. */
   serveHttp: (options?: HttpServerOptions) => Promise<HttpServer>
 }

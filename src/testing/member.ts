@@ -1,6 +1,6 @@
 import { ClosedError, UnknownNamespaceError } from '../errors.js'
 import { TaskLimit } from '../base/async/task-limit.js'
-import { createNode } from '../node/service/create-node.js'
+import { createNode } from '../create-node.js'
 import { checkTimersRun } from './fake-timers.js'
 import { allFinished } from './wait.js'
 import type { Cluster, CreateNodeOptions, JoinOptions, RaftNode } from '../api/api.js'

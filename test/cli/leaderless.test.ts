@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { watchLeaderless } from '../../src/cli/leaderless.js'
-import { explainNotServing } from '../../src/node/service/node-readiness.js'
+import { withFaults } from '../../src/node/service/node-readiness.js'
 import { ManualClock } from '../node/support/manual-clock.js'
 import type { Cluster } from '../../src/index.js'
 
@@ -25,5 +25,5 @@ it('reports the missing voters once, again when they change, and not after the h
 })
 
 it('names the missing voters in the reason of a probe', () => {
-  expect(explainNotServing(leaderless().cluster)).toBe('there is no leader: node c does not answer')
+  expect(withFaults('there is no leader', leaderless().cluster)).toBe('there is no leader: node c does not answer')
 })

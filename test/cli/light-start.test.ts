@@ -17,5 +17,5 @@ function packagesOf (entry: string): string[] {
 
 it('loads only a few small packages, and none of libp2p, for the help and the completion', () => {
   expect(packagesOf('src/cli/main.ts')).toEqual(['uint8arrays/from-string', 'uint8arrays/to-string'])
-  expect(packagesOf('src/node/service/create-node.ts')).toContain('libp2p')
+  expect(packagesOf('src/create-node.ts')).toContain('libp2p')
 })

@@ -1,7 +1,8 @@
 import { Registry } from 'prom-client'
 import { addWorkMetrics } from '../../src/gateway/work-metrics.js'
 import { QueueActivity } from '../../src/kv-service/leader/queue-activity.js'
-import { READ_WORK } from '../../src/kv-service/leader/work-reading.js'
+import { INTERNALS } from '../../src/node/context/internals.js'
+import type { Cluster } from '../../src/index.js'
 import type { WorkReading } from '../../src/kv-service/leader/work-reading.js'
 
 const { outcomes, waiting, handling } = new QueueActivity()
@@ -15,6 +16,6 @@ export const someWork: WorkReading = {
 /** Returns the metrics of this work in the namespace `/raft/a`. */
 export async function workMetrics (work: WorkReading): Promise<string> {
   const registry = new Registry()
-  await addWorkMetrics(registry, [{ namespace: '/raft/a', [READ_WORK]: async () => work }])
+  await addWorkMetrics(registry, [{ namespace: '/raft/a', [INTERNALS]: { readWork: async () => work } } as object as Cluster])
   return await registry.metrics()
 }

@@ -15,7 +15,7 @@ const DEFAULT_PORT = 8080
 
 /** Runs three nodes with sample data and the dashboard until `signal` aborts or a node fails, and then deletes their data. */
 async function runDev (parsed: Parsed, { signal: stop, output }: RunContext): Promise<number> {
-  const { createNode } = await import('../../node/service/create-node.js')
+  const { createNode } = await import('../../create-node.js')
   const failing = new AbortController()
   const signal = AbortSignal.any([stop, failing.signal])
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-dev-'))

@@ -53,7 +53,7 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   await checkListen(bootstrap, listen)
   for (const message of await listenWarnings(listen)) output.err(warningLine(message, parsed.flag('json')))
   const names = await import('../../net/peers/describe-node.js')
-  const { createNode } = await import('../../node/service/create-node.js')
+  const { createNode } = await import('../../create-node.js')
   await using node = await createNode({
     logger: commandLogger(),
     dataDir,

@@ -9,7 +9,7 @@ import {
 import { bytesSchema, queryNumber, toBytesFields } from '../schemas.js'
 import { json } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
-import type { Config, ConfigEntry } from '../../index.js'
+import type { Config, ConfigEntry } from '../../recipes/config/config.js'
 
 const tag = 'Versioned configuration'
 const version = z.int().describe('Number of writes of the key. It is also the ETag')

@@ -7,7 +7,7 @@ import { jobKey } from '../../recipes/cron/rows.js'
 import { checkExistence, failedExistence } from '../preconditions.js'
 import { json, noContent } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
-import type { Job, Run } from '../../index.js'
+import type { Job, Run } from '../../recipes/cron/types.js'
 
 const tag = 'Cron jobs'
 

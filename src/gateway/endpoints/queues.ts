@@ -15,7 +15,7 @@ import { describeItem } from '../../recipes/queue/queue-operations.js'
 import { purgeStates } from '../../recipes/queue/queue-purging.js'
 import { noContent } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
-import type { ListFinishedOptions, Queue, QueueEntry, QueueFailure, QueueItemStatus } from '../../index.js'
+import type { ListFinishedOptions, Queue, QueueEntry, QueueFailure, QueueItemStatus } from '../../recipes/queue/queue.js'
 
 const tag = 'Queues'
 

@@ -19,6 +19,11 @@ export class NodePools {
   /** Returns whether a namespace is the directory of one of the pools, or one of its namespaces. */
   contains (namespace: string): boolean { return this.byName.has(namespace) || this.byName.has(parentOf(namespace)) }
 
+  /** Like {@link contains}, but without the pools that are closed. */
+  manages (namespace: string): boolean {
+    return [namespace, parentOf(namespace)].some(name => this.byName.has(name) && this.byName.get(name)?.isClosed !== true)
+  }
+
   /** Returns the peer ids of the nodes of these pools. Undefined if one of them is not open. */
   async peersOf (names: readonly string[], options: AbortOptions): Promise<string[] | undefined> {
     const pools = names.flatMap(name => this.find(name) ?? [])

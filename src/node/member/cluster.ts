@@ -10,8 +10,8 @@ import { emptyPolicy } from '../../access/policy.js'
 import { authorizeEdit, cancelMergeEdit, deauthorizeEdit, policyOf, roleEdit, viewPolicy } from '../../access/policy-edits.js'
 import { checkCommand, checkKey, checkKvCommand } from '../../api/kv-limits.js'
 import { SCHEDULED_BACKUPS } from '../../api/backup-options.js'
-import { CATCHING_UP } from '../../api/ready-options.js'
-import { READ_WORK } from '../../kv-service/leader/work-reading.js'
+import { MEMBER_POLL_MS, sessionAttemptMs } from '../../handle/waits.js'
+import { INTERNALS } from '../context/internals.js'
 import { checkPeer } from '../../api/options.js'
 import { checkExpectedIndex } from '../../api/validate.js'
 import { LongPolls } from '../../handle/long-polls.js'
@@ -44,7 +44,7 @@ import type {
   ChangeOptions, Cluster as ClusterApi, ClusterEvents, ClusterState, ClusterStats, GroupPolicy, LeaveOptions, Member, ReadyOptions, Role,
   RoleOptions, Session, SessionOptions, Verification, VerifyOptions, VoteResult, WriteOptions
 } from '../../api/api.js'
-import type { WorkReading } from '../../kv-service/leader/work-reading.js'
+import type { MemberInternals, WithInternals } from '../context/internals.js'
 import type { QuotaOptions, QuotaStatus } from '../../api/quota.js'
 import type { BacklogContext } from '../../handle/backlog.js'
 import type { AskOptions, HandleContext, ProposeOptions } from '../../handle/handle.js'
@@ -76,24 +76,17 @@ export interface ClusterHost extends MemberParts {
 
 type ListenerOptions = Parameters<TypedEventEmitter<ClusterEvents>['addEventListener']>[2]
 
-/**
- * Longest single poll of a watch, in ms. Waiting costs nothing here. After each poll, a watch of quiet keys moves on in history, so it is
- * not compacted away.
- */
-const POLL_MS = 60_000
 /** Longest time in which a member takes a snapshot for a backup, in ms. */
 const SNAPSHOT_MS = 5 * 60_000
-/** How often a session can send a write within the timeout of a request. */
-const SESSION_TRIES = 3
 
 const EVENTS = Object.keys({
   deleted: true, failed: true, formation: true, leader: true, members: true, split: true, state: true
 } satisfies Record<keyof ClusterEvents, true>)
 
 /** A member's handle on a namespace; see {@link ClusterApi}. */
-export class Cluster extends KvHandle implements ClusterApi {
+export class Cluster extends KvHandle implements ClusterApi, WithInternals<MemberInternals> {
   readonly namespace: string
-  protected readonly pollMs = POLL_MS
+  protected readonly pollMs = MEMBER_POLL_MS
   readonly #member: MemberState
   #madeWrites: GatheredWrites | undefined
   #madeReads: GatheredReads | undefined
@@ -119,8 +112,11 @@ export class Cluster extends KvHandle implements ClusterApi {
   get isEncrypted (): boolean { return this.host.options.keys !== undefined }
   get limits (): ClusterApi['limits'] { return { ...this.host.options.limits } }
 
-  get [CATCHING_UP] (): string | undefined { return this.host.catchingUp }
   get [SCHEDULED_BACKUPS] (): BackupSchedule | undefined { return this.host.backups }
+
+  get [INTERNALS] (): MemberInternals {
+    return { catchingUp: () => this.host.catchingUp, readWork: async () => await this.host.kv.readWork() }
+  }
 
   get [PIPE_END] (): PipeEnd {
     const { signal, isForming, isResuming } = this.#member
@@ -212,7 +208,7 @@ export class Cluster extends KvHandle implements ClusterApi {
     const send: SessionInit['send'] = async (what, command, options) => await this.propose(what, command, options)
     return await openSession({
       handle: this, context: this.context, pollMs: this.pollMs, requestMs, send,
-      attemptMs: requestMs / SESSION_TRIES
+      attemptMs: sessionAttemptMs(requestMs)
     }, options)
   }
 
@@ -358,8 +354,6 @@ export class Cluster extends KvHandle implements ClusterApi {
     const optional = { ...pendingMerges, ...quota.usage === undefined ? {} : { quota }, ...this.#soundness() }
     return { ...stats, ...optional, ...this.host.operations.counters, atRest, setAside, servedThrough: route.servedThrough?.toString() }
   }
-
-  async [READ_WORK] (): Promise<WorkReading> { return await this.host.kv.readWork() }
 
   async dropSetAside (incarnation?: string): Promise<void> {
     await this.host.dropSetAside(incarnation)

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import { checkDuration } from '../../base/arguments.js'
-import { ClosedError, MembershipError } from '../../errors.js'
-import type { Drained, DrainOptions, Raft } from '../../api/node.js'
+import { checkDuration, checkOptions } from '../../base/arguments.js'
+import { ClosedError } from '../../errors.js'
+import type { Drained, DrainOptions } from '../../api/node.js'
 import type { RunningWork } from '../../recipes/shared/running-work.js'
 
 const GRACE_MS = 10_000
@@ -12,18 +12,11 @@ const POLL_MS = 10
 /** @throws InvalidArgumentError */
 export const checkGrace = ({ grace }: DrainOptions): number => checkDuration(grace, GRACE_MS, 'grace', { min: 0, max: 24 * 3_600_000 })
 
-export const BEGIN_DRAIN = Symbol('begin drain')
-
-/** A node whose shutdown can begin before its application has answered the last request. */
-interface DrainsInSteps {
-  [BEGIN_DRAIN]: (ms: number) => RunningWork
+/** Checks the options of `drain`, and returns its grace time. */
+export function checkDrain (options: DrainOptions): number {
+  checkOptions(options, ['grace'], 'the options of drain')
+  return checkGrace(options)
 }
-
-/**
- * Marks the `raft` of `createNode` or `spawnNode` as draining, and returns its work. Other nodes that drain keep their votes for it until
- * its own `drain` has ended, which takes `ms` at most.
- */
-export const beginDrain = (raft: Pick<Raft, 'drain'>, ms: number): RunningWork => (raft as Raft & DrainsInSteps)[BEGIN_DRAIN](ms)
 
 const graceIsOver = (graceMs: number): Error => new ClosedError(`The node shuts down, and its grace time of ${graceMs} ms is over`)
 
@@ -71,6 +64,3 @@ export async function until (condition: () => boolean, ms: number): Promise<bool
   do await pause(POLL_MS); while (!condition() && performance.now() < endsAt)
   return condition()
 }
-
-export const tooLateToLeave = (): MembershipError => new MembershipError('This node has not left its groups, because an earlier call has ' +
-  'stopped it without "leave". Keep its data, or remove it from another member with removeServer')

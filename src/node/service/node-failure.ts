@@ -1,4 +1,3 @@
-import { DirectoryLostError } from '../../storage/directory/disk-errors.js'
 import type { Raft } from '../../api/api.js'
 
 /**
@@ -7,7 +6,8 @@ import type { Raft } from '../../api/api.js'
  * data directory, because the node still serves backups, and a restart could destroy the last copy.
  */
 export function nodeFailure (raft: Pick<Raft, 'failure' | 'joined' | 'namespaces'>): string | undefined {
-  if (raft.failure instanceof DirectoryLostError) return undefined
+  // By its code, because the error of a spawned node has only the public class.
+  if ((raft.failure as NodeJS.ErrnoException | undefined)?.code === 'RAFTMESH_DATA_DIRECTORY') return undefined
   if (raft.failure !== undefined) return raft.failure.message
   const states = raft.namespaces().map(namespace => raft.joined(namespace)?.state()).filter(state => state !== 'closed')
   const haveAllFailed = states.length > 0 && states.every(state => state === 'failed')

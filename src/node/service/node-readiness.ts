@@ -1,29 +1,64 @@
-import { CATCHING_UP } from '../../api/ready-options.js'
+import { INTERNALS } from '../context/internals.js'
 import { nodeFailure } from './node-failure.js'
 import type { Cluster, Raft } from '../../api/api.js'
+import type { MemberInternals, Unreadiness, WithInternals } from '../context/internals.js'
+import type { NodePools } from '../context/node-pools.js'
+
+export const SHUTTING_DOWN = 'it is shutting down'
+export const NOT_JOINED = 'this node has not joined it yet'
+export const POOL_NOT_OPEN = 'this node has not opened the pool yet'
+
+/** Returns the internals of a member's handle. A program's own implementation of `Cluster` counts as caught up, and has no queues. */
+export function memberInternals (cluster: Cluster & Partial<WithInternals<MemberInternals>>): MemberInternals {
+  return cluster[INTERNALS] ?? { catchingUp: () => undefined, readWork: async () => ({ queues: [], jobs: [] }) }
+}
 
 /** Checks whether this node serves a namespace: it is a member, has a leader, and has caught up since its start. */
-export function whyNotServing (cluster: Cluster & { readonly [CATCHING_UP]?: string | undefined }): string | undefined {
+export function whyNotServing (cluster: Cluster): string | undefined {
   const state = cluster.state()
   if (state === 'failed') return 'it has failed on this node: see the log for the cause'
   if (!['leader', 'follower', 'candidate'].includes(state)) return `this node is ${state}`
-  return cluster.leader() === undefined ? 'there is no leader' : cluster[CATCHING_UP]
+  return cluster.leader() === undefined ? 'there is no leader' : memberInternals(cluster).catchingUp()
 }
 
-/** Adds to {@link whyNotServing} which voters are missing. Only for those who may know the members. */
-export function explainNotServing (cluster: Cluster): string | undefined {
-  const why = whyNotServing(cluster)
-  if (why === undefined) return undefined
-  const { faults = [] } = cluster.stats()
+/** Adds the missing voters to the reason why a member does not serve. The result is only for those who may know the members. */
+export function withFaults (why: string, cluster: Cluster | undefined): string {
+  const faults = cluster?.stats().faults ?? []
   return faults.length === 0 ? why : `${why}: ${faults.join(', and ')}`
 }
 
-/** Returns why a node should get no requests, whatever the state of its namespaces. */
-export function whyNodeNotReady (raft: Raft): string | undefined {
-  if (raft.isDraining) return 'it is shutting down'
+export interface ReadinessFacts {
+  readonly raft: Raft
+  readonly pools: NodePools
+  readonly isStopping: boolean
+  /** False for a relay, and for a node that is only a client. */
+  readonly opensGroups: boolean
+  readonly isDiskStalled: boolean
+}
+
+/** Returns the reasons why a node should get no requests. */
+export function whyNotReady (facts: ReadinessFacts): Unreadiness[] {
+  const { raft, pools, opensGroups } = facts
+  const [ofNode, namespaces, open, opening] = [whyNodeNotReady(facts), raft.namespaces(), pools.all(), pools.opening()]
+  const isUnused = opensGroups && namespaces.length + open.length + opening.length === 0
+  return [
+    ...ofNode !== undefined ? [{ why: ofNode }] : isUnused ? [{ why: 'it has joined no namespace', isUnused }] : [],
+    ...opening.map(namespace => ({ namespace, why: POOL_NOT_OPEN })),
+    ...open.filter(pool => pool.lacksDirectory)
+      .map(({ name }) => ({ namespace: name, why: 'this node has not found the directory of the pool yet' })),
+    // The copies of a pool come and go all the time, and the node also answers without them.
+    ...namespaces.filter(namespace => !pools.manages(namespace)).flatMap(namespace => {
+      const cluster = raft.joined(namespace)
+      const why = cluster === undefined ? NOT_JOINED : whyNotServing(cluster)
+      return why === undefined ? [] : [{ namespace, why }]
+    })
+  ]
+}
+
+function whyNodeNotReady ({ raft, isStopping, isDiskStalled }: ReadinessFacts): string | undefined {
+  if (isStopping || raft.isDraining) return SHUTTING_DOWN
   const failure = raft.failure?.message ?? nodeFailure(raft)
-  if (failure !== undefined) return failure
-  const { diskStalled, late } = raft.stats()
-  if (diskStalled !== true) return undefined
-  return late?.cause === 'thread-pool' ? 'its thread pool is full, so its writes do not finish' : 'its disk does not finish its writes'
+  if (failure !== undefined || !isDiskStalled) return failure
+  const isPoolFull = raft.stats().late?.cause === 'thread-pool'
+  return isPoolFull ? 'its thread pool is full, so its writes do not finish' : 'its disk does not finish its writes'
 }

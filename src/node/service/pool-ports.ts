@@ -7,15 +7,15 @@ import { prefixRange } from '../../base/bytes.js'
 import { nodeKey } from '../../storage/keys.js'
 import { NodeAdoptionPorts } from './adoption-ports.js'
 import { knownDirectories } from './known-directories.js'
-import { backupTargetsOf, dialPeer, discardData, isDiskStalled, partsOf, shutdownSignal, spaceOf } from './raft-service.js'
-import type { Raft } from '../../api/api.js'
+import { requireRunning } from './raft-service.js'
+import type { RaftService } from './raft-service.js'
 import type { Log } from '../../base/log.js'
 import type { PoolMemory, PoolPorts } from '../../pool/ports.js'
 import type { OrderedStore } from '../../storage/index.js'
 import type { Libp2p, ServiceMap } from '@libp2p/interface'
 
 export interface PoolNodeParts {
-  readonly libp2p: Libp2p<ServiceMap & { raft: Raft }>
+  readonly libp2p: Libp2p<ServiceMap & { raft: RaftService }>
   readonly store: OrderedStore | undefined
   readonly nodeName: string
   readonly log: Log
@@ -23,28 +23,30 @@ export interface PoolNodeParts {
 
 /** Returns what a pool needs from a node of `createNode`. */
 export function poolPorts ({ libp2p, store, nodeName, log }: PoolNodeParts, pool: string): PoolPorts {
+  const { raft } = libp2p.services
+  const { node } = raft.parts
   return {
-    raft: libp2p.services.raft,
-    adoption: new NodeAdoptionPorts(() => partsOf(libp2p.services.raft), pool),
+    raft,
+    adoption: new NodeAdoptionPorts(() => raft.parts, pool),
     self: libp2p.peerId.toString(),
     nodeName,
     clock: systemClock,
     random: Math.random,
     log,
     memory: store === undefined ? undefined : poolMemory(store, pool),
-    discardData: async namespace => { await discardData(libp2p.services.raft, namespace) },
-    directories: knownDirectories(partsOf(libp2p.services.raft).node, pool),
-    isDiskStalled: () => isDiskStalled(libp2p.services.raft),
-    disk: () => spaceOf(libp2p.services.raft)?.stats(),
-    isShortOfSpace: peer => spaceOf(libp2p.services.raft)?.reports.isShort(peer) === true,
-    shutdown: shutdownSignal(libp2p.services.raft),
-    markDeleted: async (...marker) => { await backupTargetsOf(libp2p.services.raft).markDeleted(...marker) },
+    discardData: async namespace => { await (await raft.release(namespace))?.discard(namespace) },
+    directories: knownDirectories(node, pool),
+    isDiskStalled: () => raft.isDiskStalled,
+    disk: () => raft.running?.node.space?.stats(),
+    isShortOfSpace: peer => raft.running?.node.space?.reports.isShort(peer) === true,
+    shutdown: node.work.overdue,
+    markDeleted: async (...marker) => { await requireRunning(raft.running?.node.backups).markDeleted(...marker) },
     addresses: () => libp2p.getMultiaddrs().map(String),
     reach: async (peer, addresses, { signal }) => {
       const id = peerIdFromString(peer)
       if (id.equals(libp2p.peerId)) return true
       try {
-        await dialPeer(libp2p.services.raft, id, { signal, addresses: addresses.map(address => multiaddr(address)) })
+        await raft.dial(id, { signal, addresses: addresses.map(address => multiaddr(address)) })
         return true
       } catch (error) {
         log('peer %s cannot be reached: %s', peer, (error as Error).message)

@@ -20,7 +20,7 @@ import { dataDisk } from '../space/node-space.js'
 import { ControlSocket } from './control-socket.js'
 import { watchDirectory } from './directory-watch.js'
 import { drain } from './drain.js'
-import { BEGIN_DRAIN, checkGrace } from './end-work.js'
+import { checkDrain } from './end-work.js'
 import { RunningWork } from '../../recipes/shared/running-work.js'
 import { openRescueSocket } from './rescue-socket.js'
 import { limitConnections } from '../../net/connection-limit.js'
@@ -33,6 +33,8 @@ import { NodeLogger, withLogger } from './node-logger.js'
 import { GuardedEmitter } from '../../base/guarded-emitter.js'
 import { registerMetrics } from './metrics.js'
 import { NodePools } from '../context/node-pools.js'
+import { INTERNALS } from '../context/internals.js'
+import { whyNotReady } from './node-readiness.js'
 import { objectionsToStop } from './safe-to-stop.js'
 import { OpenWarning } from './open-warning.js'
 import { NamespaceHost } from '../member/namespace-host.js'
@@ -44,32 +46,29 @@ import { checkNamespace } from '../../api/validate.js'
 import { isTokenName } from '../../access/policy.js'
 import { ANNOUNCE_STOP } from '../../storage/node/node-store.js'
 import type { LoadCounters } from '../../base/load/work-queue.js'
-import type { CommandPort } from '../../protocol/requests.js'
 import type {
   Client as ClientApi, ClientOptions, Cluster, JoinOptions, LeaveOptions, NodeStats, Raft, RaftEvents, RaftInit
 } from '../../api/api.js'
 import type { Compacted, CompactOptions } from '../../api/disk.js'
 import type { Drained, DrainOptions } from '../../api/node.js'
 import type { GuestPeers, NodeContext } from '../context/node-context.js'
-import type { BackupTargets } from '../backups/backup-targets.js'
-import type { NodeSpace } from '../space/node-space.js'
+import type { NodeInternals, WithInternals } from '../context/internals.js'
 import type { OwnDht } from '../../net/dht/own-dht.js'
 import type { PeerDialer } from '../../net/peers/peer-dialer.js'
 import type { RaftComponents } from '../../net/peers/raft-components.js'
 import type { ControlSocketInit } from './control-socket.js'
 import type { NodeKeys } from '../../net/relay/relay-context.js'
 import type { RelayService } from '../../net/relay/relay-service.js'
-import type { Objection } from './safe-to-stop.js'
 import type { RescueSocket } from './rescue-socket.js'
 import type { ClientInit } from '../../client/client-requests.js'
 import type { Libp2pNetworkInit } from './libp2p-network.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { Deletions, NodeStore } from '../../storage/index.js'
 import type { NamespaceKeys } from '../../wire/index.js'
-import type { ComponentLogger, Logger, PeerId, Startable } from '@libp2p/interface'
+import type { Logger, PeerId, Startable } from '@libp2p/interface'
 
 /** Time for which the next owner of the data directory waits for the stop of this node, after its grace time, in ms. */
-export const STOP_MS = 30_000
+const STOP_MS = 30_000
 /** Events after which a link may have another path, or this node other relays. */
 const CONNECTION_EVENTS = ['connection:open', 'connection:close', 'self:peer:update'] as const
 
@@ -89,7 +88,7 @@ interface Running {
 }
 
 /** The raft service of a node: the namespaces that it hosts, and its clients. */
-class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable {
+export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable, WithInternals<NodeInternals> {
   readonly #init: ReturnType<typeof resolveInit>
   readonly #log: Logger
   readonly #hosts = new Map<string, NamespaceHost>()
@@ -110,6 +109,8 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   #drained: Promise<Drained> | undefined
   readonly #openWarning = new OpenWarning()
   #started = false
+  /** Whether the node's stop has begun. It may hand over its copies for a long time before libp2p stops this service. */
+  #isStopAnnounced = false
   /** Metrics stay registered while the node is stopped. */
   #hasMetrics = false
   readonly #onDisconnect = ({ detail: peer }: CustomEvent<PeerId>): void => {
@@ -118,6 +119,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
 
   readonly #onConnection = (): void => { this.running?.node.health?.onConnection() }
 
+  /** `isUnlisted`: the node's options give it no way to find other nodes or to be found. */
   constructor (
     private readonly components: RaftComponents & { readonly logger: NodeLogger }, init: RaftInit, private readonly isUnlisted: boolean,
     private readonly relays?: Relays, private readonly ownDht?: OwnDht
@@ -143,7 +145,28 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   /** Without identify, peers do not learn which nodes run raftmesh, and the DHT gets no routing table. */
   readonly [serviceDependencies]: string[] = ['@libp2p/identify']
 
+  readonly [INTERNALS]: NodeInternals = {
+    whyNotReady: () => whyNotReady({
+      raft: this, pools: this.pools, isStopping: !this.#started || this.#isStopAnnounced, opensGroups: this.#opensGroups,
+      isDiskStalled: this.isDiskStalled
+    }),
+    objectionsToStop: async expected => await objectionsToStop({
+      raft: this, pools: this.pools, expected, joins: this.#isLoading,
+      isStarting: () => this.#opensGroups && this.#isLoading.size + this.pools.byName.size + this.#clients.size === 0
+    }),
+    beginDrain: ms => {
+      this.running?.store?.[ANNOUNCE_STOP](ms + STOP_MS)
+      if (!this.isDraining) this.running?.node.health?.noteDraining(true)
+      this.#work.stopTaking()
+      return this.#work
+    }
+  }
+
   get failure (): Error | undefined { return this.running?.node.engine?.failure }
+  /** Whether a write to the node's disk is overdue. Unlike `stats()`, it visits no group. */
+  get isDiskStalled (): boolean { return this.running?.node.health?.isStalled === true }
+  /** A relay, and a node that is only a client, open nothing. */
+  get #opensGroups (): boolean { return this.running?.store !== undefined && this.relays?.stats() === undefined }
 
   async start (): Promise<void> {
     if (this.running !== undefined) return
@@ -206,7 +229,7 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
       probes: processProbes,
       newId: () => randomBytes(8).toString('hex'),
       isUnknown: this.isUnlisted ? async () => !await hasMetPeers(components) : undefined,
-      objectionsToStop: async () => await this.objectionsToStop(),
+      objectionsToStop: async () => await this[INTERNALS].objectionsToStop(),
       makeGuest: (namespace, clusterId, options, peers) => this.#makeClient(namespace, options, { clusterId, ...peers }),
       onName: detail => { this.safeDispatchEvent('name', { detail }) },
       onFailure: failure => {
@@ -246,6 +269,12 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   afterStart (): void {
     this.#started = true
     this.running?.assembled.afterStart()
+  }
+
+  /** Makes the node unready, and lets the next owner of the data directory wait for it. */
+  announceStop (): void {
+    this.#isStopAnnounced = true
+    this.running?.store?.[ANNOUNCE_STOP](STOP_MS)
   }
 
   async beforeStop (): Promise<void> {
@@ -331,17 +360,9 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
   }
 
   async drain (options: DrainOptions = {}): Promise<Drained> {
-    checkOptions(options, ['grace'], 'the options of drain')
-    const graceMs = checkGrace(options)
+    const graceMs = checkDrain(options)
     this.running?.store?.[ANNOUNCE_STOP](graceMs + STOP_MS)
     return await (this.#drained ??= drain(this.#work, graceMs, this.running?.node))
-  }
-
-  [BEGIN_DRAIN] (ms: number): RunningWork {
-    this.running?.store?.[ANNOUNCE_STOP](ms + STOP_MS)
-    if (!this.isDraining) this.running?.node.health?.noteDraining(true)
-    this.#work.stopTaking()
-    return this.#work
   }
 
   get isDraining (): boolean { return this.#work.stopping.aborted }
@@ -359,22 +380,6 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     const reasons = failures.map(({ message }) => message).join('; ')
     throw new MembershipError(`This node could not leave ${failures.length} of its ${hosts.length} groups, so keep its disk: ${reasons}`, {
       cause: failures[0]
-    })
-  }
-
-  hasOpened (namespace: string): boolean { return this.#isLoading.has(namespace) }
-
-  async objectionsToStop (): Promise<Objection[]> {
-    const { running, pools } = this
-    // A relay, and a node that is only a client, open nothing.
-    const opensGroups = running?.store !== undefined && this.relays?.stats() === undefined
-    return await objectionsToStop({
-      pools,
-      isDraining: this.isDraining,
-      isStarting: () => opensGroups && this.#isLoading.size + pools.byName.size + this.#clients.size === 0,
-      clusters: () => [...this.#hosts.values()].map(({ cluster }) => cluster),
-      isLoading: namespace => this.#isLoading.get(namespace) === true,
-      hasFailed: () => this.failure !== undefined
     })
   }
 
@@ -449,8 +454,17 @@ class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable 
     if (!isResting) this.relays?.onKeys()
   }
 
+  /** @throws UnavailableError if the node does not run */
   get parts (): ServiceParts { return { node: this.#open().node, hosts: this.#hosts } }
 
+  /** Connects to a peer. The connection is not closed when it is idle. */
+  async dial (...target: Parameters<PeerDialer['openConnection']>): ReturnType<PeerDialer['openConnection']> {
+    const { dialer, idle } = requireRunning(this.running).network
+    const connection = await dialer.openConnection(...target)
+    return idle?.keep(connection) ?? connection
+  }
+
+  /** Returns the keys of the node's namespaces and clients. */
   keys (): NodeKeys {
     const joined = [...this.#hosts.values()].map(({ options }) => options.keys)
     return { joined, clients: [...this.#clients].map(client => this.#clientKeys.get(client)) }
@@ -542,73 +556,13 @@ function isSecret (given: string, secret: string | undefined): boolean {
  */
 export function raft (init: RaftInit = {}): (components: RaftComponents) => Raft {
   // Copied so that an `init` of null reaches the service's constructor, which throws InvalidArgumentError.
-  return withLibp2pCheck(raftService(init, false, base => new NodeLogger(base, { ...init })))
+  const withOwnLogger = (components: RaftComponents): RaftComponents & { logger: NodeLogger } => {
+    return withLogger(components, new NodeLogger(components.logger, { ...init }))
+  }
+  return withLibp2pCheck(components => new RaftService(withOwnLogger(components), init, false))
 }
 
-/**
- * Creates the raft service. `isUnlisted`: the node's options give it no way to find other nodes or to be found. `loggerOf` returns the
- * node's logger, given that of libp2p.
- */
-export function raftService (
-  init: RaftInit, isUnlisted: boolean, loggerOf: (base: ComponentLogger) => NodeLogger, relays?: Relays, ownDht?: OwnDht
-): (components: RaftComponents) => Raft {
-  return components => new RaftService(withLogger(components, loggerOf(components.logger)), init, isUnlisted, relays, ownDht)
-}
-
-/** Returns the keys of a node's namespaces and clients. */
-export const nodeKeys = (raft: Raft | undefined): NodeKeys => raft instanceof RaftService ? raft.keys() : { joined: [], clients: [] }
-
-/** Returns the pools of a node. */
-export const poolsOf = (raft: Raft): NodePools => raft instanceof RaftService ? raft.pools : new NodePools()
-
-/** Returns whether the node has joined a namespace since its start, even if it has left or closed it since. */
-export const hasOpened = (raft: Raft, namespace: string): boolean => raft instanceof RaftService && raft.hasOpened(namespace)
-
-/** Returns the reasons why a node should not stop now. */
-export async function whyNotStop (raft: Raft): Promise<Objection[]> {
-  if (raft instanceof RaftService) return await raft.objectionsToStop()
-  const clusters = (): Cluster[] => raft.namespaces().flatMap(namespace => raft.joined(namespace) ?? [])
-  const never = (): boolean => false
-  return await objectionsToStop({ pools: new NodePools(), clusters, isStarting: never, isLoading: never, hasFailed: never })
-}
-
-const nodeOf = (raft: Raft): NodeContext | undefined => raft instanceof RaftService ? raft.running?.node : undefined
-
-/** Returns whether a write to the node's disk is overdue. Unlike `stats()`, it visits no group. */
-export const isDiskStalled = (raft: Raft): boolean => nodeOf(raft)?.health?.isStalled === true
-
-/** Returns what the node of a raft service knows about disk space. */
-export const spaceOf = (raft: Raft): NodeSpace | undefined => nodeOf(raft)?.space
-
-/** Returns a signal that aborts when a `drain` has given the node's consumers and cron workers their time. */
-export const shutdownSignal = (raft: Raft): AbortSignal | undefined => nodeOf(raft)?.work.overdue
-
-/** @throws UnavailableError if the node does not run */
-export function partsOf (raft: Raft): ServiceParts {
-  if (raft instanceof RaftService) return raft.parts
-  throw notRunning()
-}
-
-/** Like `dropData`, but does not wait until the data is erased. */
-export async function discardData (raft: Raft, namespace: string): Promise<void> {
-  if (!(raft instanceof RaftService)) throw notRunning()
-  await (await raft.release(namespace))?.discard(namespace)
-}
-
-/** Returns the port through which a node's raft service sends requests. */
-export function commandPort (raft: Raft): CommandPort { return requireRunning(nodeOf(raft)).port }
-
-/** Connects to a peer with the dialer of a node's raft service. The connection is not closed when it is idle. */
-export async function dialPeer (raft: Raft, ...target: Parameters<PeerDialer['openConnection']>): ReturnType<PeerDialer['openConnection']> {
-  const { dialer, idle } = requireRunning(raft instanceof RaftService ? raft.running : undefined).network
-  const connection = await dialer.openConnection(...target)
-  return idle?.keep(connection) ?? connection
-}
-
-/** Returns the targets of a node's scheduled backups. */
-export function backupTargetsOf (raft: Raft): BackupTargets { return requireRunning(nodeOf(raft)?.backups) }
-
-function requireRunning<T> (part: T | undefined): T {
+export function requireRunning<T> (part: T | undefined): T {
   if (part === undefined) throw notRunning()
   return part
 }

@@ -1,45 +1,42 @@
 import { describeShortfall } from '../../base/group-safety.js'
-import type { Cluster, ClusterStats } from '../../api/api.js'
+import { NOT_JOINED, POOL_NOT_OPEN } from './node-readiness.js'
+import type { Cluster, ClusterStats, Raft } from '../../api/api.js'
+import type { Expected, Objection } from '../context/internals.js'
 import type { NodePools } from '../context/node-pools.js'
 
-/** A reason against a stop. `namespace` is absent if it concerns the whole node. */
-export interface Objection {
-  readonly namespace?: string
-  /** Names nodes and namespaces, so it is only for those who may know them. */
-  readonly why: string
-  /** The reason without names. */
-  readonly summary: string
-}
-
 export interface StopFacts {
+  readonly raft: Pick<Raft, 'failure' | 'isDraining' | 'joined' | 'namespaces'>
+  readonly pools: NodePools
+  readonly expected?: Expected | undefined
   /** Whether the node has a data directory, and has not begun to open anything of it. */
   readonly isStarting: () => boolean
-  readonly clusters: () => Cluster[]
-  readonly isLoading: (namespace: string) => boolean
-  readonly hasFailed: () => boolean
-  /** Whether this node has begun to shut down. Its groups do not count on it any more. */
-  readonly isDraining?: boolean
-  readonly pools: NodePools
+  /** The namespaces that `join` was ever called for, and whether that call is still running. */
+  readonly joins: ReadonlyMap<string, boolean>
 }
 
 /** Returns the reasons why a node should not stop now. No part of the result is older than the call. */
 export async function objectionsToStop (facts: StopFacts): Promise<Objection[]> {
   const [own, pools] = [ownObjections(facts), facts.pools.all()]
-  if (own.length > 0 || pools.length === 0 || facts.hasFailed()) return own
-  const isSpare = (cluster: Cluster): boolean => isUncounted(cluster, facts.isDraining === true)
+  if (own.length > 0 || pools.length === 0 || facts.raft.failure !== undefined) return own
+  const isSpare = (cluster: Cluster): boolean => isUncounted(cluster, facts.raft.isDraining)
   const shortfalls = (await Promise.all(pools.map(async pool => await pool.shortfallsForStop(isSpare)))).flat()
   const summary = 'not every group of its pool can lose a node now'
   // The groups of this node may have changed during the wait.
   return [...shortfalls.map(shortfall => ({ ...shortfall, summary })), ...ownObjections(facts)]
 }
 
-function ownObjections ({ isStarting, clusters, isLoading, pools, isDraining = false }: StopFacts): Objection[] {
-  if (isStarting()) return [plainly('it has not opened its groups yet')]
+function ownObjections ({ raft, pools, expected, isStarting, joins }: StopFacts): Objection[] {
+  // A namespace or pool that the node has left or closed needs nothing of it. One that it has yet to open may.
+  const unjoined = (expected?.namespaces ?? []).filter(name => !joins.has(name) && raft.joined(name) === undefined)
+  const unopened = [...pools.opening(), ...(expected?.pools ?? []).filter(name => !pools.byName.has(name))]
   return [
-    ...pools.opening().map(namespace => ({ namespace, ...plainly('this node has not opened the pool yet') })),
-    ...clusters().flatMap(cluster => {
-      const objection = isLoading(cluster.namespace) ? plainly('this node is still loading it') : objectionOf(cluster, isDraining)
-      return objection === undefined ? [] : [{ namespace: cluster.namespace, ...objection }]
+    ...isStarting() ? [plainly('it has not opened its groups yet')] : [],
+    ...unjoined.map(namespace => ({ namespace, ...plainly(NOT_JOINED) })),
+    ...unopened.map(namespace => ({ namespace, ...plainly(POOL_NOT_OPEN) })),
+    ...raft.namespaces().flatMap(namespace => raft.joined(namespace) ?? []).flatMap(cluster => {
+      const { namespace } = cluster
+      const objection = joins.get(namespace) === true ? plainly('this node is still loading it') : objectionOf(cluster, raft.isDraining)
+      return objection === undefined ? [] : [{ namespace, ...objection }]
     })
   ]
 }

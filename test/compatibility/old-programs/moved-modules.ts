@@ -1,5 +1,6 @@
 /** Sources that have moved, by the start of their old and new paths in `src/`. The first match applies. */
 const MOVED: ReadonlyArray<readonly [string, string]> = [
+  ['node/service/create-node', 'create-node'],
   ['node/protocol/guarded-emitter', 'base/guarded-emitter'],
   ['node/member/membership/member-changes', 'protocol/member-changes'],
   ...['protocol', 'access', 'client'].map(folder => [`node/${folder}/`, `${folder}/`] as const),

@@ -154,10 +154,9 @@ export class SimNode {
       isOperator: () => false,
       objectionsToStop: async () => await objectionsToStop({
         pools,
-        clusters: () => [...hosts.values()].map(({ cluster }) => cluster),
+        raft: { failure: this.context?.engine?.failure, isDraining: false, namespaces: () => [...hosts.keys()], joined: name => hosts.get(name)?.cluster },
         isStarting: () => hosts.size + pools.byName.size === 0,
-        isLoading: () => false,
-        hasFailed: () => this.context?.engine?.failure !== undefined
+        joins: new Map()
       }),
       makeGuest: (namespace, clusterId, options) => this.client(this.wanted.get(namespace) as NamespacePlan, options, clusterId),
       warn: message => { world.trace(`${this.name} warns: ${message}`) },

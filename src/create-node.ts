@@ -1,53 +1,47 @@
 import { isPrivateKey } from '@libp2p/interface'
 import { ping } from '@libp2p/ping'
 import { createLibp2p } from 'libp2p'
-import { raceSignal } from 'race-signal'
-import { systemClock } from '../../base/async/clock.js'
-import { InvalidArgumentError, MembershipError, UnavailableError } from '../../errors.js'
-import { checkBoolean, checkOptions, checkSignal, warnOfIgnored } from '../../base/arguments.js'
-import { checkBackupPlace, resolveBackupOptions } from '../../api/backup-options.js'
-import { checkReady } from '../../api/ready-options.js'
-import { checkAddresses } from '../../api/address.js'
-import { loadNodeKey, openNodeStore } from '../../storage/index.js'
-import { signedAddressesFirst } from '../../libp2p/address-order.js'
-import { withModuleChecks } from '../../libp2p/major-version.js'
-import { libp2pPatches } from '../../libp2p/patches.js'
-import { BootstrapDialer, parseBootstrap } from '../../net/bootstrap/bootstrap-dialer.js'
-import { tooLateToLeave } from './end-work.js'
-import { foreignRelayCheck } from '../../net/foreign-relays.js'
-import { delayedIdentifyPush } from '../../libp2p/delayed-identify-push.js'
-import { isLoopback } from '../../net/peers/addresses.js'
-import { nameResolver } from '../../net/peers/dns-names.js'
-import { DHT_PROTOCOL } from '../../net/dht/dht-protocol.js'
-import { OwnDht } from '../../net/dht/own-dht.js'
-import { tcpByName } from '../../net/tcp-by-name.js'
-import { reportingMdns } from '../../net/reporting-mdns.js'
-import { resolveNodeLimits } from '../../api/node-limits.js'
-import { NodeLogger, withLogger } from './node-logger.js'
-import { GuardedEmitter } from '../../base/guarded-emitter.js'
-import { isUnlisted } from '../../net/peers/unknown-node.js'
-import { whyNodeNotReady, whyNotServing } from './node-readiness.js'
-import { createPool } from '../../pool/pool.js'
-import { poolPorts } from './pool-ports.js'
-import { RelayService } from '../../net/relay/relay-service.js'
-import { resolveRelay } from '../../api/relay.js'
-import { dialPeer, isDiskStalled, nodeKeys, poolsOf, raftService, STOP_MS, whyNotStop } from './raft-service.js'
-import { repeatedIdentify } from '../../libp2p/repeated-identify.js'
-import { checkDiskReserve, resolvePatchLibp2p, SPACE_OVERRIDES } from '../../api/options.js'
-import { ANNOUNCE_STOP } from '../../storage/node/node-store.js'
+import { systemClock } from './base/async/clock.js'
+import { InvalidArgumentError, MembershipError, UnavailableError } from './errors.js'
+import { checkBoolean, checkOptions } from './base/arguments.js'
+import { checkBackupPlace, resolveBackupOptions } from './api/backup-options.js'
+import { checkAddresses } from './api/address.js'
+import { loadNodeKey, openNodeStore } from './storage/index.js'
+import { signedAddressesFirst } from './libp2p/address-order.js'
+import { withModuleChecks } from './libp2p/major-version.js'
+import { libp2pPatches } from './libp2p/patches.js'
+import { BootstrapDialer, parseBootstrap } from './net/bootstrap/bootstrap-dialer.js'
+import { foreignRelayCheck } from './net/foreign-relays.js'
+import { delayedIdentifyPush } from './libp2p/delayed-identify-push.js'
+import { isLoopback } from './net/peers/addresses.js'
+import { nameResolver } from './net/peers/dns-names.js'
+import { DHT_PROTOCOL } from './net/dht/dht-protocol.js'
+import { OwnDht } from './net/dht/own-dht.js'
+import { tcpByName } from './net/tcp-by-name.js'
+import { reportingMdns } from './net/reporting-mdns.js'
+import { resolveNodeLimits } from './api/node-limits.js'
+import { NodeLogger, withLogger } from './node/service/node-logger.js'
+import { isUnlisted } from './net/peers/unknown-node.js'
+import { NodeBase } from './node/service/node-base.js'
+import { createPool } from './pool/pool.js'
+import { poolPorts } from './node/service/pool-ports.js'
+import { RelayService } from './net/relay/relay-service.js'
+import { resolveRelay } from './api/relay.js'
+import { RaftService } from './node/service/raft-service.js'
+import { repeatedIdentify } from './libp2p/repeated-identify.js'
+import { checkDiskReserve, resolvePatchLibp2p, SPACE_OVERRIDES } from './api/options.js'
 import type {
-  BootstrapStatus, Client, ClientOptions, Cluster, CreateNodeOptions, JoinOptions, Pool as PoolApi, PoolOptions, Raft,
-  RaftNode as RaftNodeApi, RaftNodeEvents
-} from '../../api/api.js'
-import type { Drained, ShutdownOptions, StopCheck, StopOptions } from '../../api/node.js'
-import type { AbortOptions } from '../../base/async/signals.js'
-import type { ResolvedRelayOptions } from '../../api/relay.js'
-import type { RelayComponents } from '../../net/relay/relay-context.js'
-import type { EntryPoint } from '../../formation/index.js'
-import type { Compacted, CompactOptions } from '../../api/disk.js'
-import type { Libp2pPatches } from '../../libp2p/patches.js'
-import type { Pool } from '../../pool/pool.js'
-import type { NodeStore } from '../../storage/index.js'
+  BootstrapStatus, Client, ClientOptions, Cluster, CreateNodeOptions, JoinOptions, Pool as PoolApi, PoolOptions, RaftNode
+} from './api/api.js'
+import type { HttpServer, HttpServerOptions } from './api/http.js'
+import type { StopOptions } from './api/node.js'
+import type { ResolvedRelayOptions } from './api/relay.js'
+import type { RelayComponents } from './net/relay/relay-context.js'
+import type { EntryPoint } from './formation/index.js'
+import type { Compacted, CompactOptions } from './api/disk.js'
+import type { Libp2pPatches } from './libp2p/patches.js'
+import type { Pool } from './pool/pool.js'
+import type { NodeStore } from './storage/index.js'
 import type { KadDHTComponents } from '@libp2p/kad-dht'
 import type { ComponentLogger, Libp2p, PeerId, PeerInfo, PrivateKey, ServiceMap } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -62,7 +56,7 @@ const OPTIONS = [
   'patchLibp2p', 'signal', 'diskReserve', 'relay'
 ]
 
-type Services = ServiceMap & { raft: Raft, raftRelays: RelayService }
+type Services = ServiceMap & { raft: RaftService, raftRelays: RelayService }
 
 /**
  * Creates and starts a node: libp2p with everything that raftmesh needs (TCP, Noise, yamux, identify, ping, a DHT), and the raft service.
@@ -79,7 +73,10 @@ type Services = ServiceMap & { raft: Raft, raftRelays: RelayService }
  * const cluster = await node.join('/raft/orders')
  * ```
  */
-export async function createNode (options: CreateNodeOptions = {}): Promise<RaftNodeApi> {
+export async function createNode (options: CreateNodeOptions = {}): Promise<RaftNode> { return await startNode(options) }
+
+/** Does the work of {@link createNode}, for the callers in this package that need the inner parts of the node. */
+export async function startNode (options: CreateNodeOptions): Promise<InProcessNode> {
   checkOptions(options, OPTIONS, 'the options of createNode')
   const announce = checkAddresses(options.announce ?? [], 'announce')
   const useMdns = checkBoolean(options.mdns, false, 'mdns')
@@ -93,7 +90,7 @@ export async function createNode (options: CreateNodeOptions = {}): Promise<Raft
   }
   checkPrivateKey(options.privateKey)
   checkDiskReserve(options.diskReserve)
-  let node: RaftNode | undefined
+  let node: InProcessNode | undefined
   const peerDiscovery = useMdns ? [await reportingMdns(event => { node?.onDiscovery(event) })] : undefined
   options.signal?.throwIfAborted()
 
@@ -107,7 +104,7 @@ export async function createNode (options: CreateNodeOptions = {}): Promise<Raft
     const entryPoints = (): EntryPoint[] => node?.entryPoints() ?? []
     const parts = { options, store, privateKey, listen, announce, peerDiscovery, patchLibp2p, relay, entryPoints, loggerOf }
     libp2p = await createLibp2p<Services>(libp2pOptions(parts))
-    node = new RaftNode(libp2p, store, libp2pPatches(patchLibp2p), bootstrap, invalid, useMdns, options, loggerOf(libp2p.logger))
+    node = new InProcessNode(libp2p, store, libp2pPatches(patchLibp2p), bootstrap, invalid, useMdns, options, loggerOf(libp2p.logger))
     return node
   } catch (error) {
     await libp2p?.stop()
@@ -115,9 +112,6 @@ export async function createNode (options: CreateNodeOptions = {}): Promise<Raft
     throw listenError(error) ?? error
   }
 }
-
-/** Returns the relay service of a node from {@link createNode}. */
-export function relayServiceOf ({ libp2p }: RaftNodeApi): RelayService { return libp2p.services['raftRelays'] as RelayService }
 
 interface Parts {
   options: CreateNodeOptions
@@ -137,7 +131,7 @@ function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
   const patches = libp2pPatches(patchLibp2p)
   const own: Libp2pOptions = withModuleChecks(options.libp2p ?? {})
   const dht = new OwnDht((own.addresses?.listen ?? listen).length > 0, patches)
-  let raft: Raft | undefined
+  let raft: RaftService | undefined
   let relays: RelayService | undefined
   const services: NonNullable<Libp2pOptions<Services>['services']> = {
     identify: components => repeatedIdentify()(withLogger(components, loggerOf(components.logger))),
@@ -152,12 +146,12 @@ function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
         relay,
         isDialed: store !== undefined,
         isBootstrap: id => entryPoints().some(({ peer }) => peer === id),
-        keys: () => nodeKeys(raft),
+        keys: () => raft?.keys() ?? { joined: [], clients: [] },
         log: logger.forComponent('raft:relay'),
         warn: (message, subject) => { logger.warn(message, subject === 'open' ? 'openRelay' : 'relay') }
       })
     },
-    raft: components => raft = raftService({
+    raft: components => raft = new RaftService(withLogger(components, loggerOf(components.logger)), {
       name: options.name,
       logger: options.logger,
       entryPoints,
@@ -170,7 +164,7 @@ function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
       ...(options.operatorToken === undefined ? {} : { operatorToken: options.operatorToken }),
       // With the defaults filled in, `limits.connections` replaces libp2p's limit. A program that has set that one keeps it.
       limits: own.connectionManager?.maxConnections === undefined ? resolveNodeLimits(options.limits) : options.limits
-    }, isUnlisted(options), loggerOf, relays, dht)(components)
+    }, isUnlisted(options), relays, dht)
   }
   return {
     nodeInfo: { name: 'raftmesh' },
@@ -207,16 +201,15 @@ function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
   }
 }
 
-class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
+/** A node in the process of its application. */
+export class InProcessNode extends NodeBase implements RaftNode {
   readonly #dialer: BootstrapDialer
   readonly #logger: NodeLogger
-  #stopped: Promise<void> | undefined
-  /** Whether the first call of `stop` has asked to leave. */
-  #leaves = false
+  readonly #servers = new Set<HttpServer>()
   // libp2p does not dial the peers that mDNS finds.
   readonly onDiscovery = ({ detail: { id, multiaddrs } }: CustomEvent<PeerInfo>): void => {
     if (this.libp2p.getConnections(id).length > 0) return
-    dialPeer(this.raft, id, { addresses: multiaddrs }).catch((error: Error) => {
+    this.raft.dial(id, { addresses: multiaddrs }).catch((error: Error) => {
       this.libp2p.logger.forComponent('raft:node').trace('could not dial discovered peer %p: %s', id, error.message)
     })
   }
@@ -256,8 +249,9 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
     this.#dialer.start()
   }
 
-  get raft (): Raft { return this.libp2p.services.raft }
-  get #pools (): Map<string, Pool | undefined> { return poolsOf(this.raft).byName }
+  get raft (): RaftService { return this.libp2p.services.raft }
+  get relays (): RelayService { return this.libp2p.services.raftRelays }
+  get #pools (): Map<string, Pool | undefined> { return this.raft.pools.byName }
   get peerId (): PeerId { return this.libp2p.peerId }
   addresses (): Multiaddr[] { return this.libp2p.getMultiaddrs() }
   bootstrap (): BootstrapStatus[] { return this.#dialer.status() }
@@ -282,7 +276,7 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
       const ports = poolPorts({ libp2p: this.libp2p, store: this.store?.store, nodeName: this.#logger.name, log }, name)
       const pool = await createPool(ports, name, options)
       this.#pools.set(name, pool)
-      if (this.#stopped !== undefined) await pool.stop()
+      if (this.isStopping) await pool.stop()
       return pool
     } catch (error) {
       this.#pools.delete(name)
@@ -290,59 +284,42 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
     }
   }
 
-  pools (): PoolApi[] { return poolsOf(this.raft).all() }
+  pools (): PoolApi[] { return this.raft.pools.all() }
 
-  async safeToStop (options: AbortOptions = {}): Promise<StopCheck> {
-    checkSignal(options, 'safeToStop')
-    const objections = await raceSignal(whyNotStop(this.raft), options.signal)
-    return { ok: objections.length === 0, reasons: Object.fromEntries(objections.map(({ namespace = 'node', why }) => [namespace, why])) }
+  async serveHttp (options?: HttpServerOptions): Promise<HttpServer> {
+    // Loaded on demand, because most nodes serve no HTTP.
+    const server = await (await import('./gateway/index.js')).serveHttp(this, options)
+    if (this.isStopping) {
+      await server.close()
+      throw new UnavailableError('This node has stopped: start another one')
+    }
+    this.#servers.add(server)
+    const close = async (): Promise<void> => {
+      this.#servers.delete(server)
+      await server.close()
+    }
+    return { url: server.url, close, [Symbol.asyncDispose]: close }
   }
 
-  async stop (options: StopOptions = {}): Promise<void> {
-    warnOfIgnored(options, 'stop', ['leave', 'onProgress'])
-    const { leave = false } = options
-    const onProgress = typeof options.onProgress === 'function' ? options.onProgress : undefined
-    this.store?.[ANNOUNCE_STOP](STOP_MS)
-    if (this.#stopped === undefined) this.#leaves = leave
-    await (this.#stopped ??= leave ? this.#leaveAndStop(onProgress) : this.#stopOnce(false))
-    if (leave && !this.#leaves) throw tooLateToLeave()
-  }
-
-  async shutdown (options: ShutdownOptions = {}): Promise<Drained> {
-    checkOptions(options, ['grace', 'leave', 'onProgress'], 'the options of shutdown')
-    const { onProgress } = checkReady({ onProgress: options.onProgress })
-    const leave = checkBoolean(options.leave, false, 'leave')
-    const drained = await this.raft.drain({ grace: options.grace })
-    await this.stop({ leave, onProgress })
-    return drained
-  }
-
-  isReady (): boolean {
-    const { raft } = this
-    if (this.#stopped !== undefined || whyNodeNotReady(raft) !== undefined) return false
-    const pools = [...this.#pools].filter(([, pool]) => pool?.isClosed !== true)
-    if (pools.some(([, pool]) => pool === undefined || pool.lacksDirectory)) return false
-    const isRelay = this.libp2p.services.raftRelays.stats() !== undefined
-    if (this.store !== undefined && !isRelay && pools.length + raft.namespaces().length === 0) return false
-    // The copies of a pool come and go all the time, and the node also answers without them.
-    const own = raft.namespaces().filter(namespace => !pools.some(([pool]) => namespace === pool || namespace.startsWith(`${pool}/`)))
-    return own.every(namespace => whyNotServing(raft.joined(namespace) as Cluster) === undefined)
+  protected async stopOnce (leave: boolean, onProgress: StopOptions['onProgress']): Promise<void> {
+    this.raft.announceStop()
+    await (leave ? this.#leaveAndStop(onProgress) : this.#stopAndWarn(false))
   }
 
   async #leaveAndStop (onProgress: StopOptions['onProgress']): Promise<void> {
-    const pools = poolsOf(this.raft).all()
+    const pools = this.raft.pools.all()
     const drains = await Promise.allSettled(pools.map(async pool => { await pool.departures.leaveBeforeStop(onProgress) }))
-    await this.#stopOnce(true)
+    await this.#stopAndWarn(true)
     const failures = drains.flatMap(drain => drain.status === 'rejected' ? [drain.reason as Error] : [])
     if (failures.length === 0) return
     const reasons = failures.map(({ message }) => message).join('; ')
     throw new MembershipError(`This node could not hand over all its copies, so keep its disk. ${reasons}`, { cause: failures[0] })
   }
 
-  async #stopOnce (leave: boolean): Promise<void> {
-    const warn = (): void => { this.#logger.warn(describeSlowStop(isDiskStalled(this.raft)), 'stop') }
+  async #stopAndWarn (leave: boolean): Promise<void> {
+    const warn = (): void => { this.#logger.warn(describeSlowStop(this.raft.isDiskStalled), 'stop') }
     // Closing the control socket deletes a file on the main thread. A stalled disk may block that, and then no timer fires.
-    const notice = isDiskStalled(this.raft) ? undefined : systemClock.setTimer(SLOW_STOP_MS, warn)
+    const notice = this.raft.isDiskStalled ? undefined : systemClock.setTimer(SLOW_STOP_MS, warn)
     if (notice === undefined) warn()
     try {
       await this.#stopParts(leave)
@@ -361,13 +338,12 @@ class RaftNode extends GuardedEmitter<RaftNodeEvents> implements RaftNodeApi {
       await this.libp2p.stop()
     } finally {
       this.patches.endAddressTimer(this.libp2p)
+      await Promise.all([...this.#servers].map(async server => { await server.close() }))
       // Last, because libp2p writes to its datastore until it has stopped.
       await this.store?.close()
     }
     if (failure !== undefined) throw failure
   }
-
-  async [Symbol.asyncDispose] (): Promise<void> { await this.stop() }
 }
 
 /** Time after which a node says what its stop waits for. */

@@ -1,0 +1,49 @@
+import type { WorkReading } from '../../kv-service/leader/work-reading.js'
+import type { RunningWork } from '../../recipes/shared/running-work.js'
+
+/**
+ * Key under which a raft service has its {@link NodeInternals}, and a member's handle its {@link MemberInternals}. They are all that the
+ * gateway, NestJS and the test mesh may use beyond the public API, so `createNode` and `spawnNode` both implement them in full.
+ */
+export const INTERNALS = Symbol('internals')
+
+export interface WithInternals<T> { readonly [INTERNALS]: T }
+
+/** A reason why a node should get no requests. `namespace` is absent if it concerns the whole node. */
+export interface Unreadiness {
+  readonly namespace?: string
+  readonly why: string
+  /** The node has a data directory, but has opened nothing. That is normal for a hub. */
+  readonly isUnused?: boolean
+}
+
+/** A reason against a stop. `namespace` is absent if it concerns the whole node. */
+export interface Objection {
+  readonly namespace?: string
+  /** Names nodes and namespaces, so it is only for those who may know them. */
+  readonly why: string
+  /** The reason without names. */
+  readonly summary: string
+}
+
+/** The namespaces and pools that a program has announced, and that its node may have yet to open. */
+export interface Expected { readonly namespaces?: readonly string[] | undefined, readonly pools?: readonly string[] | undefined }
+
+export interface NodeInternals {
+  /** Returns the reasons why the node should get no requests. `isReady()` and `/ready` both read them. */
+  whyNotReady: () => readonly Unreadiness[]
+  /** Returns the reasons why the node should not stop now. No part of the result is older than the call. */
+  objectionsToStop: (expected?: Expected) => Promise<Objection[]>
+  /**
+   * Marks the node as draining before its application has answered the last request, and returns its work. Other nodes that drain keep
+   * their votes for it until its own `drain` has ended, which takes `ms` at most.
+   */
+  beginDrain: (ms: number) => RunningWork
+}
+
+export interface MemberInternals {
+  /** Says what the member lacks since its start. Returns undefined after it has caught up once. */
+  catchingUp: () => string | undefined
+  /** Returns the queues and cron jobs of the namespace. The result is empty unless the member leads. */
+  readWork: () => Promise<WorkReading>
+}

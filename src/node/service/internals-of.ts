@@ -1,0 +1,18 @@
+import { RunningWork } from '../../recipes/shared/running-work.js'
+import { INTERNALS } from '../context/internals.js'
+import { NodePools } from '../context/node-pools.js'
+import { whyNotReady } from './node-readiness.js'
+import { objectionsToStop } from './safe-to-stop.js'
+import type { Raft } from '../../api/api.js'
+import type { NodeInternals, WithInternals } from '../context/internals.js'
+
+/** Returns the internals of a raft service. A program's own implementation of `Raft` is judged by its public methods, and has no pools. */
+export function internalsOf (raft: Raft & Partial<WithInternals<NodeInternals>>): NodeInternals {
+  if (raft[INTERNALS] !== undefined) return raft[INTERNALS]
+  const facts = { raft, pools: new NodePools() }
+  return {
+    whyNotReady: () => whyNotReady({ ...facts, isStopping: false, opensGroups: false, isDiskStalled: raft.stats().diskStalled === true }),
+    objectionsToStop: async expected => await objectionsToStop({ ...facts, expected, isStarting: () => false, joins: new Map() }),
+    beginDrain: () => new RunningWork()
+  }
+}

@@ -1,0 +1,53 @@
+import { raceSignal } from 'race-signal'
+import { checkReady } from '../../api/ready-options.js'
+import { checkBoolean, checkOptions, checkSignal, warnOfIgnored } from '../../base/arguments.js'
+import { GuardedEmitter } from '../../base/guarded-emitter.js'
+import { MembershipError } from '../../errors.js'
+import { INTERNALS } from '../context/internals.js'
+import type { Drained, Raft, RaftNodeEvents, ShutdownOptions, StopCheck, StopOptions } from '../../api/node.js'
+import type { AbortOptions } from '../../base/async/signals.js'
+import type { NodeInternals, WithInternals } from '../context/internals.js'
+
+/** The probes and the stop of a node, which `createNode` and `spawnNode` share. */
+export abstract class NodeBase extends GuardedEmitter<RaftNodeEvents> {
+  #stopped: Promise<void> | undefined
+  /** Whether the first call of `stop` has asked to leave. */
+  #leaves = false
+
+  abstract get raft (): Pick<Raft, 'drain'> & WithInternals<NodeInternals>
+
+  protected get isStopping (): boolean { return this.#stopped !== undefined }
+
+  isReady (): boolean { return this.raft[INTERNALS].whyNotReady().length === 0 }
+
+  async safeToStop (options: AbortOptions = {}): Promise<StopCheck> {
+    checkSignal(options, 'safeToStop')
+    const objections = await raceSignal(this.raft[INTERNALS].objectionsToStop(), options.signal)
+    return { ok: objections.length === 0, reasons: Object.fromEntries(objections.map(({ namespace = 'node', why }) => [namespace, why])) }
+  }
+
+  async stop (options: StopOptions = {}): Promise<void> {
+    warnOfIgnored(options, 'stop', ['leave', 'onProgress'])
+    const leave = Boolean(options.leave)
+    const onProgress = typeof options.onProgress === 'function' ? options.onProgress : undefined
+    if (this.#stopped === undefined) this.#leaves = leave
+    await (this.#stopped ??= this.stopOnce(leave, onProgress))
+    if (!leave || this.#leaves) return
+    throw new MembershipError('This node has not left its groups, because an earlier call has stopped it without "leave". ' +
+      'Keep its data, or remove it from another member with removeServer')
+  }
+
+  async shutdown (options: ShutdownOptions = {}): Promise<Drained> {
+    checkOptions(options, ['grace', 'leave', 'onProgress'], 'the options of shutdown')
+    const { onProgress } = checkReady({ onProgress: options.onProgress })
+    const leave = checkBoolean(options.leave, false, 'leave')
+    const drained = await this.raft.drain({ grace: options.grace })
+    await this.stop({ leave, onProgress })
+    return drained
+  }
+
+  async [Symbol.asyncDispose] (): Promise<void> { await this.stop() }
+
+  /** Stops the node. Only the first call of `stop` gets here. */
+  protected abstract stopOnce (leave: boolean, onProgress: StopOptions['onProgress']): Promise<void>
+}
