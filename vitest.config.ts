@@ -16,9 +16,10 @@ const RISKS = [
   'upgrade-set-10.test.ts'
 ].map(file => `integration/long/${file}`)
 
-/** The tests that run a second time, with `spawnNode` in the place of `createNode`. */
+/** The tests that run a second time, with `spawnNode` in the place of `createNode`. `npm run test:risks` leaves out the long ones. */
 const SPAWNED = [
   ...['call-options', 'import-export', 'json', 'kv', 'leases', 'locks', 'queues', 'quota', 'requests', 'ttl', 'values'].map(name => `api/${name}`),
+  ...['prefix', 'queues', 'rfc', 'sharing', 'waits'].map(name => `gateway/gateway-${name}`),
   ...[
     'cron', 'queue', 'queue-keys', 'queue-results', 'queue-workers', 'sessions', 'several-namespaces', 'shutdown', 'watchers'
   ].map(name => `long/api/${name}`),

@@ -499,6 +499,7 @@ declare module 'raftmesh' {
     name?: string | undefined;
     logger?: Logger | undefined;
     dataDir?: string | undefined;
+    waitForDataDir?: Duration | undefined;
     diskReserve?: Size | undefined;
     listen?: Array<string | Multiaddr> | undefined;
     announce?: Array<string | Multiaddr> | undefined;
@@ -1350,6 +1351,7 @@ declare module 'raftmesh' {
   export type { NodeStore };
   export interface NodeStoreOptions {
     readonly peerId?: string | undefined;
+    readonly waitForDataDir?: Duration | undefined;
     readonly signal?: AbortSignal | undefined;
   }
   export class NotAuthorizedError extends RaftMeshError {

@@ -53,7 +53,7 @@ const DEFAULT_LISTEN = ['/ip4/127.0.0.1/tcp/0']
 const OPTIONS = [
   'name', 'logger',
   'dataDir', 'listen', 'announce', 'bootstrap', 'privateKey', 'mdns', 'advertise', 'balanceLeaders', 'operatorToken', 'limits', 'libp2p',
-  'patchLibp2p', 'signal', 'diskReserve', 'relay'
+  'patchLibp2p', 'signal', 'diskReserve', 'relay', 'waitForDataDir'
 ]
 
 type Services = ServiceMap & { raft: RaftService, raftRelays: RelayService }
@@ -97,7 +97,8 @@ export async function startNode (options: CreateNodeOptions): Promise<InProcessN
   let logger: NodeLogger | undefined
   // Created late, because libp2p makes the logger that it wraps.
   const loggerOf = (base: ComponentLogger): NodeLogger => logger ??= new NodeLogger(base, options)
-  const store = options.dataDir === undefined ? undefined : await openNodeStore(options.dataDir, { signal: options.signal })
+  const { dataDir, waitForDataDir, signal } = options
+  const store = dataDir === undefined ? undefined : await openNodeStore(dataDir, { waitForDataDir, signal })
   let libp2p: Libp2p<Services> | undefined
   try {
     const privateKey = options.privateKey ?? (store === undefined ? undefined : await loadNodeKey(store))

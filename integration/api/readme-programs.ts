@@ -4,6 +4,8 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { expect } from 'vitest'
+import { withKind } from '../../test/docs/either-kind.js'
+import type { Kind } from '../../test/docs/either-kind.js'
 import type { ChildProcess } from 'node:child_process'
 
 const running: ChildProcess[] = []
@@ -55,9 +57,9 @@ export async function killPrograms (): Promise<void> {
 }
 
 /** Runs the quick start in a directory that has raftmesh installed, and checks what its page says about it. */
-export async function checkQuickStart (directory: string): Promise<void> {
+export async function checkQuickStart (directory: string, kind: Kind = 'createNode'): Promise<void> {
   const section = await readFile(new URL('../../docs/guide/quick-start.md', import.meta.url), 'utf8')
-  await writeFile(join(directory, 'app.mjs'), firstProgram(section))
+  await writeFile(join(directory, 'app.mjs'), withKind(firstProgram(section), kind))
   const lines = section.match(/^node app\.mjs .*$/mg) ?? []
   expect(lines).toHaveLength(3)
 

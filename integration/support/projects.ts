@@ -7,13 +7,13 @@ import { promisify } from 'node:util'
 import { root } from '../../test/compatibility/old-version.js'
 
 /** Without the variables that `npm run` sets, which describe this project and not the new one. */
-const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => {
+const variables = (): NodeJS.ProcessEnv => Object.fromEntries(Object.entries(process.env).filter(([name]) => {
   return !/^(npm_(package|lifecycle|config_local)_|npm_config_ignore_scripts$|INIT_CWD$)/.test(name)
 }))
 
 /** Runs a command, and resolves with its standard output. */
 export async function runInProject (cwd: string, command: string, ...args: string[]): Promise<string> {
-  return (await promisify(execFile)(command, args, { cwd, env })).stdout
+  return (await promisify(execFile)(command, args, { cwd, env: variables() })).stdout
 }
 
 /** Copies the files of the working tree that git does not ignore. */

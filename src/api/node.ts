@@ -130,6 +130,11 @@ export interface CreateNodeOptions extends AbortOptions {
    * a new identity at each start and can only create clients. A leading `~` stands for the home directory.
    */
   dataDir?: string | undefined
+  /**
+   * Time in ms to wait while another node uses `dataDir`. Set it if your supervisor starts the new process before it stops the old one, as
+   * `pm2 reload` does. A node that already shuts down is always waited for. Default 0.
+   */
+  waitForDataDir?: Duration | undefined
   /** Free disk space below which this node is short of space: see {@link RaftInit.diskReserve}. Default 512 MiB at most. */
   diskReserve?: Size | undefined
   /**
@@ -331,7 +336,8 @@ export interface RaftNode extends AsyncDisposable, TypedEventTarget<RaftNodeEven
   shutdown: (options?: ShutdownOptions) => Promise<Drained>
   /**
    * Returns whether the node serves all namespaces that it has joined, as `/ready` of the HTTP API does. It sends no request. It is false
-   * before the first `join` of a node with a `dataDir`, until a member has caught up after its start, and from the beginning of a shutdown.
+   * before the first `join` of a node with a `dataDir`, during a `join`, until a member has caught up after its start, and from the beginning
+   * of a shutdown.
    */
   isReady: () => boolean
 }

@@ -1,14 +1,14 @@
 import { readdir, readFile } from 'node:fs/promises'
 import ts from 'typescript'
 import { describe, expect, it } from 'vitest'
+import { KINDS, withKind } from './either-kind.js'
 import { program, root, strictest } from './program.js'
 
 /** Declarations that the snippets of all pages may use. */
 const given = `
 import type { Client, Cluster, Pool, RaftNode } from 'raftmesh'
-import type { SpawnedNode } from 'raftmesh/spawn'
 declare global {
-  const node: RaftNode & Pick<SpawnedNode, 'serveHttp'>
+  const node: RaftNode
   const cluster: Cluster
   const cron: Cluster
   const client: Client
@@ -32,6 +32,9 @@ const LEFT_OUT = 2355
 
 interface Snippet { readonly where: string, readonly path: string, readonly text: string }
 
+/** The pages that a new user reads first. They must hold for both kinds of node. */
+const FIRST_PAGES = ['README.md', ...['quick-start', 'deploying', 'monitoring', 'backups'].map(name => `docs/guide/${name}.md`)]
+
 async function snippets (): Promise<Snippet[]> {
   const guide = (await readdir(`${root}docs/guide`)).map(name => `docs/guide/${name}`)
   const found: Snippet[] = []
@@ -41,7 +44,12 @@ async function snippets (): Promise<Snippet[]> {
       // Helia is too large for a dependency. `integration/long/api/helia.test.ts` installs it, and compiles that snippet.
       if (code.includes("from 'helia'")) continue
       const line = text.slice(0, index).split('\n').length
-      found.push({ where: `${page}:${line}`, path: `${root}test/docs/snippet-${found.length}.ts`, text: `${code}\nexport {}\n` })
+      const variants = FIRST_PAGES.includes(page) ? KINDS.map(kind => withKind(code, kind)) : [code]
+      // These use the node of an earlier snippet.
+      if (FIRST_PAGES.includes(page) && !code.includes('const node')) variants[1] += "declare const node: import('raftmesh/spawn').SpawnedNode"
+      for (const variant of variants) {
+        found.push({ where: `${page}:${line}`, path: `${root}test/docs/snippet-${found.length}.ts`, text: `${variant}\nexport {}\n` })
+      }
     }
   }
   return found

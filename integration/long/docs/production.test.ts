@@ -5,8 +5,10 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { findFreePorts } from '../../../examples/shared/free-ports.js'
+import { KINDS, withKind } from '../../../test/docs/either-kind.js'
 import { firstProgram, killPrograms, start } from '../../api/readme-programs.js'
 import { CLI, readPage, writeShop } from './shop-project.js'
+import type { Kind } from '../../../test/docs/either-kind.js'
 
 const WAIT = { timeout: 60_000, interval: 500 }
 const [deploying, monitoring, backups] = await Promise.all(['deploying', 'monitoring', 'backups'].map(async name => await readPage(`guide/${name}.md`)))
@@ -45,8 +47,8 @@ async function run (script: string): Promise<string> {
 }
 
 /** Writes the program of the page on deploying, with the changes of the next two pages, for loopback. */
-async function writeApp (): Promise<void> {
-  const app = firstProgram(deploying)
+async function writeApp (kind: Kind): Promise<void> {
+  const app = withKind(firstProgram(deploying), kind)
     .replace(/^const cluster = [^]*?^\}\)\n/m, firstProgram(backups))
     .replace(/^try \{/m, `${firstProgram(monitoring)}$&`)
     .replace('/mnt/backups', 'backups')
@@ -72,8 +74,8 @@ async function terminate ({ child, exit }: ReturnType<typeof start>): Promise<vo
   expect(await exit).toEqual([0, null])
 }
 
-it('deploys, watches, backs up and restores the shop with the commands of the manual', async () => {
-  await writeApp()
+it.each(KINDS)('deploys, watches, backs up and restores the shop with the commands of the manual, and %s', async kind => {
+  await writeApp(kind)
   await run(commands(deploying, 'keygen') + commands(monitoring, 'openssl'))
   vi.stubEnv('KEY', (await readFile(join(project, 'shop.key'), 'utf8')).trim())
   vi.stubEnv('PEERS', [1, 2, 3].map(number => `127.0.0.1:${port + number}`).join(','))

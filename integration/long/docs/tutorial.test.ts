@@ -3,23 +3,28 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it } from 'vitest'
 import { findFreePorts } from '../../../examples/shared/free-ports.js'
-import { killPrograms, start } from '../../api/readme-programs.js'
+import { KINDS, withKind } from '../../../test/docs/either-kind.js'
+import { checkQuickStart, killPrograms, start } from '../../api/readme-programs.js'
 import { CLI, readPage, writeShop } from './shop-project.js'
+import type { Kind } from '../../../test/docs/either-kind.js'
 
 let project: string
 /** The text of the tutorial, with free ports in place of 3001 to 3003 and 4001 to 4003. */
 let tutorial: string
 
-beforeAll(async () => {
+async function writeProject (kind: Kind): Promise<void> {
   const first = await findFreePorts()
   tutorial = (await readPage('tutorial.md')).replaceAll(/\b([34])00([123])\b/g, (_, kind: string, last: string) => String(first + 3 * Number(kind) + Number(last)))
   project = await mkdtemp(join(tmpdir(), 'raftmesh-tutorial-'))
-  await writeShop(project, tutorial)
+  await writeShop(project, withKind(tutorial, kind))
+}
+
+afterEach(async () => {
+  await killPrograms()
+  await rm(project, { recursive: true })
 })
-afterEach(killPrograms)
-afterAll(async () => { await rm(project, { recursive: true }) })
 
 /** Runs Node in the project, and resolves with its standard output. */
 async function node (...args: string[]): Promise<string> { return (await promisify(execFile)(process.execPath, args, { cwd: project })).stdout }
@@ -44,7 +49,8 @@ async function nextReport (programs: readonly Program[]): Promise<void> {
 }
 
 describe('the tutorial', () => {
-  it('has a shop that takes an order once, and goes on when a process is killed', async () => {
+  it.each(KINDS)('has a shop with %s that takes an order once, and goes on when a process is killed', async kind => {
+    await writeProject(kind)
     const lines = tutorial.match(/^node main\.mjs .*$/mg) ?? []
     expect(lines).toHaveLength(3)
     const programs = lines.map(line => start(project, line))
@@ -77,6 +83,12 @@ describe('the tutorial', () => {
   }, 240_000)
 
   it('has a test that passes', async () => {
+    await writeProject('spawnNode')
     expect(await node('--test', '--test-reporter', 'tap')).toContain('# pass 1\n')
   }, 120_000)
+})
+
+it('the quick start also runs with spawnNode', async () => {
+  await writeProject('spawnNode')
+  await checkQuickStart(project, 'spawnNode')
 })

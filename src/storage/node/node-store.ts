@@ -1,7 +1,9 @@
 import { readdir } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import { Level } from 'level'
-import { InvalidArgumentError, StoreIdentityError, StorePoisonedError } from '../../errors.js'
+import { InvalidArgumentError, StoreIdentityError, StoreInUseError, StorePoisonedError } from '../../errors.js'
+import { checkDuration } from '../../base/arguments.js'
 import { utf8Bytes } from '../../base/bytes.js'
 import { openToOthers } from '../../base/owner-only.js'
 import { encodeOps } from './journal/record.js'
@@ -20,6 +22,7 @@ import { LossCheck } from './loss-check.js'
 import { isVolumeEntry, prepareStoreDirectory } from '../directory/store-directory.js'
 import { keepOwnerOfDatabase, makeFolder } from '../directory/folder-owner.js'
 import { OrderedDatastore } from './ordered-datastore.js'
+import type { Duration } from '../../base/values.js'
 import type { DirectoryLock } from '../directory/directory-lock.js'
 import type { RootLevel } from './level-iterators.js'
 import type { OrderedStore, StoreOp } from '../types.js'
@@ -60,6 +63,9 @@ const DATA_FILE = /^(\d+\.(log|ldb|sst)|journal-\d+)$/
 const LEVELDB_FILE = /^(LOCK|LOG|LOG\.old|MANIFEST-\d+|\d+\.dbtmp)$/
 const ALL_KEYS = { gte: Uint8Array.of(0), lt: new Uint8Array(64).fill(0xff) }
 
+/** Time between two attempts to open a directory that another node uses, in ms. */
+const RETRY_MS = 100
+
 /** Key of an internal method of a {@link NodeStore}. */
 export const ANNOUNCE_STOP = Symbol('announce stop')
 
@@ -67,6 +73,8 @@ export const ANNOUNCE_STOP = Symbol('announce stop')
 export interface NodeStoreOptions {
   /** See {@link NodeStore.bindPeerId}. */
   readonly peerId?: string | undefined
+  /** Time in ms to wait while another node uses the directory. Default 0. */
+  readonly waitForDataDir?: Duration | undefined
   readonly signal?: AbortSignal | undefined
 }
 
@@ -201,14 +209,22 @@ export class NodeStore implements AsyncDisposable {
 /**
  * Opens the database in `dataDir`, or creates it.
  *
- * @throws StoreInUseError if another node is using the directory. One that shuts down is waited for
+ * @throws StoreInUseError if another node still uses the directory after `waitForDataDir`. One that shuts down is waited for
  * @throws StoreIdentityError if the directory belongs to another peer, or to another program
  * @throws StoreCorruptError if the database is damaged
  * @throws DiskFullError, TooManyOpenFilesError, StorePermissionError or StoreIOError if the operating system refuses to read or write
  * @throws InvalidArgumentError if the path is not a directory, or other users may read it
  */
 export async function openNodeStore (dataDir: string, options?: NodeStoreOptions): Promise<NodeStore> {
-  return await NodeStore.open(dataDir, options)
+  const waitMs = checkDuration(options?.waitForDataDir, 0, 'waitForDataDir', { min: 0, max: 24 * 3_600_000 })
+  // The whole attempt is repeated, because only LevelDB notices an owner in another container.
+  for (const endsAt = performance.now() + waitMs; ; await pause(RETRY_MS)) {
+    try {
+      return await NodeStore.open(dataDir, options)
+    } catch (error) {
+      if (!(error instanceof StoreInUseError) || performance.now() >= endsAt) throw error
+    }
+  }
 }
 
 /** Throws unless this version can use the database. An empty one gets the current format. */
