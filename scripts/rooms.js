@@ -83,5 +83,5 @@ export const fences = [
   { path: 'base/memory/free.ts', only: ['wire/', 'storage/', 'libp2p/'], why: 'a freed buffer reads as empty, without an error' },
   { path: 'offline/format-1/', only: ['offline/format-1/', 'offline/migrate.ts'], why: 'only the migration reads format 1' },
   { path: 'client/', only: ['client/', 'node/service/', 'offline/', 'spawn/', 'cli/'], why: 'a member does not know clients: the assembly gives it one' },
-  { path: 'wire/link/', only: ['wire/link/', 'wire/index.ts', 'engine/', 'formation/', 'net/', 'node/', 'offline/', 'index.ts'], why: 'commands do not know links' }
+  { path: 'wire/link/', only: ['wire/link/', 'wire/index.ts', 'engine/', 'formation/', 'net/', 'node/', 'offline/', 'index.ts', 'handle-types.ts'], why: 'commands do not know links' }
 ]
