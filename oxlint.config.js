@@ -7,6 +7,20 @@ const privateNames = {
   message: 'Write #name for a private member.'
 }
 
+/** Under Jest, and with `node:vm`, there are several classes of each of these names. */
+const anyRealm = [
+  {
+    selector: 'BinaryExpression[operator="instanceof"][right.name=/^(Object|Function|Array|(Big)?(Ui|I)nt\\d+Array|Float\\d+Array|(Shared)?ArrayBuffer|DataView|' +
+      '(Weak)?(Map|Set)|Date|RegExp|Promise|(Aggregate|Eval|Range|Reference|Syntax|Type|URI)?Error)$/]',
+    message: 'This misses the values of another realm. Use base/realms.ts, or isError of errors.ts.'
+  },
+  {
+    selector: 'BinaryExpression[operator=/^[!=]==$/] > MemberExpression[object.name=/^(Object|Array|Error)$/][property.name="prototype"]',
+    message: 'Each realm has a prototype of its own.'
+  },
+  { selector: 'CallExpression[callee.name="structuredClone"]', message: 'Under Jest, its result is of another realm. Use copyData of base/realms.ts.' }
+]
+
 /**
  * A pure module has no clock, chance, timer or promise: it must run the same, to the last byte, from the same inputs.
  * @type {import('oxlint').OxlintOverride['rules']}
@@ -14,7 +28,7 @@ const privateNames = {
 const pure = {
   'no-restricted-globals': ['error', 'Date', 'performance', 'setTimeout', 'setInterval', 'setImmediate', 'queueMicrotask', 'process', 'crypto', 'Promise', 'fetch'],
   'no-restricted-properties': ['error', { object: 'Math', property: 'random', message: 'Randomness is handed in.' }],
-  'eslint-js/no-restricted-syntax': ['error', privateNames,
+  'eslint-js/no-restricted-syntax': ['error', privateNames, ...anyRealm,
     { selector: 'AwaitExpression', message: 'The core is synchronous.' },
     { selector: ':function[async=true]', message: 'The core is synchronous.' },
     { selector: 'ForOfStatement[await=true]', message: 'The core is synchronous.' }
@@ -75,7 +89,7 @@ export default defineConfig({
     },
     {
       files: ['src/**/*.ts'],
-      rules: { 'eslint-js/max-len': ['error', { code: 140, ignoreUrls: true }], 'eslint-js/no-restricted-syntax': ['error', privateNames] }
+      rules: { 'eslint-js/max-len': ['error', { code: 140, ignoreUrls: true }], 'eslint-js/no-restricted-syntax': ['error', privateNames, ...anyRealm] }
     },
     { files: ['src/**'], rules: { 'raftmesh/one-way-imports': 'error' } },
     { files: ['src/raft/**/*.ts', 'src/formation/pure/**/*.ts', 'src/pool/planne*.ts', 'src/machine/kv/{rules,commands,definitions}/*.ts'], rules: pure }

@@ -2,7 +2,8 @@ import { isPrivateKey } from '@libp2p/interface'
 import { ping } from '@libp2p/ping'
 import { createLibp2p } from 'libp2p'
 import { systemClock } from './base/async/clock.js'
-import { InvalidArgumentError, MembershipError, UnavailableError } from './errors.js'
+import { isBytes } from './base/realms.js'
+import { InvalidArgumentError, isError, MembershipError, UnavailableError } from './errors.js'
 import { checkBoolean, checkOptions } from './base/arguments.js'
 import { checkBackupPlace, resolveBackupOptions } from './api/backup-options.js'
 import { checkAddresses } from './api/address.js'
@@ -357,7 +358,7 @@ function describeSlowStop (isStalled: boolean): string {
 function checkPrivateKey (key: unknown): void {
   if (key === undefined || key === null || isPrivateKey(key)) return
   // Only the type is shown, because the value may be a secret.
-  const kind = key instanceof Uint8Array ? 'bytes' : key === '' ? 'an empty string' : `a value of type ${typeof key}`
+  const kind = isBytes(key) ? 'bytes' : key === '' ? 'an empty string' : `a value of type ${typeof key}`
   throw new InvalidArgumentError(`privateKey must be a private key of libp2p, got ${kind}: make one with generateKeyPair or ` +
     'privateKeyFromProtobuf of @libp2p/crypto/keys, or leave the option out')
 }
@@ -373,7 +374,7 @@ function listenAddresses ({ dataDir, listen, libp2p }: CreateNodeOptions, bootst
 
 /** Returns a short error if libp2p could not listen. Its own has a stack trace for each address in the message. */
 function listenError (error: unknown): UnavailableError | undefined {
-  if (!(error instanceof Error) || error.name !== 'UnsupportedListenAddressesError') return undefined
+  if (!isError(error) || error.name !== 'UnsupportedListenAddressesError') return undefined
   const [, address, reason = ''] = /^ +(\/\S+): (?:Error: )?(.+)$/m.exec(error.message) ?? []
   if (address === undefined) return undefined
   const why = reason.includes('EADDRINUSE') ? 'another program uses this port' : reason

@@ -40,7 +40,7 @@ export function withFacts<E extends Error> (error: E, facts: ErrorFacts): E {
   return error
 }
 
-export const factsOf = (error: unknown): ErrorFacts => (error instanceof Error ? FACTS.get(error) : undefined) ?? {}
+export const factsOf = (error: unknown): ErrorFacts => (isError(error) ? FACTS.get(error) : undefined) ?? {}
 
 /** Returns an error whose message is `text`, followed by the advice for programs. */
 export function withAdvice<E extends Error> (Kind: new (message: string) => E, text: string, advice: Advice): E {
@@ -233,16 +233,29 @@ function errorNamed (name: string, message: string, leader: string | undefined):
 }
 
 /**
+ * Returns whether a value is an error of any realm. Under Jest, the errors of Node's own modules and the reasons of signals are no
+ * instances of the `Error` that this package sees.
+ */
+export function isError (value: unknown): value is Error {
+  // oxlint-disable-next-line eslint-js/no-restricted-syntax -- This settles all objects of this realm at once.
+  if (value instanceof Object) return value instanceof Error
+  if (typeof value !== 'object' || value === null) return false
+  // `types.isNativeError` misses a DOMException.
+  const prototype = Object.getPrototypeOf(value) as object | null
+  return prototype?.constructor?.name === 'Error' || isError(prototype)
+}
+
+/**
  * Returns the message of anything that was thrown. Code of others may throw a value that is not an error, or that cannot be converted to a
  * string.
  */
 export function messageOf (thrown: unknown): string {
   try {
-    return thrown instanceof Error && typeof thrown.message === 'string' ? thrown.message : String(thrown)
+    return isError(thrown) && typeof thrown.message === 'string' ? thrown.message : String(thrown)
   } catch {
     return 'an error without a readable message'
   }
 }
 
 /** Returns what was thrown as an Error, because anything can be thrown. */
-export function asError (thrown: unknown): Error { return thrown instanceof Error ? thrown : new Error(String(thrown)) }
+export function asError (thrown: unknown): Error { return isError(thrown) ? thrown : new Error(String(thrown)) }

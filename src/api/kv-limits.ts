@@ -1,3 +1,4 @@
+import { isBytes } from '../base/realms.js'
 import { InvalidArgumentError, TooLargeError } from '../errors.js'
 import { describe } from '../base/arguments.js'
 import { decodeKvCommand } from '../machine/kv/definitions/kv-command.js'
@@ -35,7 +36,7 @@ export function checkCount (what: string, count: number, items: string, most: nu
 }
 
 export function checkCommand (command: unknown, limits: Limits): asserts command is Uint8Array {
-  if (!(command instanceof Uint8Array)) throw new InvalidArgumentError(`The command must be a Uint8Array, got ${describe(command)}`)
+  if (!isBytes(command)) throw new InvalidArgumentError(`The command must be a Uint8Array, got ${describe(command)}`)
   checkSize('The command', command, 'command', limits)
 }
 

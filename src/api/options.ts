@@ -1,5 +1,6 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import { isMultiaddr } from '@multiformats/multiaddr'
+import { isBytes } from '../base/realms.js'
 import { InvalidArgumentError } from '../errors.js'
 import { warnIfBlank } from '../base/warn.js'
 import { MAX_BATCH_OPERATIONS, MAX_COMMAND_BYTES, MAX_KEY_BYTES, MAX_VALUE_BYTES } from '../base/size-limits.js'
@@ -301,11 +302,11 @@ export function checkPeerOrAddress (peer: unknown, option: string, what = option
 /** @throws EncryptionKeyError for a key that is too short or not base64 */
 export function resolveKeyRing (own: JoinOptions['encryptionKey']): KeyRing | undefined {
   if (own === undefined || own instanceof KeyRing) return own
-  if (typeof own !== 'string' && !(own instanceof Uint8Array)) {
+  if (typeof own !== 'string' && !isBytes(own)) {
     checkOptions(own, ['keys', 'current'], 'encryptionKey')
     if (!Array.isArray(own.keys)) throw new InvalidArgumentError(`encryptionKey.keys must be an array of keys, got ${describe(own.keys)}`)
     for (const key of own.keys as unknown[]) {
-      if (typeof key === 'string' || key instanceof Uint8Array) continue
+      if (typeof key === 'string' || isBytes(key)) continue
       throw new InvalidArgumentError(`encryptionKey.keys must hold bytes or base64, got ${typeof key}`)
     }
   }

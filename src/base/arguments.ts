@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import { copyOf, utf8Bytes } from './bytes.js'
 import { InvalidArgumentError } from '../errors.js'
+import { isBytes, isSignal, localBytes } from './realms.js'
 import { FORMS, parseDuration, parseSize } from './values.js'
 import { warnOnce } from './warn.js'
 import type { AbortOptions } from './async/signals.js'
@@ -11,19 +12,19 @@ import type { AbortOptions } from './async/signals.js'
  * @throws InvalidArgumentError for anything else. `what` begins the message
  */
 export function viewBytes (value: unknown, what: string): Uint8Array {
-  if (value instanceof Uint8Array) return value
+  if (isBytes(value)) return localBytes(value)
   if (typeof value === 'string') return utf8Bytes(value)
   throw new InvalidArgumentError(`${what} must be a string or a Uint8Array, got ${describe(value)}`)
 }
 
 /** Like {@link viewBytes}, but returns a copy, because the caller may reuse its buffer while a request is being sent. */
 export function toBytes (value: unknown, what: string): Uint8Array {
-  return value instanceof Uint8Array ? new Uint8Array(value) : viewBytes(value, what)
+  return isBytes(value) ? new Uint8Array(value) : viewBytes(value, what)
 }
 
 /** Returns options whose bytes are copies, for a call that reads them after its first wait. It leaves all checks to that call. */
 export function withOwnBytes<T extends object> (options: T): T {
-  const copies = Object.entries(options ?? {}).flatMap(([name, value]) => value instanceof Uint8Array ? [[name, copyOf(value)]] : [])
+  const copies = Object.entries(options ?? {}).flatMap(([name, value]) => isBytes(value) ? [[name, copyOf(value)]] : [])
   return copies.length === 0 ? options : { ...options, ...Object.fromEntries(copies) }
 }
 
@@ -78,7 +79,7 @@ function namesIn (options: unknown): string[] {
 }
 
 function prepareSignal (signal: unknown, what: string): void {
-  if (typeof (signal as AbortSignal | null)?.throwIfAborted !== 'function') {
+  if (!isSignal(signal)) {
     throw new InvalidArgumentError(`signal in ${what} must be an AbortSignal, got ${describe(signal)}`)
   }
   // Many calls may share one signal. Without this, Node would report a leak from the eleventh on.
@@ -158,7 +159,7 @@ export function checkBoolean (value: unknown, fallback: boolean, what: string): 
 /** Describes any value for an error message, in a few words. */
 export function describe (value: unknown): string {
   if (typeof value === 'string') return `"${value.length > 60 ? `${value.slice(0, 60)}…` : value}"`
-  if (value instanceof Uint8Array) return `${value.byteLength} bytes`
+  if (isBytes(value)) return `${value.byteLength} bytes`
   if (typeof value === 'object' && value !== null) return Array.isArray(value) ? 'an array' : 'an object'
   return String(value)
 }

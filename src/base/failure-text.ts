@@ -51,7 +51,9 @@ function listOf (errors: unknown, seen: Set<unknown>): string {
 /** Shows an object that is not like an error. Nested objects are left out, because they may hold whole requests with their secrets. */
 function showObject (value: object): string {
   const { toString } = value as { toString?: () => unknown }
-  if (typeof toString === 'function' && toString !== Object.prototype.toString && !Array.isArray(value)) return String(toString.call(value))
+  const text = typeof toString === 'function' && !Array.isArray(value) ? String(toString.call(value)) : undefined
+  // The texts are compared and not the functions, because each realm has a default `toString` of its own.
+  if (text !== undefined && text !== Object.prototype.toString.call(value)) return text
   return inspect(value, { depth: 0, breakLength: Infinity, compact: true, maxArrayLength: MAX_LISTED, maxStringLength: 200 })
 }
 

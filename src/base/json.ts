@@ -1,5 +1,5 @@
 import { toString } from 'uint8arrays/to-string'
-import { InvalidArgumentError, InvalidValueError, messageOf } from '../errors.js'
+import { InvalidArgumentError, InvalidValueError, isError, messageOf } from '../errors.js'
 
 /**
  * Strictness of a conversion to or from JSON. `lenient` accepts the same values as `JSON.parse` and `JSON.stringify`. `exact` refuses
@@ -15,6 +15,8 @@ const LONG_INTEGER = /\d{16}/
 const ESCAPE_QUOTE_OR_NUMBER = /\\.|"|\d[\d.eE+-]*/g
 const BUILT_IN = /^function [^{]*\{\s*\[native code\]/
 
+const isRangeError = (value: unknown): value is Error => isError(value) && value.name === 'RangeError'
+
 /** Parses JSON in UTF-8. `what` begins the message of the error. */
 export function parseJson (bytes: Uint8Array, what: string, mode: JsonMode): unknown {
   try {
@@ -24,7 +26,7 @@ export function parseJson (bytes: Uint8Array, what: string, mode: JsonMode): unk
     if (LONG_INTEGER.test(text)) refuseRounding(text)
     return value
   } catch (cause) {
-    const problem = cause instanceof RangeError ? 'cannot be read exactly' : 'is not JSON'
+    const problem = isRangeError(cause) ? 'cannot be read exactly' : 'is not JSON'
     throw new FAILURE[mode](`${what} ${problem} (${messageOf(cause)}): read it as bytes or text`, { cause })
   }
 }
@@ -63,7 +65,7 @@ function stringify (value: unknown, what: string, mode: JsonMode, replacer: Repl
     if (text === undefined) throw new TypeError(`it is ${describeNonJson(value)}`)
     return text
   } catch (cause) {
-    const isTooDeep = cause instanceof RangeError && cause.message.includes('call stack')
+    const isTooDeep = isRangeError(cause) && cause.message.includes('call stack')
     const problem = isTooDeep ? 'it is nested too deeply. Flatten it, or store it as text' : messageOf(cause)
     throw new FAILURE[mode](`${what} cannot be written as JSON: ${problem}`, { cause })
   }

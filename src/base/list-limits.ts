@@ -1,4 +1,5 @@
 import { TooLargeError } from '../errors.js'
+import { isBytes } from './realms.js'
 import { MAX_COMMAND_BYTES } from './size-limits.js'
 
 /** Checks of the lists that become one command. They come before the items are copied or encoded, which takes memory. */
@@ -29,7 +30,7 @@ export function leastBytes (item: unknown): number {
   let bytes = 0
   for (const name of SIZED_FIELDS) {
     const field = (item as Record<string, unknown> | null | undefined)?.[name]
-    if (typeof field === 'string' || field instanceof Uint8Array) bytes += field.length
+    if (typeof field === 'string' || isBytes(field)) bytes += field.length
   }
   return bytes
 }

@@ -3,6 +3,7 @@ import '../base/polyfill.js'
 import { readFile } from 'node:fs/promises'
 import { systemClock } from '../base/async/clock.js'
 import { COMMAND_SET } from '../base/command-set.js'
+import { isError } from '../errors.js'
 import { execute, parseCommand } from './args.js'
 import { helpText } from './help.js'
 import { errorLines, exitCode, printLines, warningLine } from './output.js'
@@ -55,7 +56,7 @@ function printError (error: unknown): void {
 
 /** Returns the errors in their order. If a clean-up fails after an error, `await using` wraps both without a message. */
 function errorsIn (error: unknown): unknown[] {
-  if (!(error instanceof Error && error.name === 'SuppressedError')) return [error]
+  if (!(isError(error) && error.name === 'SuppressedError')) return [error]
   const { suppressed, error: later } = error as Error & { suppressed: unknown, error: unknown }
   return [...new Set([...errorsIn(suppressed), later])]
 }

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer'
-import { InvalidArgumentError, messageOf, RaftMeshError, TooLargeError } from '../errors.js'
+import { InvalidArgumentError, isError, messageOf, RaftMeshError, TooLargeError } from '../errors.js'
 import { fitAdvice } from '../api/advice.js'
 import { escapeLine } from '../base/escape-line.js'
 import { UsageError } from './usage-error.js'
@@ -64,7 +64,7 @@ export function exitCode (error: unknown): number {
 /** Returns the lines to print for an error. */
 export function errorLines (error: unknown, json: boolean): string[] {
   if (json) {
-    const { name } = error instanceof Error ? error : { name: 'Error' }
+    const { name } = isError(error) ? error : { name: 'Error' }
     return [toJson({ error: { name, message: errorText(error), ...(error instanceof RaftMeshError ? { outcome: error.outcome } : {}) } })]
   }
   const lines = [`raftmesh: ${errorText(error)}`]
@@ -74,9 +74,9 @@ export function errorLines (error: unknown, json: boolean): string[] {
 
 /** Formats an error on one line: its message, and that of its cause if it adds something. */
 export function errorText (error: unknown): string {
-  if (!(error instanceof Error)) return messageOf(error)
+  if (!isError(error)) return messageOf(error)
   const { cause } = error
-  const more = cause instanceof Error && !error.message.includes(cause.message) ? ` (${cause.message})` : ''
+  const more = isError(cause) && !error.message.includes(cause.message) ? ` (${cause.message})` : ''
   // The message of a JSON error quotes the text, which may have several lines.
   return fitAdvice(`${error.message}${more}`, 'cli', error).replaceAll('\n', ' ')
 }

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import { isMultiaddr } from '@multiformats/multiaddr'
 import {
-  BusyError, EncryptionKeyError, ForeignClusterError, NamespaceDeletedError, NotAuthorizedError, UnknownNamespaceError
+  BusyError, EncryptionKeyError, ForeignClusterError, isError, NamespaceDeletedError, NotAuthorizedError, UnknownNamespaceError
 } from '../errors.js'
 import { hex } from '../base/bytes.js'
 import { rendezvousCids, rendezvousDigests } from '../formation/index.js'
@@ -313,5 +313,5 @@ function isJoining ({ clusterId, leader, peers }: PeerList, from: PeerId): boole
 /** Returns the message of the error's cause, or else its own. */
 function reason (error: unknown): string {
   const { message, cause } = error as Error
-  return cause instanceof Error ? cause.message : message
+  return isError(cause) ? cause.message : message
 }

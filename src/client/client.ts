@@ -1,4 +1,5 @@
 import { peerIdFromString } from '@libp2p/peer-id'
+import { isBytes } from '../base/realms.js'
 import { InvalidArgumentError, MembershipError, NoLeaderError, UnavailableError } from '../errors.js'
 import { LinkedSignal } from '../base/async/signals.js'
 import { hex } from '../base/bytes.js'
@@ -120,7 +121,7 @@ export class Client extends KvHandle implements ClientApi {
 
   async apply (command: Uint8Array, options?: CallOptions): Promise<Proposed> {
     warnOfIgnored(options, 'apply', [...CALL_OPTIONS, 'timeoutMs'])
-    if (!(command instanceof Uint8Array)) throw new InvalidArgumentError('The command must be a Uint8Array')
+    if (!isBytes(command)) throw new InvalidArgumentError('The command must be a Uint8Array')
     // Copied, because it may be sent later or again, and the caller may reuse its buffer.
     return await this.#writes.apply(new Uint8Array(command), options)
   }

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { fromString } from 'uint8arrays/from-string'
 import { toString } from 'uint8arrays/to-string'
+import { isBytes } from '../base/realms.js'
 import { EncryptionKeyError } from '../errors.js'
 import { copyOf, hex } from '../base/bytes.js'
 import { tryDecodeText } from '../base/text-file.js'
@@ -60,7 +61,7 @@ export class KeyRing {
   #current: EncryptionKey
 
   constructor (init: Secret | KeyRingInit) {
-    const { keys, current } = typeof init === 'string' || init instanceof Uint8Array ? { keys: [init], current: undefined } : init
+    const { keys, current } = typeof init === 'string' || isBytes(init) ? { keys: [init], current: undefined } : init
     for (const secret of keys) this.#add(secret)
     const [first] = this.#keys.values()
     if (first === undefined) throw new EncryptionKeyError('A key ring needs at least one key: make one with `raftmesh keygen`')

@@ -3,7 +3,7 @@ import { defer } from '../base/async/deferred.js'
 import { LazyAbortController } from '../base/async/lazy-abort-controller.js'
 import { COMMAND_SET } from '../base/command-set.js'
 import {
-  asError, BusyError, ClosedError, EncryptionKeyError, factsOf, FormationError, InvalidArgumentError, ProtocolVersionError,
+  asError, BusyError, ClosedError, EncryptionKeyError, factsOf, FormationError, InvalidArgumentError, isError, ProtocolVersionError,
   UnknownNamespaceError
 } from '../errors.js'
 import { decodeRecord, decodeView, encodeRecord, encodeView } from './codec.js'
@@ -285,7 +285,7 @@ export class Formation implements AsyncDisposable {
   #drive (step: Step): void {
     this.#run(step).catch((error: unknown) => {
       if (error instanceof BusyError || this.#closing.aborted) return // The next tick repeats the work.
-      this.#onBroken?.(error instanceof Error ? error : new Error(String(error)))
+      this.#onBroken?.(isError(error) ? error : new Error(String(error)))
     })
   }
 

@@ -1,5 +1,5 @@
 import { backoffMs } from '../base/async/backoff.js'
-import { messageOf, RemovedError } from '../errors.js'
+import { isError, messageOf, RemovedError } from '../errors.js'
 import { peerOf } from '../wire/link/member-id.js'
 import { RemovalInquiry } from './removal-inquiry.js'
 import { Repeater } from '../base/async/repeater.js'
@@ -307,7 +307,7 @@ function isIn ({ voters, outgoing, learners }: Configuration, member: MemberId):
 }
 
 function leaderNamedBy (error: unknown): string | undefined {
-  const leader = error instanceof Error ? (error as { leader?: unknown }).leader : undefined
+  const leader = isError(error) ? (error as { leader?: unknown }).leader : undefined
   return typeof leader === 'string' ? leader : undefined
 }
 

@@ -1,3 +1,4 @@
+import { isBytes } from '../base/realms.js'
 import { SharedLimit } from './shared-limit.js'
 import { RaftMeshError } from '../errors.js'
 import { Reply } from './reply.js'
@@ -92,7 +93,7 @@ class Stream {
           if (done === true) this.end()
           else {
             this.#isWaiting = false
-            this.#send(value instanceof Uint8Array ? value : encodeEvent(value))
+            this.#send(isBytes(value) ? value : encodeEvent(value))
           }
         } catch (error) {
           // After an expected error, such as a closed node, the client connects again and gets the error as a response.

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { isPromise } from '../base/realms.js'
 import { InvalidArgumentError } from '../errors.js'
 import { defaultLimits } from '../api/options.js'
 import { expiryOf, principalOf } from '../access/tokens.js'
@@ -162,7 +163,7 @@ export class RequestServer {
     if (endpoint.admin === true) await this.#checkAdmin(isAdmin)
     checkConditions(endpoint, request)
     const sharing = endpoint.ownClient === true ? undefined : share()
-    const shared = sharing instanceof Promise ? await sharing : sharing
+    const shared = isPromise(sharing) ? await sharing : sharing
     const client = shared?.client ?? await connect()
     const release = async (): Promise<void> => { await (shared === undefined ? client.close() : shared.release()) }
     let isStreaming = false

@@ -2,6 +2,7 @@ import { RegExpRouter } from 'hono/router/reg-exp-router'
 import { SmartRouter } from 'hono/router/smart-router'
 import { TrieRouter } from 'hono/router/trie-router'
 import { getPath } from 'hono/utils/url'
+import { isError } from '../errors.js'
 import { errorResponse, HttpError } from './http-errors.js'
 import { isRead } from './exchange.js'
 import { pipelineOf } from './pipeline.js'
@@ -48,7 +49,7 @@ export class Routes {
       if (reply.status === 200 && reply.headers['etag'] === undefined && isRead(request)) reply = judgeReadWithoutEtag(request, reply)
     } catch (error) {
       // The reason of an aborted `Request` may be any value. Its client is gone.
-      if (!(error instanceof Error)) throw error
+      if (!isError(error)) throw error
       reply = errorResponse(error, this.report)
     } finally {
       entered?.leave()

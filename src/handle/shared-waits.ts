@@ -1,7 +1,7 @@
 import { Backoff } from '../base/async/backoff.js'
 import { nextTurn } from '../base/async/clock.js'
 import { whenAborted } from '../base/async/signals.js'
-import { BusyError, errorFromWire } from '../errors.js'
+import { BusyError, errorFromWire, isError } from '../errors.js'
 import { isTransient } from '../recipes/shared/waiting.js'
 import { MAX_WAITS } from '../wire/command/commands.js'
 import { bytesOfWait, laterPosition } from '../protocol/queries.js'
@@ -193,7 +193,7 @@ export class SharedWaits {
     if (outcome instanceof BusyError) {
       if (this.#refused.add(wait).size === 1) this.init.log('%s: a wait is refused for now: %s', this.init.namespace, outcome.message)
       this.#resendLater()
-    } else if (outcome instanceof Error) wait.reject(outcome)
+    } else if (isError(outcome)) wait.reject(outcome)
     else wait.resolve(outcome)
   }
 

@@ -1,6 +1,7 @@
 import { Socket } from 'node:net'
 import { free, markFreeable, isWorthFreeing } from '../base/memory/free.js'
 import { allocateShared, asPlainBytes } from '../base/bytes.js'
+import { isBytes } from '../base/realms.js'
 import { hasFields } from './known-object.js'
 import { addReadShortcut, addSendShortcut, isMessageStream } from './shortcuts.js'
 import { onEncrypted } from './spent-frames.js'
@@ -65,7 +66,7 @@ export function addNoiseShortcuts (connection: unknown, noise: unknown): boolean
   const { encrypt } = noise
   noise.encrypt = data => {
     const ciphertext = encrypt.call(noise, data)
-    if (!(data instanceof Uint8Array)) onEncrypted(data)
+    if (!isBytes(data)) onEncrypted(data)
     return ciphertext
   }
   const { seal, open } = messagesOf(noise)

@@ -1,3 +1,4 @@
+import { isBytes } from '../base/realms.js'
 import { hasFields } from './known-object.js'
 
 /** The parts of libp2p's message streams that shortcuts use. Sockets, noise and yamux all have such streams. */
@@ -44,7 +45,7 @@ export function addSendShortcut (stream: unknown, { fits = () => true, write }: 
   const isQueueEmpty = (): boolean => stream.writeStatus === 'writable' && !stream.writableNeedsDrain && !stream.sendingData &&
     stream.writeBuffer.byteLength === 0
   stream.send = data => {
-    if (!(data instanceof Uint8Array) || data.byteLength === 0 || !isQueueEmpty() || !fits(data)) return send.call(stream, data)
+    if (!isBytes(data) || data.byteLength === 0 || !isQueueEmpty() || !fits(data)) return send.call(stream, data)
     try {
       if (write(data)) return true
       stream.writableNeedsDrain = true
@@ -68,7 +69,7 @@ export function addReadShortcut (stream: unknown, read: (data: Uint8Array) => nu
   const isReaderWaiting = (): boolean => stream.readStatus === 'readable' && stream.remoteWriteStatus === 'writable' &&
     stream.readBuffer.byteLength === 0 && stream.listenerCount('message') === 1
   stream.onData = data => {
-    if (!(data instanceof Uint8Array) || !isReaderWaiting()) {
+    if (!isBytes(data) || !isReaderWaiting()) {
       onData.call(stream, data)
       return
     }

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { copyOf } from '../base/bytes.js'
+import { isPromise } from '../base/realms.js'
 import { startReading } from './start-reading.js'
 import type { Command, HostedMachine, PreparedRestore, StateMachine } from './types.js'
 import type { Entry, SnapshotMeta } from '../raft/types.js'
@@ -49,8 +50,8 @@ export class MachineAdapter implements HostedMachine {
       .filter(({ kind }) => kind === 'command')
       .map(({ index, term, time, data }): Command => ({ index, term, time, data: copyOf(data) }))
     const results = commands.length > 0 ? this.#machine.apply(commands) : []
-    if (!(results instanceof Promise)) return this.#finish(entries, commands, results)
-    const done = results.then(answers => this.#finish(entries, commands, answers))
+    if (!isPromise(results)) return this.#finish(entries, commands, results)
+    const done = Promise.resolve(results).then(answers => this.#finish(entries, commands, answers))
     // This copy is only for waiting. The caller of `apply` gets the error.
     this.#busy = done.catch(() => {})
     return done

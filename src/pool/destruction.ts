@@ -1,4 +1,4 @@
-import { MembershipError } from '../errors.js'
+import { isError, MembershipError } from '../errors.js'
 import { nameIn, PLACEMENTS, SETTINGS } from './directory.js'
 import type { Placement, Settings } from './directory.js'
 import type { KeyValue, Row } from '../api/api.js'
@@ -28,7 +28,7 @@ function fieldsOf<T> ({ value }: Row): Partial<T> {
   try {
     return JSON.parse(new TextDecoder().decode(value)) as Partial<T> | null ?? {}
   } catch (error) {
-    if (error instanceof SyntaxError) return {}
+    if (isError(error) && error.name === 'SyntaxError') return {}
     throw error
   }
 }

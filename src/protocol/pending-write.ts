@@ -1,4 +1,5 @@
-import { InvalidArgumentError } from '../errors.js'
+import { isBytes, isPromise } from '../base/realms.js'
+import { InvalidArgumentError, isError } from '../errors.js'
 import { decodeBundle, encodeBundle, isBundle } from '../machine/kv/commands/bundle.js'
 import { decodeKvCommand } from '../machine/kv/definitions/kv-command.js'
 import { resultsIn, unreadableResult } from './kv-results.js'
@@ -36,7 +37,7 @@ export class PendingWrite {
   private constructor (
     content: Uint8Array | readonly PendingCommand[], readonly isBundle: boolean, private readonly refused: readonly RefusedItem[]
   ) {
-    if (content instanceof Uint8Array) this.#bytes = content
+    if (isBytes(content)) this.#bytes = content
     else this.#commands = content
   }
 
@@ -60,14 +61,14 @@ export class PendingWrite {
     return writes.map(write => {
       if (!write.isBundle) {
         const outcome = outcomes[next++]
-        return outcome instanceof Uint8Array ? { index, result: outcome } : errorOf(outcome)
+        return isBytes(outcome) ? { index, result: outcome } : errorOf(outcome)
       }
       const own = outcomes.slice(next, next + write.commands.length)
       next += own.length
       return write.settle({
         index,
-        result: encodeBundle(own.filter(outcome => outcome instanceof Uint8Array)),
-        refused: own.flatMap((outcome, position) => outcome instanceof Uint8Array ? [] : [{ position, failure: outcome.failure }])
+        result: encodeBundle(own.filter(outcome => isBytes(outcome))),
+        refused: own.flatMap((outcome, position) => isBytes(outcome) ? [] : [{ position, failure: outcome.failure }])
       })
     })
   }
@@ -86,7 +87,7 @@ export class PendingWrite {
   check (check: Check<PendingCommand>): PendingWrite {
     if (this.isBundle) return this.#with(partition(this.commands, check))
     const refusal = check(this.commands[0])
-    if (refusal instanceof Error) throw refusal
+    if (isError(refusal)) throw refusal
     return this
   }
 
@@ -94,7 +95,7 @@ export class PendingWrite {
   checkInTurns (check: Check<PendingCommand>, slice: TimeSlice): PendingWrite | Promise<PendingWrite> {
     if (!this.isBundle || this.#isSmall) return this.check(check)
     const checked = partitionInTurns(this.commands, check, slice)
-    return checked instanceof Promise ? checked.then(rest => this.#with(rest)) : this.#with(checked)
+    return isPromise(checked) ? checked.then(rest => this.#with(rest)) : this.#with(checked)
   }
 
   /** Returns the write with other bytes for each command for which `change` returns some. */

@@ -1,4 +1,4 @@
-import { errorFromWire, InvalidArgumentError, NotAuthorizedError } from '../errors.js'
+import { errorFromWire, InvalidArgumentError, isError, NotAuthorizedError } from '../errors.js'
 import { failureOf } from '../wire/command/commands.js'
 import type { TimeSlice } from '../base/async/time-slice.js'
 import type { Refused } from '../wire/index.js'
@@ -58,7 +58,7 @@ function checkItems<T> (items: readonly T[], from: number, to: number, check: Ch
   for (let position = from; position < to; position++) {
     try {
       const refusal = check(items[position])
-      if (refusal instanceof Error) refused.push({ position, failure: failureOf(refusal) })
+      if (isError(refusal)) refused.push({ position, failure: failureOf(refusal) })
     } catch (error) {
       if (!(error instanceof InvalidArgumentError || error instanceof NotAuthorizedError)) throw error
       refused.push({ position, failure: failureOf(error) })

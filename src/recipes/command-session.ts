@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { retry } from '../base/async/backoff.js'
 import { systemClock } from '../base/async/clock.js'
+import { isBytes } from '../base/realms.js'
 import { BusyError, InvalidArgumentError, messageOf, SessionExpiredError, UnknownOutcomeError } from '../errors.js'
 import { checkOptions, checkWait } from '../base/arguments.js'
 import { equalBytes } from '../base/bytes.js'
@@ -53,7 +54,7 @@ export class CommandSession {
     checkOptions(options, ['timeout', 'signal'], 'the options of apply')
     const { signal, timeout: given = 30_000 } = options
     const timeout = checkWait(given, 'timeout')
-    if (!(command instanceof Uint8Array)) throw new InvalidArgumentError(`A command must be a Uint8Array, got ${typeof command}`)
+    if (!isBytes(command)) throw new InvalidArgumentError(`A command must be a Uint8Array, got ${typeof command}`)
     // A copy, because a retry must send the same bytes even if the caller reuses its buffer.
     const own = new Uint8Array(command)
     const sequence = this.#next++

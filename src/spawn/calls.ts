@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import { whenAborted } from '../base/async/signals.js'
+import { isBytes, isSignal } from '../base/realms.js'
 import { KeyRing, SECRET } from '../crypto/key-ring.js'
 import { ClosedError, messageOf, UnavailableError } from '../errors.js'
 import { givenUpError } from '../protocol/kv-results.js'
@@ -117,7 +118,7 @@ export class Calls<Theirs extends Methods<Theirs>> {
   }
 
   #lend (value: object, pending: Pending, loans: Loans): unknown {
-    if (value instanceof AbortSignal) return tagged('signal', (pending.signal = value).aborted ? messageOf(value.reason) : undefined)
+    if (isSignal(value)) return tagged('signal', (pending.signal = value).aborted ? messageOf(value.reason) : undefined)
     if (typeof value !== 'function' && !(value instanceof KeyRing)) return undefined
     const id = ++this.#lastId
     if (value instanceof KeyRing) {
@@ -127,7 +128,7 @@ export class Calls<Theirs extends Methods<Theirs>> {
     // Only `onSplit` returns more than a primitive value. Any other object is an accident, and may refer to half of the heap.
     this.#functions.set(id, async (...args) => {
       const result: unknown = await (value as Method)(...args)
-      return Object(result) !== result || result instanceof Uint8Array ? result : {}
+      return Object(result) !== result || isBytes(result) ? result : {}
     })
     loans.push(() => { this.#functions.delete(id) })
     return tagged('function', id)

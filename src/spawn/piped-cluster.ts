@@ -1,5 +1,6 @@
 import { checkKey, checkKvCommand } from '../api/kv-limits.js'
 import { GuardedEmitter } from '../base/guarded-emitter.js'
+import { copyData } from '../base/realms.js'
 import { INTERNALS } from '../node/context/internals.js'
 import { UNTIL_SILENT } from './calls.js'
 import { PipedHandle } from './piped-handle.js'
@@ -66,11 +67,11 @@ export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements
   leader (): PeerId | undefined { return this.known.report.leader }
   state (): ClusterState { return this.known.report.state }
   members (): Member[] { return this.known.report.members.map(member => ({ ...member, addresses: [...member.addresses] })) }
-  policy (): GroupPolicy { return structuredClone(this.known.report.policy) }
-  localQuota (): QuotaStatus { return structuredClone(this.known.report.localQuota) }
+  policy (): GroupPolicy { return copyData(this.known.report.policy) }
+  localQuota (): QuotaStatus { return copyData(this.known.report.localQuota) }
 
   stats (): ClusterStats {
-    const [stats, { disk, late }] = [{ ...structuredClone(this.known.report.stats), state: this.state() }, this.joined.nodeStats()]
+    const [stats, { disk, late }] = [{ ...copyData(this.known.report.stats), state: this.state() }, this.joined.nodeStats()]
     const last = stats.backups?.last
     if (last !== undefined) Object.assign(last, { ageMs: Math.max(0, Date.now() - last.at) })
     return { ...stats, ...disk === undefined ? {} : { disk }, ...late === undefined ? {} : { late } }

@@ -2,6 +2,7 @@ import { checkPeer, checkPeerOrAddress, resolveClientOptions } from '../api/opti
 import { checkNamespace } from '../api/validate.js'
 import { systemClock } from '../base/async/clock.js'
 import { logFailure, rareLog } from '../base/log.js'
+import { copyData } from '../base/realms.js'
 import { GroupFailedError, InvalidArgumentError, NamespaceDeletedError, UnavailableError, UnknownNamespaceError } from '../errors.js'
 import { isTokenName } from '../access/policy.js'
 import { clientPollMs, MEMBER_POLL_MS, sessionAttemptMs } from '../handle/waits.js'
@@ -102,7 +103,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   pool (): never { throw notAcross('A pool') }
   addresses (): Multiaddr[] { return [...this.#report.addresses] }
   bootstrap (): BootstrapStatus[] { return [...this.#report.bootstrap] }
-  stats (): NodeReport['stats'] { return structuredClone(this.#report.stats) }
+  stats (): NodeReport['stats'] { return copyData(this.#report.stats) }
   namespaces (): string[] { return [...this.#joined.keys()].sort() }
   joined (namespace: string): Cluster | undefined { return this.#joined.get(namespace) }
   isDeleted (namespace: string): boolean { return this.#deleted.has(namespace) }

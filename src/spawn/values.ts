@@ -3,6 +3,7 @@ import { isPeerId, isPrivateKey } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { isMultiaddr, multiaddr } from '@multiformats/multiaddr'
 import { copyOf } from '../base/bytes.js'
+import { isBytes, isMap } from '../base/realms.js'
 import * as errors from '../errors.js'
 import * as retries from '../protocol/retry.js'
 
@@ -19,8 +20,9 @@ export type UnpackOwn = (kind: string, payload: unknown) => unknown
 /** Deeper values are left out. Only a cycle is that deep. */
 const MAX_DEPTH = 12
 
+const BUILT_IN = { Error, TypeError, RangeError, SyntaxError, ReferenceError, URIError }
 /** Has the classes that errors keep, by their names. An error of another class gets the nearest one that it extends. */
-const PROTOTYPES = new Map(Object.entries({ Error, TypeError, RangeError, ...errors, ...retries })
+const PROTOTYPES = new Map(Object.entries({ ...BUILT_IN, ...errors, ...retries })
   .flatMap(([name, value]) => typeof value === 'function' ? [[name, value.prototype as object] as const] : []))
 const CLASS_NAMES = new Map([...PROTOTYPES].map(([name, prototype]) => [prototype, name]))
 
@@ -31,12 +33,12 @@ export function pack (value: unknown, own: PackOwn, depth = 0): unknown {
   if (typeof value === 'symbol') return String(value)
   if (value === null || (typeof value !== 'object' && typeof value !== 'function')) return value
   if (value instanceof Plain) return tagged('plain', value.value)
-  if (value instanceof Uint8Array) return copyOf(value)
+  if (isBytes(value)) return copyOf(value)
   const special = own(value)
   if (special !== undefined || typeof value === 'function' || depth > MAX_DEPTH) return special
   const inner = (item: unknown): unknown => pack(item, own, depth + 1)
   if (Array.isArray(value)) return value.map(inner)
-  if (value instanceof Error) return tagged('error', packError(value, inner))
+  if (errors.isError(value)) return tagged('error', packError(value, inner))
   if (isPeerId(value)) return tagged('peer', value.toString())
   if (isMultiaddr(value)) return tagged('address', value.toString())
   if (isPrivateKey(value)) return tagged('key', privateKeyToProtobuf(value))
@@ -66,9 +68,9 @@ function inheritedOf (value: object): object | undefined {
 }
 
 export function unpack (value: unknown, own: UnpackOwn): unknown {
-  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value
+  if (typeof value !== 'object' || value === null || isBytes(value)) return value
   if (Array.isArray(value)) return value.map(item => unpack(item, own))
-  if (!(value instanceof Map)) return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, unpack(item, own)]))
+  if (!isMap(value)) return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, unpack(item, own)]))
   const [[kind, payload]] = value as Map<string, unknown>
   switch (kind) {
     case 'plain': return payload
@@ -82,13 +84,19 @@ export function unpack (value: unknown, own: UnpackOwn): unknown {
 }
 
 function packError (error: Error, inner: (item: unknown) => unknown): PackedError {
-  let known: object = error
-  while (!CLASS_NAMES.has(known)) known = Object.getPrototypeOf(known) as object
   // Errors of libraries may refer to sockets and the like.
   const fields = Object.entries(error).filter(([, item]) => ['string', 'number', 'boolean'].includes(typeof item))
   const { name, message, stack, cause } = error
-  const packed = { kind: CLASS_NAMES.get(known) as string, message, stack, fields: { name, ...Object.fromEntries(fields) } }
+  const packed = { kind: kindOf(error), message, stack, fields: { name, ...Object.fromEntries(fields) } }
   return cause === undefined ? packed : { ...packed, cause: inner(cause) }
+}
+
+function kindOf (error: object): string {
+  const prototype = Object.getPrototypeOf(error) as object | null
+  if (prototype === null) return Error.name
+  const name = prototype.constructor?.name
+  // Each realm has built-in classes of its own. A class of a library may have the name of one of ours.
+  return CLASS_NAMES.get(prototype) ?? (Object.hasOwn(BUILT_IN, name) ? name : kindOf(prototype))
 }
 
 function unpackError ({ kind, message, stack, cause, fields }: PackedError, own: UnpackOwn): Error {

@@ -1,4 +1,5 @@
 import { checkNumber, checkOptions, describe } from '../base/arguments.js'
+import { isPromise } from '../base/realms.js'
 import { InvalidArgumentError } from '../errors.js'
 import { resolveJoinOptions } from '../api/options.js'
 import { checkNamespace } from '../api/validate.js'
@@ -28,7 +29,7 @@ export function resolveMeshOptions (options: TestMeshOptions): ResolvedMeshOptio
 /** Returns the checked options of `join` for one node. */
 export function joinOptionsOf (options: TestJoinOptions, index: number): JoinOptions {
   const own = typeof options === 'function' ? options(index) : options
-  if (typeof options === 'function' && (own === undefined || own instanceof Promise)) {
+  if (typeof options === 'function' && (own === undefined || isPromise(own))) {
     throw new InvalidArgumentError(`The function for join returned ${own === undefined ? 'nothing' : 'a promise'}: ` +
       'return the options, as in () => ({ machine: new Ledger() })')
   }

@@ -1,3 +1,5 @@
+import { isError } from '../../errors.js'
+
 export interface GathererInit<I, K, O> {
   /** `setImmediate` decides when the calls that were gathered leave. */
   readonly clock: { readonly setImmediate: (fire: () => void) => unknown }
@@ -52,7 +54,7 @@ class Call<I, K, O> implements GatheredCall<I> {
   ) {}
 
   settle (output: O | Error): void {
-    if (output instanceof Error) this.reject(output)
+    if (isError(output)) this.reject(output)
     else this.resolve(output)
     // Both functions keep the result in memory, and the other calls of the group may take long.
     this.resolve = this.reject = ignore

@@ -1,5 +1,6 @@
 import { describe } from '../../base/arguments.js'
 import { checkLength, checkListBytes, leastBytes } from '../../base/list-limits.js'
+import { isPromise } from '../../base/realms.js'
 import { InvalidArgumentError, InvalidValueError, messageOf } from '../../errors.js'
 import { formatJson, parseJson } from '../../base/json.js'
 import type { SchemaIssue, SchemaResult, StandardSchema } from '../../recipes/json-types.js'
@@ -100,9 +101,6 @@ export function allReady<B extends object> (steps: ReadonlyArray<() => B | Promi
   }
   return results.some(isPromise) ? Promise.all(results) : results as B[]
 }
-
-/** Does not use `instanceof`, because a schema may run in another realm. */
-function isPromise<A extends object> (value: A | Promise<A>): value is Promise<A> { return 'then' in Object(value) }
 
 function showIssues (issues: readonly SchemaIssue[]): string {
   const shown = issues.slice(0, MAX_ISSUES_SHOWN).map(({ message, path = [] }) => {

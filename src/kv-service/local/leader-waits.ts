@@ -1,4 +1,4 @@
-import { asError, NotLeaderError } from '../../errors.js'
+import { asError, isError, NotLeaderError } from '../../errors.js'
 import type { ChangeFeed } from './change-feed.js'
 import type { Deliver, SourceEvents, WaitSource } from './wait-sets.js'
 import type { Answer, NumberedWait, Query, WaitType } from '../../protocol/queries.js'
@@ -46,7 +46,7 @@ export class LeaderWaits implements WaitSource {
   #ended (id: number, outcome: Answer<'listen' | 'items'> | Error): void {
     if (!this.#waiting.delete(id)) return
     this.#ready.set(id, outcome)
-    for (const { data } of typeof outcome === 'string' || outcome instanceof Error ? [] : outcome.messages) {
+    for (const { data } of typeof outcome === 'string' || isError(outcome) ? [] : outcome.messages) {
       if (!this.#held.has(data)) this.#heldBytes += data.byteLength
       this.#held.add(data)
     }

@@ -1,6 +1,6 @@
 import { resolvesWithin } from '../../base/async/deadlines.js'
 import { defer } from '../../base/async/deferred.js'
-import { BusyError, InvalidArgumentError, NotAuthorizedError } from '../../errors.js'
+import { BusyError, InvalidArgumentError, isError, NotAuthorizedError } from '../../errors.js'
 import { failureOf, responseBytes } from '../../wire/index.js'
 import { SET_WEIGHT, SMALL_SET_FACTOR } from '../../net/peers/poll-limit.js'
 import { bytesOfWait } from '../../protocol/queries.js'
@@ -197,8 +197,8 @@ class WaitSet {
     return (id, found) => {
       const query = this.#waits.get(id)?.query
       if (query === undefined) return true
-      const outcome = found instanceof Error ? found : refusalOf(() => { caller.check(query) }) ?? found
-      const answer = { id, ...outcome instanceof Error ? { failure: failureOf(outcome) } : encodeResponse(query.type, outcome) }
+      const outcome = isError(found) ? found : refusalOf(() => { caller.check(query) }) ?? found
+      const answer = { id, ...isError(outcome) ? { failure: failureOf(outcome) } : encodeResponse(query.type, outcome) }
       bytes += responseBytes(answer)
       if (answers.length === MAX_ANSWERS || (answers.length > 0 && bytes > MAX_BYTES)) return false
       answers.push(answer)

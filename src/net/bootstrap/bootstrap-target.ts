@@ -1,5 +1,5 @@
 import { backoffMs } from '../../base/async/backoff.js'
-import { BootstrapError } from '../../errors.js'
+import { BootstrapError, isError } from '../../errors.js'
 import { isLoopback, namedPeer } from '../peers/addresses.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { EntryPoint } from '../../formation/index.js'
@@ -152,5 +152,5 @@ export class BootstrapTarget {
 /** An address without a peer id shows only when it is dialled that it is this node's own. */
 function isDialOfSelf (error: Error): boolean {
   if (error.message.includes('dial self')) return true
-  return error instanceof AggregateError && error.errors.some(each => each instanceof Error && isDialOfSelf(each))
+  return 'errors' in error && Array.isArray(error.errors) && error.errors.some(each => isError(each) && isDialOfSelf(each))
 }

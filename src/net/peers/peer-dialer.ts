@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { CODE_P2P } from '@multiformats/multiaddr'
 import { defer } from '../../base/async/deferred.js'
 import { abortReason, LinkedSignal, pause, untilSettled, whenAborted } from '../../base/async/signals.js'
-import { asError, ClosedError, UnavailableError } from '../../errors.js'
+import { asError, ClosedError, isError, UnavailableError } from '../../errors.js'
 import { signedAddressesFirst } from '../../libp2p/address-order.js'
 import { dialSettings } from '../../libp2p/dial-settings.js'
 import { usableConnections } from '../../wire/index.js'
@@ -308,8 +308,8 @@ export class PeerDialer implements Dialer {
   #end (dial: Dial, result: Connection | Error): void {
     this.#dials.delete(keyOf(dial.peer, dial.goal))
     dial.ended.abort()
-    dial.race.end({ spareHandshakes: !(result instanceof Error) })
-    if (result instanceof Error) dial.result.reject(result)
+    dial.race.end({ spareHandshakes: !isError(result) })
+    if (isError(result)) dial.result.reject(result)
     else dial.result.resolve(result)
   }
 }

@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { backoffMs } from '../../base/async/backoff.js'
 import { pause } from '../../base/async/signals.js'
 import { Staggerer } from '../../base/async/staggerer.js'
-import { UnavailableError, UnknownNamespaceError } from '../../errors.js'
+import { isError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { rendezvousDigests } from '../../formation/index.js'
 import { nodeRequest } from '../../protocol/requests.js'
 import { COMMAND_PROTOCOL, MAX_PLACES, peerIdOf } from '../../wire/index.js'
@@ -460,7 +460,7 @@ export class PeerExchange {
 
 /** Whether the error means that the peer is only a client and hosts no namespace, because it does not support the protocol. */
 export function isOnlyClient (error: unknown): boolean {
-  return error instanceof UnavailableError && error.cause instanceof Error && error.cause.name === 'UnsupportedProtocolError'
+  return error instanceof UnavailableError && isError(error.cause) && error.cause.name === 'UnsupportedProtocolError'
 }
 
 function standsOf (presence: Presence): StandWithDigest[] {

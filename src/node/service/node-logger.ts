@@ -1,7 +1,8 @@
 import { inspect } from 'node:util'
 import { describe } from '../../base/arguments.js'
 import { systemClock } from '../../base/async/clock.js'
-import { InvalidArgumentError } from '../../errors.js'
+import { isPromise } from '../../base/realms.js'
+import { InvalidArgumentError, isError } from '../../errors.js'
 import { escapeEntry, escapeLine } from '../../base/escape-line.js'
 import { resolveName } from '../../api/node-name.js'
 import { LogLimit } from '../../wire/stream/log-limit.js'
@@ -86,7 +87,7 @@ export class NodeLogger implements ComponentLogger {
     try {
       // One string, because pino wants an object before the message, and console prints it better after the message.
       const result: unknown = this.#logger[level](line)
-      if (result instanceof Promise) result.catch((error: unknown) => { this.#onLoggerFailed(error) })
+      if (isPromise(result)) result.then(undefined, (error: unknown) => { this.#onLoggerFailed(error) })
     } catch (error) {
       this.#onLoggerFailed(error)
     }
@@ -133,7 +134,7 @@ function formatLine (format: string, values: readonly unknown[]): string {
 
 /** Returns the stack of an error and of its causes. Its other properties are left out, because they may hold secrets. */
 function errorText (error: unknown, causes = MAX_CAUSES): string {
-  if (!(error instanceof Error)) return typeof error === 'string' ? error : inspect(error, { depth: 1, breakLength: Infinity })
+  if (!isError(error)) return typeof error === 'string' ? error : inspect(error, { depth: 1, breakLength: Infinity })
   const { name, message, stack = '', cause } = error
   const own = stack !== '' && stack.includes(message) ? stack : `${name}: ${message}\n${stack}`.trimEnd()
   return cause === undefined || causes === 0 ? own : `${own}\nCaused by: ${errorText(cause, causes - 1)}`

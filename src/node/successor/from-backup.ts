@@ -1,5 +1,5 @@
 import { fromString } from 'uint8arrays/from-string'
-import { BackupError, MalformedFrameError } from '../../errors.js'
+import { BackupError, isError, MalformedFrameError } from '../../errors.js'
 import { isKvSnapshot } from '../../backup/backup.js'
 import { decompressChunk, invalidBackup } from '../../backup/backup-file.js'
 import { KvMachine } from '../../machine/index.js'
@@ -101,7 +101,7 @@ async function stage (
     await staging.finish()
   } catch (error) {
     await storage.discardStaged()
-    throw error instanceof Error && error.name === 'MalformedFrameError'
+    throw isError(error) && error.name === 'MalformedFrameError'
       ? new BackupError('The backup is damaged: its parts do not belong together. Use another copy', { cause: error })
       : error
   }

@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events'
-import { asError, ClosedError, NamespaceDeletedError } from '../../errors.js'
+import { asError, ClosedError, isError, NamespaceDeletedError } from '../../errors.js'
 import { Backoff } from '../../base/async/backoff.js'
 import { defer } from '../../base/async/deferred.js'
 import { LinkedSignal, pause } from '../../base/async/signals.js'
@@ -91,6 +91,6 @@ export class Run {
 
 /** Whether an error is only the function's way to end after its signal has aborted. */
 function isCausedBy (error: unknown, { reason }: AbortSignal): boolean {
-  return error === reason || (error instanceof Error && error.cause === reason) || error instanceof ClosedError ||
+  return error === reason || (isError(error) && error.cause === reason) || error instanceof ClosedError ||
     error instanceof NamespaceDeletedError
 }

@@ -1,3 +1,4 @@
+import { isDate } from '../../base/realms.js'
 import { InvalidArgumentError, TooLargeError } from '../../errors.js'
 import { checkBoolean, checkDuration, checkInteger, checkOneOf, checkOptions, describe, toBytes } from '../../base/arguments.js'
 import { checkName } from '../shared/names.js'
@@ -216,7 +217,7 @@ function toSchedule (schedule: Schedule, timeZone: string | undefined, now: numb
   if ('every' in schedule) return { every: checkEvery(schedule.every) }
   const at = typeof schedule.at === 'string' ? parseTime(schedule.at) : schedule.at
   if (at === undefined) throw new InvalidArgumentError(`at must be ${FORMS.time}, got ${describe(schedule.at)}`)
-  return { at: checkInteger(at instanceof Date ? at.getTime() : at, 0, MAX_TIME, 'at') }
+  return { at: checkInteger(isDate(at) ? at.getTime() : at, 0, MAX_TIME, 'at') }
 }
 
 function toCron (cron: string, timeZone: string, now: number): StoredSchedule {

@@ -1,3 +1,4 @@
+import { isBytes } from '../../base/realms.js'
 import { InvalidArgumentError, QuotaExceededError, TooLargeError } from '../../errors.js'
 import { checkBoolean, checkDuration, describe, toBytes } from '../../base/arguments.js'
 import { MAX_COMMAND_BYTES, MAX_KEY_TTL } from '../../base/size-limits.js'
@@ -94,4 +95,4 @@ function warnOfShortTtls ({ count, shortestMs }: { count: number, shortestMs: nu
 export function checkTtl (ttl: unknown, what: string): number { return checkDuration(ttl, 0, what, { min: 1, max: MAX_KEY_TTL }) }
 
 /** Returns the number of bytes without copying them, or 0 for a value that `toBytes` refuses. */
-function sizeOf (value: unknown): number { return typeof value === 'string' || value instanceof Uint8Array ? Buffer.byteLength(value) : 0 }
+function sizeOf (value: unknown): number { return typeof value === 'string' || isBytes(value) ? Buffer.byteLength(value) : 0 }

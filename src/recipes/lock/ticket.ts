@@ -1,4 +1,4 @@
-import { ForeignClusterError, LeaseNotFoundError, LockLostError, messageOf, RaftMeshError } from '../../errors.js'
+import { ForeignClusterError, isError, LeaseNotFoundError, LockLostError, messageOf, RaftMeshError } from '../../errors.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { copyOf } from '../../base/bytes.js'
 import { untilSettled } from '../../base/async/signals.js'
@@ -119,7 +119,7 @@ export function failureReason (error: unknown, caller: AbortSignal | undefined, 
   }
   if (!held.aborted) return error
   // After a LockLostError a program joins the line again, which cannot succeed in this case.
-  for (let cause: unknown = held.reason; cause instanceof Error; cause = cause.cause) if (cause instanceof ForeignClusterError) return cause
+  for (let cause: unknown = held.reason; isError(cause); cause = cause.cause) if (cause instanceof ForeignClusterError) return cause
   // A lost ticket has the words for a holder, and the end of its lease as the cause.
   const cause: unknown = held.reason instanceof LockLostError ? held.reason.cause : held.reason
   return cause === undefined ? held.reason : new LockLostError(`${what}: the place in the line is lost: ${messageOf(cause)}`, { cause })

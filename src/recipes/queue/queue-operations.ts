@@ -1,3 +1,4 @@
+import { isDate } from '../../base/realms.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { checkDuration, checkInteger, checkOptions, describe, viewBytes } from '../../base/arguments.js'
 import { checkName, encodeText } from '../shared/names.js'
@@ -71,7 +72,7 @@ export const checkSequence = (sequence: number): number => checkInteger(sequence
 
 /** Returns a date in whole ms since 1970. The log has no date before the first ms. */
 function checkDate (at: unknown, clock: Pick<Clock, 'wall'>): number {
-  const time = at instanceof Date ? at.getTime() : at
+  const time = isDate(at) ? at.getTime() : at
   if (typeof time !== 'number' || !Number.isFinite(time)) {
     throw new InvalidArgumentError(`at must be a valid Date or a number of ms since 1970, got ${describe(at)}`)
   }

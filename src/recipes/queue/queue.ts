@@ -1,3 +1,4 @@
+import { isBytes } from '../../base/realms.js'
 import { ITEM_TABLES } from '../../machine/kv/commands/queue-codec.js'
 import { CONSUMER_LIMITS, QUEUE_KEEP, QUEUE_SETTINGS } from '../../machine/kv/commands/queue-options.js'
 import { decodeExtras, decodeLimits } from '../../machine/kv/rules/queue-extras.js'
@@ -229,7 +230,7 @@ export class Queue {
     if (!Array.isArray(items as unknown)) throw new InvalidArgumentError(`pushMany needs an array of items, got ${describe(items)}`)
     checkList(items, MAX_TXN_OPS, 'The list of pushMany')
     const pushes = Array.from(items, (item, i) => {
-      if (typeof item !== 'object' || item === null || item instanceof Uint8Array) {
+      if (typeof item !== 'object' || item === null || isBytes(item)) {
         throw new InvalidArgumentError(`Item ${i} of pushMany must be an object such as { value }, got ${describe(item)}`)
       }
       checkOptions(item, ['value', ...ITEM_OPTIONS], `item ${i} of pushMany`)

@@ -1,5 +1,5 @@
 import {
-  DiskFullError, RaftMeshError, StoreCorruptError, StoreIOError, StorePermissionError, StorePoisonedError, TooManyOpenFilesError
+  DiskFullError, isError, RaftMeshError, StoreCorruptError, StoreIOError, StorePermissionError, StorePoisonedError, TooManyOpenFilesError
 } from '../../errors.js'
 
 /** A reason why the operating system refuses to read or write. */
@@ -95,8 +95,5 @@ function causeOf (error: unknown): Pick<Cause, 'Error' | 'advice'> {
   const chain = chainOf(error)
   return CAUSES.find(({ codes, text }) => chain.some(({ code = '', message }) => codes.includes(code) || text.test(message))) ?? OTHER_CAUSE
 }
-
-/** Under Jest, the errors of Node's own modules come from another context, and are no instances of this one's `Error`. */
-const isError = (error: unknown): error is Error => error instanceof Error || Object.prototype.toString.call(error) === '[object Error]'
 
 const chainOf = (error: unknown): NodeJS.ErrnoException[] => isError(error) ? [error, ...chainOf(error.cause)] : []

@@ -1,3 +1,4 @@
+import { isBytes } from '../../base/realms.js'
 import type { StoreOp } from '../types.js'
 
 /**
@@ -6,7 +7,7 @@ import type { StoreOp } from '../types.js'
  */
 export function checkOps (ops: readonly StoreOp[]): void {
   for (const op of ops) {
-    if (!(op.key instanceof Uint8Array) || op.key.length === 0 || (op.type === 'put' && !(op.value instanceof Uint8Array))) {
+    if (!isBytes(op.key) || op.key.length === 0 || (op.type === 'put' && !isBytes(op.value))) {
       throw new TypeError('a store operation needs a key of at least one byte, and a put a value, as Uint8Array')
     }
   }

@@ -1,5 +1,6 @@
 import { freeIfMarked } from '../../base/memory/free.js'
 import { Arena } from '../../base/memory/arena.js'
+import { isBytes } from '../../base/realms.js'
 import { ClosedError } from '../../errors.js'
 import { concat, copyOf, equalBytes, isBefore, keyAfter } from '../../base/bytes.js'
 import { checkOps } from './check-ops.js'
@@ -381,7 +382,7 @@ const copyOp = (op: StoreOp): StoreOp => op.type === 'put'
 
 function * withoutLogs (ops: Iterable<StoreOp>): Generator<StoreOp> {
   for (const op of ops) {
-    if (op.key instanceof Uint8Array && isOfLog(op.key)) throw new TypeError('A large batch has only keys for LevelDB, not those of a log')
+    if (isBytes(op.key) && isOfLog(op.key)) throw new TypeError('A large batch has only keys for LevelDB, not those of a log')
     yield op
   }
 }

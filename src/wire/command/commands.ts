@@ -1,6 +1,6 @@
 import {
-  BusyError, deletedOnWire, DiskFullError, factsOf, MalformedFrameError, NamespaceDeletedError, NotLeaderError, ProtocolVersionError,
-  QuotaExceededError, RaftMeshError, SHORT_OF_SPACE, TooLargeError, UnknownOutcomeError
+  BusyError, deletedOnWire, DiskFullError, factsOf, isError, MalformedFrameError, NamespaceDeletedError, NotLeaderError,
+  ProtocolVersionError, QuotaExceededError, RaftMeshError, SHORT_OF_SPACE, TooLargeError, UnknownOutcomeError
 } from '../../errors.js'
 import { checkedInteger, decoding } from '../stream/checks.js'
 import { checkLists } from '../stream/list-budget.js'
@@ -124,7 +124,7 @@ export function checkCommandHello (frame: CommandFrame): Uint8Array | undefined 
  * the failure says that the outcome is unknown.
  */
 export function failureOf (err: unknown): Failure {
-  const message = (err instanceof Error ? err.message : String(err)).slice(0, MAX_MESSAGE)
+  const message = (isError(err) ? err.message : String(err)).slice(0, MAX_MESSAGE)
   if (err instanceof NotLeaderError) return { name: err.name, message, leader: err.leader }
   if (err instanceof NamespaceDeletedError) return deletedOnWire(message)
   if (err instanceof QuotaExceededError) return { name: TooLargeError.name, message }

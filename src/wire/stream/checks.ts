@@ -1,4 +1,4 @@
-import { MalformedFrameError } from '../../errors.js'
+import { isError, MalformedFrameError } from '../../errors.js'
 
 /** Runs a decoder. If it throws, throws a MalformedFrameError that says what could not be read. */
 export function decoding<T> (what: string, decode: () => T): T {
@@ -6,7 +6,7 @@ export function decoding<T> (what: string, decode: () => T): T {
     return decode()
   } catch (err) {
     if (err instanceof MalformedFrameError) throw err
-    throw new MalformedFrameError(`cannot read ${what}: ${err instanceof Error ? err.message : String(err)}`, { cause: err })
+    throw new MalformedFrameError(`cannot read ${what}: ${isError(err) ? err.message : String(err)}`, { cause: err })
   }
 }
 

@@ -1,4 +1,5 @@
 import { Uint8ArrayList } from 'uint8arraylist'
+import { isBytes } from '../../base/realms.js'
 import { isPaddedVarint, readVarint, varintEnd, varintSize, writeVarint } from '../../base/varint.js'
 import { allocateShared, asPlainBytes } from '../../base/bytes.js'
 import { MalformedFrameError } from '../../errors.js'
@@ -78,8 +79,8 @@ export class FrameDecoder {
   #withIncomplete (data: Uint8Array | Uint8ArrayList): Uint8Array | undefined {
     if (data.byteLength === 0) return undefined
     // libp2p still uses the arrays of a list. New views of them are never freed.
-    if (this.#held === 0) return asPlainBytes(data instanceof Uint8Array ? data : data.subarray().subarray())
-    if (data instanceof Uint8Array) this.#parts.push(data)
+    if (this.#held === 0) return asPlainBytes(isBytes(data) ? data : data.subarray().subarray())
+    if (isBytes(data)) this.#parts.push(data)
     else for (const part of data) this.#parts.push(part.subarray())
     this.#held += data.byteLength
     if (this.#held < this.#needed) return undefined

@@ -1,3 +1,4 @@
+import { isBytes } from '../../../base/realms.js'
 import type { Input, Output } from './kv-bytes.js'
 import type { DropReason, ItemResult } from './kv-types.js'
 
@@ -9,7 +10,7 @@ export const MAX_PROGRESS_BYTES = 1_024
 const SMALL_RESULT_BYTES = 1_024
 
 export const resultTakesSpace = ({ result }: { readonly result?: ItemResult | undefined }): boolean =>
-  result instanceof Uint8Array && result.length > SMALL_RESULT_BYTES
+  isBytes(result) && result.length > SMALL_RESULT_BYTES
 
 /** Their positions are stored, and never change. */
 export const DROP_REASONS: readonly DropReason[] = ['too-large', 'quota', 'disk', 'invalid']

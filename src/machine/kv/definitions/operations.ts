@@ -1,4 +1,5 @@
 import { NEEDED_SETS } from '../../../base/command-set.js'
+import { isBytes } from '../../../base/realms.js'
 import { MAX_TIME } from '../commands/kv-types.js'
 import { readName } from '../commands/queue-codec.js'
 import { readResult, resultTakesSpace, writeResult } from '../commands/result-codec.js'
@@ -139,7 +140,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     needsTime: false, takesSpace: resultTakesSpace, hasSmallResult: true, attachesLease: false,
     uses: (uses, { queue, result }) => {
       uses.queue(queue)
-      if (result instanceof Uint8Array) uses.value(result)
+      if (isBytes(result)) uses.value(result)
     },
     write: (out, { queue, lease, sequence, result }) => {
       out.byte(result === undefined ? 33 : 35).text(queue).number(lease).number(sequence)

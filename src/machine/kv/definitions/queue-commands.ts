@@ -1,4 +1,5 @@
 import { NEEDED_SETS } from '../../../base/command-set.js'
+import { isBytes } from '../../../base/realms.js'
 import { CLAIM_BYTES, MAX_LEASE_TTL, MIN_LEASE_TTL } from '../commands/kv-types.js'
 import {
   ITEM_TABLES, MAX_FAILURE_MESSAGE, MAX_FAILURE_STACK, MAX_QUEUE_DELAY, MAX_WORKER_NAME, readTable, readName
@@ -98,7 +99,7 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
   'queue-ack': ofQueue({
     ...TIDIES, set: ({ result }) => result === undefined ? 1 : NEEDED_SETS.followedJobs,
     takesSpace: resultTakesSpace,
-    uses: (uses, { result }) => { if (result instanceof Uint8Array) uses.value(result) },
+    uses: (uses, { result }) => { if (isBytes(result)) uses.value(result) },
     write: (out, { queue, lease, items, result }) => {
       out.byte(result === undefined ? 19 : 32).text(queue).number(lease).numbers(items)
       return result === undefined ? out : writeResult(out, result)

@@ -1,3 +1,4 @@
+import { isPromise } from '../../../base/realms.js'
 import {
   InvalidArgumentError, NamespaceDeletedError, NotAuthorizedError, RaftMeshError, UnavailableError, UnknownNamespaceError
 } from '../../../errors.js'
@@ -265,7 +266,7 @@ async function proposeToKv (host: RequestHost, bytes: Uint8Array, options: Reque
   if ((host.kv.state?.leasesOf(by) ?? 0) === 0) access.check(by, [{ role: 'write', some: 'write' }])
   const checks = new WriteChecks(host, by)
   const checking = host.operations.arrivals.inTurn(by, checks.check(bytes, options))
-  const write = checking instanceof Promise ? await checking : checking
+  const write = isPromise(checking) ? await checking : checking
   host.workers.serves(by)
   if (write.commands.length === 0) return answerToWrite(host, write.settle())
   const leaseOwner = checks.grantsLease ? access.ownerFor(by) : undefined
@@ -309,7 +310,7 @@ async function answerMany (host: RequestHost, query: Query<'rowsOf'>, options: R
     checkKey(key, host.options.limits)
     if (!holdsAll) access.check(by, [{ role: 'read', key }])
   }, host.node.checkSlice)
-  const { accepted: keys, refused } = checked instanceof Promise ? await checked : checked
+  const { accepted: keys, refused } = isPromise(checked) ? await checked : checked
   if (keys.length === 0) return encodeResponse('rowsOf', { rows: [], refused, revision: 0, age: Infinity })
   const check = (): void => {
     try {

@@ -1,4 +1,5 @@
 import { peerIdFromString } from '@libp2p/peer-id'
+import { isPromise } from '../../../base/realms.js'
 import {
   InvalidArgumentError, MembershipError, NoLeaderError, NotLeaderError, UnavailableError, UnknownOutcomeError
 } from '../../../errors.js'
@@ -199,7 +200,7 @@ export class MemberOperations {
     const entries = this.#entriesOf(group)
     const fitting = this.#checkSpace(write, noSpace)
     const checking = commandSets === undefined || commandSets.isComplete ? fitting : checkKnown(fitting, commandSets)
-    const known = checking instanceof Promise ? await checking : checking
+    const known = isPromise(checking) ? await checking : checking
     if (known.commands.length === 0) return known.settle()
     const done = withQuotaErrors(await admission.run(known, request, ms => entries.append(known, leaseOwner, ms)), member.namespace)
     const dates = this.init.datesCheckedAfter(write)

@@ -1,3 +1,4 @@
+import { isPromise } from '../../../base/realms.js'
 import { TooLargeError, UnknownOutcomeError } from '../../../errors.js'
 import { grantsLease, leasesGivenUp, leasesOf, rightsForCommand, withoutFutureLeases } from '../../../access/kv-rights.js'
 import { LeaseRights, MAX_ATTACHED_LEASES } from '../../../access/lease-rights.js'
@@ -48,7 +49,7 @@ export class WriteChecks {
         'send fewer commands at a time')
     }
     const checked = write.checkInTurns(command => { this.#checkNow(command) }, this.host.node.checkSlice)
-    return checked instanceof Promise || this.#undecided !== undefined ? this.#checkLeases(checked, options) : checked
+    return isPromise(checked) || this.#undecided !== undefined ? this.#checkLeases(checked, options) : checked
   }
 
   /** Checks everything that needs no wait. */
