@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { whenAborted } from '../base/async/signals.js'
 import { isBytes, isSignal } from '../base/realms.js'
 import { KeyRing, SECRET } from '../crypto/key-ring.js'
-import { ClosedError, messageOf, UnavailableError } from '../errors.js'
+import { ClosedError, messageOf, UnavailableError, UnknownOutcomeError } from '../errors.js'
 import { givenUpError } from '../protocol/kv-results.js'
 import { pack, tagged, unpack } from './values.js'
 import type { Pipe } from './pipe.js'
@@ -105,8 +105,9 @@ export class Calls<Theirs extends Methods<Theirs>> {
     else if (type === 'abort') this.#running.get(id)?.abort(new Aborted(rest[0] as string))
     else if (type === 'ring') this.#followRing(id, rest[0] as RingState | undefined)
     else {
-      const pending = this.#take(id)
-      pending?.[type === 'done' ? 'resolve' : 'reject'](unpack(rest[0], () => pending.signal?.reason) as never)
+      // Unpacked first, so that the call still ends with the node if that fails.
+      const value = unpack(rest[0], () => this.#pending.get(id)?.signal?.reason)
+      this.#take(id)?.[type === 'done' ? 'resolve' : 'reject'](value as never)
     }
   }
 
@@ -174,7 +175,13 @@ export class Calls<Theirs extends Methods<Theirs>> {
     if (id === 0) return void run()
     const respond = (type: 'done' | 'failed') => (value: unknown): void => {
       this.#running.delete(id)
-      this.pipe.send([type, id, pack(value, packReason)])
+      try {
+        this.pipe.send([type, id, pack(value, packReason)])
+      } catch (error) {
+        // A getter has thrown. The caller must not wait for ever.
+        const message = `The outcome of a call could not be passed between the application and its node: ${messageOf(error)}`
+        this.pipe.send(['failed', id, pack(new UnknownOutcomeError(message), packReason)])
+      }
     }
     new Promise(resolve => { resolve(run()) }).then(respond('done'), respond('failed'))
   }

@@ -1,9 +1,14 @@
-import { DefaultDeserializer, serialize } from 'node:v8'
+import { nextTick } from 'node:process'
+import { DefaultDeserializer, deserialize, serialize } from 'node:v8'
+import { copyData } from '../base/realms.js'
+import { messageOf } from '../errors.js'
 import type { Socket } from 'node:net'
 
 /** The file descriptor of the pipe in the child. Node's own channel is not used, because `node --watch` and `node:cluster` write to it. */
 export const PIPE_FD = 3
-const HEADER_BYTES = 4
+/** A frame begins with this mark and the length of its body. Without it, stray bytes would read as a length that is never reached. */
+const MARK = 0xf7_72_6d_01
+const HEADER_BYTES = 8
 /** With so many bytes that the other side has not read, a pipe is congested. */
 const CONGESTED_BYTES = 4 << 20
 
@@ -15,9 +20,27 @@ class CopyingDeserializer extends DefaultDeserializer {
   }
 }
 
+/** Bun has no class `Deserializer`, and serializes the whole buffer of a view. */
+const IS_BUN = 'bun' in process.versions
+/** Under Jest, `node:v8` returns objects of another realm than that of the application. */
+const IS_SAME_REALM = Object.is(Object.getPrototypeOf(deserialize(serialize([]))), Array.prototype)
+
+function encode (messages: unknown[]): Buffer { return serialize(IS_BUN ? copyData(messages) : messages) }
+
+function decode (frame: Buffer): unknown {
+  if (IS_BUN) return deserialize(frame)
+  if (!IS_SAME_REALM) return copyData(deserialize(frame))
+  const reader = new CopyingDeserializer(frame)
+  reader.readHeader()
+  return reader.readValue()
+}
+
 /** Carries messages between the application and its child, in order. The messages of one tick share a frame. */
 export class Pipe<Message> {
   onMessage: (message: Message) => void = () => {}
+  /** Called once if a message is lost, because it cannot be written, read or handled. A call may wait for it, so the node must end. */
+  onBroken: (error: Error) => void = error => { throw error }
+  #isBroken = false
   #unsent: Message[] = []
   #chunks: Buffer[] = []
   #received = 0
@@ -26,7 +49,14 @@ export class Pipe<Message> {
 
   /** `yields`: read nothing while the pipe is congested, so that no more work is begun. Only one of the two sides may do that. */
   constructor (private readonly socket: Socket, private readonly yields: boolean) {
-    socket.on('data', chunk => { this.#receive(chunk) }).on('drain', () => { socket.resume() })
+    socket.on('data', chunk => {
+      try {
+        if (!this.#isBroken) this.#receive(chunk)
+      } catch (error) {
+        this.#break('read', error)
+      }
+    })
+    socket.on('drain', () => { socket.resume() })
     socket.on('error', () => { /* The other process is gone, and the event `close` follows. */ })
   }
 
@@ -37,14 +67,23 @@ export class Pipe<Message> {
 
   send (message: Message): void {
     // Not after the I/O of this turn, because a busy application would block its loop once more before that.
-    if (this.#unsent.push(message) === 1) process.nextTick(() => { this.flush() })
+    // Jest's fake timers replace `process.nextTick`, but not this binding.
+    if (this.#unsent.push(message) === 1) nextTick(() => { this.flush() })
   }
 
   flush (): void {
     const messages = this.#unsent.splice(0)
     if (messages.length === 0 || !this.socket.writable) return
-    const [header, body] = [Buffer.allocUnsafe(HEADER_BYTES), serialize(messages)]
-    header.writeUInt32BE(body.length)
+    try {
+      this.#write(encode(messages))
+    } catch (error) {
+      this.#break('written', error)
+    }
+  }
+
+  #write (body: Buffer): void {
+    const header = Buffer.allocUnsafe(HEADER_BYTES)
+    header.writeUInt32BE(body.length, header.writeUInt32BE(MARK))
     this.socket.cork()
     this.socket.write(header)
     this.socket.write(body)
@@ -57,17 +96,25 @@ export class Pipe<Message> {
     this.#received += chunk.length
     if (this.#received < this.#needed) return
     let bytes = this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks)
-    const frames: Buffer[] = []
-    while (bytes.length >= (this.#needed = HEADER_BYTES + (bytes.length < HEADER_BYTES ? 0 : bytes.readUInt32BE()))) {
-      frames.push(bytes.subarray(HEADER_BYTES, this.#needed))
+    while (bytes.length >= (this.#needed = frameBytes(bytes))) {
+      for (const message of decode(bytes.subarray(HEADER_BYTES, this.#needed)) as Message[]) this.onMessage(message)
       bytes = bytes.subarray(this.#needed)
     }
     this.#chunks = bytes.length === 0 ? [] : [bytes]
     this.#received = bytes.length
-    for (const frame of frames) {
-      const reader = new CopyingDeserializer(frame)
-      reader.readHeader()
-      for (const message of reader.readValue() as Message[]) this.onMessage(message)
-    }
   }
+
+  #break (action: 'read' | 'written', cause: unknown): void {
+    if (this.#isBroken) return
+    this.#isBroken = true
+    const message = `a message between the application and the process of its node could not be ${action} (${messageOf(cause)})`
+    this.onBroken(new Error(message, { cause }))
+  }
+}
+
+/** Returns the length of the first frame, or that of a header while the header is incomplete. */
+function frameBytes (bytes: Buffer): number {
+  if (bytes.length < HEADER_BYTES) return HEADER_BYTES
+  if (bytes.readUInt32BE() !== MARK) throw new Error('the pipe has bytes that are no frame of this version of raftmesh')
+  return HEADER_BYTES + bytes.readUInt32BE(4)
 }

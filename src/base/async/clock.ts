@@ -74,6 +74,12 @@ export const systemClock: Clock = {
   }
 }
 
+/** Like `systemClock.setTimer`, but ignores fake timers. It is for waits on another process, whose time does not jump with them. */
+export function setRealTimer (ms: number, fire: () => void): Timer {
+  const handle = setTimeout(fire, ms).unref()
+  return { cancel: () => { clearTimeout(handle) } }
+}
+
 let immediates: Array<{ readonly fire: () => void, isCancelled: boolean }> = []
 
 /**
