@@ -5,7 +5,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { createNode } from '../../src/index.js'
+import { Child } from '../../src/spawn/child.js'
 import { ConflictError, generateEncryptionKey, GroupFailedError, InvalidArgumentError, KeyRing, spawnNode } from '../../src/spawn/index.js'
+import { SpawnedNode as PipedNode } from '../../src/spawn/spawned-node.js'
+import { temporaryDirectory } from '../../test/storage/support.js'
 import type { Cluster, QueueItem } from '../../src/index.js'
 import type { SpawnedNode } from '../../src/spawn/index.js'
 
@@ -134,6 +137,33 @@ it('a node in a child process says that it has stopped, and not that it has cras
   const node = await spawnNode()
   await node.stop()
   await expect(node.compact()).rejects.toMatchObject({ name: 'UnavailableError', outcome: 'refused' })
+})
+
+it('a node in a child process survives a jump of fake timers', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'], shouldAdvanceTime: true })
+  try {
+    await using node = await spawnNode({ dataDir: await temporaryDirectory() })
+    const cluster = await node.join(NS, { bootstrap: { mode: 'force' } })
+    await cluster.set('a', '1')
+    vi.advanceTimersByTime(3_600_000)
+    expect([cluster.isLeader(), await cluster.getText('a')]).toEqual([true, '1'])
+  } finally {
+    vi.useRealTimers()
+  }
+})
+
+describe('a node in a child process fails, and says why,', () => {
+  it.each(['the application', 'the child'])('if %s cannot read a message', async reader => {
+    const child = new Child()
+    await using node = await PipedNode.start(child, { dataDir: await temporaryDirectory() })
+    const cluster = await node.join(NS, { bootstrap: { mode: 'force' } })
+    const failed = once(node, 'failed')
+    if (reader === 'the child') child.pipe.send(0 as never)
+    else child.onMessage = () => { throw new Error('Unreadable') }
+    await expect(cluster.set('a', '1')).rejects.toThrow(/is gone, because .*a message between .* could not be read/)
+    await failed
+    expect(() => process.kill(node.pid, 0)).toThrow('ESRCH')
+  })
 })
 
 async function collect (source: AsyncIterable<Uint8Array>): Promise<Uint8Array[]> {

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { createRequire } from 'node:module'
-import { systemClock } from '../base/async/clock.js'
+import { setRealTimer } from '../base/async/clock.js'
 import { messageOf, UnavailableError } from '../errors.js'
 import { Pipe, PIPE_FD } from './pipe.js'
 import { HEARTBEAT_MS } from './protocol.js'
@@ -48,6 +48,7 @@ export class Child {
     if (child.stdio as unknown === undefined) throw notStarted('this process has too many open files')
     this.#socket = child.stdio[PIPE_FD] as Socket
     this.pipe = new Pipe(this.#socket, false)
+    this.pipe.onBroken = ({ message }) => { this.#cause ??= message; void this.kill() }
     this.loaded = new Promise(resolve => {
       this.pipe.onMessage = message => {
         this.#missed = 0
@@ -68,7 +69,7 @@ export class Child {
   }
 
   #watch (): void {
-    this.#timer = systemClock.setTimer(HEARTBEAT_MS, () => {
+    this.#timer = setRealTimer(HEARTBEAT_MS, () => {
       if (++this.#missed > MISSED.silent) this.onSilence((this.#missed - 1) * HEARTBEAT_MS)
       if (this.#missed < MISSED.dead) return this.#watch()
       this.#cause = `it has not responded for ${MISSED.dead * HEARTBEAT_MS / 1_000} s, and was killed`

@@ -20,5 +20,6 @@ function crash (error: unknown): void {
 }
 
 process.on('uncaughtException', crash)
+pipe.onBroken = crash
 // Loaded last, because that takes long and may fail. The application waits for the first sign of life.
 import('./member-side.js').then(({ MemberSide }) => new MemberSide(pipe), crash)
