@@ -1,13 +1,19 @@
 import { spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it } from 'vitest'
+import { findFreePorts } from '../../../examples/shared/free-ports.js'
 import { closeAfterTest, temporaryDirectory } from '../../../test/storage/support.js'
+import { killPrograms, start } from '../../api/readme-programs.js'
 import { CliNode } from '../../support/cli-process.js'
+import { readPage, writeShop } from '../docs/shop-project.js'
 
 const BUN = process.env.BUN_BIN ?? 'bun'
 const hasBun = spawnSync(BUN, ['--version']).status === 0
+const DENO = process.env.DENO_BIN ?? 'deno'
+const hasDeno = spawnSync(DENO, ['--version']).status === 0
 const NS = '/raft/bun'
 /** Below and above the size at which noise changes its cipher, above the size of freed buffers, and several noise messages. */
 const SIZES = [100, 2_000, 20_000, 300_000]
@@ -120,3 +126,73 @@ describe.skipIf(!hasBun)(`on Bun${hasBun ? '' : ' (skipped: it needs "bun" on th
     await group.write()
   })
 })
+
+/** Passes large values, more of them at once than the pipe of `spawnNode` holds, and errors. */
+const VALUES = `
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { spawnNode, StoreInUseError } from 'raftmesh/spawn'
+
+const node = await spawnNode({ dataDir: './values', listen: ['127.0.0.1:0'] })
+const cluster = await node.join('${NS}', { bootstrap: { mode: 'force' } })
+const values = Array(20).fill(${JSON.stringify(SIZES)}).flat().map(size => new Uint8Array(randomBytes(size)))
+await Promise.all(values.map((value, index) => cluster.set('key-' + index, value)))
+const read = await Promise.all(values.map((_, index) => cluster.get('key-' + index)))
+assert.ok(read.every((value, index) => Buffer.compare(value, values[index]) === 0))
+await assert.rejects(spawnNode({ dataDir: './values' }), StoreInUseError)
+await node.stop()
+console.log('passed')
+`
+
+for (const [runtime, execPath, flags, isInstalled] of [['Bun', BUN, '', hasBun], ['Deno', DENO, 'run -A ', hasDeno]] as const) {
+  const why = isInstalled ? '' : ` (skipped: it needs "${execPath}" on the PATH or in ${runtime.toUpperCase()}_BIN)`
+
+  describe.skipIf(!isInstalled).each(['spawnNode', 'createNode'])(`%s on ${runtime}${why}`, kind => {
+    const ofKind = (code: string): string => kind === 'spawnNode' ? code : code.replaceAll('spawnNode', kind).replaceAll('raftmesh/spawn', 'raftmesh')
+    const run = (project: string, line: string): ReturnType<typeof start> => start(project, line.replace('node ', `node ${flags}`), execPath)
+
+    /** Returns a project with the tutorial's files, and the tutorial's text with free ports. */
+    async function createShop (): Promise<[project: string, tutorial: string]> {
+      const [project, first, page] = await Promise.all([temporaryDirectory(), findFreePorts(), readPage('tutorial.md')])
+      const tutorial = ofKind(page).replaceAll(/\b([34])00([123])\b/g, (_, use: string, last: string) => String(first + 3 * Number(use) + Number(last)))
+      await writeShop(project, tutorial)
+      await writeFile(join(project, 'package.json'), '{}')
+      return [project, tutorial]
+    }
+
+    afterEach(killPrograms)
+
+    it('runs the tutorial through a killed application, its restart and a shutdown', async () => {
+      const [project, tutorial] = await createShop()
+      const lines = [...tutorial.match(/^node main\.mjs .*$/mg) ?? []]
+      const programs = lines.map(line => run(project, line))
+      await Promise.all(programs.map(async ({ until }) => await until(/^running$/m)))
+      const urls = [...tutorial.matchAll(/^curl -f -X PUT (\S+)$/mg)].map(([, url]) => url)
+      const order = async (url: string): Promise<number> => (await fetch(url, { method: 'PUT', headers: { connection: 'close' } })).status
+      expect(await Promise.all(urls.map(order))).toEqual([200, 200])
+      for (const line of [/shipping 17/, /reported at/]) await Promise.any(programs.map(async ({ until }) => await until(line)))
+
+      // The event `close` also waits for the node's process, which shares the output of its application.
+      const [killed, ...others] = programs
+      killed.child.kill('SIGKILL')
+      await once(killed.child, 'close')
+      const restarted = run(project, lines[0])
+      expect((await restarted.until(/^running$/m)).input).not.toContain('filled the stock')
+      expect(await order(urls[0].replace(/17$/, '18'))).toBe(200)
+      await Promise.any([restarted, ...others].map(async ({ until }) => await until(/shipping 18/)))
+
+      for (const { child } of [restarted, ...others]) {
+        child.kill('SIGINT')
+        expect(await once(child, 'close')).toEqual([0, null])
+      }
+    }, 240_000)
+
+    it('passes large values and errors, and lets the program end after stop', async () => {
+      const [project] = await createShop()
+      await writeFile(join(project, 'values.mjs'), ofKind(VALUES))
+      const { until, exit } = run(project, 'node values.mjs')
+      await until(/^passed$/m)
+      expect(await exit).toEqual([0, null])
+    }, 120_000)
+  })
+}
