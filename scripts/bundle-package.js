@@ -9,12 +9,11 @@ import { rolldown } from 'rolldown'
 const OUTPUT = resolve('dist/src')
 const { exports, imports, bin } = JSON.parse(readFileSync('package.json', 'utf8'))
 const entries = Object.values(exports).filter(target => typeof target === 'object')
-const programs = [...entries.map(entry => entry.default), ...Object.values(imports)]
 
 /** Bundles all entry points in one run, so that each module is in exactly one chunk. */
 async function bundleEntries () {
   const bundle = await rolldown({
-    input: Object.fromEntries(programs.map(path => [relative(OUTPUT, path).replaceAll(sep, '/').replace(/\.js$/, ''), path])),
+    input: Object.fromEntries(entries.map(({ default: path }) => [relative(OUTPUT, path).replaceAll(sep, '/').replace(/\.js$/, ''), path])),
     platform: 'node',
     // Programs share classes and state with the dependencies, such as libp2p's errors and prom-client's registry.
     external: id => !id.startsWith('.') && !isAbsolute(id),
@@ -51,10 +50,10 @@ function usedDeclarations () {
   return used
 }
 
-/** Returns the files that scripts/bundle-cli.js has written. */
-function commandLine () {
-  const main = resolve(bin.raftmesh)
-  return [main, ...readdirSync(dirname(main)).filter(name => name.startsWith('chunk-')).map(name => join(dirname(main), name))]
+/** Returns the files that scripts/bundle-programs.js has written. */
+function programs () {
+  const chunks = join(OUTPUT, 'programs')
+  return [...Object.values({ ...bin, ...imports }).map(path => resolve(path)), ...readdirSync(chunks).map(name => join(chunks, name))]
 }
 
 function removeAllBut (kept, folder) {
@@ -67,7 +66,7 @@ function removeAllBut (kept, folder) {
 }
 
 const chunks = await bundleEntries()
-removeAllBut(new Set([...usedDeclarations(), ...commandLine()]), OUTPUT)
+removeAllBut(new Set([...usedDeclarations(), ...programs()]), OUTPUT)
 const polyfill = chunks.find(chunk => chunk.name === 'polyfill').fileName
 for (const { fileName, code, isEntry } of chunks) {
   // The bundler does not keep the order of imports in an entry point that another one imports.
