@@ -1,4 +1,3 @@
-import { toString } from 'uint8arrays/to-string'
 import { InvalidArgumentError, InvalidValueError, messageOf } from '../errors.js'
 
 /**
@@ -18,7 +17,7 @@ const BUILT_IN = /^function [^{]*\{\s*\[native code\]/
 /** Parses JSON in UTF-8. `what` begins the message of the error. */
 export function parseJson (bytes: Uint8Array, what: string, mode: JsonMode): unknown {
   try {
-    if (mode === 'lenient') return JSON.parse(toString(bytes))
+    if (mode === 'lenient') return JSON.parse(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString())
     const text = utf8.decode(bytes)
     const value: unknown = JSON.parse(text)
     if (LONG_INTEGER.test(text)) refuseRounding(text)

@@ -1,6 +1,4 @@
 import { randomBytes } from 'node:crypto'
-import { fromString } from 'uint8arrays/from-string'
-import { toString } from 'uint8arrays/to-string'
 import { EncryptionKeyError } from '../errors.js'
 import { copyOf, hex } from '../base/bytes.js'
 import { tryDecodeText } from '../base/text-file.js'
@@ -125,7 +123,7 @@ export class KeyRing {
 }
 
 /** Returns a new random secret as base64url text, for a file or a setting. */
-export function generateEncryptionKey (): string { return toString(randomBytes(KEY_BYTES), 'base64url') }
+export function generateEncryptionKey (): string { return randomBytes(KEY_BYTES).toString('base64url') }
 
 /** Ids of the keys that had their warning. A program may pass the same key to thousands of namespaces. */
 const warned = new Set<string>()
@@ -156,5 +154,12 @@ function decodeBase64 (text: string): Uint8Array {
   if (!/^[A-Za-z0-9+/_-]*={0,2}$/.test(text)) {
     throw new EncryptionKeyError('An encryption key must be bytes or base64 text: make one with `raftmesh keygen`')
   }
-  return fromString(text.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', ''), 'base64url')
+  const digits = text.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
+  // Not `Buffer.from`, which would leave the secret in the memory that small buffers share.
+  const bytes = Buffer.alloc(Buffer.byteLength(digits, 'base64url'), digits, 'base64url')
+  // Node ignores the bits after the last whole byte.
+  if (bytes.toString('base64url') !== digits) {
+    throw new EncryptionKeyError('The encryption key does not end as base64 text does: check that it was copied completely')
+  }
+  return copyOf(bytes)
 }

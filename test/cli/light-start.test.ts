@@ -15,7 +15,11 @@ function packagesOf (entry: string): string[] {
   return [...packages].sort()
 }
 
-it('loads only a few small packages, and none of libp2p, for the help and the completion', () => {
-  expect(packagesOf('src/cli/main.ts')).toEqual(['uint8arrays/from-string', 'uint8arrays/to-string'])
+it('loads no package for the help and the completion', () => {
+  expect(packagesOf('src/cli/main.ts')).toEqual([])
   expect(packagesOf('src/create-node.ts')).toContain('libp2p')
+})
+
+it('loads one small package before spawnNode can start its child', () => {
+  expect(packagesOf('src/spawn/index.ts')).toEqual(['race-signal'])
 })
