@@ -19,6 +19,8 @@ const { output } = await build({
   // Drops the sources of which nothing is used. Only the polyfill is imported for its effect. Dependencies keep their effects, unless their
   // package.json says that they have none.
   treeshake: { moduleSideEffects: id => id.includes('node_modules') ? undefined : resolve(id) === resolve('src/base/polyfill.ts') },
+  // Merging moves code of the gateway into cli/main.js. A child that serves HTTP would then import that file, and so run the command line.
+  experimental: { chunkOptimization: { mergeCommonChunks: false } },
   plugins: [{
     name: 'embedded-files',
     // The package lacks the sources of the dashboard. scripts/embed-files.js has put them into this module.

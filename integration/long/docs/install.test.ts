@@ -72,6 +72,10 @@ describe.each(['git', 'tarball'] as const)('an install from %s into an empty fol
     expect(await readdir(join(installed, 'dist'))).toEqual(['src'])
   })
 
+  it('has the licences of the packages that it bundles', async () => {
+    expect(await readFile(join(installed, 'dist/src/programs/LICENSES.txt'), 'utf8')).toMatch(/^libp2p 3\./m)
+  })
+
   it('runs the first example of the README as printed', async () => {
     await writeFile(join(app, 'app.mjs'), firstProgram(await readme()))
     expect(await run(app, process.execPath, 'app.mjs')).toContain('hello')
@@ -198,8 +202,8 @@ it('passes publint and attw', async () => {
 it('is the same package from git and from a tarball', async () => {
   const [git, tarball] = await Promise.all(Object.keys(sources).map(async source => {
     const files = await filesIn(join(directory, source, 'node_modules/raftmesh'))
-    // A chunk's name has a hash of its content. Those of the command line contain the paths of dependencies, which are linked in the clone.
-    return files.map(file => file.replace(/(cli\/chunk-.*)-[\w-]{8}\.js$/, '$1')).sort()
+    // A chunk's name has a hash of its content. Those of the programs contain the paths of dependencies, which are linked in the clone.
+    return files.map(file => file.replace(/(programs\/chunk-.*)-[\w-]{8}\.js$/, '$1')).sort()
   }))
   expect(git).toEqual(tarball)
 })
