@@ -1,9 +1,11 @@
 /** The bundle that `npm run build` makes of the command line and the child of `spawnNode`. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { mkdtemp, rm } from 'node:fs/promises'
 import { isBuiltin } from 'node:module'
+import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { spawnNode, UnavailableError } from '../../src/spawn/index.js'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -46,6 +48,18 @@ it('recognises an error of libp2p in the child', async () => {
   const error = await spawnNode({ listen }).catch((error: unknown) => error)
   expect(error).toBeInstanceOf(UnavailableError)
   expect(error).toMatchObject({ name: 'UnavailableError', message: expect.stringContaining('another program uses this port') })
+})
+
+it('connects two children, which carry a value that takes many frames', async () => {
+  const dataDir = await mkdtemp(join(tmpdir(), 'raftmesh-bundle-'))
+  onTestFinished(async () => { await rm(dataDir, { recursive: true }) })
+  await using server = await spawnNode({ dataDir })
+  await using caller = await spawnNode({ bootstrap: server.addresses().map(String) })
+  const cluster = await server.join('/raft/bundle', { bootstrap: { mode: 'force' } })
+  await using client = caller.client('/raft/bundle')
+  const value = 'x'.repeat(500_000)
+  await cluster.set('large', value)
+  expect(await client.getText('large')).toBe(value)
 })
 
 it('has the name, version and licence text of every package that it contains', () => {
