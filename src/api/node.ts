@@ -336,8 +336,8 @@ export interface RaftNode extends AsyncDisposable, TypedEventTarget<RaftNodeEven
   shutdown: (options?: ShutdownOptions) => Promise<Drained>
   /**
    * Returns whether the node serves all namespaces that it has joined, as `/ready` of the HTTP API does. It sends no request. It is false
-   * before the first `join` of a node with a `dataDir`, during a `join`, until a member has caught up after its start, and from the beginning
-   * of a shutdown.
+   * before the first `join` of a node with a `dataDir`, during a `join`, until a member has caught up after its start, and from the
+   * beginning of a shutdown.
    */
   isReady: () => boolean
 }
