@@ -1,5 +1,6 @@
 import { open, rename, rm, stat } from 'node:fs/promises'
 import { sep } from 'node:path'
+import { closing, syncFile } from '../base/file-handles.js'
 import { ConflictError, InvalidArgumentError } from '../errors.js'
 import { STANDARD_STREAM } from './input-file.js'
 
@@ -20,9 +21,10 @@ export async function writeNewFile (path: string, what: string, pieces: AsyncIte
   const message = `Cannot write the ${what} to ${path}`
   const write = async (to: string, { sync }: { sync: boolean }): Promise<void> => {
     // Only its owner may read it, because it has everything that the namespace has.
-    await using file = await open(to, 'w', 0o600).catch((cause: unknown) => { throw new InvalidArgumentError(message, { cause }) })
+    const file = await open(to, 'w', 0o600).catch((cause: unknown) => { throw new InvalidArgumentError(message, { cause }) })
+    await using _ = closing(file)
     for await (const piece of pieces) await file.appendFile(piece).catch((cause: unknown) => { throw new Error(message, { cause }) })
-    if (sync) await file.sync()
+    if (sync) await syncFile(file)
   }
   if (await isStream(path)) return await write(path, { sync: false })
   const found = await stat(path).catch(() => undefined)

@@ -3,6 +3,7 @@ import { open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { randomBytes } from 'node:crypto'
 import { dirname, join, resolve } from 'node:path'
 import { BackupStoreError, messageOf } from '../../errors.js'
+import { syncFile } from '../../base/file-handles.js'
 import { expandPath } from '../../base/typed-path.js'
 import { keepOwner, makeFolder } from '../../storage/directory/folder-owner.js'
 import { syncDirectory } from '../../storage/directory/sync-directory.js'
@@ -58,7 +59,7 @@ export class DirectoryTarget implements Target {
           signal?.throwIfAborted()
           await file.appendFile(piece).catch(fail)
         }
-        await file.sync().catch(fail)
+        await syncFile(file).catch(fail)
       } finally {
         await file.close().catch(fail)
       }

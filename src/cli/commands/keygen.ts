@@ -1,4 +1,5 @@
 import { open, writeFile } from 'node:fs/promises'
+import { closing, syncFile } from '../../base/file-handles.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { generateEncryptionKey, KeyRing } from '../../crypto/index.js'
 import { isStandardOutput, isStream } from '../new-file.js'
@@ -23,9 +24,10 @@ async function writeKeyFile (path: string, key: string): Promise<void> {
   try {
     if (await isStream(path)) return await writeFile(path, `${key}\n`)
     // Never overwrite a key. Everything that was encrypted with it would be lost.
-    await using file = await open(path, 'wx', 0o600)
+    const file = await open(path, 'wx', 0o600)
+    await using _ = closing(file)
     await file.writeFile(`${key}\n`)
-    await file.sync()
+    await syncFile(file)
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === 'EEXIST') {
       throw new InvalidArgumentError(`${path} already exists, and keygen does not overwrite files: choose another name`)

@@ -3,6 +3,7 @@ import { constants, readSync, write } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
 import { readU32, readU64, writeU32, writeU64 } from '../../../base/codec.js'
+import { syncFileData } from '../../../base/file-handles.js'
 import { CRC_32, differInOneBit, hasFlippedBit } from '../../flipped-bit.js'
 import { keepOwner } from '../../directory/folder-owner.js'
 import type { FileHandle } from 'node:fs/promises'
@@ -120,7 +121,7 @@ export class JournalFile {
   /** Returns whether the file is open, but has no name any more. */
   async isDeleted (): Promise<boolean> { return this.handle.fd !== -1 && (await this.handle.stat()).nlink === 0 }
 
-  async sync (): Promise<void> { await this.handle.datasync() }
+  async sync (): Promise<void> { await syncFileData(this.handle) }
 
   async close (): Promise<void> { await this.handle.close() }
 

@@ -3,6 +3,7 @@ import { open, readdir, readFile, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { byteString, isBefore, utf8Bytes } from '../../../base/bytes.js'
 import { CodecError, Reader, withChecksum, verifyChecksum, Writer } from '../../../base/codec.js'
+import { syncFile } from '../../../base/file-handles.js'
 import { corruptError } from '../../damage.js'
 import { assertLevelUnlocked } from '../../directory/directory-lock.js'
 import { damagedDirectory } from '../../directory/disk-errors.js'
@@ -140,7 +141,7 @@ async function overwrite (path: string, offset: number, bytes: Uint8Array): Prom
   const file = await open(path, 'r+')
   try {
     for (let done = 0; done < bytes.length;) done += (await file.write(bytes, done, bytes.length - done, offset + done)).bytesWritten
-    await file.sync()
+    await syncFile(file)
   } finally {
     await file.close()
   }

@@ -2,6 +2,7 @@ import { open, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { utf8Bytes } from '../../../base/bytes.js'
 import { CodecError, Reader, withChecksum, verifyChecksum, Writer } from '../../../base/codec.js'
+import { syncFile } from '../../../base/file-handles.js'
 import { replaceFile } from '../../directory/replace-file.js'
 import { readLogFile } from './log-file.js'
 
@@ -18,7 +19,7 @@ export async function writeStopMark (path: string): Promise<void> {
   for (const name of (await readdir(path)).filter(name => APPENDED_FILE.test(name))) {
     const file = await open(join(path, name), 'r+')
     try {
-      await file.sync()
+      await syncFile(file)
       const contents = await file.readFile()
       // A write of LevelDB's own may have failed half-way in the background, as on a full disk.
       if (isComplete(contents)) writer.text(name).u64(contents.length)
