@@ -1,18 +1,20 @@
 import { spawn } from 'node:child_process'
-import { createRequire } from 'node:module'
+import { once } from 'node:events'
 import { systemClock } from '../base/async/clock.js'
-import { messageOf, UnavailableError } from '../errors.js'
+import { messageOf } from '../errors.js'
+import { childCommand, COPY_EXIT_CODE, notNode, notStarted } from './child-command.js'
 import { Pipe, PIPE_FD } from './pipe.js'
 import { HEARTBEAT_MS } from './protocol.js'
 import type { Message } from './calls.js'
+import type { ChildCommand } from './child-command.js'
 import type { Timer } from '../base/async/clock.js'
 import type { ChildProcess } from 'node:child_process'
 import type { Socket } from 'node:net'
 
-/** The variables by which the loaders, agents, inspector, file watcher and `node:cluster` of the application would reach the child. */
-const OWN_VARIABLES = ['NODE_OPTIONS', 'NODE_UNIQUE_ID', 'NODE_V8_COVERAGE', 'VSCODE_INSPECTOR_OPTIONS', 'WATCH_REPORT_DEPENDENCIES']
 /** Numbers of heartbeats in a row after whose lack the child is not ready, and is killed. */
 const MISSED = { silent: 3, dead: 120 }
+/** Limits of the second start of a child that has failed: its time, and the length of its error output. */
+const RERUN = { limitMs: 10_000, characters: 2_000 }
 
 /** The process of a node, as the application sees it. */
 export class Child {
@@ -24,20 +26,18 @@ export class Child {
   onMessage: (message: Message) => void = () => {}
   /** Called every second while the child is silent, with the time for which it has been, in ms. */
   onSilence: (ms: number) => void = () => {}
+  readonly #command = childCommand()
   readonly #process: ChildProcess
   readonly #socket: Socket
   #cause: string | undefined
   /** Counts timers and not time, because the application may have been blocked while the messages waited. */
   #missed = 0
   #timer: Timer | undefined
+  #hasLoaded = false
 
-  /** @throws UnavailableError if the program of the child is not found */
+  /** @throws UnavailableError if this runtime cannot start a child, or the program of the child is not found */
   constructor () {
-    const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !OWN_VARIABLES.includes(name)))
-    // In a session of its own, so that Ctrl-C and Ctrl-Z reach only the application. That one prints the warnings.
-    const child = this.#process = spawn(process.execPath, ['--no-warnings', programPath()], {
-      stdio: ['ignore', 'inherit', 'inherit', 'pipe'], detached: true, windowsHide: true, env: { ...env, ELECTRON_RUN_AS_NODE: '1' }
-    })
+    const child = this.#process = start(this.#command, 'inherit', 'inherit')
     this.ended = new Promise(resolve => {
       child.on('error', error => { this.#cause ??= messageOf(error) }).on('close', (code, signal) => {
         this.#timer?.cancel()
@@ -52,10 +52,15 @@ export class Child {
       this.pipe.onMessage = message => {
         this.#missed = 0
         if (message[0] === 'crash') this.#cause = message[2]
-        else if (this.#timer === undefined) resolve(this.#watch())
-        else this.onMessage(message)
+        else if (this.#hasLoaded) this.onMessage(message)
+        else {
+          this.#hasLoaded = true
+          resolve()
+        }
       }
     })
+    // From the start, because a copy of the application may run for ever without a message.
+    this.#watch()
   }
 
   get pid (): number { return this.#process.pid as number }
@@ -65,6 +70,19 @@ export class Child {
   async kill (): Promise<void> {
     this.#process.kill('SIGKILL')
     await this.ended
+  }
+
+  /** Resolves when the process has ended, with the reason for people. It says more than `ended` if the program has never run. */
+  async whyNotStarted (): Promise<string> {
+    const why = await this.ended
+    const { exitCode, killed } = this.#process
+    if (this.#hasLoaded) return why
+    if (exitCode === COPY_EXIT_CODE) return notNode()
+    const mayBeCopy = `${why}. If ${process.execPath} runs your application and not Node, use createNode`
+    if (exitCode === 0 || killed) return mayBeCopy
+    if (this.#cause !== undefined || exitCode === null) return why
+    const output = await errorOutputOf(this.#command).catch((error: unknown) => `A second start failed too: ${messageOf(error)}`)
+    return output === '' ? mayBeCopy : `${why}:\n${output}`
   }
 
   #watch (): void {
@@ -77,12 +95,34 @@ export class Child {
   }
 }
 
-export const notStarted = (why: string): UnavailableError => new UnavailableError(`The process of the node could not start: ${why}`)
-
-function programPath (): string {
+/** @throws UnavailableError if Node refuses at once, as its permission model does */
+function start ({ args, env }: ChildCommand, output: 'inherit' | 'ignore', errors: 'inherit' | 'pipe'): ChildProcess {
+  // On Windows, a read that waits on an ordinary pipe blocks the writes of the same process (nodejs/node#43936).
+  const duplex = process.platform === 'win32' ? 'overlapped' : 'pipe'
   try {
-    return createRequire(import.meta.url).resolve('#member-process')
-  } catch {
-    throw notStarted('its program was not found. Keep raftmesh out of your bundle, and install it beside it: see docs/guide/installing.md')
+    // In a session of its own, so that Ctrl-C and Ctrl-Z reach only the application.
+    return spawn(process.execPath, args, { stdio: ['ignore', output, errors, duplex], detached: true, windowsHide: true, env })
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_ACCESS_DENIED') throw notStarted(messageOf(error))
+    throw notStarted("Node's permission model forbids child processes. Start Node with --allow-child-process, or use createNode")
   }
+}
+
+/**
+ * Starts a child that has failed once more, and resolves with its error output. The first one shares that of the application, because
+ * a pipe would block the node whenever the application is too busy to read it.
+ */
+async function errorOutputOf (command: ChildCommand): Promise<string> {
+  const child = start(command, 'ignore', 'pipe')
+  let output = ''
+  const timer = systemClock.setTimer(RERUN.limitMs, () => { child.kill('SIGKILL') })
+  child.stderr?.setEncoding('utf8').on('data', (text: string) => { output = (output + text).slice(-RERUN.characters) })
+  // If the program runs this time, it ends when it finds its pipe closed.
+  child.on('spawn', () => { child.stdio[PIPE_FD]?.destroy() })
+  try {
+    await once(child, 'close')
+  } finally {
+    timer.cancel()
+  }
+  return output.trim()
 }

@@ -1,7 +1,11 @@
 import { raceSignal } from 'race-signal'
 import { checkOptions } from '../base/arguments.js'
+import { exitIfCopy } from './child-command.js'
 import { Child } from './child.js'
 import type { SpawnedNode, SpawnNodeOptions } from './types.js'
+
+// At the import, so that a copy of the application ends before it opens its ports and windows.
+exitIfCopy()
 
 /**
  * Starts a node in a child process, so that a busy application does not delay its group. It takes the options of `createNode`, and the

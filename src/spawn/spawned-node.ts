@@ -13,7 +13,7 @@ import { NodeLogger } from '../node/service/node-logger.js'
 import { NOT_JOINED, SHUTTING_DOWN } from '../node/service/node-readiness.js'
 import { RunningWork } from '../recipes/shared/running-work.js'
 import { Calls, UNTIL_SILENT } from './calls.js'
-import { notStarted } from './child.js'
+import { notStarted } from './child-command.js'
 import { PipedClient } from './piped-client.js'
 import { PipedCluster } from './piped-cluster.js'
 import { HandleState } from './piped-handle.js'
@@ -75,7 +75,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     const args: [SpawnNodeOptions, boolean] = [without(options, 'logger'), logger !== undefined]
     // The key ring of a relay stays lent.
     const started = child.loaded.then(async () => await node.#calls.call('start', args, { loans: [] }))
-    node.peerId = (await Promise.race([started, child.ended.then(why => { throw notStarted(why) })])).peerId
+    node.peerId = (await Promise.race([started, child.whyNotStarted().then(why => { throw notStarted(why) })])).peerId
     void child.ended.then(why => { node.#onEnded(why) })
     node.#tellCounters()
     return node
