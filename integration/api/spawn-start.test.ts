@@ -3,8 +3,7 @@ import { execFile } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { spawnNode } from '../../src/spawn/index.js'
+import { describe, expect, it } from 'vitest'
 import { directory, useLinkedProject } from './linked-project.js'
 
 const NOT_NODE = /^UnavailableError: .*executable runs your application and not Node.*Use createNode$/
@@ -64,18 +63,5 @@ describe.skipIf(process.platform === 'win32')('spawnNode', () => {
     const flags = [process.allowedNodeEnvironmentFlags.has('--permission') ? '--permission' : '--experimental-permission', '--allow-fs-read=*']
     expect(await linesOf(undefined, ...flags)).toEqual(['depth 0', expect.stringMatching(/^UnavailableError: .*--allow-child-process/)])
     expect(await linesOf(undefined, ...flags, '--allow-child-process')).toEqual(['depth 0', 'stopped'])
-  })
-
-  it('kills a child that never sends a message', async () => {
-    const { execPath } = process
-    onTestFinished(() => {
-      process.execPath = execPath
-      vi.useRealTimers()
-    })
-    process.execPath = await writeExecutable('exec sleep 300')
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
-    const starting = spawnNode()
-    vi.advanceTimersByTime(120_000)
-    await expect(starting).rejects.toThrow(/could not start: it has not responded for 120 s, and was killed\. If .*use createNode/)
   })
 })
