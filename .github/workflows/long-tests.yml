@@ -35,16 +35,18 @@ jobs:
         with:
           node-version: '20.20'
           cache: npm
-      - name: Install SeaweedFS, Redis and Bun
+      - name: Install SeaweedFS, Redis, Bun and strace
         run: |
           "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/servers" --override-channels --channel conda-forge seaweedfs=4.18 redis-server
           echo "$RUNNER_TEMP/servers/bin" >> "$GITHUB_PATH"
           npm install --global bun@1.5
+          sudo apt-get update && sudo apt-get install --yes strace
       # The tests make the same calls, and skip themselves if one fails.
       - name: Fail if one of them is missing
         run: |
           weed version
           redis-server --version
           bun --version
+          strace -o /dev/null true
       - run: npm ci
       - run: npm run ${{ matrix.script }}

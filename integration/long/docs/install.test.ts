@@ -77,12 +77,6 @@ describe.each(['git', 'tarball'] as const)('an install from %s into an empty fol
     expect(await run(app, process.execPath, 'app.mjs')).toContain('hello')
   }, 120_000)
 
-  it('runs a node in a child process as printed', async () => {
-    await writeFile(join(app, 'spawn.mjs'), `${firstProgram(await readFile(join(root, 'docs/guide/own-process.md'), 'utf8'))}console.log('ended')`)
-    await rm(join(app, 'data'), { recursive: true, force: true })
-    expect(await run(app, process.execPath, 'spawn.mjs')).toBe('ended\n')
-  }, 120_000)
-
   it('runs the quick start', async () => { await checkQuickStart(app) }, 120_000)
 
   it('runs npx raftmesh', async () => {

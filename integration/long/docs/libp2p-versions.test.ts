@@ -1,10 +1,10 @@
 /** Installs the packed package into projects that have a libp2p of their own. They get the latest dependencies, and not those of our lock file. */
-import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { root } from '../../../test/compatibility/old-version.js'
-import { copyWorkingTree, runInProject as run } from '../../support/projects.js'
+import { packWorkingTree, runInProject as run } from '../../support/projects.js'
 
 const INSTALL_MS = 15 * 60_000
 const LATEST_3 = ['libp2p@3', '@libp2p/tcp@11', '@libp2p/identify@4', '@chainsafe/libp2p-noise@17', '@chainsafe/libp2p-yamux@8']
@@ -61,11 +61,7 @@ let tarball: string
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), 'raftmesh-libp2p-versions-'))
-  // Packing replaces `dist`, which other tests use.
-  const source = join(directory, 'source')
-  await copyWorkingTree(source)
-  await symlink(join(root, 'node_modules'), join(source, 'node_modules'))
-  tarball = join(directory, (await run(source, 'npm', 'pack', '--silent', '--pack-destination', directory)).trim())
+  tarball = await packWorkingTree(directory)
 }, INSTALL_MS)
 afterAll(async () => { await rm(directory, { recursive: true, force: true }) })
 

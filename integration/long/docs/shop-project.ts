@@ -16,6 +16,11 @@ export async function writeShop (directory: string, tutorial: string): Promise<v
   // A link is enough here. `install.test.ts` runs the command that installs the package.
   await mkdir(join(directory, 'node_modules'))
   await symlink(root, join(directory, 'node_modules/raftmesh'), 'junction')
+  await writeTutorialFiles(directory, tutorial)
+}
+
+/** Writes the files of the tutorial into a directory. */
+export async function writeTutorialFiles (directory: string, tutorial: string): Promise<void> {
   // The first line of each block is a comment with the name of its file.
   const blocks = [...tutorial.matchAll(/^```js\n(\/\/ (\S+)\n[^]*?)^```$/mg)]
   expect(blocks).toHaveLength(tutorial.match(/^```(?:ts|js)$/mg)?.length ?? NaN)
