@@ -18,7 +18,7 @@ export async function syncFileData (file: FileHandle): Promise<void> {
   await (handlesSync() ? file.datasync() : promisify(fdatasync)(file.fd))
 }
 
-/** Closes a file at the end of a block with `await using`. The handles of Yarn's Plug'n'Play are not disposable. */
-export function closing (file: FileHandle): AsyncDisposable {
-  return { [Symbol.asyncDispose]: async () => { await file.close() } }
+/** Prepares a file for `await using`. The handles of Yarn's Plug'n'Play are not disposable. */
+export function disposable (file: FileHandle): FileHandle {
+  return Object.assign(file, { [Symbol.asyncDispose]: async () => { await file.close() } })
 }

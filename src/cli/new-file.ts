@@ -1,6 +1,6 @@
 import { open, rename, rm, stat } from 'node:fs/promises'
 import { sep } from 'node:path'
-import { closing, syncFile } from '../base/file-handles.js'
+import { disposable, syncFile } from '../base/file-handles.js'
 import { ConflictError, InvalidArgumentError } from '../errors.js'
 import { STANDARD_STREAM } from './input-file.js'
 
@@ -21,8 +21,8 @@ export async function writeNewFile (path: string, what: string, pieces: AsyncIte
   const message = `Cannot write the ${what} to ${path}`
   const write = async (to: string, { sync }: { sync: boolean }): Promise<void> => {
     // Only its owner may read it, because it has everything that the namespace has.
-    const file = await open(to, 'w', 0o600).catch((cause: unknown) => { throw new InvalidArgumentError(message, { cause }) })
-    await using _ = closing(file)
+    const opened = await open(to, 'w', 0o600).catch((cause: unknown) => { throw new InvalidArgumentError(message, { cause }) })
+    await using file = disposable(opened)
     for await (const piece of pieces) await file.appendFile(piece).catch((cause: unknown) => { throw new Error(message, { cause }) })
     if (sync) await syncFile(file)
   }

@@ -4,7 +4,7 @@ import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { closing, syncFile, syncFileData } from '../../src/base/file-handles.js'
+import { disposable, syncFile, syncFileData } from '../../src/base/file-handles.js'
 import { temporaryDirectory } from '../storage/support.js'
 import type { FileHandle } from 'node:fs/promises'
 
@@ -35,8 +35,8 @@ describe.each([['fsync', syncFile, 'sync'], ['fdatasync', syncFileData, 'datasyn
 it('closes a handle that is not disposable', async () => {
   const close = vi.fn()
   {
-    await using _ = closing({ close } as unknown as FileHandle)
-    expect(close).not.toHaveBeenCalled()
+    await using file = disposable({ close } as unknown as FileHandle)
+    expect(file.close).not.toHaveBeenCalled()
   }
   expect(close).toHaveBeenCalledOnce()
 })

@@ -1,5 +1,5 @@
 import { open, writeFile } from 'node:fs/promises'
-import { closing, syncFile } from '../../base/file-handles.js'
+import { disposable, syncFile } from '../../base/file-handles.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { generateEncryptionKey, KeyRing } from '../../crypto/index.js'
 import { isStandardOutput, isStream } from '../new-file.js'
@@ -24,8 +24,7 @@ async function writeKeyFile (path: string, key: string): Promise<void> {
   try {
     if (await isStream(path)) return await writeFile(path, `${key}\n`)
     // Never overwrite a key. Everything that was encrypted with it would be lost.
-    const file = await open(path, 'wx', 0o600)
-    await using _ = closing(file)
+    await using file = disposable(await open(path, 'wx', 0o600))
     await file.writeFile(`${key}\n`)
     await syncFile(file)
   } catch (cause) {
