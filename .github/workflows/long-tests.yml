@@ -35,11 +35,11 @@ jobs:
         with:
           node-version: '20.20'
           cache: npm
-      - name: Install SeaweedFS, Redis, Bun and strace
+      - name: Install SeaweedFS, Redis, Bun, Deno and strace
         run: |
           "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/servers" --override-channels --channel conda-forge seaweedfs=4.18 redis-server
           echo "$RUNNER_TEMP/servers/bin" >> "$GITHUB_PATH"
-          npm install --global bun@1.5
+          npm install --global bun@1.5 deno@2.9
           sudo apt-get update && sudo apt-get install --yes strace
       # The tests make the same calls, and skip themselves if one fails.
       - name: Fail if one of them is missing
@@ -47,6 +47,7 @@ jobs:
           weed version
           redis-server --version
           bun --version
+          deno --version
           strace -o /dev/null true
       - run: npm ci
       - run: npm run ${{ matrix.script }}

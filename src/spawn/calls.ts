@@ -1,7 +1,8 @@
 import { setMaxListeners } from 'node:events'
 import { whenAborted } from '../base/async/signals.js'
+import { isBytes, isSignal } from '../base/realms.js'
 import { KeyRing, SECRET } from '../crypto/key-ring.js'
-import { ClosedError, messageOf, UnavailableError } from '../errors.js'
+import { ClosedError, messageOf, UnavailableError, UnknownOutcomeError } from '../errors.js'
 import { givenUpError } from '../protocol/kv-results.js'
 import { pack, tagged, unpack } from './values.js'
 import type { Pipe } from './pipe.js'
@@ -104,8 +105,9 @@ export class Calls<Theirs extends Methods<Theirs>> {
     else if (type === 'abort') this.#running.get(id)?.abort(new Aborted(rest[0] as string))
     else if (type === 'ring') this.#followRing(id, rest[0] as RingState | undefined)
     else {
-      const pending = this.#take(id)
-      pending?.[type === 'done' ? 'resolve' : 'reject'](unpack(rest[0], () => pending.signal?.reason) as never)
+      // Unpacked first, so that the call still ends with the node if that fails.
+      const value = unpack(rest[0], () => this.#pending.get(id)?.signal?.reason)
+      this.#take(id)?.[type === 'done' ? 'resolve' : 'reject'](value as never)
     }
   }
 
@@ -117,7 +119,7 @@ export class Calls<Theirs extends Methods<Theirs>> {
   }
 
   #lend (value: object, pending: Pending, loans: Loans): unknown {
-    if (value instanceof AbortSignal) return tagged('signal', (pending.signal = value).aborted ? messageOf(value.reason) : undefined)
+    if (isSignal(value)) return tagged('signal', (pending.signal = value).aborted ? messageOf(value.reason) : undefined)
     if (typeof value !== 'function' && !(value instanceof KeyRing)) return undefined
     const id = ++this.#lastId
     if (value instanceof KeyRing) {
@@ -127,7 +129,7 @@ export class Calls<Theirs extends Methods<Theirs>> {
     // Only `onSplit` returns more than a primitive value. Any other object is an accident, and may refer to half of the heap.
     this.#functions.set(id, async (...args) => {
       const result: unknown = await (value as Method)(...args)
-      return Object(result) !== result || result instanceof Uint8Array ? result : {}
+      return Object(result) !== result || isBytes(result) ? result : {}
     })
     loans.push(() => { this.#functions.delete(id) })
     return tagged('function', id)
@@ -173,7 +175,13 @@ export class Calls<Theirs extends Methods<Theirs>> {
     if (id === 0) return void run()
     const respond = (type: 'done' | 'failed') => (value: unknown): void => {
       this.#running.delete(id)
-      this.pipe.send([type, id, pack(value, packReason)])
+      try {
+        this.pipe.send([type, id, pack(value, packReason)])
+      } catch (error) {
+        // A getter has thrown. The caller must not wait for ever.
+        const message = `The outcome of a call could not be passed between the application and its node: ${messageOf(error)}`
+        this.pipe.send(['failed', id, pack(new UnknownOutcomeError(message), packReason)])
+      }
     }
     new Promise(resolve => { resolve(run()) }).then(respond('done'), respond('failed'))
   }

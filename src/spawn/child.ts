@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { systemClock } from '../base/async/clock.js'
+import { setRealTimer } from '../base/async/clock.js'
 import { messageOf } from '../errors.js'
 import { childCommand, COPY_EXIT_CODE, notNode, notStarted } from './child-command.js'
 import { Pipe, PIPE_FD } from './pipe.js'
@@ -48,6 +48,7 @@ export class Child {
     if (child.stdio as unknown === undefined) throw notStarted('this process has too many open files')
     this.#socket = child.stdio[PIPE_FD] as Socket
     this.pipe = new Pipe(this.#socket, false)
+    this.pipe.onBroken = ({ message }) => { this.#cause ??= message; void this.kill() }
     this.loaded = new Promise(resolve => {
       this.pipe.onMessage = message => {
         this.#missed = 0
@@ -86,7 +87,7 @@ export class Child {
   }
 
   #watch (): void {
-    this.#timer = systemClock.setTimer(HEARTBEAT_MS, () => {
+    this.#timer = setRealTimer(HEARTBEAT_MS, () => {
       if (++this.#missed > MISSED.silent) this.onSilence((this.#missed - 1) * HEARTBEAT_MS)
       if (this.#missed < MISSED.dead) return this.#watch()
       this.#cause = `it has not responded for ${MISSED.dead * HEARTBEAT_MS / 1_000} s, and was killed`
@@ -115,7 +116,7 @@ function start ({ args, env }: ChildCommand, output: 'inherit' | 'ignore', error
 async function errorOutputOf (command: ChildCommand): Promise<string> {
   const child = start(command, 'ignore', 'pipe')
   let output = ''
-  const timer = systemClock.setTimer(RERUN.limitMs, () => { child.kill('SIGKILL') })
+  const timer = setRealTimer(RERUN.limitMs, () => { child.kill('SIGKILL') })
   child.stderr?.setEncoding('utf8').on('data', (text: string) => { output = (output + text).slice(-RERUN.characters) })
   // If the program runs this time, it ends when it finds its pipe closed.
   child.on('spawn', () => { child.stdio[PIPE_FD]?.destroy() })
