@@ -3,8 +3,8 @@ import { expect, it } from 'vitest'
 import { root } from '../docs/program.js'
 
 /** A call of one of Node's timers, with its delay. `sleep` and `pause` are the names under which timers/promises is imported. */
-const TIMERS = /AbortSignal\.timeout\(([^)]*)\)|\bset(?:Timeout|Interval)\(\w+, ([^,)]*)|\b(?:sleep|pause)\(([^,]*), undefined\b/g
-const CONSTANT = /^([\d_]+|[A-Z_]+)$/
+const TIMERS = /AbortSignal\.timeout\(([^)]*)\)|\bset(?:Timeout|Interval)\(\w+, ([^,)]*)|\b(?:sleep|pause)\(([^,]*), undefined\b|\bsetRealTimer\(([^,]*)/g
+const CONSTANT = /^([\d_]+|[A-Z_]+(\.\w+)?)$/
 
 // After more than 2 ** 31 - 1 ms, Node's timers fire at once. AbortSignal.timeout also throws for a fraction. A Clock has neither problem.
 it("Node's timers only get constants, so that every duration of a user goes through a Clock", () => {
@@ -13,5 +13,6 @@ it("Node's timers only get constants, so that every duration of a user goes thro
     return [...code.matchAll(TIMERS)].map(([call, ...delays]) => ({ file, call, delay: delays.join('') }))
   })
   expect(calls.length).toBeGreaterThan(10)
-  expect(calls.filter(({ delay }) => !CONSTANT.test(delay))).toEqual([])
+  // That one is the body of `setRealTimer`, whose callers are checked in its place.
+  expect(calls.filter(({ delay }) => !CONSTANT.test(delay))).toMatchObject([{ file: 'base/async/clock.ts', delay: 'ms' }])
 })
