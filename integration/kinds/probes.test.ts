@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
 import { StoreInUseError, UnavailableError } from '../../src/index.js'
 import { KINDS } from '../../test/docs/either-kind.js'
@@ -68,6 +69,32 @@ describe.each(KINDS)('a node of %s', kind => {
     expect(await http.status('/safe-to-stop')).toBe(503)
   })
 
+  it('is not ready from the event that reports the loss of its leader, also while large results keep the application busy', async () => {
+    await using nodes = await Nodes.create()
+    const [other, node] = [await nodes.add('spawnNode', 'a') as SpawnedNode, await nodes.add(kind, 'b')]
+    await (await other.join(NS, ALONE)).set('large', new Uint8Array(100_000))
+    const cluster = await node.join(NS, { role: 'learner' })
+    await cluster.ready()
+    const answers: boolean[] = []
+    cluster.addEventListener('leader', ({ detail }) => { if (detail.leader === undefined) answers.push(node.isReady()) })
+    const readers = Array.from({ length: 32 }, async () => {
+      while (answers.length === 0) await Promise.all([cluster.get('large', { consistency: 'stale' }), setImmediate()])
+    })
+    process.kill(other.pid, 'SIGKILL')
+    await Promise.all(readers)
+    expect([answers[0], node.isReady()]).toEqual([false, false])
+  })
+
+  it('is ready as a relay without a join only if its directory has no group', async () => {
+    await using nodes = await Nodes.create()
+    const signals = async (node: AnyNode): Promise<boolean[]> => [node.isReady(), (await node.safeToStop()).ok]
+    const relay = await nodes.add(kind, 'a', { relay: true })
+    expect(await signals(relay)).toEqual([true, true])
+    await (await relay.join(NS, ALONE)).set('a', '1')
+    await relay.stop()
+    expect(await signals(await nodes.add(kind, 'a', { relay: true, bootstrap: [] }))).toEqual([false, false])
+  })
+
   it('stays alive, but not ready, after the loss of its directory', async () => {
     await using nodes = await Nodes.create()
     const node = await nodes.add(kind, 'a')
@@ -112,15 +139,19 @@ describe.each(KINDS)('a node of %s', kind => {
   })
 })
 
-it('a mounted gateway says that a frozen child is neither ready nor safe to stop, and still serves its metrics', async () => {
+it('a mounted gateway says that a frozen child is neither ready, nor safe to stop, nor the leader', async () => {
   await using nodes = await Nodes.create()
   const node = await nodes.add('spawnNode', 'a') as SpawnedNode
   await (await node.join(NS, ALONE)).set('a', '1')
   const http = await nodes.mount(node)
+  const client = node.client(NS, { timeouts: { request: 1_000 } })
   process.kill(node.pid, 'SIGSTOP')
   try {
     const silent = { node: 'its process does not respond' }
-    expect(await Promise.all([reasonsOf(http, '/safe-to-stop'), http.status('/metrics')])).toEqual([silent, 200])
+    // The gateway does not await the close of its clients, so a rejection would end the application.
+    expect(await Promise.all([reasonsOf(http, '/safe-to-stop'), http.status('/metrics'), client.close()])).toEqual([silent, 200, undefined])
+    const metrics = await (await http.call('/metrics')).text()
+    for (const name of ['raft_is_leader', 'raft_has_leader']) expect(metrics).toContain(`${name}{namespace="${NS}"} 0`)
     expect(await reasonsOf(http, '/ready')).toEqual(silent)
   } finally {
     process.kill(node.pid, 'SIGCONT')

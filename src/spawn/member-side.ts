@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { whenAborted } from '../base/async/signals.js'
 import { ClosedError } from '../errors.js'
 import { PIPE_END } from '../handle/pipe-end.js'
@@ -41,7 +42,7 @@ export class MemberSide {
   readonly #calls: Calls<ApplicationSide>
   readonly #handles = new Map<number, Handle>()
   readonly #servers = new Map<string, HttpServer>()
-  /** The handles that have served a call, so that the report which a first result changes was sent. */
+  /** The handles that have caught up and served a call, so that the report which such a first result changes was sent. */
   readonly #used = new WeakSet<Handle>()
   #node!: InProcessNode
   #report: NodeReport | undefined
@@ -54,25 +55,25 @@ export class MemberSide {
     process.on('warning', ({ message, name, code }: Error & { code?: string }) => { this.#reporter.warning(message, name, code) })
   }
 
-  async start (options: CreateNodeOptions, hasLogger: boolean): Promise<{ peerId: PeerId }> {
+  async start (options: CreateNodeOptions, hasLogger: boolean): Promise<{ peerId: PeerId, opensGroups: boolean }> {
     const at = (level: keyof Logger) => (line: string): void => { this.#reporter.log(level, line) }
     const logger = hasLogger ? { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') } : undefined
     const node = this.#node = await startNode({ ...options, logger })
     this.#reporter.add(0, () => this.#report = {
       addresses: node.addresses(),
       bootstrap: node.bootstrap(),
-      whyNotReady: node.raft[INTERNALS].whyNotReady(),
       // A node that has stopped has none.
       stats: this.#isStopping && this.#report !== undefined ? this.#report.stats : node.raft.stats()
     })
     this.#passEvents(0, node, NODE_EVENTS)
-    return { peerId: node.peerId }
+    return { peerId: node.peerId, opensGroups: node.raft.opensGroups }
   }
 
   /** Takes over the application's present folder and variables, which paths and the credentials of buckets depend on. */
-  follow (cwd: string, env: NodeJS.ProcessEnv): void {
-    if (cwd !== process.cwd()) process.chdir(cwd)
+  follow (cwd: string | undefined, env: NodeJS.ProcessEnv): void {
     Object.assign(process.env, env)
+    // The application may be in a folder that was deleted. Absolute paths work all the same.
+    if (cwd !== undefined && existsSync(cwd)) process.chdir(cwd)
   }
 
   async join (id: number, namespace: string, options: JoinOptions | undefined): Promise<Pick<Cluster, 'isEncrypted' | 'limits'> & {
@@ -158,8 +159,8 @@ export class MemberSide {
     let isRoutine = false
     try {
       const result = await call(handle)
-      isRoutine = this.#used.has(handle) && this.#report?.whyNotReady.length === 0
-      this.#used.add(handle)
+      isRoutine = this.#used.has(handle)
+      if (!isRoutine && !(INTERNALS in handle && handle[INTERNALS].catchingUp() !== undefined)) this.#used.add(handle)
       return new Plain(result)
     } finally {
       // A report costs more than a call, and such a result changes only figures.
@@ -193,7 +194,6 @@ export class MemberSide {
   #passEvents (id: number, source: object, types: readonly string[]): void {
     for (const type of types) {
       (source as Events).addEventListener(type, event => {
-        if (type === 'failed' || type === 'state' || type === 'leader') this.#reporter.soon(0)
         this.#reporter.event(id, type, (event as CustomEvent).detail)
       })
     }

@@ -44,6 +44,7 @@ export class Pipe<Message> {
   #unsent: Message[] = []
   #chunks: Buffer[] = []
   #received = 0
+  #written = 0
   /** Number of bytes after which there may be a whole frame. */
   #needed = HEADER_BYTES
 
@@ -62,8 +63,12 @@ export class Pipe<Message> {
 
   get isCongested (): boolean { return this.socket.writableLength > CONGESTED_BYTES }
 
-  /** Whether the operating system has taken all frames. */
-  get isIdle (): boolean { return this.socket.writableLength === 0 }
+  /** Sends the waiting messages, and returns a function that tells whether the operating system has taken them. */
+  mark (): () => boolean {
+    this.flush()
+    const written = this.#written
+    return () => this.#written - this.socket.writableLength >= written
+  }
 
   send (message: Message): void {
     // Not after the I/O of this turn, because a busy application would block its loop once more before that.
@@ -84,6 +89,7 @@ export class Pipe<Message> {
   #write (body: Buffer): void {
     const header = Buffer.allocUnsafe(HEADER_BYTES)
     header.writeUInt32BE(body.length, header.writeUInt32BE(MARK))
+    this.#written += HEADER_BYTES + body.length
     this.socket.cork()
     this.socket.write(header)
     this.socket.write(body)

@@ -16,7 +16,6 @@ import type { PeerId } from '@libp2p/interface'
 
 export interface PipedClusterInit extends PipedHandleInit, Pick<Cluster, 'isEncrypted' | 'limits'> {
   readonly nodeStats: () => NodeStats
-  readonly isSilent: () => boolean
 }
 
 /** The handle of a member that runs in the child. Methods that return at once answer from the last report. */
@@ -63,15 +62,17 @@ export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements
     return { catchingUp: () => this.known.report.catchingUp, readWork: async () => await this.#readWork() }
   }
 
-  isLeader (): boolean { return this.state() === 'leader' && !this.joined.isSilent() }
-  leader (): PeerId | undefined { return this.known.report.leader }
-  state (): ClusterState { return this.known.report.state }
+  isLeader (): boolean { return this.state() === 'leader' }
+  // The group of a silent child has moved on, so this member is like one that is cut off.
+  leader (): PeerId | undefined { return this.init.isSilent() ? undefined : this.known.report.leader }
+  state (): ClusterState { return this.known.report.state === 'leader' && this.init.isSilent() ? 'follower' : this.known.report.state }
   members (): Member[] { return this.known.report.members.map(member => ({ ...member, addresses: [...member.addresses] })) }
   policy (): GroupPolicy { return copyData(this.known.report.policy) }
   localQuota (): QuotaStatus { return copyData(this.known.report.localQuota) }
 
   stats (): ClusterStats {
     const [stats, { disk, late }] = [{ ...copyData(this.known.report.stats), state: this.state() }, this.joined.nodeStats()]
+    if (this.init.isSilent()) Object.assign(stats, { leader: undefined, faultTolerance: undefined })
     const last = stats.backups?.last
     if (last !== undefined) Object.assign(last, { ageMs: Math.max(0, Date.now() - last.at) })
     return { ...stats, ...disk === undefined ? {} : { disk }, ...late === undefined ? {} : { late } }

@@ -30,6 +30,7 @@ export interface PipedHandleInit extends Pick<HandleContext, 'self' | 'work' | '
   readonly requestMs: number
   /** How long a session waits for one peer, in ms. */
   readonly attemptMs: number
+  readonly isSilent: () => boolean
 }
 
 /** The application's state of one handle. It exists before the handle, because the child reports while `join` is still running. */
@@ -59,7 +60,7 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
   readonly #reads: GatheredReads
   readonly #polls: LongPolls
 
-  constructor (private readonly init: PipedHandleInit, protected readonly known: HandleState<Report>) {
+  constructor (protected readonly init: PipedHandleInit, protected readonly known: HandleState<Report>) {
     super()
     const { id, namespace, calls, pollMs, requestMs, self, work, log, maxOperations, checkPeer } = init
     const { report, counters, closing: { signal } } = known

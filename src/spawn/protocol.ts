@@ -1,7 +1,7 @@
 import type { Client, Cluster, NodeStats, RaftNode } from '../api/api.js'
 import type { Logger } from '../api/logger.js'
 import type { Starting } from '../handle/pipe-end.js'
-import type { MemberInternals, NodeInternals } from '../node/context/internals.js'
+import type { MemberInternals } from '../node/context/internals.js'
 
 /** The child tells of changes after this time at the latest, in ms, unless it has thousands of handles. */
 export const REPORT_MS = 250
@@ -11,9 +11,7 @@ export const HEARTBEAT_MS = 1_000
 /** An object that has the result of each named method under the method's name. */
 type Results<T, K extends keyof T> = { readonly [P in K]: T[P] extends () => infer R ? R : T[P] }
 
-export interface NodeReport extends Results<RaftNode, 'addresses' | 'bootstrap'>, Results<NodeInternals, 'whyNotReady'> {
-  readonly stats: NodeStats
-}
+export interface NodeReport extends Results<RaftNode, 'addresses' | 'bootstrap'> { readonly stats: NodeStats }
 
 export interface HandleReport {
   readonly clusterId: string | undefined

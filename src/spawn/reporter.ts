@@ -13,7 +13,7 @@ interface Source { readonly read: () => object, sent: Record<string, unknown> }
 
 /**
  * Tells the application what the node and its handles would answer at once. An application that does not read makes nothing pile up:
- * reports wait until the pipe is free, only the newest event of each type is kept, and lines of the log are counted.
+ * a round of reports waits for the one before, only the newest event of each type is kept, and lines of the log are counted.
  */
 export class Reporter {
   readonly #sources = new Map<number, Source>()
@@ -22,6 +22,7 @@ export class Reporter {
   readonly #heldEvents = new Map<string, Parameters<ApplicationSide['event']>>()
   #droppedLines = 0
   #beatAt = 0
+  #isRoundTaken = (): boolean => true
 
   constructor (private readonly calls: Calls<ApplicationSide>, private readonly pipe: Pipe<Message>) { this.#tick() }
 
@@ -49,8 +50,9 @@ export class Reporter {
   }
 
   event (handle: number, type: string, detail: unknown): void {
-    if (this.pipe.isCongested || this.#heldEvents.size > 0) this.#heldEvents.set(`${handle} ${type}`, [handle, type, detail])
-    else this.#sendEvent(handle, type, detail)
+    if (!this.pipe.isCongested && this.#heldEvents.size === 0) return this.#sendEvent(handle, type, detail)
+    this.#heldEvents.set(`${handle} ${type}`, [handle, type, detail])
+    this.soon(handle)
   }
 
   log (...line: Parameters<ApplicationSide['log']>): void { if (this.#hasRoom()) this.calls.tell('log', ...line) }
@@ -68,12 +70,21 @@ export class Reporter {
 
   #tick (): void {
     systemClock.setTimer(REPORT_MS, () => { this.#tick() })
-    if (this.pipe.isCongested) return
+    if (!this.pipe.isCongested) this.#sendHeld()
+    // Not only when the pipe is empty, which it may never be under load.
+    if (!this.#isRoundTaken()) return
+    this.#sendRound()
+    this.#isRoundTaken = this.pipe.mark()
+  }
+
+  #sendHeld (): void {
     for (const event of this.#heldEvents.values()) this.#sendEvent(...event)
     this.#heldEvents.clear()
     if (this.#droppedLines > 0) this.calls.tell('log', 'warn', `raftmesh: ${this.#droppedLines} lines were dropped for a busy application`)
     this.#droppedLines = 0
-    if (!this.pipe.isIdle) return
+  }
+
+  #sendRound (): void {
     for (let left = Math.min(SWEPT, this.#sources.size); left > 0;) {
       const next = this.#sweep.next()
       if (next.done === true) this.#sweep = this.#sources.keys()

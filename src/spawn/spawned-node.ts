@@ -8,10 +8,11 @@ import { isTokenName } from '../access/policy.js'
 import { clientPollMs, MEMBER_POLL_MS, sessionAttemptMs } from '../handle/waits.js'
 import { HandleClosedError } from '../protocol/retry.js'
 import { INTERNALS } from '../node/context/internals.js'
+import { NodePools } from '../node/context/node-pools.js'
 import { checkDrain, endWork } from '../node/service/end-work.js'
 import { NodeBase } from '../node/service/node-base.js'
 import { NodeLogger } from '../node/service/node-logger.js'
-import { NOT_JOINED, SHUTTING_DOWN } from '../node/service/node-readiness.js'
+import { NOT_JOINED, SHUTTING_DOWN, whyNotReady } from '../node/service/node-readiness.js'
 import { RunningWork } from '../recipes/shared/running-work.js'
 import { Calls, UNTIL_SILENT } from './calls.js'
 import { notStarted } from './child-command.js'
@@ -32,6 +33,7 @@ import type { Expected, NodeInternals, Objection, Unreadiness, WithInternals } f
 import type { ComponentLogger, PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
+const NO_POOLS = new NodePools()
 const SILENT = 'its process does not respond'
 /** A shutdown does not wait for a child that has been silent for this long. Killing it loses no acknowledged write. */
 const STOP_LIMIT = { limitMs: 10_000 }
@@ -62,6 +64,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   #lastId = 0
   #drained: Promise<Drained> | undefined
   #hasEnded = false
+  #opensGroups = false
 
   private constructor (private readonly child: Child, private readonly logger: NodeLogger) {
     super(logger.forComponent('raft:node'))
@@ -76,7 +79,9 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     const args: [SpawnNodeOptions, boolean] = [without(options, 'logger'), logger !== undefined]
     // The key ring of a relay stays lent.
     const started = child.loaded.then(async () => await node.#calls.call('start', args, { loans: [] }))
-    node.peerId = (await Promise.race([started, child.whyNotStarted().then(why => { throw notStarted(why) })])).peerId
+    const facts = await Promise.race([started, child.whyNotStarted().then(why => { throw notStarted(why) })])
+    node.peerId = facts.peerId
+    node.#opensGroups = facts.opensGroups
     void child.ended.then(why => { node.#onEnded(why) })
     node.#tellCounters()
     return node
@@ -114,7 +119,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     const entry: Entry = { known, early: [] }
     this.#entries.set(id, entry)
     this.#joining.set(id, namespace)
-    const followed = this.#calls.call('follow', [process.cwd(), { ...process.env }])
+    const followed = this.#calls.call('follow', [workingDirectory(), { ...process.env }])
     const [facts] = await Promise.all([this.#calls.call('join', [id, namespace, options], known), followed]).catch((error: unknown) => {
       if (error instanceof NamespaceDeletedError) this.#deleted.add(namespace)
       this.#close(id, error)
@@ -123,8 +128,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     this.#joining.delete(id)
     this.#deleted.delete(namespace)
     const limits = { pollMs: MEMBER_POLL_MS, attemptMs: sessionAttemptMs(facts.requestMs) }
-    const ofNode = { nodeStats: () => this.#report.stats, isSilent: () => this.child.isSilent }
-    const init = { ...this.#handleInit(id, namespace, `raft:${namespace}`), ...facts, ...limits, ...ofNode }
+    const init = { ...this.#handleInit(id, namespace, `raft:${namespace}`), ...facts, ...limits, nodeStats: () => this.#report.stats }
     const cluster = entry.cluster = new PipedCluster(init, known)
     if (!known.isClosed) this.#joined.set(namespace, cluster)
     systemClock.setImmediate(() => {
@@ -181,12 +185,13 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     }
   }
 
-  /** Adds to the reasons of the child what it cannot know yet, or cannot say. */
+  /** Judges the reports of the handles, so that the answer fits their events. It adds what the child cannot know yet, or cannot say. */
   #whyNotReady (): readonly Unreadiness[] {
     if (this.#hasEnded) return [{ why: this.failure?.message ?? SHUTTING_DOWN }]
-    const why = this.isStopping || this.isDraining ? SHUTTING_DOWN : this.failure?.message ?? (this.child.isSilent ? SILENT : undefined)
+    if (this.child.isSilent) return [{ why: SILENT }]
     const joining = [...this.#joining.values()].filter(name => !this.#joined.has(name)).map(namespace => ({ namespace, why: NOT_JOINED }))
-    return [...joining, ...this.#report.whyNotReady, ...why === undefined ? [] : [{ why }]]
+    const facts = { isStopping: this.isStopping, opensGroups: this.#opensGroups, isDiskStalled: this.#report.stats.diskStalled === true }
+    return [...joining, ...whyNotReady({ ...facts, raft: this, pools: NO_POOLS })]
   }
 
   async #objectionsToStop (expected: Expected | undefined): Promise<Objection[]> {
@@ -205,7 +210,8 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   }
 
   #handleInit (id: number, namespace: string, component: string): Omit<PipedHandleInit, 'pollMs' | 'requestMs' | 'attemptMs'> {
-    return { id, namespace, calls: this.#calls, self: this.peerId.toString(), work: this.#work, log: rareLog(this.logger, component) }
+    const [self, log] = [this.peerId.toString(), rareLog(this.logger, component)]
+    return { id, namespace, calls: this.#calls, self, work: this.#work, log, isSilent: () => this.child.isSilent && !this.#hasEnded }
   }
 
   #makeClient (namespace: string, options: ClientOptions | undefined, principal?: PeerId | string): Client {
@@ -280,6 +286,16 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
       Object.assign(told, counters)
     }
     if (!this.#hasEnded) systemClock.setTimer(REPORT_MS, () => { this.#tellCounters() })
+  }
+}
+
+/** Returns undefined if the folder was deleted. */
+function workingDirectory (): string | undefined {
+  try {
+    return process.cwd()
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
+    return undefined
   }
 }
 

@@ -4,11 +4,12 @@ import { join } from 'node:path'
 import { Key } from 'interface-datastore'
 import { describe, expect, it, vi } from 'vitest'
 import { prefixRange } from '../../src/base/bytes.js'
+import { writeStopMark } from '../../src/storage/node/level-files/stop-mark.js'
 import { StoreCorruptError } from '../../src/errors.js'
 import { deleteRange } from '../../src/storage/delete-range.js'
 import { Journal } from '../../src/storage/node/journal/journal.js'
 import { encodeOps } from '../../src/storage/node/journal/record.js'
-import { checkLevelFiles } from '../../src/storage/node/level-files/check.js'
+import { checkLevelFiles, currentManifest } from '../../src/storage/node/level-files/check.js'
 import { readLogFile } from '../../src/storage/node/level-files/log-file.js'
 import { loadNodeKey } from '../../src/storage/node/node-key.js'
 import { openNodeStore } from '../../src/storage/node/node-store.js'
@@ -142,6 +143,15 @@ describe('damage to the files of a node', () => {
       const { store } = await open(path)
       expect([await store.get(bytes('n/record 2')), await store.get(bytes('g/raft/a\0log/2'))].map(text)).toEqual(['value 2', 'entry 2'])
     }
+  })
+
+  it('is not seen in a mark that the last owner has written after the next one had opened the directory', async () => {
+    const path = await stoppedDirectory()
+    const manifest = await currentManifest(path)
+    const { store } = await open(path)
+    await writeStopMark(path, manifest)
+    await store.batch([put('n/later', 'value')], { sync: true })
+    expect(await checkLevelFiles(path)).toEqual([])
   })
 })
 

@@ -154,3 +154,16 @@ it('says what to do if raftmesh is in the bundle, and works if it is beside it',
   expect(inside.output()).toMatch(/UnavailableError: The process of the node could not start: .*Keep raftmesh out of your bundle/)
   expect(await (await run(await bundle({ external: ['raftmesh'] }))).closed).toEqual([0, null])
 })
+
+it.each([true, false])('joins in a working directory that was deleted (Node has cached its name: %s)', async isCached => {
+  const { until } = await run(`${START}
+    import { mkdirSync, rmdirSync } from 'node:fs'
+    mkdirSync('gone')
+    process.chdir('gone')
+    if (${isCached}) process.cwd()
+    rmdirSync('../gone')
+    await (await node.join('/raft/other', { bootstrap: { mode: 'force' } })).set('a', '1')
+    console.log('ready', node.isReady())
+    await node.stop()`)
+  expect(await until(/ready (\w+)/)).toBe('true')
+})

@@ -98,6 +98,8 @@ export class RelayService implements Startable {
   }
 
   /** Undefined unless this node is a relay. */
+  get isRelay (): boolean { return this.init.relay !== undefined }
+
   stats (): RelayStats | undefined { return this.#running?.server?.stats() }
 
   /** Call this when the node has a new namespace or client, whose key a relay may accept. */

@@ -31,7 +31,7 @@ export interface ReadinessFacts {
   readonly raft: Raft
   readonly pools: NodePools
   readonly isStopping: boolean
-  /** False for a relay, and for a node that is only a client. */
+  /** Whether the node is expected to open a namespace or pool. */
   readonly opensGroups: boolean
   readonly isDiskStalled: boolean
 }

@@ -38,6 +38,7 @@ import { whyNotReady } from './node-readiness.js'
 import { objectionsToStop } from './safe-to-stop.js'
 import { OpenWarning } from './open-warning.js'
 import { NamespaceHost } from '../member/namespace-host.js'
+import { hasAnyGroup } from '../successor/stored-groups.js'
 import { signOwnJoin } from '../../net/peers/own-join.js'
 import { hasMetPeers } from '../../net/peers/unknown-node.js'
 import { checkBackupPlace } from '../../api/backup-options.js'
@@ -72,7 +73,7 @@ const STOP_MS = 30_000
 /** Events after which a link may have another path, or this node other relays. */
 const CONNECTION_EVENTS = ['connection:open', 'connection:close', 'self:peer:update'] as const
 
-type Relays = Pick<RelayService, 'onKeys' | 'onPlaces' | 'onSilent' | 'places' | 'stats'>
+type Relays = Pick<RelayService, 'isRelay' | 'onKeys' | 'onPlaces' | 'onSilent' | 'places' | 'stats'>
 
 /** The inner parts of a running service. */
 export interface ServiceParts { readonly node: NodeContext, readonly hosts: ReadonlyMap<string, NamespaceHost> }
@@ -108,6 +109,8 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
   #work = new RunningWork()
   #drained: Promise<Drained> | undefined
   readonly #openWarning = new OpenWarning()
+  /** False for a node without a data directory, and for a relay whose directory had no group at its start. */
+  opensGroups = false
   #started = false
   /** Whether the node's stop has begun. It may hand over its copies for a long time before libp2p stops this service. */
   #isStopAnnounced = false
@@ -147,12 +150,12 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
 
   readonly [INTERNALS]: NodeInternals = {
     whyNotReady: () => whyNotReady({
-      raft: this, pools: this.pools, isStopping: !this.#started || this.#isStopAnnounced, opensGroups: this.#opensGroups,
+      raft: this, pools: this.pools, isStopping: !this.#started || this.#isStopAnnounced, opensGroups: this.opensGroups,
       isDiskStalled: this.isDiskStalled
     }),
     objectionsToStop: async expected => await objectionsToStop({
       raft: this, pools: this.pools, expected, joins: this.#isLoading,
-      isStarting: () => this.#opensGroups && this.#isLoading.size + this.pools.byName.size + this.#clients.size === 0
+      isStarting: () => this.opensGroups && this.#isLoading.size + this.pools.byName.size + this.#clients.size === 0
     }),
     beginDrain: ms => {
       this.running?.store?.[ANNOUNCE_STOP](ms + STOP_MS)
@@ -165,8 +168,6 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
   get failure (): Error | undefined { return this.running?.node.engine?.failure }
   /** Whether a write to the node's disk is overdue. Unlike `stats()`, it visits no group. */
   get isDiskStalled (): boolean { return this.running?.node.health?.isStalled === true }
-  /** A relay, and a node that is only a client, open nothing. */
-  get #opensGroups (): boolean { return this.running?.store !== undefined && this.relays?.stats() === undefined }
 
   async start (): Promise<void> {
     if (this.running !== undefined) return
@@ -174,6 +175,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     this.#drained = undefined
     try {
       const store = await this.#openStore()
+      this.opensGroups = store !== undefined && (this.relays?.isRelay !== true || await hasAnyGroup(store.store))
       const { assembled, network } = this.running = this.#assemble(store)
       // The protocols are registered here, so that identify includes them from the beginning.
       await assembled.start()

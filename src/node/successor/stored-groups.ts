@@ -1,5 +1,6 @@
+import { StoreCorruptError } from '../../errors.js'
 import { prefixEnd } from '../../base/bytes.js'
-import { firstKey } from '../../storage/index.js'
+import { firstKey, KeyLayout } from '../../storage/index.js'
 import type { OrderedStore } from '../../storage/index.js'
 
 const utf8 = new TextEncoder()
@@ -15,5 +16,17 @@ export async function storedNamespaces (store: OrderedStore): Promise<string[]> 
     if (group === undefined) throw new Error('The store has a key of an unknown kind: run the raftmesh version that wrote it')
     found.add(namespace)
     gte = prefixEnd(utf8.encode(group))
+  }
+}
+
+/** Returns whether a node is a member of any group, by the data on its disk. */
+export async function hasAnyGroup (store: OrderedStore): Promise<boolean> {
+  try {
+    for (const namespace of await storedNamespaces(store)) if (await store.get(new KeyLayout(namespace).identity) !== undefined) return true
+    return false
+  } catch (error) {
+    // The rows of a group are damaged, which its `join` repairs.
+    if (error instanceof StoreCorruptError) return true
+    throw error
   }
 }

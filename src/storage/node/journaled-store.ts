@@ -191,8 +191,8 @@ export class JournaledStore implements OrderedStore {
   async close (): Promise<void> {
     this.#closed = true
     await this.#writing
-    await this.level.close()
-    await this.journal.close()
+    // LevelDB last, because a process in another container may open the directory as soon as LevelDB's lock is free.
+    await this.journal.close().finally(async () => { await this.level.close() })
   }
 
   /**

@@ -1,5 +1,6 @@
+import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
-import { basename, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { Level } from 'level'
 import { InvalidArgumentError, StoreIdentityError, StoreInUseError, StorePoisonedError } from '../../errors.js'
@@ -9,12 +10,13 @@ import { openToOthers } from '../../base/owner-only.js'
 import { encodeOps } from './journal/record.js'
 import { dataPath, DEFAULT_DATA_NAME } from '../directory/data-path.js'
 import { firstKey } from '../delete-range.js'
-import { inUseError } from '../directory/directory-lock.js'
+import { assertLevelUnlocked, inUseError } from '../directory/directory-lock.js'
 import { lockAfterOwner, removeStoppingMark, writeStoppingMark } from '../directory/stopping-mark.js'
 import { damagedDirectory, describe, DirectoryLostError, diskError, levelCode } from '../directory/disk-errors.js'
 import { Journal } from './journal/journal.js'
 import { JournaledStore } from './journaled-store.js'
 import { GROUPS, isOfLog, nodeKey } from '../keys.js'
+import { currentManifest } from './level-files/check.js'
 import { DamagedRows } from './level-files/damaged-rows.js'
 import { writeStopMark } from './level-files/stop-mark.js'
 import { LevelOrderedStore } from './level-store.js'
@@ -91,8 +93,12 @@ export class NodeStore implements AsyncDisposable {
   readonly #lossCheck: LossCheck
   #closing: Promise<void> | undefined
   #announced: Promise<void> | undefined
+  readonly #manifest: string
 
-  private constructor (readonly dataDir: string, readonly level: RootLevel, store: JournaledStore, lock: DirectoryLock, check: LossCheck) {
+  private constructor (
+    readonly dataDir: string, readonly level: RootLevel, store: JournaledStore, lock: DirectoryLock, check: LossCheck, manifest: string
+  ) {
+    this.#manifest = manifest
     this.#lossCheck = check
     this.store = store
     this.datastore = new OrderedDatastore(level, this.store)
@@ -109,8 +115,10 @@ export class NodeStore implements AsyncDisposable {
     let level: RootLevel | undefined
     let journal: Journal | undefined
     try {
-      await removeStoppingMark(path)
       await checkContents(path)
+      // An owner in another container is likely then, and its files should not be checked while it changes them.
+      if (options.waitForDataDir !== undefined && existsSync(join(path, 'CURRENT'))) await assertLevelUnlocked(path)
+      await removeStoppingMark(path)
       const damage = await DamagedRows.open(path)
       level = await openLevel(path)
       await keepOwnerOfDatabase(path)
@@ -121,7 +129,8 @@ export class NodeStore implements AsyncDisposable {
       if (!keepFormat) await raiseFormat(inLevel)
       await finishConversion(inLevel, journal)
       const store = await JournaledStore.open(inLevel, journal, path)
-      const node = new NodeStore(path, level, store, lock, await LossCheck.begin(path, journal, inLevel, lock))
+      const manifest = await currentManifest(path)
+      const node = new NodeStore(path, level, store, lock, await LossCheck.begin(path, journal, inLevel, lock), manifest)
       await node.datastore.open()
       await node.#checkPrivate()
       if (options.peerId !== undefined) await node.bindPeerId(options.peerId)
@@ -185,7 +194,7 @@ export class NodeStore implements AsyncDisposable {
     await this.store.close()
     try {
       await this.#announced?.then(async () => { await removeStoppingMark(this.dataDir) })
-      if (this.store.failure === undefined) await writeStopMark(this.dataDir)
+      if (this.store.failure === undefined) await writeStopMark(this.dataDir, this.#manifest)
     } catch (error) {
       // A node must be able to stop on a full disk. Without the mark, the next start checks the files as after a crash.
       if ((error as NodeJS.ErrnoException).syscall === undefined) throw error
@@ -217,10 +226,12 @@ export class NodeStore implements AsyncDisposable {
  */
 export async function openNodeStore (dataDir: string, options?: NodeStoreOptions): Promise<NodeStore> {
   const waitMs = checkDuration(options?.waitForDataDir, 0, 'waitForDataDir', { min: 0, max: 24 * 3_600_000 })
+  // Once, because the program may change its working directory during the wait.
+  const path = resolve(dataPath(dataDir))
   // The whole attempt is repeated, because only LevelDB notices an owner in another container.
   for (const endsAt = performance.now() + waitMs; ; await pause(RETRY_MS)) {
     try {
-      return await NodeStore.open(dataDir, options)
+      return await NodeStore.open(path, options)
     } catch (error) {
       if (!(error instanceof StoreInUseError) || performance.now() >= endsAt) throw error
     }

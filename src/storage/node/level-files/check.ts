@@ -69,7 +69,7 @@ async function checkTableIn (path: string, table: Table, withRows: boolean): Pro
   return await checking(path, name, async () => await checkTable(join(path, name), table, withRows))
 }
 
-async function currentManifest (path: string): Promise<string> {
+export async function currentManifest (path: string): Promise<string> {
   const name = CURRENT.exec(await readFile(join(path, 'CURRENT'), 'latin1'))?.[1]
   if (name === undefined) throw damagedDirectory(path, 'its file CURRENT does not name a MANIFEST')
   return name

@@ -8,15 +8,17 @@ import { readLogFile } from './log-file.js'
 
 const NAME = 'STOPPED'
 const FORMAT = 1
-const APPENDED_FILE = /^(MANIFEST-\d+|\d+\.log)$/
 
 /**
  * Records the sizes of the MANIFEST and the `.log` files, after LevelDB has closed. With them, the next start can tell a damaged or
  * shortened end from a write that a crash interrupted.
+ *
+ * `manifest` is the one with which this process has used the database. A process in another container may have opened it since, because
+ * only LevelDB's lock keeps that one out. The mark is then out of date from the start, whatever it says of the growing `.log` files.
  */
-export async function writeStopMark (path: string): Promise<void> {
+export async function writeStopMark (path: string, manifest: string): Promise<void> {
   const writer = new Writer()
-  for (const name of (await readdir(path)).filter(name => APPENDED_FILE.test(name))) {
+  for (const name of (await readdir(path)).filter(name => name === manifest || /^\d+\.log$/.test(name))) {
     const file = await open(join(path, name), 'r+')
     try {
       await syncFile(file)
