@@ -93,12 +93,17 @@ export interface HostedMachine {
    * for a machine that reads nothing from the log.
    */
   releaseLog?: (index: number) => Promise<number>
+  /** Returns whether a new snapshot brings a member up to date faster than these entries. Missing for a machine that cannot tell. */
+  isLogMoreWork?: (tail: LogTail) => boolean
   /** Returns the state at exactly the present `appliedIndex`. Call `close` when done with `source`, even if it was not read. */
   snapshot: () => Promise<{ index: number, source: AsyncIterable<Uint8Array>, close: () => Promise<void> }>
   /** Prepares to replace the whole state with a snapshot's. */
   prepareRestore: (source: AsyncIterable<Uint8Array>, meta: SnapshotMeta) => Promise<PreparedRestore>
   close: () => Promise<void>
 }
+
+/** The entries after an index, with their size. `baseBytes`: size of the snapshot that a member needs before them, or 0. */
+export interface LogTail { readonly after: number, readonly bytes: number, readonly baseBytes: number }
 
 /** The keys from `from` (inclusive) to `to` (exclusive). Without `to`: to the end. */
 export interface KeySpan { readonly from: Uint8Array, readonly to?: Uint8Array }

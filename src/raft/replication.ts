@@ -94,7 +94,7 @@ function sendAppend (s: RaftState, p: Progress, prevTerm: number, entries: reado
 }
 
 /**
- * Requests a snapshot for a member that needs removed entries. Not if the member is silent, because a snapshot for a dead member would
+ * Requests a snapshot for a member that needs removed entries, or too many. Not if the member is silent, because a snapshot for a dead member would
  * delay those for others. Not soon after the last snapshot either, because the member may still be installing it. The next reply to a
  * heartbeat leads back here.
  */
@@ -120,7 +120,10 @@ export function onAppendReply (s: RaftState, m: AppendReply): void {
   hear(s, p)
   if (m.rejected) {
     const hint = m.hintTerm > 0 ? s.log.findConflictByTerm(m.hintIndex, m.hintTerm).index : m.hintIndex
-    if (p.refused(m.index, hint)) s.replicatePending = true
+    if (!p.refused(m.index, hint)) return
+    s.replicatePending = true
+    // Only here, where the member has shown that it has nothing. So it gets the log if the snapshot fails.
+    if (p.next === 1 && s.log.prevIndex === 0 && s.options.prefersSnapshot?.() === true) requireSnapshot(s, p)
     return
   }
   if (m.index > s.log.lastIndex) fail(`${m.from} acknowledged index ${m.index} of this term, whose log ends at ${s.log.lastIndex}`)

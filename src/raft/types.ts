@@ -209,6 +209,8 @@ export interface RaftOptions {
   readonly random: () => number
   /** Returns whether a configuration with this policy closes the log, so that no command may follow it. By default, none does. */
   readonly closes?: (policy: string | undefined) => boolean
+  /** Returns whether a member with an empty log should get a snapshot, although the leader still has all entries. Default: never. */
+  readonly prefersSnapshot?: () => boolean
 }
 
 /** The state that storage has loaded at start. */

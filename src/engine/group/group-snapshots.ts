@@ -81,6 +81,8 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   #lastBuildAt = -Infinity
   /** Lowest index of the snapshots that are being sent. */
   #sending = Infinity
+  /** Number of members that wait for a build. */
+  #waitingSends = 0
   /** The request to shrink the log that has not been carried out yet. */
   #shrinking: ShrinkOptions | undefined
 
@@ -171,6 +173,8 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     if (meta === undefined) return
     this.#updateNewest()
     this.#parts.counters.snapshotsTaken++
+    // A compaction may rewrite the whole history, and a member should not wait for that. The next checkpoint compacts the log.
+    if (purpose === 'copy' && this.#waitingSends > 0 && this.#parts.init.machine.isInStore === true) return
     await this.#compact(meta, this.#beforeTrailing(meta.index, this.#retention.maxTrailingBytes))
     // A small log may be too long again well before the pause has ended.
     if (this.#retention.maxLogBytes < this.#parts.limits.maxLogBytes) this.#lastBuildAt = -Infinity
@@ -224,7 +228,8 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   }
 
   async snapshotToSend (): Promise<SnapshotManifest> {
-    if (this.#newestUsable() === undefined) await this.#host.builder.request(this)
+    this.#waitingSends++
+    await this.#host.builder.requestUnless(this, () => this.#hasRecentSnapshot()).finally(() => { this.#waitingSends-- })
     const manifest = this.#newestUsable()
     if (manifest === undefined) throw new UnavailableError(`${this.namespace} has applied nothing yet that a snapshot could hold`)
     this.#sending = Math.min(this.#sending, manifest.meta.index)
@@ -264,6 +269,14 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   #newestUsable (): SnapshotManifest | undefined {
     const newest = this.storage.snapshots()[0]
     return newest !== undefined && newest.meta.index >= this.#parts.core.firstIndex - 1 ? newest : undefined
+  }
+
+  /** Returns whether there is a usable snapshot, and the entries after it are less work for a member than a new one. */
+  #hasRecentSnapshot (): boolean {
+    const newest = this.#newestUsable()
+    if (newest === undefined) return false
+    const { meta: { index: after }, bytes: baseBytes } = newest
+    return this.#parts.init.machine.isLogMoreWork?.({ after, baseBytes, bytes: this.storage.logBytesAfter(after) }) !== true
   }
 
   async #saveSnapshot (signal: AbortSignal): Promise<SnapshotMeta | undefined> {

@@ -168,6 +168,7 @@ export function raftOptions (id: string, plan: TickPlan, init: GroupInit, limits
     leaseReads: init.leaseReads ?? false,
     leaseMs: init.timings.leaseMs,
     random,
-    closes: init.closes
+    closes: init.closes,
+    prefersSnapshot: () => init.machine.isLogMoreWork?.({ after: 0, bytes: init.storage.logBytes, baseBytes: 0 }) === true
   }
 }

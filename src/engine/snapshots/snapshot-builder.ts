@@ -69,6 +69,17 @@ export class SnapshotBuilder<G extends Buildable> {
   /** Resolves when a snapshot that was begun after this call is durable, or when the last one contains everything that is applied. */
   async request (group: G): Promise<void> { await this.#request(group, 'copy') }
 
+  /** Like {@link request}, unless a snapshot will do that exists or is on its way. So members that join together share one build. */
+  async requestUnless (group: G, hasOne: () => boolean): Promise<void> {
+    while (!hasOne()) {
+      const state = this.#states.get(group)
+      const busy = state?.purpose === 'copy' ? state.running?.ended ?? state.queued?.promise : undefined
+      if (busy === undefined) return await this.request(group)
+      // The error of that build goes to its own callers.
+      await Promise.allSettled([busy])
+    }
+  }
+
   /** Requests a build after the group's present ones, whose purpose it would get otherwise. A later request may still outrank it. */
   async requestWhenIdle (group: G, purpose: Purpose): Promise<void> {
     for (;;) {

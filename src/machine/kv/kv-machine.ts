@@ -26,6 +26,7 @@ import { LeaseTable } from './rules/lease-table.js'
 import { decodeLease, keyCountOf, leaseIdOf } from './rules/leases.js'
 import { quotaBudget } from './quota-budget.js'
 import { decodeQuota, needsCount, QUOTA_KEY } from './rules/quota-record.js'
+import { isLogMoreWork } from './store/catch-up-work.js'
 import { restoreInto } from './store/kv-restore.js'
 import { ROW_OVERHEAD_BYTES, scrubState } from './store/kv-scrub.js'
 import { StateCheck } from './rows/state-check.js'
@@ -49,7 +50,7 @@ import type { Tallied } from './rows/tally.js'
 import type { ReadableLog } from './history/logged-values.js'
 import type { KvChange, KvCommand, KvRow, QuotaRecord } from './commands/kv-types.js'
 import type { Cell, NamedCell, TableSpan } from './rows/overlay.js'
-import type { HostedMachine, KvObserver, KvState, PreparedRestore, RowsOptions, RowsPage } from '../types.js'
+import type { HostedMachine, KvObserver, KvState, LogTail, PreparedRestore, RowsOptions, RowsPage } from '../types.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { OrderedStore, StoreSnapshot, Vault } from '../../storage/index.js'
 import type { Entry, SnapshotMeta } from '../../raft/types.js'
@@ -800,6 +801,11 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   }
 
   // Snapshots.
+
+  isLogMoreWork (tail: LogTail): boolean {
+    const history = { changes: this.#revision - this.#history.compacted, bytes: this.#history.bytes }
+    return isLogMoreWork(tail, { applied: this.#applied, revision: this.#revision, rows: this.#tally.count, history })
+  }
 
   async snapshot (): Promise<{ index: number, source: AsyncIterable<Uint8Array>, close: () => Promise<void> }> {
     const view = this.#view()

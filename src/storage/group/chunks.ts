@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { promisify } from 'node:util'
 import { deflateRaw, deflateRawSync, inflateRaw, inflateRawSync } from 'node:zlib'
 import { MalformedFrameError } from '../../errors.js'
+import { readAhead } from '../../base/async/read-ahead.js'
 import { CodecError } from '../../base/codec.js'
 import { concat, equalBytes } from '../../base/bytes.js'
 import { isId } from './records.js'
@@ -26,6 +27,10 @@ const HASH_BYTES = 32
 /** Chunks up to this size are compressed on this thread, because a trip to the thread pool takes longer. */
 const SMALL_BYTES = 4 * 1024
 const LEVEL = { level: 1 }
+/** Deflate only frames the bytes at this level, which is twenty times as fast. */
+const STORED = { level: 0 }
+/** A chunk is compressed if a sample of it shrinks to this part. Random or encrypted values never do. */
+const WORTHWHILE = 3 / 4
 const BOUND = { maxOutputLength: CHUNK_BYTES }
 /** zlib returns to the event loop whenever its output buffer is full, which is slow in a busy process. */
 const ONE_TRIP = { chunkSize: MAX_STORED_CHUNK }
@@ -36,11 +41,13 @@ const inflate = promisify(inflateRaw)
 export const sha256 = (bytes: Uint8Array): Uint8Array => new Uint8Array(createHash('sha256').update(bytes).digest())
 
 /**
- * Compresses a chunk. Level 1 is faster than the disk and the network. Each chunk is compressed by itself, so that a transfer can resume at
- * any chunk.
+ * Compresses a chunk. Each chunk is compressed by itself, so that a transfer can resume at any chunk.
  */
 export async function compress (raw: Uint8Array): Promise<Uint8Array> {
-  return raw.length <= SMALL_BYTES ? deflateRawSync(raw, LEVEL) : await deflate(raw, { ...LEVEL, ...ONE_TRIP })
+  if (raw.length <= SMALL_BYTES) return deflateRawSync(raw, LEVEL)
+  const from = (raw.length - SMALL_BYTES) >> 1
+  const shrinks = deflateRawSync(raw.subarray(from, from + SMALL_BYTES), LEVEL).length <= SMALL_BYTES * WORTHWHILE
+  return await deflate(raw, { ...shrinks ? LEVEL : STORED, ...ONE_TRIP })
 }
 
 /**
@@ -59,9 +66,9 @@ export async function decompress (data: Uint8Array): Promise<Uint8Array> {
 /** A compressed chunk, and the length that it had before. */
 export interface CompressedChunk { readonly hash: Uint8Array, readonly data: Uint8Array, readonly rawBytes: number }
 
-/** Compresses each piece of {@link rechunk} when the next chunk is requested. */
+/** Compresses each piece of {@link rechunk}, while the next one is read. */
 export async function * compressChunks (pieces: AsyncIterable<Uint8Array>): AsyncGenerator<CompressedChunk> {
-  for await (const raw of pieces) {
+  for await (const raw of readAhead(pieces)) {
     const data = await compress(raw)
     yield { hash: sha256(data), data, rawBytes: raw.length }
   }

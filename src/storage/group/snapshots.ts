@@ -1,5 +1,6 @@
 import { pipe } from 'it-pipe'
 import { ClosedError, MalformedFrameError, UnavailableError } from '../../errors.js'
+import { readAhead } from '../../base/async/read-ahead.js'
 import { equalBytes, prefixEnd, prefixRange } from '../../base/bytes.js'
 import {
   checkManifest, ChunkTally, compressChunks, decodeChunk, decompress, encodeChunk, MAX_STORED_CHUNK, rechunk, sha256
@@ -113,7 +114,7 @@ export class Snapshots {
     const id = this.#options.randomId()
     try {
       const manifest = await pipe(source, rechunk, compressChunks,
-        async chunks => await this.#writeChunks(id, meta, chunks, options.signal))
+        async chunks => await this.#writeChunks(id, meta, readAhead(chunks), options.signal))
       const key = this.#keys.manifest(meta.index, id)
       await this.#store.batch([this.#vault.put(key, encodeManifest(key, manifest))], { sync: true })
       this.#insert(manifest)
@@ -140,7 +141,7 @@ export class Snapshots {
    * @throws StoreCorruptError
    */
   bytes (manifest: SnapshotManifest): AsyncGenerator<Uint8Array> {
-    return pipe(this.chunks(manifest, 0), chunks => this.#verify(manifest, chunks), chunks => this.#decompress(manifest, chunks))
+    return readAhead(this.#decompress(manifest, this.#verify(manifest, this.chunks(manifest, 0))))
   }
 
   async stage (manifest: SnapshotManifest): Promise<SnapshotStaging> {

@@ -1,3 +1,4 @@
+import { readAhead } from '../../../base/async/read-ahead.js'
 import { changeBytes } from '../history/kv-change.js'
 import { LeaseTable } from '../rules/lease-table.js'
 import { decodeLease, leaseIdOf } from '../rules/leases.js'
@@ -70,17 +71,21 @@ export async function restoreInto (
         if (changed >= GATHERED_BYTES) endChunk()
     }
   }
-  for await (const items of lists) {
-    signal.throwIfAborted()
-    for (const item of items) {
-      restore(item)
-      if (ops.length < BATCH_ITEMS && bytes < BATCH_BYTES) continue
-      await store.batch(ops, { sync: true })
-      ops = []
-      bytes = 0
+  async function * batches (): AsyncGenerator<StoreOp[]> {
+    for await (const items of lists) {
+      signal.throwIfAborted()
+      for (const item of items) {
+        restore(item)
+        if (ops.length < BATCH_ITEMS && bytes < BATCH_BYTES) continue
+        yield ops
+        ops = []
+        bytes = 0
+      }
     }
+    endChunk()
+    yield ops
   }
-  endChunk()
-  await store.batch(ops, { sync: true })
+  // The next batch is encoded while the store writes one.
+  for await (const batch of readAhead(batches())) await store.batch(batch, { sync: true })
   return { compacted, revision, chunks, leases, tally }
 }
