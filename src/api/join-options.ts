@@ -81,7 +81,7 @@ export interface SnapshotOptions {
   /**
    * Number of log entries to keep before a snapshot, but at most 64 MiB. A member that is behind by less catches up from the log, without a
    * snapshot. Default 10,240. The built-in KV keeps fewer if the logs of all namespaces together are too long. By default, a
-   * quota below 64 MiB lowers the limit in bytes.
+   * quota below 64 MiB lowers the limit in bytes. A new member gets a snapshot in any case if that is faster.
    */
   trailing?: number | undefined
   /** Maximum number of snapshots to keep. Default 3, and 2 with a quota below 64 MiB. */

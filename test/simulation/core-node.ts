@@ -77,6 +77,7 @@ export class CoreNode implements NodeView {
       leaseReads: plan.leaseReads,
       leaseMs: leaseMs(plan),
       ...plan.limits,
+      prefersSnapshot: () => plan.prefersSnapshots === true,
       random: random.fork().next
     }
     this.raft = new Raft(this.options, initial)

@@ -19,6 +19,8 @@ export interface Plan {
   readonly leaseReads: boolean
   /** Longest time between an input and the next ready, which simulates the batching of the engine. 0 means a ready after each input. */
   readonly gatherMs: number
+  /** Whether a member with an empty log gets a snapshot also from a leader that has the whole log. */
+  readonly prefersSnapshots?: boolean
   readonly limits: {
     readonly maxAppendBytes: number
     readonly maxInflight: number

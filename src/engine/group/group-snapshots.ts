@@ -81,6 +81,8 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   #lastBuildAt = -Infinity
   /** Lowest index of the snapshots that are being sent. */
   #sending = Infinity
+  /** The snapshot that was last offered, and the members that may have a part of it. */
+  #offered: { readonly id: string, readonly to: Set<MemberId> } | undefined
   /** Number of members that wait for a build. */
   #waitingSends = 0
   /** The request to shrink the log that has not been carried out yet. */
@@ -227,12 +229,14 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     if (base !== undefined) await this.#compact(base, Math.min(last, base.index))
   }
 
-  async snapshotToSend (): Promise<SnapshotManifest> {
+  async snapshotToSend (member: MemberId): Promise<SnapshotManifest> {
     this.#waitingSends++
-    await this.#host.builder.requestUnless(this, () => this.#hasRecentSnapshot()).finally(() => { this.#waitingSends-- })
+    await this.#host.builder.requestUnless(this, () => this.#hasSnapshotFor(member)).finally(() => { this.#waitingSends-- })
     const manifest = this.#newestUsable()
     if (manifest === undefined) throw new UnavailableError(`${this.namespace} has applied nothing yet that a snapshot could hold`)
     this.#sending = Math.min(this.#sending, manifest.meta.index)
+    if (this.#offered?.id !== manifest.id) this.#offered = { id: manifest.id, to: new Set() }
+    this.#offered.to.add(member)
     return manifest
   }
 
@@ -271,10 +275,11 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     return newest !== undefined && newest.meta.index >= this.#parts.core.firstIndex - 1 ? newest : undefined
   }
 
-  /** Returns whether there is a usable snapshot, and the entries after it are less work for a member than a new one. */
-  #hasRecentSnapshot (): boolean {
+  /** Returns whether a member can resume the newest snapshot, or the entries after that are less work for it than a new one. */
+  #hasSnapshotFor (member: MemberId): boolean {
     const newest = this.#newestUsable()
     if (newest === undefined) return false
+    if (this.#offered?.id === newest.id && this.#offered.to.has(member)) return true
     const { meta: { index: after }, bytes: baseBytes } = newest
     return this.#parts.init.machine.isLogMoreWork?.({ after, baseBytes, bytes: this.storage.logBytesAfter(after) }) !== true
   }

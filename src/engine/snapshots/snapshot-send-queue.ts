@@ -17,8 +17,8 @@ export interface SendingGroup {
   readonly retryMs: number
   /** Whether this member still leads the group in `term`. */
   leadsIn: (term: number) => boolean
-  /** Returns a complete snapshot from which the log continues without a gap. Takes one if there is none. */
-  snapshotToSend: () => Promise<SnapshotManifest>
+  /** Returns a complete snapshot from which the log continues without a gap. Takes one if none will do for this member. */
+  snapshotToSend: (member: MemberId) => Promise<SnapshotManifest>
   snapshotSent: (member: MemberId, index: number) => void
   snapshotFailed: (member: MemberId) => void
   stopIfDamaged: (error: unknown) => void
@@ -87,7 +87,7 @@ export class SnapshotSendQueue<G extends SendingGroup> {
 
   async #run ({ group, member, term, abort: { signal } }: Job<G>): Promise<void> {
     try {
-      const manifest = await group.snapshotToSend()
+      const manifest = await group.snapshotToSend(member)
       signal.throwIfAborted()
       if (!group.leadsIn(term)) return this.#end(group, member, term, () => {})
       const offer = { clusterId: group.clusterId, from: group.self, to: member, term, manifest }
