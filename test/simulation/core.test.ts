@@ -25,6 +25,17 @@ describe('groups of Raft cores with faults', () => {
     expect(totals.rests).toBeGreaterThan(SEEDS)
   })
 
+  it('keep them if members with an empty log get snapshots, although the leader has the whole log', async () => {
+    const plan = { snapshotEvery: 5, trailing: 1e9 }
+    let changedRuns = 0
+    for (let seed = 1; seed <= SEEDS / 2; seed++) {
+      if (runSeed(seed, { plan: { ...plan, prefersSnapshots: true } }).events !== runSeed(seed, { plan }).events) changedRuns++
+      await setImmediate()
+    }
+    // Few runs have such a member.
+    expect(changedRuns).toBeGreaterThan(0)
+  })
+
   it('run identically with the same seed', () => {
     for (const seed of [1, 2, 3, 4, 5]) expect(traceDigest(seed)).toBe(traceDigest(seed))
     expect(traceDigest(1)).not.toBe(traceDigest(2))
