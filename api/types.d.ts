@@ -164,6 +164,11 @@ declare module 'raftmesh' {
   export class BusyError extends RaftMeshError {
     static readonly name: string;
   }
+  export interface CatchUpProgress {
+    readonly phase: 'waiting' | 'building' | 'receiving' | 'reading' | 'applying';
+    readonly done: number;
+    readonly total?: number | undefined;
+  }
   export interface ChangeOptions extends AbortOptions {
     expectedIndex?: number | undefined;
   }
@@ -324,6 +329,7 @@ declare module 'raftmesh' {
     readonly snapshotsTaken: number;
     readonly snapshotsInstalled: number;
     readonly snapshotProgress?: number | undefined;
+    readonly catchUp?: CatchUpProgress | undefined;
     readonly cronJobsAhead?: number | undefined;
     readonly refused: number;
     readonly strangers: number;
@@ -335,6 +341,7 @@ declare module 'raftmesh' {
       match: number;
       state: string;
       active: boolean;
+      catchUp?: CatchUpProgress | undefined;
     }>;
     readonly connections: Readonly<Record<string, number | null>>;
   }
@@ -2394,6 +2401,7 @@ declare module 'raftmesh/spawn' {
   import { BootstrapOptions } from 'raftmesh';
   import { BootstrapStatus } from 'raftmesh';
   import { BusyError } from 'raftmesh';
+  import { CatchUpProgress } from 'raftmesh';
   import { ChangeOptions } from 'raftmesh';
   import { Changes } from 'raftmesh';
   import { Client } from 'raftmesh';
@@ -2720,6 +2728,7 @@ declare module 'raftmesh/spawn' {
   export { BootstrapOptions };
   export { BootstrapStatus };
   export { BusyError };
+  export { CatchUpProgress };
   export { ChangeOptions };
   export { Changes };
   export { Client };

@@ -1,3 +1,4 @@
+import type { CatchUpProgress } from '../base/catch-up-progress.js'
 import type { BackupStats } from './backup.js'
 import type { QuotaStatus } from './quota.js'
 import type { RelayStats } from './relay.js'
@@ -6,6 +7,8 @@ import type { LatencyStats } from '../engine/loop/apply-latency.js'
 import type { Configuration } from '../raft/types.js'
 import type { AtRest, SetAside } from '../storage/index.js'
 import type { CommandServerStats, LinkStats } from '../wire/index.js'
+
+export type { CatchUpProgress }
 
 /**
  * The present role of this node in the namespace:
@@ -143,6 +146,8 @@ export interface ClusterStats {
   readonly snapshotsInstalled: number
   /** A number that rises while this member receives a snapshot and reads it. Absent at other times. */
   readonly snapshotProgress?: number | undefined
+  /** How far this member is while it gets a snapshot, or takes long to catch up after its start. Absent at other times. */
+  readonly catchUp?: CatchUpProgress | undefined
   /** On the leader, the number of cron jobs that rest because a clock was ahead: see `cron.rewind`. Absent if there are none. */
   readonly cronJobsAhead?: number | undefined
   /** Number of requests that this member refused because the peer had no right to make them. */
@@ -158,9 +163,9 @@ export interface ClusterStats {
   /**
    * On the leader, how far each member is; empty on the others. `match` is the last log entry that the member is known to have. `state` is
    * `replicate`, `snapshot` while the member gets one, or `probe` while the leader finds out how far the member is. `active`: it has
-   * responded recently.
+   * responded recently. `catchUp`: how far its snapshot is, in the state `snapshot`.
    */
-  readonly progress: ReadonlyArray<{ peer: string, match: number, state: string, active: boolean }>
+  readonly progress: ReadonlyArray<{ peer: string, match: number, state: string, active: boolean, catchUp?: CatchUpProgress | undefined }>
   /**
    * Other members that this node is connected to, by peer id, with the round-trip time in ms. It is measured every ten seconds, and null
    * before the first time.

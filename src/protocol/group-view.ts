@@ -117,7 +117,8 @@ export function viewStats (group: GroupHandle, facts: MemberFacts): ClusterStats
     refused,
     strangers: stats.strangers,
     progress: status.progress.map(({ member, match, state, recentlyActive }) => {
-      return { peer: peerOf(member), match, state, active: recentlyActive }
+      const catchUp = state === 'snapshot' ? group.snapshotProgressOf(member) : undefined
+      return { peer: peerOf(member), match, state, active: recentlyActive, ...catchUp === undefined ? {} : { catchUp } }
     }),
     connections
   }

@@ -1,5 +1,6 @@
 import { fitAdvice } from '../../api/advice.js'
 import { NotAuthorizedError } from '../../errors.js'
+import { describeCatchUp } from '../../base/catch-up-progress.js'
 import { isShuttingDown } from '../../base/group-safety.js'
 import { splitWarning } from '../../node/member/membership/split-warning.js'
 import { printLines, table, toJson } from '../output.js'
@@ -104,6 +105,7 @@ function statusLines (stats: ClusterStats): string[] {
     ['namespace', namespace],
     ['cluster', `${clusterId}${provisional ? ' (provisional)' : ''}`],
     ['state', `${state}, term ${term}`],
+    ...stats.catchUp === undefined ? [] : [['catching up', describeCatchUp(stats.catchUp)]],
     ['leader', leader ?? 'none'],
     ['may fail', toleranceText(faultTolerance, stats.faults ?? [])],
     ...(stats.faults ?? []).map(fault => ['fault', fault]),
@@ -129,6 +131,7 @@ function statusLines (stats: ClusterStats): string[] {
   if (followers.length > 0) {
     const rows = followers.map(p => [p.peer, String(p.match), p.state, p.active ? 'yes' : 'no'])
     lines.push('', ...table([['FOLLOWER', 'HAS', 'STATE', 'ACTIVE'], ...rows]))
+    lines.push(...followers.flatMap(({ peer, catchUp }) => catchUp === undefined ? [] : [`${peer}: ${describeCatchUp(catchUp)}`]))
   }
   return lines
 }

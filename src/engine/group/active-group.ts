@@ -37,6 +37,7 @@ import type { DurableWrite } from '../loop/pending-writes.js'
 import type { Resting, RestTimer } from '../loop/rest-timer.js'
 import type { Ticker } from '../loop/ticker.js'
 import type { GroupCounters } from '../loop/types.js'
+import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { SnapshotSendQueue } from '../snapshots/snapshot-send-queue.js'
 import type { GroupEventQueue } from './group-events.js'
 import type { ShrinkOptions } from './group-handle.js'
@@ -265,6 +266,14 @@ export class ActiveGroup {
   }
 
   async snapshot (signal?: AbortSignal): Promise<void> { await raceSignal(this.#host.builder.request(this.#snapshots), signal) }
+
+  /** See `GroupHandle.snapshotProgressOf`. */
+  snapshotProgressOf (member: MemberId): CatchUpProgress | undefined {
+    const { installs, builtBytes, self } = this.#snapshots
+    if (member === self) return installs.progress
+    const sent = this.#host.sender.progressOf(this.#snapshots, member)
+    return sent ?? { phase: builtBytes === undefined ? 'waiting' : 'building', done: builtBytes ?? 0 }
+  }
 
   async salvage (id: string): Promise<MemorySnapshot> { return await this.#snapshots.salvage(id) }
 

@@ -1,3 +1,4 @@
+import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { StoreCorruptError } from '../../errors.js'
 import type { MemberChange, MemberId, RaftStatus, UnappliedLog } from '../../raft/types.js'
 import type { GroupEvents, GroupStats } from '../loop/types.js'
@@ -97,6 +98,8 @@ export interface GroupHandle {
   usage: () => GroupUsage
   status: () => RaftStatus
   stats: () => GroupStats
+  /** Returns how far the snapshot for a member is. Call it for this member, or on the leader for a member in the state `snapshot`. */
+  snapshotProgressOf: (member: MemberId) => CatchUpProgress | undefined
   /** Whether the group's configuration has closed its log, so that it accepts no more commands. See {@link Core}. */
   readonly closed: boolean
   /** Why the group stopped, if it failed. */

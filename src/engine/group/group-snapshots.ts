@@ -72,6 +72,8 @@ interface OpenSnapshot { readonly meta: SnapshotMeta, readonly source: AsyncIter
 export class GroupSnapshots implements Buildable, SendingGroup {
   readonly installs: SnapshotInstalls
   readonly snapshotPhase: number
+  /** Bytes that the running build has read from the state machine. Undefined while none runs. */
+  builtBytes: number | undefined
   readonly #host: SnapshotHost
   readonly #parts: SnapshotParts
   /** Index of the newest snapshot or checkpoint. */
@@ -305,9 +307,15 @@ export class GroupSnapshots implements Buildable, SendingGroup {
 
   /** Ends a snapshot before it fills the disk. Its size is not known in advance. */
   async * #whileRoom (source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-    for await (const part of source) {
-      if (!this.#host.hasRoom(part.length)) throw noRoomError(this.namespace)
-      yield part
+    this.builtBytes = 0
+    try {
+      for await (const part of source) {
+        if (!this.#host.hasRoom(part.length)) throw noRoomError(this.namespace)
+        this.builtBytes += part.length
+        yield part
+      }
+    } finally {
+      this.builtBytes = undefined
     }
   }
 

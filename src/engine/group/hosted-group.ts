@@ -8,6 +8,7 @@ import { groupLimits, raftOptions, tickPlan } from '../loop/options.js'
 import { ActiveGroup } from './active-group.js'
 import { GroupEventQueue } from './group-events.js'
 import { endedError } from './proposals.js'
+import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { StoreCorruptError } from '../../errors.js'
 import type { Core, InitialState, MemberChange, MemberId, RaftStatus, RestingMember, UnappliedLog } from '../../raft/types.js'
 import type { GroupInit } from '../loop/options.js'
@@ -101,6 +102,8 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
   }
 
   async snapshot ({ signal }: WaitOptions = {}): Promise<void> { await this.#wakeOrThrow().snapshot(signal) }
+
+  snapshotProgressOf (member: MemberId): CatchUpProgress | undefined { return this.#active?.snapshotProgressOf(member) }
 
   async salvage (id: string): Promise<MemorySnapshot> { return await this.wake().salvage(id) }
 

@@ -1,5 +1,6 @@
 import { defer } from '../../base/async/deferred.js'
 import { asError } from '../../errors.js'
+import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { SnapshotInstall } from '../loop/pending-writes.js'
 import type { GroupCounters } from '../loop/types.js'
 import type { HostedMachine, PreparedRestore } from '../../machine/types.js'
@@ -49,6 +50,7 @@ export class SnapshotInstalls {
   readonly #counters: Pick<GroupCounters, 'snapshotProgress'>
   #current: Install | undefined
   #stopped = false
+  #progress: (CatchUpProgress & { readonly index: number }) | undefined
 
   /** `wake` is called when a snapshot is prepared, so that the group offers it to the core. */
   constructor (
@@ -66,17 +68,27 @@ export class SnapshotInstalls {
 
   get isBusy (): boolean { return this.#current !== undefined }
 
+  /** How far the incoming snapshot is. A broken transfer counts until this member has passed its index, because it may resume. */
+  get progress (): CatchUpProgress | undefined {
+    if (this.#progress === undefined) return undefined
+    const { index, ...progress } = this.#progress
+    return index > this.#machine.appliedIndex ? progress : undefined
+  }
+
   /**
    * Returns where to store an offered snapshot. Undefined while another one is being installed, because storing this one would replace it.
    */
   async stage (offer: SnapshotOffer): Promise<SnapshotStaging | undefined> {
     if (this.#current !== undefined || this.#stopped) return undefined
     const staging = await this.#storage.stage(offer.manifest)
+    const { meta: { index }, chunks: total } = offer.manifest
+    this.#progress = { index, phase: 'receiving', done: staging.next, total }
     return {
       get next () { return staging.next },
       write: async chunk => {
         await staging.write(chunk)
         this.#counters.snapshotProgress = chunk.seq + 1
+        this.#progress = { index, phase: 'receiving', done: chunk.seq + 1, total }
       },
       finish: async () => { await staging.finish() }
     }
@@ -85,6 +97,7 @@ export class SnapshotInstalls {
   async * #counted (parts: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     for await (const part of parts) {
       this.#counters.snapshotProgress++
+      if (this.#progress !== undefined) this.#progress = { ...this.#progress, done: this.#progress.done + part.length }
       yield part
     }
   }
@@ -94,6 +107,7 @@ export class SnapshotInstalls {
     if (this.#current !== undefined || this.#stopped) return
     const install = new Install(offer, this.#storage)
     this.#current = install
+    this.#progress = { index: install.meta.index, phase: 'reading', done: 0, total: offer.manifest.bytes }
     try {
       install.prepared = await this.#machine.prepareRestore(this.#counted(this.#storage.openStaged(offer.manifest)), install.meta)
       install.phase = 'prepared'
@@ -183,6 +197,7 @@ export class SnapshotInstalls {
   #end (install: Install): void {
     if (this.#current === install) this.#current = undefined
     this.#counters.snapshotProgress = 0
+    this.#progress = undefined
     install.ended.resolve()
   }
 }

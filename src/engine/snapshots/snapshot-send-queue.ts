@@ -1,6 +1,7 @@
 import { Fifo } from '../../base/async/fifo.js'
 import { asError } from '../../errors.js'
 import type { Clock } from '../../base/async/clock.js'
+import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { MemberId } from '../../raft/types.js'
 import type { GroupStorage, SnapshotChunk, SnapshotManifest } from '../../storage/types.js'
 import type { Network } from '../../wire/link/types.js'
@@ -24,7 +25,13 @@ export interface SendingGroup {
   stopIfDamaged: (error: unknown) => void
 }
 
-interface Job<G> { readonly group: G, readonly member: MemberId, readonly term: number, readonly abort: AbortController }
+interface Job<G> {
+  readonly group: G
+  readonly member: MemberId
+  readonly term: number
+  readonly abort: AbortController
+  progress?: CatchUpProgress
+}
 
 /**
  * Sends snapshots to members that are too far behind to catch up from the log: one at a time for each member, and a few at a time for the
@@ -62,6 +69,9 @@ export class SnapshotSendQueue<G extends SendingGroup> {
 
   has (group: G): boolean { return this.#jobs.has(group) }
 
+  /** Returns how far the transfer to a member is. Undefined until it has begun. */
+  progressOf (group: G, member: MemberId): CatchUpProgress | undefined { return this.#jobs.get(group)?.get(member)?.progress }
+
   /** Cancels all transfers of `group`, because it has ended on this node. */
   cancel (group: G): void {
     for (const job of this.#jobs.get(group)?.values() ?? []) job.abort.abort(new Error(`${group.namespace} has ended on this node`))
@@ -85,13 +95,14 @@ export class SnapshotSendQueue<G extends SendingGroup> {
     }
   }
 
-  async #run ({ group, member, term, abort: { signal } }: Job<G>): Promise<void> {
+  async #run (job: Job<G>): Promise<void> {
+    const { group, member, term, abort: { signal } } = job
     try {
       const manifest = await group.snapshotToSend()
       signal.throwIfAborted()
       if (!group.leadsIn(term)) return this.#end(group, member, term, () => {})
       const offer = { clusterId: group.clusterId, from: group.self, to: member, term, manifest }
-      await this.#network.sendSnapshot(offer, from => storedChunks(group, manifest, from), { signal })
+      await this.#network.sendSnapshot(offer, from => storedChunks(job, manifest, from), { signal })
       this.#end(group, member, term, () => { group.snapshotSent(member, manifest.meta.index) })
     } catch (thrown) {
       if (signal.aborted) return
@@ -112,9 +123,14 @@ export class SnapshotSendQueue<G extends SendingGroup> {
 }
 
 /** Damage is told apart here, because the error of a transfer may also be one that the receiver has sent about its own disk. */
-async function * storedChunks (group: SendingGroup, manifest: SnapshotManifest, from: number): AsyncGenerator<SnapshotChunk> {
+async function * storedChunks (job: Job<SendingGroup>, manifest: SnapshotManifest, from: number): AsyncGenerator<SnapshotChunk> {
+  const { group } = job
   try {
-    yield * group.storage.chunks(manifest, from)
+    for await (const chunk of group.storage.chunks(manifest, from)) {
+      job.progress = { phase: 'receiving', done: chunk.seq, total: manifest.chunks }
+      yield chunk
+    }
+    job.progress = { phase: 'reading', done: 0 }
   } catch (error) {
     group.stopIfDamaged(error)
     throw error

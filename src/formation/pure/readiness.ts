@@ -7,6 +7,9 @@ import type { StewardView } from './steward-plan.js'
 import type { Absence, GroupSafety, NodeFacts } from '../../base/group-safety.js'
 import type { MemberId } from '../../raft/types.js'
 
+/** The end of the reason of a group that waits for a new voter. */
+export const LEARNER_BEHIND = 'a learner is catching up'
+
 /** Whether a group is as safe as its members can make it. */
 export interface Readiness {
   readonly ready: boolean
@@ -47,7 +50,7 @@ export function readinessOf (view: ReadinessView): Readiness {
   const able = [...alive, ...comingVoters(view).filter(counts)]
   const appointed = Math.min(MAX_VOTERS, able.filter(member => isAppointed(record, member)).length)
   const wanted = Math.max(voterCount(able.length, options.maxVoters), appointed)
-  if (alive.length < wanted) return not(`it has ${alive.length} voters that answer, and should have ${wanted}: a learner is catching up`)
+  if (alive.length < wanted) return not(`it has ${alive.length} voters that answer, and should have ${wanted}: ${LEARNER_BEHIND}`)
   return { ready: true, faultTolerance: tolerance, why: '' }
 }
 

@@ -339,6 +339,8 @@ export class Cluster extends KvHandle implements ClusterApi, WithInternals<Membe
         connections: connectionsTo(group.status().configuration, node.self.toString(), node.components.connectionManager)
       })
     if (membership.missingPath !== undefined) Object.assign(stats, { missingPath: membership.missingPath })
+    const { catchUp } = this.host
+    if (catchUp !== undefined) Object.assign(stats, { catchUp })
     if (node.space !== undefined) Object.assign(stats, { disk: node.space.stats() })
     if (node.health?.isStalled === true) Object.assign(stats, { diskStalled: true })
     const late = node.health?.lateness

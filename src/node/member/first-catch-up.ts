@@ -1,7 +1,9 @@
 import { Repeater } from '../../base/async/repeater.js'
+import { withCatchUp } from '../../base/catch-up-progress.js'
 import { messageOf } from '../../errors.js'
 import { isMember, isVoter } from '../../protocol/group-view.js'
 import type { Clock } from '../../base/async/clock.js'
+import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { Log } from '../../base/log.js'
 import type { GroupHandle } from '../../engine/index.js'
 import type { MemberState } from './member-state.js'
@@ -14,6 +16,7 @@ export interface FirstCatchUpInit {
   /** Returns whether this member wants a vote, and no leader has confirmed that request yet. */
   readonly isUnannounced: () => boolean
   readonly diskFault: () => string | undefined
+  readonly progress: () => CatchUpProgress | undefined
   readonly onDone: () => void
 }
 
@@ -57,15 +60,18 @@ export class FirstCatchUp {
   }
 
   #missingEntries (): string | undefined {
-    const { group, clock, diskFault } = this.init
+    const { group, clock, diskFault, progress } = this.init
     const goal = this.#goal
-    if (goal === undefined) return 'the leader has not confirmed yet that this node has caught up'
+    if (goal === undefined) return withCatchUp('the leader has not confirmed yet that this node has caught up', progress())
     if (this.#reachedAt !== undefined) return undefined
     const { applied, storedIndex } = group.status()
     const have = Math.min(applied, storedIndex)
     if (have < goal.index) {
-      const fault = diskFault()
-      return `this node is catching up, and has ${have} of ${goal.index} log entries${fault === undefined ? '' : `: its disk is ${fault}`}`
+      const [fault, now] = [diskFault(), progress()]
+      const why = now === undefined || now.phase === 'applying'
+        ? `this node is catching up, and has ${have} of ${goal.index} log entries`
+        : withCatchUp('this node is catching up', now)
+      return fault === undefined ? why : `${why}: its disk is ${fault}`
     }
     if (clock.now() - goal.setAt > SLOW_ROUND_MS && ++this.#rounds < MAX_ROUNDS) this.#goal = undefined
     else this.#reachedAt = clock.now()

@@ -8,6 +8,7 @@ import { damageIn, openGroupStorage, preloadGroup } from '../../storage/index.js
 import { incarnationOf, peerIdOf } from '../../wire/index.js'
 import { resolvesWithin } from '../../base/async/deadlines.js'
 import { timeLimit } from '../../base/async/signals.js'
+import { CatchUpWatch } from './catch-up-watch.js'
 import { checkNotDeleted, storageOfChosenGroup } from './membership/chosen-group.js'
 import { Cluster } from './cluster.js'
 import { readDamageMark, writeDamageMark } from './damage/damage-mark.js'
@@ -36,17 +37,18 @@ import { LocalKv } from '../../kv-service/local/local-kv.js'
 import { MemberQueries } from '../../kv-service/local/member-queries.js'
 import { CronWorkerPresence } from '../../kv-service/leader/cron-worker-presence.js'
 import { deletedError, untilDeleted } from '../../protocol/deletion.js'
-import { peerPart, viewMembers } from '../../protocol/group-view.js'
+import { isMember, peerPart, viewMembers } from '../../protocol/group-view.js'
 import { requireField } from '../../protocol/requests.js'
 import { checkNoPoolNames } from '../../pool/destruction.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
+import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { Log } from '../../base/log.js'
 import type { BackupSchedule } from '../backups/backup-schedule.js'
 import type { ClusterHost } from './cluster.js'
 import type { RequestHost } from './requests/command-handlers.js'
 import type { LeaveOptions } from './requests/leaving.js'
 import type { RequestOptions } from '../../protocol/leader-call.js'
-import type { ClusterEvents, ClusterState } from '../../api/api.js'
+import type { ClusterEvents, ClusterState, ClusterStats } from '../../api/api.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { GuestClient, NodeContext } from '../context/node-context.js'
 import type { Scrubs } from '../context/scrubs.js'
@@ -84,6 +86,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   scrubber: Scrubber | undefined
   /** Exists from the opening of a group until this member has caught up with it. Copies in a pool have none: no probe covers them. */
   #firstCatchUp: FirstCatchUp | undefined
+  /** Exists as long as `#firstCatchUp`. A copy in a pool has it until it finds itself in the configuration. */
+  #catchUpWatch: CatchUpWatch | undefined
   /** Exists if the program has a state machine of its own. */
   readonly #machineKind: MachineKindGuard | undefined
   #isRecordingKind = false
@@ -187,6 +191,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   get isBlank (): boolean { return this.member.groupId === undefined && this.setAside?.length === 0 && this.membership.isUncommitted }
   /** Says what this member lacks since it has opened its group. Undefined once it has caught up. */
   get catchingUp (): string | undefined { return this.#firstCatchUp?.look() }
+  get catchUp (): CatchUpProgress | undefined { return this.#catchUpWatch?.progress ?? this.group?.snapshotProgressOf(this.group.self) }
   get #anyStorage (): GroupStorage | DamagedStorage | undefined { return this.#storage ?? this.#repair?.storage }
 
   get queries (): MemberQueries {
@@ -512,6 +517,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     group.addEventListener('applied', () => { uptime.noteWork(storeUptime) })
     this.membership.opened(group, uptime)
     if (this.options.keepsVotes !== true) this.#beginFirstCatchUp(group)
+    if (this.options.keepsVotes !== true || !isMember(group.status().configuration, group.self)) this.#watchCatchUp(group)
     // A leader that was announced before the membership was ready for it is announced again.
     const { leader, role, term } = group.status()
     this.#onLeader(group, announced ?? { leader, role: role === 'leader' ? 'candidate' : role, term })
@@ -524,13 +530,25 @@ export class NamespaceHost implements ClusterHost, RequestHost {
       group, member, clock, log,
       isUnannounced: () => this.options.role === 'voter' && !this.membership.hasAskedToJoin,
       diskFault: () => this.operations.diskFault,
+      progress: () => this.catchUp,
       onDone: () => { this.#endFirstCatchUp() }
+    })
+  }
+
+  #watchCatchUp (group: GroupHandle): void {
+    this.#catchUpWatch = new CatchUpWatch({
+      group, clock: this.node.clock, log: this.log,
+      statsOf: async (leader, signal) => {
+        const { stats } = await this.membership.peers.request(leader, { stats: {} }, signal)
+        return JSON.parse(requireField(stats, 'its state', peerIdOf(leader)).json) as ClusterStats
+      }
     })
   }
 
   #endFirstCatchUp (): void {
     this.#firstCatchUp?.close()
-    this.#firstCatchUp = undefined
+    this.#catchUpWatch?.close()
+    this.#firstCatchUp = this.#catchUpWatch = undefined
   }
 
   #recordMachineKind (group: GroupHandle): void {
@@ -581,6 +599,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     this.route.follows(member.leader)
     member.updateRole(group)
     this.membership.onLeader(member.leading)
+    this.#catchUpWatch?.changed()
     this.#firstCatchUp?.changed()
     this.#recordMachineKind(group)
     this.node.balancer?.changed()
@@ -602,6 +621,8 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     else if (this.#wasClosed && this.member.leading) this.kv.lead(group.status().term)
     this.#wasClosed = group.closed
     this.membership.onConfiguration()
+    const isOnlyWatched = this.#catchUpWatch !== undefined && this.#firstCatchUp === undefined
+    if (isOnlyWatched && isMember(group.status().configuration, group.self)) this.#endFirstCatchUp()
     this.#firstCatchUp?.changed()
     this.#recordMachineKind(group)
     this.backups?.onMembers()

@@ -1,3 +1,4 @@
+import { withCatchUp } from '../../base/catch-up-progress.js'
 import { INTERNALS } from '../context/internals.js'
 import { nodeFailure } from './node-failure.js'
 import type { Cluster, Raft } from '../../api/api.js'
@@ -17,6 +18,7 @@ export function memberInternals (cluster: Cluster & Partial<WithInternals<Member
 export function whyNotServing (cluster: Cluster): string | undefined {
   const state = cluster.state()
   if (state === 'failed') return 'it has failed on this node: see the log for the cause'
+  if (state === 'joining') return withCatchUp('this node is joining', cluster.stats().catchUp)
   if (!['leader', 'follower', 'candidate'].includes(state)) return `this node is ${state}`
   return cluster.leader() === undefined ? 'there is no leader' : memberInternals(cluster).catchingUp()
 }

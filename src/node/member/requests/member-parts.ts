@@ -1,3 +1,4 @@
+import type { CatchUpProgress } from '../../../base/catch-up-progress.js'
 import type { Log } from '../../../base/log.js'
 import type { LeaderRoute } from './leader-route.js'
 import type { MemberOperations } from './member-operations.js'
@@ -18,6 +19,8 @@ import type { AtRest } from '../../../storage/index.js'
 export interface MemberParts {
   /** Says what this member lacks since it has opened its group. Undefined once it has caught up. */
   readonly catchingUp: string | undefined
+  /** See `ClusterStats.catchUp`. */
+  readonly catchUp: CatchUpProgress | undefined
   readonly node: NodeContext
   readonly options: ResolvedJoinOptions
   readonly log: Log

@@ -1,6 +1,7 @@
 import {
   ClosedError, InvalidArgumentError, NotAuthorizedError, RemovedError, UnavailableError, withAdvice, withFacts
 } from '../../../errors.js'
+import { withCatchUp } from '../../../base/catch-up-progress.js'
 import { describeShortfall } from '../../../base/group-safety.js'
 import { LinkedSignal, pause } from '../../../base/async/signals.js'
 import { availabilityOf } from './availability.js'
@@ -12,7 +13,7 @@ import type { WhenReadyOptions } from '../../../api/ready-options.js'
 import type { MemberParts } from './member-parts.js'
 import type { Readiness } from '../../../formation/index.js'
 
-type Parts = Pick<MemberParts, 'atRest' | 'catchingUp' | 'member' | 'membership' | 'node' | 'operations' | 'options' | 'route'>
+type Parts = Pick<MemberParts, 'atRest' | 'catchingUp' | 'catchUp' | 'member' | 'membership' | 'node' | 'operations' | 'options' | 'route'>
 
 const POLL_MS = 250
 
@@ -82,7 +83,7 @@ function whyJoining (parts: Parts): string {
   if (parts.membership.missingPath !== undefined) return parts.membership.withMissingPath(joining)
   const shortfall = knownShortfall(parts)
   if (shortfall !== undefined) return `${joining}, and ${shortfall}`
-  return parts.member.leader === undefined ? `${joining}. It ${NOT_ADMITTED}` : joining
+  return parts.member.leader === undefined ? `${joining}. It ${NOT_ADMITTED}` : withCatchUp(joining, parts.catchUp)
 }
 
 const notReady = (why: string): Readiness => ({ ready: false, faultTolerance: -1, why })
@@ -102,6 +103,9 @@ async function look (parts: Parts, timeoutMs: number, signal: AbortSignal | unde
   if (status.configurationPending || !isMember(status.configuration, status.id)) return notReady(whyJoining(parts))
   const encrypting = encryptionLeft(parts)
   if (encrypting !== undefined) return notReady(encrypting)
+  // The read would wait for the same work, and report nothing meanwhile.
+  const catchUp = member.leader === undefined ? undefined : parts.catchUp
+  if (catchUp !== undefined) return notReady(parts.catchingUp ?? withCatchUp('this node is catching up', catchUp))
   await operations.readIndex(false, { timeoutMs, signal })
   const { catchingUp } = parts
   if (catchingUp !== undefined) return notReady(catchingUp)

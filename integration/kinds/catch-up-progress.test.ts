@@ -1,0 +1,154 @@
+/** What the signals say about a new member in each phase of its catch-up. Gates hold the phases open. */
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
+import { defer } from '../../src/base/async/deferred.js'
+import { GroupSnapshots } from '../../src/engine/group/group-snapshots.js'
+import { KvMachine } from '../../src/machine/index.js'
+import { KINDS } from '../../test/docs/either-kind.js'
+import { launchCli, runCli } from '../support/cli-process.js'
+import { ALONE, Nodes, WAIT } from './kinds.js'
+import type { AnyNode } from './kinds.js'
+import type { Cluster, RaftNode, StateMachine } from '../../src/index.js'
+
+const NS = '/raft/shop'
+const MB = 1e6
+const FOUNDER = { ...ALONE, snapshots: { interval: 10, threshold: 1, trailing: 0 } }
+const JOINER = { bootstrap: { mode: 'join' } } as const
+
+afterEach(() => { vi.restoreAllMocks() })
+
+/** Holds a phase until `resolve`. Disposing opens it, so that the nodes of a failed test can stop. */
+function gate (): ReturnType<typeof defer<void>> & Disposable {
+  const opened = defer()
+  return { ...opened, [Symbol.dispose]: () => { opened.resolve() } }
+}
+
+async function * heldAfter<T> (source: AsyncIterable<T>, isEnough: (item: T) => boolean, opened: Promise<void>): AsyncGenerator<T> {
+  for await (const item of source) {
+    yield item
+    if (isEnough(item)) await opened
+  }
+}
+
+const statusOf = async (nodes: Nodes, name: string): Promise<string> => (await runCli(['status', NS, '--data', join(nodes.directory, name)])).out
+
+/** Follows the signals of the node `new`. `says` resolves once all of them show the text. */
+async function follow (nodes: Nodes, node: AnyNode, cluster: Pick<Cluster, 'ready'>): Promise<{ says: (text: RegExp) => Promise<void>, ready: Promise<void> }> {
+  const http = await nodes.mount(node, { namespaces: [NS] })
+  let missing = ''
+  const ready = cluster.ready({ timeout: 100_000, onProgress: why => { missing = why } })
+  const settled = Promise.allSettled([ready])
+  onTestFinished(async () => { await settled })
+  const says = async (text: RegExp): Promise<void> => {
+    await expect.poll(() => missing, WAIT).toMatch(text)
+    await expect.poll(async () => await (await http.call('/ready')).text(), WAIT).toMatch(text)
+    expect(await statusOf(nodes, 'new')).toMatch(text)
+  }
+  return { says, ready }
+}
+
+it.each(KINDS)('a new member of %s shows the build and the transfer of its snapshot, and so do the others', async kind => {
+  await using nodes = await Nodes.create()
+  using built = gate()
+  using sent = gate()
+  using read = gate()
+  const warnings: string[] = []
+  const warn = (line: string): void => { warnings.push(line) }
+  const logger = { debug: () => {}, info: () => {}, warn, error: warn }
+  const leader = await (await nodes.add('createNode', 'leader', { logger })).join(NS, FOUNDER)
+  const other = await (await nodes.add('createNode', 'other', { logger })).join(NS, JOINER)
+  await expect.poll(() => other.state(), WAIT).toBe('follower')
+  for (let i = 0; i < 40; i++) await leader.set(`key/${i}`, randomBytes(MB / 10))
+  await expect.poll(() => leader.stats().firstIndex, WAIT).toBeGreaterThan(1)
+
+  const { prepareRestore, snapshot } = KvMachine.prototype
+  vi.spyOn(KvMachine.prototype, 'prepareRestore').mockImplementation(async function (this: KvMachine, source, ...rest) {
+    return await prepareRestore.call(this, heldAfter(source, () => true, read.promise), ...rest)
+  })
+  vi.spyOn(KvMachine.prototype, 'snapshot').mockImplementation(async function (this: KvMachine) {
+    const view = await snapshot.call(this)
+    let bytes = 0
+    return { ...view, source: heldAfter(view.source, part => (bytes += part.length) >= MB, built.promise) }
+  })
+  const { snapshotToSend } = GroupSnapshots.prototype
+  vi.spyOn(GroupSnapshots.prototype, 'snapshotToSend').mockImplementationOnce(async function (this: GroupSnapshots) {
+    const chunks = this.storage.chunks.bind(this.storage)
+    vi.spyOn(this.storage, 'chunks').mockImplementation((manifest, from) => {
+      return heldAfter(chunks(manifest, from), ({ seq }) => seq >= manifest.chunks / 2, sent.promise)
+    })
+    return await snapshotToSend.call(this)
+  })
+
+  const node = await nodes.add(kind, 'new', { logger })
+  const cluster = await node.join(NS, JOINER)
+  const { says, ready } = await follow(nodes, node, cluster)
+  const command = launchCli(['ready', NS, '--data', join(nodes.directory, 'new'), '--timeout', '100000'])
+  onTestFinished(() => { command.kill() })
+  const exited = once(command, 'close')
+  let printed = ''
+  command.stderr?.on('data', (data: Buffer) => { printed += data.toString() })
+  const building = /the leader is building a snapshot: [1-9] MB so far/
+  await says(building)
+  expect(await statusOf(nodes, 'leader')).toMatch(new RegExp(`${node.peerId.toString()}: ${building.source}`))
+  let missing = ''
+  const isSafe = Promise.allSettled([other.ready({ timeout: 100_000, onProgress: why => { missing = why } })])
+  await expect.poll(() => missing, WAIT).toMatch(building)
+  await expect.poll(() => printed, WAIT).toMatch(building)
+  const unnamed = await (await (await nodes.mount(node, { namespaces: [] })).call('/ready')).text()
+  expect(unnamed).toMatch(building)
+  expect(unnamed).not.toMatch(/shop|12D3/)
+
+  built.resolve()
+  const receiving = /receiving a snapshot: [4-6]\d %/
+  await says(receiving)
+  expect(await statusOf(nodes, 'leader')).toMatch(receiving)
+
+  sent.resolve()
+  // No spy reaches the child of spawnNode.
+  if (kind === 'createNode') {
+    await says(/reading the snapshot: \d\d? %/)
+    await expect.poll(() => leader.stats().progress.map(({ catchUp }) => catchUp?.phase), WAIT).toContain('reading')
+  }
+  read.resolve()
+  await ready
+  expect(await isSafe).toMatchObject([{ status: 'fulfilled' }])
+  expect(await exited).toEqual([0, null])
+  await expect.poll(() => [cluster.stats().catchUp, ...leader.stats().progress.map(({ catchUp }) => catchUp)].filter(Boolean), WAIT).toEqual([])
+  expect(warnings).toEqual([])
+})
+
+it('a new member with a state machine of its own shows how far it has read its snapshot and applied the log', async () => {
+  await using nodes = await Nodes.create()
+  using read = gate()
+  using applied = gate()
+  const machine: StateMachine = {
+    apply: commands => commands.map(() => new Uint8Array(0)),
+    async * snapshot () { yield randomBytes(4 * MB) },
+    restore: async source => { await buffer(source) }
+  }
+  const slow: StateMachine = {
+    ...machine,
+    apply: async commands => await applied.promise.then(async () => await machine.apply(commands)),
+    restore: async (source, meta) => {
+      let bytes = 0
+      await machine.restore(heldAfter(source, part => (bytes += part.length) >= 2 * MB, read.promise), meta)
+    }
+  }
+  const add = async (name: string): Promise<RaftNode> => await nodes.add('createNode', name) as RaftNode
+  const leader = await (await add('leader')).join(NS, { ...FOUNDER, machine })
+  await leader.apply(Uint8Array.of(1))
+  await expect.poll(() => leader.stats().firstIndex, WAIT).toBeGreaterThan(1)
+
+  const node = await add('new')
+  const { says, ready } = await follow(nodes, node, await node.join(NS, { ...JOINER, machine: slow }))
+  await says(/reading the snapshot: [5-7]\d %/)
+
+  await leader.apply(Uint8Array.of(2))
+  read.resolve()
+  await says(/applying the log: \d+ of \d+ entries|has \d+ of \d+ log entries/)
+  applied.resolve()
+  await ready
+})

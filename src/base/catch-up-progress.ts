@@ -1,0 +1,34 @@
+/** How far a member has come that is far behind its group. */
+export interface CatchUpProgress {
+  /**
+   * - `waiting`: it needs a snapshot, and the leader has not begun to build or send it
+   * - `building`: the leader builds the snapshot. `done` counts bytes before compression
+   * - `receiving`: `done` and `total` count the chunks of the snapshot
+   * - `reading`: its state machine reads the snapshot. `done` and `total` count bytes before compression
+   * - `applying`: it applies the log. `done` and `total` are log indexes
+   */
+  readonly phase: 'waiting' | 'building' | 'receiving' | 'reading' | 'applying'
+  /** The work that is done in this phase. 0 if that is not known. */
+  readonly done: number
+  /** The value of `done` at the end of this phase. Absent if it is not known. */
+  readonly total?: number | undefined
+}
+
+/** Describes the progress for people. The text names no peer and no namespace, so that every probe may show it. */
+export function describeCatchUp ({ phase, done, total }: CatchUpProgress): string {
+  const part = total === undefined || total === 0 ? '' : `: ${Math.floor(100 * done / total)} %`
+  switch (phase) {
+    case 'waiting': return 'waiting for a snapshot'
+    case 'building': return `the leader is building a snapshot: ${Math.floor(done / 1e6)} MB so far`
+    case 'receiving': return `receiving a snapshot${part}`
+    case 'reading': return `reading the snapshot${part}`
+    case 'applying': return `applying the log: ${done} of ${total} entries`
+    // The command line may ask a node of a newer version.
+    default: return phase
+  }
+}
+
+/** Adds the progress, if there is any, to the reason for a wait. */
+export function withCatchUp (why: string, progress: CatchUpProgress | undefined): string {
+  return progress === undefined ? why : `${why} (${describeCatchUp(progress)})`
+}
