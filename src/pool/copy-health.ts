@@ -18,7 +18,7 @@ export const WORKING: CopyCondition = { failure: undefined, isStuck: false }
 
 /** The part of a member that shows whether it works. */
 export type WatchedMember = Pick<Cluster, 'state'> & {
-  readonly stats: () => Pick<ClusterStats, 'appliedIndex' | 'configuration' | 'damage' | 'snapshotProgress' | 'storedIndex'>
+  readonly stats: () => Pick<ClusterStats, 'appliedIndex' | 'catchUp' | 'configuration' | 'damage' | 'snapshotProgress' | 'storedIndex'>
 }
 
 /** Finds out whether one copy on this node works, and whether one that does not work yet is getting there. */
@@ -27,7 +27,7 @@ export class CopyHealth {
   #failedAt = -Infinity
   #lookedAt = 0
   /** The highest values since the copy began to wait. A transfer that starts again and again makes no progress. */
-  #progress: { readonly index: number, readonly snapshot: number, readonly waitedMs: number } | undefined
+  #progress: { readonly index: number, readonly snapshot: number, readonly built: number, readonly waitedMs: number } | undefined
 
   constructor (private readonly clock: Pick<Clock, 'now'>, private readonly self: string) {}
 
@@ -59,10 +59,13 @@ export class CopyHealth {
     // A member that fails again and again gets nowhere, and the indexes of damaged data say nothing about its replacement.
     const index = stats === undefined || !isCalm ? 0 : stats.storedIndex + stats.appliedIndex
     const snapshot = stats?.snapshotProgress ?? 0
+    const built = stats?.catchUp?.phase === 'building' ? stats.catchUp.done : 0
     const before = this.#progress
     const progress = this.#progress = before === undefined || index > before.index
-      ? { index, snapshot, waitedMs: 0 }
-      : snapshot > before.snapshot ? { ...before, snapshot, waitedMs: 0 } : { ...before, waitedMs: before.waitedMs + stepMs }
+      ? { index, snapshot, built, waitedMs: 0 }
+      : snapshot > before.snapshot || built > before.built
+        ? { ...before, snapshot: Math.max(snapshot, before.snapshot), built: Math.max(built, before.built), waitedMs: 0 }
+        : { ...before, waitedMs: before.waitedMs + stepMs }
     return { failure: this.#failure, isStuck: progress.waitedMs >= patienceMs }
   }
 }

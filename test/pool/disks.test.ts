@@ -121,7 +121,7 @@ describe('the planner and the status', () => {
 
 describe('an arriving copy', () => {
   /** Returns after how many seconds it is stuck, or undefined if it never is within ten minutes. */
-  function stuckAfter (statsAt: (second: number) => { storedIndex?: number, snapshotProgress?: number }, isLooking = (_second: number) => true): number | undefined {
+  function stuckAfter (statsAt: (second: number) => Partial<ReturnType<WatchedMember['stats']>>, isLooking = (_second: number) => true): number | undefined {
     let second = 0
     const health = new CopyHealth({ now: () => 1_000 * second }, 'self')
     const configuration = { voters: ['other.1'], outgoing: [], learners: ['self.1'], learnersNext: [] }
@@ -133,6 +133,12 @@ describe('an arriving copy', () => {
   it('is not stuck while its log or its snapshot grows, however slowly', () => {
     expect(stuckAfter(second => ({ storedIndex: Math.floor(second / 9) }))).toBeUndefined()
     expect(stuckAfter(second => ({ snapshotProgress: Math.floor(second / 9) }))).toBeUndefined()
+  })
+
+  it('is not stuck while the leader builds its snapshot, unless the build stands still or starts again and again', () => {
+    expect(stuckAfter(second => ({ catchUp: { phase: 'building', done: Math.floor(second / 9) } }))).toBeUndefined()
+    expect(stuckAfter(() => ({ catchUp: { phase: 'building', done: 7 } }))).toBe(10)
+    expect(stuckAfter(second => ({ catchUp: { phase: 'building', done: second % 5 } }))).toBe(14)
   })
 
   it('is stuck if nothing comes, or if its snapshot starts again and again', () => {
