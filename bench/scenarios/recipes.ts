@@ -19,14 +19,14 @@ import type { LockLoad, RecipeMethods } from '../support/recipe-api.js'
 /** One row of a comparison. */
 export interface RecipeResult {
   readonly load: string
-  /** Operations per second of each system, with raftmesh first. `perSecond` is the median of `rounds`. */
-  readonly systems: ReadonlyArray<{ readonly name: string, readonly perSecond: number, readonly rounds: readonly number[] }>
+  /** Operations per second of each system, with raftmesh first. `perSecond` is the median of `rounds`. `label` heads the column of the ratio. */
+  readonly systems: ReadonlyArray<{ readonly name: string, readonly label?: string, readonly perSecond: number, readonly rounds: readonly number[] }>
 }
 
 interface Load { readonly name: string, readonly concurrency: number, readonly contended: boolean, readonly idle?: boolean }
 
 /** `measure` returns operations per second. */
-interface Contestant { readonly name: string, readonly measure: (load: LockLoad & Pick<Load, 'idle'>) => Promise<number> }
+interface Contestant { readonly name: string, readonly label?: string, readonly measure: (load: LockLoad & Pick<Load, 'idle'>) => Promise<number> }
 
 type Say = (text: string) => void
 
@@ -69,6 +69,7 @@ export async function compareLocks (options: BenchOptions, say: Say): Promise<Re
 export async function compareQueues (options: BenchOptions, say: Say): Promise<RecipeResult[]> {
   await using redis = options.bullmq ? await startRedis() : undefined
   if (options.bullmq && redis === undefined) say('no comparison with BullMQ: install Redis, so that redis-server is on the PATH')
+  await using replicated = redis === undefined ? undefined : await startRedis({ replicas: 2 })
   await using raftmesh = await RaftmeshSystem.start(TIMEOUTS)
   await using own = loadProcess('raftmesh')
   await using other = redis === undefined ? undefined : loadProcess('BullMQ')
@@ -84,11 +85,18 @@ export async function compareQueues (options: BenchOptions, say: Say): Promise<R
     const target = await baseline.target()
     contestants.push({ name: 'baseline', measure: async load => await old.child.call('jobs', { target, valueBytes, ...load }) })
   }
-  if (redis !== undefined && other !== undefined) {
+  for (const [server, copies] of [[redis, 'one Redis'], [replicated, 'two replicas']] as const) {
+    if (server === undefined || other === undefined) continue
     const { version } = createRequire(import.meta.url)('bullmq/package.json') as { version: string }
     contestants.push({
-      name: `BullMQ ${version} on Redis ${redis.version}`,
-      measure: async load => await other.child.call('jobs', { target: { system: 'bullmq', port: redis.port }, valueBytes, ...load })
+      name: `BullMQ ${version} on Redis ${server.version}${server === replicated ? ` with ${copies}` : ''}`,
+      label: copies,
+      measure: async load => {
+        const rate = await other.child.call('jobs', { target: { system: 'bullmq', port: server.port }, valueBytes, ...load })
+        // Outside the measured time. A replica that is behind would slow the next system, and one that is lost would flatter this one.
+        await server.awaitReplicas()
+        return rate
+      }
     })
   }
   return await inTurns(contestants, JOB_LOADS, options, say)
@@ -96,7 +104,8 @@ export async function compareQueues (options: BenchOptions, say: Say): Promise<R
 
 export function recipeTable (results: readonly RecipeResult[]): string {
   const names = results[0].systems.map(({ name }) => name)
-  return table(['at a time', ...names, ...names.slice(1).map(name => `÷ ${name.split(' ')[0]}`)], results.map(({ load, systems }) => {
+  const ratios = results[0].systems.slice(1).map(({ name, label = name.split(' ')[0] }) => `÷ ${label}`)
+  return table(['at a time', ...names, ...ratios], results.map(({ load, systems }) => {
     const [own, ...peers] = systems.map(({ perSecond }) => perSecond)
     return [load, ...[own, ...peers].map(rate => figure(rate)), ...peers.map(rate => (own / rate).toFixed(2))]
   }))
@@ -128,7 +137,7 @@ async function inTurns (
         rates[i].push(rate)
       }
     }
-    const systems = contestants.map(({ name }, i) => ({ name, perSecond: median(rates[i], rate => rate), rounds: rates[i] }))
+    const systems = contestants.map(({ name, label }, i) => ({ name, label, perSecond: median(rates[i], rate => rate), rounds: rates[i] }))
     results.push({ load, systems })
   }
   return results

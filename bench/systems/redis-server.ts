@@ -1,32 +1,68 @@
 import { spawnSync } from 'node:child_process'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdir, mkdtemp, rm } from 'node:fs/promises'
+import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { setTimeout as pause } from 'node:timers/promises'
 import { findFreePorts } from '../../examples/shared/free-ports.js'
 import { ServerProcess } from './server-process.js'
 
-export interface RedisServer extends AsyncDisposable { readonly port: number, readonly version: string }
+export interface RedisServer extends AsyncDisposable {
+  readonly port: number
+  readonly version: string
+  /** Resolves when all replicas have all writes. Rejects if that takes more than 30 s. */
+  awaitReplicas: () => Promise<void>
+}
 
-/** Starts one Redis on the loopback interface, which syncs each write before it responds. Returns undefined if none is on the PATH. */
-export async function startRedis (): Promise<RedisServer | undefined> {
+const WAIT_MS = 30_000
+
+/**
+ * Starts a Redis on the loopback interface, which syncs each write before it responds. Its replicas sync too, but it does not wait for
+ * them. Returns undefined if no Redis is on the PATH.
+ */
+export async function startRedis ({ replicas = 0 } = {}): Promise<RedisServer | undefined> {
   const { status, stdout } = spawnSync('redis-server', ['--version'], { encoding: 'utf8' })
   if (status !== 0) return undefined
   const port = await findFreePorts()
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-bench-redis-'))
-  const server = new ServerProcess('redis', 'redis-server', [
-    '--bind', '127.0.0.1', '--port', String(port), '--dir', directory, '--appendonly', 'yes', '--appendfsync', 'always', '--save', ''
-  ])
+  const servers: ServerProcess[] = []
   const stop = async (): Promise<void> => {
-    await server.kill()
+    await Promise.all(servers.map(async server => await server.kill()))
     await rm(directory, { recursive: true, force: true })
   }
-  for (let attempt = 0; attempt < 300 && server.running; attempt++) {
-    if (server.output.includes('Ready to accept connections')) {
-      return { port, version: /v=(\S+)/.exec(stdout)?.[1] ?? 'unknown', [Symbol.asyncDispose]: stop }
+  const awaitReplicas = async (): Promise<void> => {
+    if (replicas === 0) return
+    // WAIT covers the writes up to the last one of its own connection.
+    const socket = connect(port, '127.0.0.1')
+    socket.write(`SET mark 1\r\nWAIT ${replicas} ${WAIT_MS}\r\nQUIT\r\n`)
+    const response = await text(socket)
+    if (response !== `+OK\r\n:${replicas}\r\n+OK\r\n`) {
+      throw new Error(`The replicas of Redis have not caught up: ${JSON.stringify(response)}\n${servers.map(({ output }) => output).join('\n')}`)
     }
-    await pause(100)
   }
-  await stop()
+  try {
+    for (let i = 0; i <= replicas; i++) {
+      const data = join(directory, String(i))
+      await mkdir(data)
+      servers.push(new ServerProcess(`redis-${i + 1}`, 'redis-server', [
+        '--bind', '127.0.0.1', '--port', String(port + i), '--dir', data, '--appendonly', 'yes', '--appendfsync', 'always', '--save', '',
+        ...i === 0 ? ['--repl-diskless-sync-delay', '0'] : ['--replicaof', '127.0.0.1', String(port)]
+      ]))
+      await started(servers[i])
+    }
+    await awaitReplicas()
+  } catch (error) {
+    await stop()
+    throw error
+  }
+  return { port, version: /v=(\S+)/.exec(stdout)?.[1] ?? 'unknown', awaitReplicas, [Symbol.asyncDispose]: stop }
+}
+
+async function started (server: ServerProcess): Promise<void> {
+  // Often, because a replica soon writes so much that the line leaves the kept output.
+  for (const deadline = performance.now() + WAIT_MS; server.running && performance.now() < deadline; await pause(10)) {
+    if (server.output.includes('Ready to accept connections')) return
+  }
   throw new Error(`Redis did not start\n${server.output}`)
 }
