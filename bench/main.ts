@@ -12,6 +12,8 @@ import { callsTable, measureCalls } from './scenarios/calls.js'
 import { compareColdStarts } from './scenarios/cold.js'
 import { compareDistances, distanceReport } from './scenarios/distance.js'
 import { compareGroups, groupsReport } from './scenarios/groups.js'
+import { compareGrowth } from './scenarios/growth.js'
+import { growthReport } from './scenarios/growth-report.js'
 import { enduranceTable, measureEndurance } from './scenarios/endurance.js'
 import { compareHosted, hostedReport } from './scenarios/hosted.js'
 import { measureMeshes } from './mesh/measure.js'
@@ -69,6 +71,8 @@ async function run (options: BenchOptions): Promise<void> {
   const writing = `Writes, ${WRITE_CONCURRENCY} at a time, ${machine.cores} cores for everything`
   const sizes = options.parts.includes('sizes') ? await measureSizes(options, say) : []
   if (sizes.length > 0) console.log(`\n${writing}\n\n${sizesTable(sizes)}`)
+  const growth = options.parts.includes('growth') ? await compareGrowth(options, say) : undefined
+  if (growth !== undefined) console.log(`\nGrowing groups of three voters, ${machine.cores} cores for everything, fsync on\n\n${growthReport(growth, options.valueBytes)}`)
   const ranges = options.parts.includes('ranges') ? await measureRanges(options, say) : []
   if (ranges.length > 0) console.log(`\nRanges, on a group of one member\n\n${rangesTable(ranges)}`)
   const endurance = options.parts.includes('endurance') ? await measureEndurance(options, say) : undefined
@@ -77,6 +81,7 @@ async function run (options: BenchOptions): Promise<void> {
   const queues = options.parts.includes('queues') ? await compareQueues(options, say) : []
   if (locks.length > 0) console.log(`\nLock and release per second, ${method}\n\n${recipeTable(locks)}`)
   if (queues.length > 0) console.log(`\nJobs of ${options.valueBytes} B pushed and done per second, ${method}\n\n${recipeTable(queues)}`)
+  if (queues[0]?.systems.some(({ name }) => name.startsWith('BullMQ'))) console.log('\nRedis responds without waiting for its replicas. raftmesh waits for a majority.')
   const cold = options.parts.includes('cold') ? await compareColdStarts(options, say) : []
   if (cold.length > 0) console.log(`\nWrites per second in the first ${options.seconds} s of a new group, ${method}\n\n${recipeTable(cold)}`)
   const distance = options.parts.includes('distance') ? await compareDistances(options, say) : []
@@ -107,7 +112,7 @@ async function run (options: BenchOptions): Promise<void> {
   const { loads, failovers } = bench
   const report = {
     startedAt, machine, options, timeouts: TIMEOUTS, callers, loads, failovers, groups, namespaces, pool, planner, sizes, ranges, endurance, locks, queues,
-    cold, distance, overload, hosted, calls, mesh
+    growth, cold, distance, overload, hosted, calls, mesh
   }
   await writeFile(path, JSON.stringify(report, (_, value: unknown) => value instanceof RegExp ? value.source : value, 2))
   console.log(`\nResults as JSON: ${relative(process.cwd(), path)}`)

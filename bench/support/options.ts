@@ -37,6 +37,8 @@ export interface BenchOptions {
   readonly failovers: number
   readonly namespaces: readonly number[]
   readonly groups: readonly number[]
+  /** Numbers of finished orders and of values, for the part `growth`. */
+  readonly growth: { readonly orders: readonly number[], readonly values: readonly number[] }
   readonly pool: PoolSizes
   readonly mesh: MeshOptions
   /** `factors` are the offered rates, as multiples of the capacity. */
@@ -45,7 +47,7 @@ export interface BenchOptions {
 
 const PARTS = [
   'callers', 'writes', 'reads', 'failover', 'groups', 'namespaces', 'pool', 'planner', 'sizes', 'ranges', 'endurance', 'locks', 'queues',
-  'distance', 'cold', 'overload', 'hosted', 'calls', 'mesh'
+  'distance', 'cold', 'overload', 'hosted', 'calls', 'mesh', 'growth'
 ] as const
 /** The parts that run by default. The others take a minute or more each. */
 export const DEFAULT_PARTS: readonly Part[] = ['callers', 'writes', 'reads', 'failover']
@@ -67,10 +69,11 @@ export const help = `npm run bench [-- OPTIONS]
                         pool        a pool under writes, while nodes are lost, added and drained
                         planner     the planner of pools alone, with 1,000 nodes and a million namespaces
                         sizes       many keys, large values, five members
+                        growth      new members, a backup and a restart after many orders and with many values, against etcd
                         ranges      scans, queues and locks
                         endurance   long load
                         locks       against etcd
-                        queues      against BullMQ
+                        queues      against BullMQ, on one Redis and on a Redis with two replicas
                         distance    round trips of each call, large values and catching up, with 50 and 200 ms, against etcd
                         cold        the first seconds of a new group, one write at a time, against etcd
                         overload    more writes than a group can do, beside a process that holds a lock, against etcd
@@ -85,6 +88,8 @@ export const help = `npm run bench [-- OPTIONS]
   --failovers N       number of times to kill the leader (default 3)
   --namespaces LIST   numbers of namespaces for --only namespaces (default 1,100,1000). Takes six minutes for each, or more
   --groups LIST       numbers of namespaces for --only groups (default 100,1000)
+  --orders LIST       numbers of finished orders for --only growth (default 0,10000,30000), or none
+  --values LIST       numbers of values for --only growth (default 100000,1000000), or none
   --pool-nodes N      number of processes for --only pool (default 7, at least 5)
   --pool-names N      number of namespaces for --only pool (default 300, at least 10)
   --repair-after N    seconds until a node counts as lost, for --only pool (default 10)
@@ -123,6 +128,9 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
     if (value < min) throw new UsageError(`--${name} must be at least ${min}, got "${text}"`)
     return value
   }
+  const counts = (min: number, list: string, name: string): number[] => list === 'none'
+    ? []
+    : [...new Set(list.split(',').map(text => text === '0' && min === 0 ? 0 : atLeast(1, text, 1, name, 1e8)))].sort((a, b) => a - b)
   const parts = values.only === undefined ? DEFAULT_PARTS : PARTS.filter(part => values.only?.includes(part))
   const unknown = values.only?.find(part => !PARTS.includes(part as Part))
   if (unknown !== undefined) throw new UsageError(`--only takes ${PARTS.join(', ')}, got "${unknown}"`)
@@ -151,6 +159,7 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
     failovers: Math.trunc(number(values.failovers, 3, 'failovers', 100)),
     namespaces: (values.namespaces ?? '1,100,1000').split(',').map(text => Math.trunc(number(text, 1, 'namespaces', 100_000))),
     groups: (values.groups ?? '100,1000').split(',').map(text => Math.ceil(number(text, 1, 'groups', 100_000))),
+    growth: { orders: counts(0, values.orders ?? '0,10000,30000', 'orders'), values: counts(1, values.values ?? '100000,1000000', 'values') },
     overload: {
       operation: values.pushes === true ? 'push' : 'set',
       seconds: number(values.seconds, 15, 'seconds', 3_600),
@@ -192,6 +201,8 @@ interface Values {
   failovers?: string
   namespaces?: string
   groups?: string
+  orders?: string
+  values?: string
   'pool-nodes'?: string
   'pool-names'?: string
   'repair-after'?: string
@@ -226,6 +237,8 @@ function parse (argv: readonly string[]): { values: Values } {
         failovers: { type: 'string' },
         namespaces: { type: 'string' },
         groups: { type: 'string' },
+        orders: { type: 'string' },
+        values: { type: 'string' },
         'pool-nodes': { type: 'string' },
         'pool-names': { type: 'string' },
         'repair-after': { type: 'string' },

@@ -5,6 +5,8 @@ import { readFile } from 'node:fs/promises'
 export interface Usage {
   /** Average number of cores that were busy. */
   readonly cpu: number
+  /** CPU time of all threads, in seconds. */
+  readonly cpuSeconds: number
   /** Resident memory at the end, in bytes. */
   readonly rss: number
   /** The same without the pages of files, which the system takes back when it needs memory. */
@@ -18,7 +20,7 @@ export interface Usage {
 /** Interval between two samples of the memory, in ms. */
 const PEAK_MS = 100
 
-interface Sample extends Omit<Usage, 'cpu' | 'peak' | 'peakRss'> { readonly at: number, readonly cpuSeconds: number }
+interface Sample extends Omit<Usage, 'cpu' | 'peak' | 'peakRss'> { readonly at: number }
 
 let ticksPerSecond: number | undefined
 
@@ -63,7 +65,8 @@ export async function watchUsage (
     for (const [i, { name }] of processes.entries()) {
       const [a, b] = [before[i], after[i]]
       if (a === undefined || b === undefined) continue
-      usage[name] = { cpu: (b.cpuSeconds - a.cpuSeconds) / ((b.at - a.at) / 1_000), rss: b.rss, anonymous: b.anonymous, ...peaks[i] }
+      const cpuSeconds = b.cpuSeconds - a.cpuSeconds
+      usage[name] = { cpu: cpuSeconds / ((b.at - a.at) / 1_000), cpuSeconds, rss: b.rss, anonymous: b.anonymous, ...peaks[i] }
     }
     return usage
   }

@@ -1,20 +1,13 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { fill, timeCalls, writeLargeValues } from '../support/distant-load.js'
-import { etcdKind } from './etcd-system.js'
+import { base64, etcdKind, post } from './etcd-system.js'
 import { askServer, ServerCluster } from './server-cluster.js'
 import { presets } from '../../src/index.js'
 import type { DelayingProxy } from '../../integration/support/delaying-proxy.js'
 import type { DistantGroup, Place } from './distant-group.js'
 import type { PeerProgram } from './peers.js'
 
-const base64 = (data: string | Uint8Array): string => Buffer.from(data).toString('base64')
 const portOf = (address: string): number => Number(address.split(':')[1])
-
-async function post<T> (address: string, path: string, body: object): Promise<T> {
-  const response = await fetch(`http://${address}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) })
-  if (!response.ok) throw new Error(`etcd has responded to ${path} with ${response.status}: ${await response.text()}`)
-  return await response.json() as T
-}
 
 /** Starts etcd with the timeouts of the preset `global`. All calls go through its JSON gateway, and those of the client to the leader. */
 export async function startDistantEtcd (proxy: DelayingProxy, program: PeerProgram): Promise<DistantGroup> {

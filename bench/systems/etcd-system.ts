@@ -4,7 +4,14 @@ import type { ServerKind, ServerPlan } from './server-cluster.js'
 import type { PeerProgram } from './peers.js'
 import type { Timeouts } from './system.js'
 
-const base64 = (text: string): string => Buffer.from(text).toString('base64')
+export const base64 = (data: string | Uint8Array): string => Buffer.from(data).toString('base64')
+
+/** Calls etcd's JSON gateway. Throws unless the status is 2xx. */
+export async function post<T> (address: string, path: string, body: object): Promise<T> {
+  const response = await fetch(`http://${address}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) })
+  if (!response.ok) throw new Error(`etcd has responded to ${path} with ${response.status}: ${await response.text()}`)
+  return await response.json() as T
+}
 
 /** etcd's JSON gateway. It responds with 200 also if a key does not exist. */
 export const ETCD_HTTP: HttpApi = {

@@ -8,8 +8,8 @@ import type { PeerProgram } from './peers.js'
 import type { System } from './system.js'
 import type { ServerTarget } from './driver.js'
 
-/** A server with its addresses. */
-export interface ServerMember { readonly client: string, readonly monitor: string, readonly process: ServerProcess }
+/** A server with its process. */
+export interface ServerMember extends ServerPlan { readonly process: ServerProcess }
 
 /** Name, addresses and data directory of a server. */
 export interface ServerPlan {

@@ -1,0 +1,132 @@
+import { execFile, spawnSync } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
+import { rm } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { promisify } from 'node:util'
+import { findFreePorts } from '../../examples/shared/free-ports.js'
+import { presets } from '../../src/index.js'
+import { MARK_KEY, ORDERS_AT_A_TIME, orderText, repeat, startQuietWriter, stockKey, waitFor, writeStock, writeValues } from '../support/growth-load.js'
+import { base64, etcdKind, post } from './etcd-system.js'
+import { askServer, ServerCluster } from './server-cluster.js'
+import { ServerProcess } from './server-process.js'
+import type { Pair } from '../support/growth-load.js'
+import type { GrowingGroup, NewMember } from './growing-group.js'
+import type { PeerProgram } from './peers.js'
+import type { ServerKind, ServerMember, ServerPlan } from './server-cluster.js'
+
+/** Number of log entries after which etcd takes a snapshot, and deletes all but the last 5,000. Its default is 10,000 or more. */
+const SNAPSHOT_COUNT = 5_100
+/** Counts the snapshots that a member has received and saved. */
+const SNAPSHOTS_METRIC = /^etcd_snap_db_save_total_duration_seconds_count (\d+)$/m
+
+const put = (key: string, value: string | Uint8Array): object => ({ key: base64(key), value: base64(value) })
+
+/** Starts three etcd members with the timeouts of raftmesh's default preset. All calls go through the JSON gateway of the leader. */
+export async function startGrowingEtcd (program: PeerProgram): Promise<GrowingGroup> {
+  const plain = etcdKind(program, presets.regional)
+  const kind: ServerKind = { ...plain, argumentsOf: (plan, all) => [...plain.argumentsOf(plan, all), '--snapshot-count', String(SNAPSHOT_COUNT)] }
+  const cluster = await ServerCluster.start(kind)
+  const learners: ServerProcess[] = []
+  let mark = ''
+
+  const leader = async (): Promise<ServerMember> => {
+    const { leader } = await cluster.target()
+    return cluster.members.filter(({ client }) => client === leader)[0]
+  }
+  const transactAt = (address: string) => async (pairs: Pair[]): Promise<unknown> =>
+    await post(address, 'kv/txn', { success: pairs.map(({ key, value }) => ({ requestPut: put(key, value) })) })
+  const awaitMark = async (address: string, process: ServerProcess): Promise<void> => {
+    const request = { method: 'POST', body: JSON.stringify({ key: base64(MARK_KEY), serializable: true }) }
+    await waitFor(`the mark on ${process.name}`, async () => {
+      if (!process.running) throw new Error(`${process.name} has ended\n${process.output}`)
+      return (await askServer<{ kvs?: Array<{ value: string }> }>(`http://${address}/v3/kv/range`, request))?.kvs?.[0].value === base64(mark)
+    })
+  }
+  /** etcd refuses to change its members until they have been connected for five seconds. */
+  const changeMembers = async <T>(path: string, body: object): Promise<T> => {
+    let response: T | undefined
+    await waitFor('a healthy etcd', async () => {
+      try {
+        response = await post<T>((await leader()).client, `cluster/member/${path}`, body)
+      } catch (error) {
+        if (!String(error).includes('unhealthy cluster')) throw error
+      }
+      return response !== undefined
+    })
+    return response as T
+  }
+  const prepareMember = async (): Promise<NewMember> => {
+    const name = `learner-${learners.length + 1}`
+    const port = await findFreePorts()
+    const [client, peer, monitor] = [0, 1, 2].map(i => `127.0.0.1:${port + i}`)
+    const plan: ServerPlan = { name, client, peer, monitor, data: join(dirname(cluster.members[0].data), name) }
+    const { member: { ID } } = await changeMembers<{ member: { ID: string } }>('add', { peerURLs: [`http://${peer}`], isLearner: true })
+    const args = kind.argumentsOf(plan, [...cluster.members, plan])
+    args[args.indexOf('--initial-cluster-state') + 1] = 'existing'
+    let process: ServerProcess | undefined
+    return {
+      begin: () => {
+        learners.push(process = new ServerProcess(name, program.command, args))
+        return { name, pid: process.pid, dataDir: plan.data, ready: awaitMark(client, process) }
+      },
+      source: async () => {
+        const count = SNAPSHOTS_METRIC.exec(await (await fetch(`http://${client}/metrics`)).text())?.[1]
+        if (count === undefined) throw new Error(`etcd ${program.version} has no metric that matches ${SNAPSHOTS_METRIC}`)
+        return Number(count) > 0 ? 'snapshot' : 'log'
+      },
+      remove: async () => {
+        await process?.kill()
+        await changeMembers('remove', { ID })
+        await rm(plan.data, { recursive: true })
+      }
+    }
+  }
+  // Not through the gateway, which would encode the whole file as JSON.
+  const backup = async (path: string): Promise<void> => {
+    await promisify(execFile)('etcdctl', ['--endpoints', (await leader()).client, 'snapshot', 'save', path])
+  }
+
+  return {
+    maxLearners: 1,
+    leader: async () => {
+      const { name, process: { pid }, data } = await leader()
+      return { name, pid, dataDir: data }
+    },
+    writeValues: async options => { await writeValues(transactAt((await leader()).client), options) },
+    finishOrders: async count => {
+      const { client } = await leader()
+      await writeStock(transactAt(client))
+      await repeat(count, ORDERS_AT_A_TIME, async n => {
+        const key = `orders/${n}`
+        await post(client, 'kv/put', put(key, orderText(n)))
+        await post(client, 'kv/txn', { success: [{ requestDeleteRange: { key: base64(key) } }, { requestPut: put(stockKey(n), String(n)) }] })
+      })
+    },
+    writeMark: async () => { await post((await leader()).client, 'kv/put', put(MARK_KEY, mark = randomUUID())) },
+    dropLog: async () => {
+      const { client } = await leader()
+      const { raftIndex } = await post<{ raftIndex: string }>(client, 'maintenance/status', {})
+      // Deleting a key that does not exist adds a log entry, and nothing to the state.
+      await repeat(SNAPSHOT_COUNT + 100 - Number(raftIndex), 64, async () => await post(client, 'kv/deleterange', { key: base64('absent') }))
+    },
+    startQuietWriter: async () => {
+      const { client } = await leader()
+      return startQuietWriter(async (key, value) => await post(client, 'kv/put', put(key, value)))
+    },
+    prepareMember,
+    killFollower: async () => {
+      const leading = await leader()
+      const [{ client, process }] = cluster.members.filter(member => member !== leading)
+      await process.kill()
+      return async () => {
+        process.restart()
+        await awaitMark(client, process)
+      }
+    },
+    backup: spawnSync('etcdctl', ['version']).status === 0 ? backup : undefined,
+    [Symbol.asyncDispose]: async () => {
+      await Promise.all(learners.map(async process => await process.kill()))
+      await cluster[Symbol.asyncDispose]()
+    }
+  }
+}
