@@ -1,4 +1,4 @@
-import { execFile } from 'node:child_process'
+import { execFile, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readFile, rm } from 'node:fs/promises'
 import { createServer } from 'node:http'
@@ -14,10 +14,21 @@ import { hasGo } from '../../support/go.js'
 import type { CallerResult } from '../../../bench/scenarios/callers.js'
 import type { CallCost } from '../../../bench/scenarios/calls.js'
 import type { GroupsResult } from '../../../bench/scenarios/groups.js'
+import type { GrowthResult } from '../../../bench/scenarios/growth.js'
 import type { OverloadResult } from '../../../bench/scenarios/overload.js'
+import type { RecipeResult } from '../../../bench/scenarios/recipes.js'
 import type { AddressInfo } from 'node:net'
 
-interface Report { readonly calls: CallCost[], readonly callers: CallerResult[], readonly groups: GroupsResult[], readonly overload: OverloadResult[] }
+interface Report {
+  readonly calls: CallCost[]
+  readonly callers: CallerResult[]
+  readonly groups: GroupsResult[]
+  readonly growth: GrowthResult
+  readonly overload: OverloadResult[]
+  readonly queues: RecipeResult[]
+}
+
+const isInstalled = (program: string): boolean => spawnSync(program, ['--version']).status === 0
 
 /** The build that `npm run bench` runs. A bundle would not show which functions are in `src/`. */
 const MAIN = join(root, 'dist/bench/main.js')
@@ -75,6 +86,38 @@ it('the part groups measures writes to many namespaces and buckets', async () =>
     expect(errors, name).toEqual({})
     expect(operations, name).toBeGreaterThan(0)
   }
+})
+
+it('the part growth times a new member after orders, with the log and without it', async () => {
+  const { growth: { orders } } = await bench('--only', 'growth', '--orders', '20', '--values', 'none')
+  expect(orders.map(({ system }) => system.split(' ')[0])).toEqual(hasGo || isInstalled('etcd') ? ['raftmesh', 'etcd'] : ['raftmesh'])
+  for (const { system, join, withoutLog } of orders) {
+    expect(withoutLog.members.map(({ source }) => source), system).toEqual(['snapshot'])
+    for (const { ms } of [join, withoutLog]) expect(ms, system).toBeGreaterThan(0)
+  }
+})
+
+it('the part growth times new members, a backup and a restart with many values', async () => {
+  const [count, valueBytes] = [1_050, 256]
+  const { growth: { values } } = await bench('--only', 'growth', '--orders', 'none', '--values', String(count))
+  const [raftmesh, ...others] = values
+  expect(raftmesh.joinOfThree?.members).toHaveLength(3)
+  expect(raftmesh.backup?.bytes).toBeGreaterThan(count * valueBytes)
+  expect(others.map(({ join }) => join.members[0].source)).toEqual(hasGo || isInstalled('etcd') ? ['snapshot'] : [])
+  for (const { system, writeMs, quietBefore, join, restartMs } of values) {
+    for (const measured of [writeMs, join.ms, restartMs, quietBefore.p99, join.quiet?.p99]) expect(measured, system).toBeGreaterThan(0)
+    expect({ ...quietBefore.errors, ...join.quiet?.errors }, system).toEqual({})
+    for (const { diskBytes, usage } of [join.leader, ...join.members]) {
+      expect(diskBytes, system).toBeGreaterThan(count * valueBytes)
+      if (process.platform === 'linux') expect(usage?.peakRss, system).toBeGreaterThan(0)
+    }
+  }
+})
+
+it.runIf(isInstalled('redis-server'))('the part queues compares with one Redis, and with one that has two replicas', async () => {
+  const { queues: [{ systems }] } = await bench('--only', 'queues', '--load', '^16$')
+  expect(systems.map(({ name, label }) => label ?? name)).toEqual(['raftmesh', 'one Redis', 'two replicas'])
+  for (const { name, perSecond } of systems) expect(perSecond, name).toBeGreaterThan(0)
 })
 
 it('the benchmark measures writes, reads and a failover, and prints tables and JSON', async () => {
