@@ -235,6 +235,15 @@ export const storage = [
       caughtBy: 'test/machine/kv/rows/stored-bounds.test.ts'
     }
   ]),
+  ...inFile('src/machine/kv/rows/stored-filter.ts', [
+    {
+      name: 'filter-answers-during-scan',
+      bug: 'A row that the scan for the filter has not reached counts as absent',
+      find: ' && this.#isComplete && ',
+      replace: ' && ',
+      caughtBy: 'test/machine/kv/rows/stored-filter.test.ts'
+    }
+  ]),
   ...inFile('src/machine/kv/kv-machine.ts', [
     {
       name: 'bound-stays-after-write',

@@ -31,6 +31,7 @@ import { ROW_OVERHEAD_BYTES, scrubState } from './store/kv-scrub.js'
 import { StateCheck } from './rows/state-check.js'
 import { StateDigest } from './rows/state-digest.js'
 import { StoredBounds } from './rows/stored-bounds.js'
+import { StoredFilter } from './rows/stored-filter.js'
 import { Tally } from './rows/tally.js'
 import { decodeKvSnapshot, encodeKvSnapshot } from './store/kv-snapshot.js'
 import { WriteBuffer } from './store/write-buffer.js'
@@ -134,8 +135,12 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   #leases = new LeaseTable()
   #rows = new RowCache()
   readonly #names = new NameIndex()
-  readonly #bounds = new StoredBounds((span, found) => { this.#lookUpLast(span, found) })
-  /** Resolves when the lookup of a bound has ended. */
+  readonly #bounds = new StoredBounds((span, found) => { this.#lookUpLast(span, found) }, new StoredFilter({
+    count: () => this.#tally.count,
+    scan: (span, visit, onComplete) => { this.#inBackground(this.#visitStored(span, visit, onComplete)) }
+  }))
+
+  /** Resolves when the lookups of bounds and the scans for a filter have ended. */
   #lookingUp: Promise<void> | undefined
   #tally = new Tally()
   /** False for data of an older format until its first scrub. The tally has only the changes since the start then. */
@@ -525,9 +530,20 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   /** Runs in the background, because the store may have to step over the tombstones of a long queue. */
   #lookUpLast (span: TableSpan, found: (key: Uint8Array | undefined) => void): void {
-    this.#lookingUp = this.#reported(this.#tables.lastKey(span)).then(found, (error: unknown) => {
+    this.#inBackground(this.#tables.lastKey(span).then(found))
+  }
+
+  async #visitStored (span: TableSpan, visit: (cell: NamedCell) => boolean, onComplete: () => void): Promise<void> {
+    for await (const cell of this.#tables.scan([], span)) if (this.#closing.aborted || !visit(cell)) return
+    onComplete()
+  }
+
+  /** Makes `close` wait for a read that has no caller. The machine fails if the read does. */
+  #inBackground (reading: Promise<void>): void {
+    const earlier = this.#lookingUp
+    this.#lookingUp = this.#reported(reading).catch((error: unknown) => {
       if (!this.#closing.aborted) this.#buffer.failure ??= error as Error
-    })
+    }).then(() => earlier)
   }
 
   rowMetadata (name: string, key: Uint8Array): KvRow | undefined {

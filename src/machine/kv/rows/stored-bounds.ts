@@ -3,6 +3,7 @@ import { LazyMap } from '../../../base/memory/lazy-collections.js'
 import { QUEUE_ROWS } from '../rules/queue-rows.js'
 import { cellName } from './overlay.js'
 import type { Cell, TableSpan } from './overlay.js'
+import type { StoredFilter } from './stored-filter.js'
 
 /** Number of reads that find nothing in a series, before its bound is looked up. An idle queue never gets one. */
 export const MISSES_BEFORE_LOOKUP = 256
@@ -33,28 +34,33 @@ export type LookUp = (span: TableSpan, found: (key: Uint8Array | undefined) => v
  * Items, leases and attached keys get rising numbers. So nearly every cell that a job creates comes after all stored cells of its series,
  * which is a table of records, or the rows of one queue with one tag. One name for each series is enough, however long a queue is.
  *
- * A bound comes from the store, and not from the counters of a queue, because a program can write any row directly.
+ * A bound comes from the store, and not from the counters of a queue, because a program can write any row directly. Rows that are in
+ * no series are left to a filter.
  */
 export class StoredBounds {
   readonly #series = new LazyMap<string, Series>()
   #isLookingUp = false
 
-  constructor (private readonly lookUp: LookUp) {}
+  constructor (private readonly lookUp: LookUp, private readonly filter: StoredFilter) {}
 
   /** Estimated size in memory. */
-  get bytes (): number { return this.#series.size * SERIES_BYTES }
+  get bytes (): number { return this.#series.size * SERIES_BYTES + this.filter.bytes }
 
   /** Returns whether the store certainly lacks a cell. The answer ignores a write that is still running. */
   lacks (name: string, table: Cell['table']): boolean {
     const id = seriesOf(name, table)
-    const bound = id === undefined ? undefined : this.#series.get(id)?.bound
+    if (id === undefined) return this.filter.lacks(name)
+    const bound = this.#series.get(id)?.bound
     return bound !== undefined && name > bound
   }
 
   /** Notes that a read of the store has found nothing. */
   missed (name: string, table: Cell['table']): void {
     const id = seriesOf(name, table)
-    if (id === undefined) return
+    if (id === undefined) {
+      this.filter.missed(name)
+      return
+    }
     const series = this.#series.get(id) ?? this.#add(id)
     if (--series.missesLeft > 0 || this.#isLookingUp) return
     series.missesLeft = MISSES_BEFORE_RENEWAL
@@ -70,6 +76,7 @@ export class StoredBounds {
 
   /** Notes that a write has stored a cell. */
   stored (name: string, table: Cell['table']): void {
+    if (table === 'row') this.filter.stored(name)
     const id = this.#series.size === 0 ? undefined : seriesOf(name, table)
     const series = id === undefined ? undefined : this.#series.get(id)
     if (series === undefined) return
@@ -77,11 +84,14 @@ export class StoredBounds {
     if (series.bound !== undefined) series.bound = greater(series.bound, name)
   }
 
-  /** Forgets all bounds, and the result of a running lookup. */
-  clear (): void { this.#series.clear() }
+  /** Forgets all bounds, the filter, and the result of a running lookup. */
+  clear (): void {
+    this.#series.clear()
+    this.filter.clear()
+  }
 
   #add (id: string): Series {
-    if (this.#series.size >= MAX_SERIES) this.clear()
+    if (this.#series.size >= MAX_SERIES) this.#series.clear()
     const series = { bound: undefined, stored: '', missesLeft: MISSES_BEFORE_LOOKUP }
     this.#series.set(id, series)
     return series

@@ -6,6 +6,7 @@ import { decodeKvResult } from '../../../../src/machine/kv/definitions/kv-result
 import { KvMachine } from '../../../../src/machine/kv/kv-machine.js'
 import { cellName } from '../../../../src/machine/kv/rows/overlay.js'
 import { MAX_SERIES, MISSES_BEFORE_LOOKUP, MISSES_BEFORE_RENEWAL, StoredBounds } from '../../../../src/machine/kv/rows/stored-bounds.js'
+import { StoredFilter } from '../../../../src/machine/kv/rows/stored-filter.js'
 import { queueKeys } from '../../../../src/machine/kv/rules/queue-rows.js'
 import { TIMED_VERSION } from '../../../../src/machine/kv/rules/queue-timeline.js'
 import { MemoryOrderedStore } from '../../../../src/storage/node/memory-store.js'
@@ -21,7 +22,7 @@ const turn = async (): Promise<void> => { await new Promise(resolve => { setImme
 describe('StoredBounds', () => {
   function setUp (): { bounds: StoredBounds, lookups: Array<(key: Uint8Array | undefined) => void>, miss: (times: number) => void } {
     const lookups: Array<(key: Uint8Array | undefined) => void> = []
-    const bounds = new StoredBounds((_, found) => { lookups.push(found) })
+    const bounds = new StoredBounds((_, found) => { lookups.push(found) }, new StoredFilter({ count: () => 0, scan: () => {} }))
     const name = nameOf(1)
     return { bounds, lookups, miss: times => { for (let i = 0; i < times; i++) bounds.missed(name, 'row') } }
   }
