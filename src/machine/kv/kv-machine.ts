@@ -547,7 +547,10 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   }
 
   rowMetadata (name: string, key: Uint8Array): KvRow | undefined {
-    return (this.#buffer.metadata(name) ?? this.#rows.metadata(name) ?? this.#storedCell(name, 'row', key))?.row
+    const pending = this.#buffer.metadata(name)
+    // The bounds come before the cache, because a miss in its large maps costs more.
+    if (pending !== undefined || this.#bounds.lacks(name, 'row')) return pending?.row
+    return (this.#rows.metadata(name) ?? this.#storedCell(name, 'row', key))?.row
   }
 
   rangeNow (request: RangeRequest): NamedCell[] | undefined {

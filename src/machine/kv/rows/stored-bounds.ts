@@ -33,9 +33,10 @@ export type LookUp = (span: TableSpan, found: (key: Uint8Array | undefined) => v
  *
  * Items, leases and attached keys get rising numbers. So nearly every cell that a job creates comes after all stored cells of its series,
  * which is a table of records, or the rows of one queue with one tag. One name for each series is enough, however long a queue is.
+ * The keys of a program often rise too, as in an import of sorted data. Those with the same first byte are a series.
  *
- * A bound comes from the store, and not from the counters of a queue, because a program can write any row directly. Rows that are in
- * no series are left to a filter.
+ * A bound comes from the store, and not from the counters of a queue, because a program can write any row directly. Rows that come
+ * in another order are left to a filter.
  */
 export class StoredBounds {
   readonly #series = new LazyMap<string, Series>()
@@ -49,18 +50,15 @@ export class StoredBounds {
   /** Returns whether the store certainly lacks a cell. The answer ignores a write that is still running. */
   lacks (name: string, table: Cell['table']): boolean {
     const id = seriesOf(name, table)
-    if (id === undefined) return this.filter.lacks(name)
-    const bound = this.#series.get(id)?.bound
-    return bound !== undefined && name > bound
+    const bound = id === undefined ? undefined : this.#series.get(id)?.bound
+    return (bound !== undefined && name > bound) || (table === 'row' && this.filter.lacks(name))
   }
 
   /** Notes that a read of the store has found nothing. */
   missed (name: string, table: Cell['table']): void {
+    if (table === 'row') this.filter.missed(name)
     const id = seriesOf(name, table)
-    if (id === undefined) {
-      this.filter.missed(name)
-      return
-    }
+    if (id === undefined) return
     const series = this.#series.get(id) ?? this.#add(id)
     if (--series.missesLeft > 0 || this.#isLookingUp) return
     series.missesLeft = MISSES_BEFORE_RENEWAL
@@ -100,10 +98,16 @@ export class StoredBounds {
 
 const greater = (a: string, b: string): string => a > b ? a : b
 
-/** Returns the table of a record, or the beginning of a queue's row up to its tag. Other rows are in no series. */
+/**
+ * Returns the table of a record, the beginning of a queue's row up to its tag, or the first byte of a program's key. Other rows are in no
+ * series. The first byte limits the number of series, whatever the keys are, and needs no new string.
+ */
 function seriesOf (name: string, table: Cell['table']): string | undefined {
   if (table !== 'row') return table
-  if (name.charCodeAt(0) !== 0 || !name.startsWith(QUEUES)) return undefined
+  const first = name.charCodeAt(0)
+  // The prefix 0xff has no end.
+  if (first > 0 && first < 0xff) return name[0]
+  if (!name.startsWith(QUEUES)) return undefined
   const tag = name.indexOf('\0', QUEUES.length) + 1
   return tag === 0 || tag === name.length ? undefined : name.slice(0, tag + 1)
 }

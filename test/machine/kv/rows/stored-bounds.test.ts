@@ -121,6 +121,27 @@ describe('a machine with bounds', () => {
     expect(store.reads).toBe(0)
   })
 
+  it('reads nothing from the store for rising keys, and still finds stored ones', async () => {
+    const store = new CountingStore()
+    const machine = await open(store)
+    const keyAt = (n: number): Uint8Array => bytes(`key/${1_000 + n}`)
+    const put = async (keys: Uint8Array[]): Promise<void> => {
+      await apply(machine, { type: 'batch', ops: keys.map(key => ({ type: 'put', key, value: bytes('v') })) })
+      await machine.flush()
+      await turn()
+    }
+    const edges = [Uint8Array.of(0xfe, 0xff), Uint8Array.of(0xff), bytes('zebra')]
+    await put(edges)
+    await put(Array.from({ length: MISSES_BEFORE_LOOKUP }, (_, n) => keyAt(n)))
+    for (let n = 0; n < MISSES_BEFORE_LOOKUP; n++) machine.rowNow(Uint8Array.of(0xff, n))
+    store.reads = 0
+    await put([keyAt(500), keyAt(501)])
+    expect(store.reads).toBe(0)
+    const again = [keyAt(0), keyAt(501), ...edges]
+    await put(again)
+    for (const key of again) expect(await machine.row(key)).toMatchObject({ version: 2 })
+  })
+
   it('finds the rows of a snapshot that are beyond its earlier bounds', async () => {
     const store = new MemoryOrderedStore()
     const [machine, ahead] = [await open(store), await open()]

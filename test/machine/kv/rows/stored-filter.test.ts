@@ -117,6 +117,9 @@ describe('a machine with a filter', () => {
   async function open (store = new MemoryOrderedStore(), onDamage?: (damage: StoreCorruptError) => void): Promise<KvMachine> {
     const machine = new KvMachine({ store, namespace: '/raft/kv', clock: new ManualTimers(), ...(onDamage === undefined ? {} : { onDamage }) })
     await machine.open()
+    // No later key is beyond the bound of its series, so only the filter can save a read.
+    await put(machine, ['key/~'])
+    await machine.flush()
     return machine
   }
 
@@ -135,7 +138,7 @@ describe('a machine with a filter', () => {
     do {
       await turn()
       store.reads = 0
-      absent(machine, ['absent'])
+      absent(machine, ['key/'])
     } while (store.reads > 0)
   }
 
@@ -175,8 +178,6 @@ describe('a machine with a filter', () => {
     store.range = async function * (options) {
       for await (const page of range(options)) yield page.map(([key, value]): [Uint8Array, Uint8Array] => [key, value.subarray(1)])
     }
-    await put(machine, ['first'])
-    await machine.flush()
     await put(machine, namesOf(0, MIN_FILTERED))
     absent(machine, namesOf(1e6, MIN_FILTERED))
     expect(await damage.promise).toBeInstanceOf(StoreCorruptError)
