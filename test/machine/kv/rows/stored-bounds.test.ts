@@ -6,6 +6,7 @@ import { decodeKvResult } from '../../../../src/machine/kv/definitions/kv-result
 import { KvMachine } from '../../../../src/machine/kv/kv-machine.js'
 import { cellName } from '../../../../src/machine/kv/rows/overlay.js'
 import { MAX_SERIES, MISSES_BEFORE_LOOKUP, MISSES_BEFORE_RENEWAL, StoredBounds } from '../../../../src/machine/kv/rows/stored-bounds.js'
+import { StoredFilter } from '../../../../src/machine/kv/rows/stored-filter.js'
 import { queueKeys } from '../../../../src/machine/kv/rules/queue-rows.js'
 import { TIMED_VERSION } from '../../../../src/machine/kv/rules/queue-timeline.js'
 import { MemoryOrderedStore } from '../../../../src/storage/node/memory-store.js'
@@ -21,7 +22,7 @@ const turn = async (): Promise<void> => { await new Promise(resolve => { setImme
 describe('StoredBounds', () => {
   function setUp (): { bounds: StoredBounds, lookups: Array<(key: Uint8Array | undefined) => void>, miss: (times: number) => void } {
     const lookups: Array<(key: Uint8Array | undefined) => void> = []
-    const bounds = new StoredBounds((_, found) => { lookups.push(found) })
+    const bounds = new StoredBounds((_, found) => { lookups.push(found) }, new StoredFilter({ count: () => 0, scan: () => {} }))
     const name = nameOf(1)
     return { bounds, lookups, miss: times => { for (let i = 0; i < times; i++) bounds.missed(name, 'row') } }
   }
@@ -118,6 +119,27 @@ describe('a machine with bounds', () => {
     store.reads = 0
     await apply(machine, pushes(10))
     expect(store.reads).toBe(0)
+  })
+
+  it('reads nothing from the store for rising keys, and still finds stored ones', async () => {
+    const store = new CountingStore()
+    const machine = await open(store)
+    const keyAt = (n: number): Uint8Array => bytes(`key/${1_000 + n}`)
+    const put = async (keys: Uint8Array[]): Promise<void> => {
+      await apply(machine, { type: 'batch', ops: keys.map(key => ({ type: 'put', key, value: bytes('v') })) })
+      await machine.flush()
+      await turn()
+    }
+    const edges = [Uint8Array.of(0xfe, 0xff), Uint8Array.of(0xff), bytes('zebra')]
+    await put(edges)
+    await put(Array.from({ length: MISSES_BEFORE_LOOKUP }, (_, n) => keyAt(n)))
+    for (let n = 0; n < MISSES_BEFORE_LOOKUP; n++) machine.rowNow(Uint8Array.of(0xff, n))
+    store.reads = 0
+    await put([keyAt(500), keyAt(501)])
+    expect(store.reads).toBe(0)
+    const again = [keyAt(0), keyAt(501), ...edges]
+    await put(again)
+    for (const key of again) expect(await machine.row(key)).toMatchObject({ version: 2 })
   })
 
   it('finds the rows of a snapshot that are beyond its earlier bounds', async () => {
