@@ -74,12 +74,12 @@ it.each(KINDS)('a new member of %s shows the build and the transfer of its snaps
     return { ...view, source: heldAfter(view.source, part => (bytes += part.length) >= MB, built.promise) }
   })
   const { snapshotToSend } = GroupSnapshots.prototype
-  vi.spyOn(GroupSnapshots.prototype, 'snapshotToSend').mockImplementationOnce(async function (this: GroupSnapshots) {
+  vi.spyOn(GroupSnapshots.prototype, 'snapshotToSend').mockImplementationOnce(async function (this: GroupSnapshots, member) {
     const chunks = this.storage.chunks.bind(this.storage)
     vi.spyOn(this.storage, 'chunks').mockImplementation((manifest, from) => {
       return heldAfter(chunks(manifest, from), ({ seq }) => seq >= manifest.chunks / 2, sent.promise)
     })
-    return await snapshotToSend.call(this)
+    return await snapshotToSend.call(this, member)
   })
 
   const node = await nodes.add(kind, 'new', { logger })
