@@ -61,6 +61,8 @@ export class Progress {
   fetching = 0
   /** Tick at which a snapshot was completely sent that the member has not acknowledged yet. */
   snapshotSentAt = -Infinity
+  /** Number of snapshots for this member that have failed under this leader. */
+  failedSnapshots = 0
   /** Highest commit index sent in an append. */
   sentCommit = 0
   /** Highest read round that the member has confirmed. */

@@ -7,6 +7,9 @@ import type { AppendReply, Entry, EntryKind, HeartbeatReply, MemberId } from './
 
 /** The leader's side of log replication (Raft §5.3): sends entries to each follower, and handles the replies. */
 
+/** Number of attempts at a snapshot that is only preferred. Then the member gets the log, which needs less room on both disks. */
+const PREFERRED_SNAPSHOTS = 3
+
 export function startLeading (s: RaftState): void {
   s.tracker.configure(s.configuration, s.log.lastIndex + 1, s.ticks)
   const own = s.tracker.get(s.id)
@@ -122,8 +125,9 @@ export function onAppendReply (s: RaftState, m: AppendReply): void {
     const hint = m.hintTerm > 0 ? s.log.findConflictByTerm(m.hintIndex, m.hintTerm).index : m.hintIndex
     if (!p.refused(m.index, hint)) return
     s.replicatePending = true
-    // Only here, where the member has shown that it has nothing. So it gets the log if the snapshot fails.
-    if (p.next === 1 && s.log.prevIndex === 0 && s.options.prefersSnapshot?.() === true) requireSnapshot(s, p)
+    // Only here, where the member has shown that it has nothing.
+    const hasChoice = p.next === 1 && s.log.prevIndex === 0 && p.failedSnapshots < PREFERRED_SNAPSHOTS
+    if (hasChoice && s.options.prefersSnapshot?.() === true) requireSnapshot(s, p)
     return
   }
   if (m.index > s.log.lastIndex) fail(`${m.from} acknowledged index ${m.index} of this term, whose log ends at ${s.log.lastIndex}`)
@@ -228,7 +232,9 @@ export function onSnapshotSent (s: RaftState, member: MemberId, index: number): 
 export function onSnapshotFailed (s: RaftState, member: MemberId): void {
   const p = s.tracker.get(member)
   if (!s.isLeader || p === undefined || p.state !== 'snapshot') return
-  p.becomeProbe(s.log.prevIndex + 1)
+  p.failedSnapshots++
+  // With the whole log, a probe at its start would succeed, and the member could not resume. Its refusal at the end leads to a new choice.
+  p.becomeProbe((s.log.prevIndex === 0 ? s.log.lastIndex : s.log.prevIndex) + 1)
   // Try again after the next reply to a heartbeat. An immediate retry would be a busy loop if the member keeps failing.
   p.probeSent = true
 }

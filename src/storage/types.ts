@@ -227,6 +227,8 @@ export interface GroupStorage {
    * function when that batch is durable.
    */
   promoteStaged: (ops: StoreOp[], manifest: SnapshotManifest) => () => void
+  /** Index of the snapshot that is being received, also if its transfer broke off before a restart. */
+  readonly stagedIndex: number | undefined
   /** Deletes the snapshot that is being received, if any. */
   discardStaged: () => Promise<void>
   /**

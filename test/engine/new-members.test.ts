@@ -1,7 +1,9 @@
 /** The choice between the log and a snapshot, for members of the built-in KV. */
 import { randomBytes } from 'node:crypto'
 import { describe, expect, it, vi } from 'vitest'
+import { defer } from '../../src/base/async/deferred.js'
 import { encodeKvCommand, KvMachine } from '../../src/machine/index.js'
+import { openGroupStorage } from '../../src/storage/index.js'
 import { command, World } from './support/world.js'
 import type { Member, Node } from './support/world.js'
 
@@ -71,11 +73,64 @@ describe('a new member', () => {
     expect(late.handle.stats().applied).toBeLessThan(10)
   })
 
-  it('gets the log if its snapshot fails', async () => {
+  it('resumes a snapshot that was only preferred', async () => {
+    const { world, leader } = await lone()
+    await write(world, MANY, undefined, 100)
+    const sent: number[] = []
+    let breaks = 2
+    world.wire.onChunk = ({ seq }) => {
+      if (seq === 1 && breaks-- > 0) throw new Error('the stream broke')
+      sent.push(seq)
+    }
+    expect(installed(await add(world, leader, 'b'))).toEqual([1])
+    expect(sent).toEqual([0, 1, 2, 3])
+  })
+
+  it('gets the log if its snapshot keeps failing, and deletes what it has received of that', async () => {
+    const { world, leader } = await lone()
+    await write(world, MANY, undefined, 100)
+    world.wire.onChunk = ({ seq }) => { if (seq === 1) throw new Error('the stream broke') }
+    const [member] = await add(world, leader, 'b')
+    await world.pass(100)
+    expect([member.handle.stats().snapshotsInstalled, (await openGroupStorage(member.node.store, NAMESPACE)).stagedIndex]).toEqual([0, undefined])
+  })
+
+  it.each([[0, 1], [2_000, 0]])('behind the build of another namespace that began %i ms ago installs %i snapshots', async (ms, count) => {
     const { world, leader } = await lone()
     await write(world, MANY)
-    world.wire.onChunk = () => { throw new Error('the stream broke') }
-    expect(installed(await add(world, leader, 'b'))).toEqual([0])
+    const machine = new KvMachine({ store: leader.node.store, namespace: '/raft/b', clock: world.clock })
+    const other = await leader.node.open('/raft/b', ['a'], { hosted: machine })
+    await world.until(() => machine.appliedIndex > 1)
+    const [held, snapshot] = [defer(), machine.snapshot.bind(machine)]
+    vi.spyOn(machine, 'snapshot').mockImplementation(async () => await held.promise.then(snapshot))
+    const built = other.handle.snapshot()
+    await world.pass(ms)
+    world.clock.setTimer(500, held.resolve)
+    expect(installed(await add(world, leader, 'b'))).toEqual([count])
+    await world.settle(built)
+  })
+
+  it('does not keep the log of its leader from shrinking while another member is away', async () => {
+    const { world, leader } = await lone()
+    await write(world, 1)
+    await add(world, leader, 'b')
+    world.wire.isolate('b')
+    await write(world, 3 * MANY)
+    expect(installed(await add(world, leader, 'c'))).toEqual([1])
+    await world.pass(2_000)
+    await world.settle(leader.handle.shrinkLog({ upTo: leader.machine.appliedIndex, urgent: false }))
+    expect(leader.handle.status().firstIndex).toBeGreaterThan(2 * MANY)
+  })
+
+  it('shares a snapshot also if the revision has jumped, as after a recovery', async () => {
+    const { world, leader } = await lone()
+    await write(world, MANY)
+    leader.machine.revision = 6e13
+    await write(world, 1)
+    await world.settle(leader.handle.snapshot())
+    await write(world, 10)
+    await add(world, leader, 'b')
+    expect(leader.handle.stats().snapshotsTaken).toBe(1)
   })
 
   it('resumes its snapshot, however many commands have followed', async () => {

@@ -121,6 +121,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
    */
   considerBuild (): void {
     const { applies, init: { snapshots, storage, machine } } = this.#parts
+    if (this.#hasPassedStaged) this.#host.builder.requestInBackground(this, 'shrink')
     const limits = this.#retention
     const isWorthwhile = applies.applied - this.#newest >= snapshots.threshold
     if (!isWorthwhile && storage.logBytes <= limits.maxLogBytes / 2) return
@@ -132,6 +133,9 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     if (isTooLong && this.#host.clock.now() - this.#lastBuildAt >= RETRY_MS) this.#host.builder.requestInBackground(this)
     else if (isWorthwhile) this.#host.builder.watch(this)
   }
+
+  /** Whether this member has a part of a snapshot, and has got that far by the log. */
+  get #hasPassedStaged (): boolean { return (this.storage.stagedIndex ?? Infinity) <= this.#parts.applies.applied && !this.installs.isBusy }
 
   /** Reports to the node's budget how much a trim could remove from the log. */
   reportSpareEntries (): void {
@@ -169,6 +173,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   stopIfDamaged (error: unknown): void { if (error instanceof StoreCorruptError) this.#parts.group.fail(error) }
 
   async #build (signal: AbortSignal, purpose: Purpose): Promise<void> {
+    if (this.#hasPassedStaged) await this.storage.discardStaged()
     if (purpose === 'trim') return await this.#trim()
     if (purpose === 'shrink') return await this.#shrink()
     this.#lastBuildAt = this.#host.clock.now()
@@ -177,7 +182,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     if (meta === undefined) return
     this.#updateNewest()
     this.#parts.counters.snapshotsTaken++
-    // A compaction may rewrite the whole history, and a member should not wait for that. The next checkpoint compacts the log.
+    // A compaction may rewrite the whole history, and a member should not wait for that. The next shrink or checkpoint does it.
     if (purpose === 'copy' && this.#waitingSends > 0 && this.#parts.init.machine.isInStore === true) return
     await this.#compact(meta, this.#beforeTrailing(meta.index, this.#retention.maxTrailingBytes))
     // A small log may be too long again well before the pause has ended.
@@ -210,11 +215,11 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     this.#shrinking = undefined
     if (upTo === 0 || group.ended || this.installs.isBusy) return
     // The checkpoint would delete the snapshot, and a member that lacks it may resume its transfer.
-    if (!urgent && this.#newestBytes > 0 && core.replicated < this.#newest) return
+    const keepsSnapshot = !urgent && this.#newestBytes > 0 && core.replicated < this.#newest
     const trailingBytes = Math.min(this.#retention.maxTrailingBytes, limits.maxTrailingBytes * (urgent ? URGENT_PART : 1))
     const last = Math.min(upTo, Math.max(core.replicated, this.#beforeTrailing(machine.appliedIndex, trailingBytes)))
     const hasOldSnapshot = this.storage.snapshots().some(({ meta }) => meta.index < upTo)
-    if (machine.isInStore === true && (urgent || hasOldSnapshot || this.#newest < last)) await this.#saveCheckpoint()
+    if (machine.isInStore === true && !keepsSnapshot && (urgent || hasOldSnapshot || this.#newest < last)) await this.#saveCheckpoint()
     this.#updateNewest()
     const { base } = this.storage
     if (base !== undefined) await this.#compact(base, Math.min(last, base.index))

@@ -21,6 +21,9 @@ import type { Trimmable } from './group-snapshots.js'
 import type { ProposalResult } from './proposals.js'
 import type { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
 
+/** A new member gets the log, and does not wait, if snapshots of other namespaces have been in its way for this many ms. */
+const LONG_SNAPSHOT_MS = 1_000
+
 /** How long a leader keeps its place during a burst. The others would need as long to replace it, by their timers or its silent links. */
 const BLOCKED = { timeouts: 2, ms: 2_500 }
 
@@ -243,6 +246,13 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
 
   #makeCore (state: InitialState | RestingMember): Core {
     const init = this.#init
-    return new Raft(raftOptions(this.self, tickPlan(init.timings), init, groupLimits(init), this.#host.random), state)
+    const options = raftOptions(this.self, tickPlan(init.timings), init, groupLimits(init), this.#host.random)
+    return new Raft({ ...options, prefersSnapshot: () => this.#prefersSnapshot() }, state)
+  }
+
+  #prefersSnapshot (): boolean {
+    const [{ machine, storage, namespace }, { builder, sender, clock }] = [this.#init, this.#host]
+    return machine.isLogMoreWork?.({ after: 0, bytes: storage.logBytes, baseBytes: 0 }) === true &&
+      ![builder, sender].some(queue => queue.isTakenSince(clock.now() - LONG_SNAPSHOT_MS, namespace))
   }
 }

@@ -168,7 +168,6 @@ export function raftOptions (id: string, plan: TickPlan, init: GroupInit, limits
     leaseReads: init.leaseReads ?? false,
     leaseMs: init.timings.leaseMs,
     random,
-    closes: init.closes,
-    prefersSnapshot: () => init.machine.isLogMoreWork?.({ after: 0, bytes: init.storage.logBytes, baseBytes: 0 }) === true
+    closes: init.closes
   }
 }

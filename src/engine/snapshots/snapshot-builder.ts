@@ -39,7 +39,7 @@ interface State {
   /** Purpose of the queued build. */
   purpose: Purpose
   queued?: Deferred<void>
-  running?: { readonly abort: AbortController, readonly ended: Promise<void> }
+  running?: { readonly abort: AbortController, readonly ended: Promise<void>, readonly startedAt: number }
 }
 
 /**
@@ -113,6 +113,14 @@ export class SnapshotBuilder<G extends Buildable> {
     })
   }
 
+  /** Returns whether other namespaces have all builds, each since before `time`. */
+  isTakenSince (time: number, namespace: string): boolean {
+    return this.#builds.free === 0 && [...this.#states].every(([group, state]) => {
+      const { running } = state
+      return running === undefined || this.#laneOf(state) !== this.#builds || (group.namespace !== namespace && running.startedAt < time)
+    })
+  }
+
   /** Whether a snapshot of `group` is being built or is planned. */
   has (group: G): boolean { return this.#states.has(group) || this.#watched.has(group) }
 
@@ -160,7 +168,7 @@ export class SnapshotBuilder<G extends Buildable> {
     const abort = new AbortController()
     const ended = defer()
     state.queued = undefined
-    state.running = { abort, ended: ended.promise }
+    state.running = { abort, ended: ended.promise, startedAt: this.#clock.now() }
     const lane = this.#laneOf(state)
     if (lane === this.#builds) this.#watched.delete(group)
     lane.free--

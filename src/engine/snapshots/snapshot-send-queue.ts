@@ -46,7 +46,8 @@ export class SnapshotSendQueue<G extends SendingGroup> {
   readonly #log: Log
   readonly #jobs = new Map<G, Map<MemberId, Job<G>>>()
   readonly #queue = new Fifo<Job<G>>()
-  #running = 0
+  /** The running jobs, with the times of their starts. */
+  readonly #running = new Map<Job<G>, number>()
 
   constructor (network: Network, clock: Clock, atOnce: number, log: Log) {
     this.#network = network
@@ -69,6 +70,11 @@ export class SnapshotSendQueue<G extends SendingGroup> {
 
   has (group: G): boolean { return this.#jobs.has(group) }
 
+  /** Returns whether other namespaces have all transfers, each since before `time`. */
+  isTakenSince (time: number, namespace: string): boolean {
+    return [...this.#running].filter(([{ group }, startedAt]) => group.namespace !== namespace && startedAt < time).length >= this.#atOnce
+  }
+
   /** Returns how far the transfer to a member is. Undefined until it has begun. */
   progressOf (group: G, member: MemberId): CatchUpProgress | undefined { return this.#jobs.get(group)?.get(member)?.progress }
 
@@ -79,7 +85,7 @@ export class SnapshotSendQueue<G extends SendingGroup> {
   }
 
   #pump (): void {
-    while (this.#running < this.#atOnce) {
+    while (this.#running.size < this.#atOnce) {
       const job = this.#queue.shift()
       if (job === undefined) return
       if (job.abort.signal.aborted) continue
@@ -87,9 +93,9 @@ export class SnapshotSendQueue<G extends SendingGroup> {
         this.#end(job.group, job.member, job.term, () => {})
         continue
       }
-      this.#running++
+      this.#running.set(job, this.#clock.now())
       void this.#run(job).finally(() => {
-        this.#running--
+        this.#running.delete(job)
         this.#pump()
       })
     }

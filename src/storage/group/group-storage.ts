@@ -264,6 +264,8 @@ class DiskGroupStorage implements GroupStorage, DamagedStorage {
 
   promoteStaged (ops: StoreOp[], manifest: SnapshotManifest): () => void { return this.#snapshots.promote(ops, manifest) }
 
+  get stagedIndex (): number | undefined { return this.#snapshots.stagedIndex }
+
   async discardStaged (): Promise<void> { await this.#snapshots.discard() }
 
   async setAside ({ reason, at, rejoin }: { reason: string, at: number, rejoin?: Uint8Array }): Promise<void> {

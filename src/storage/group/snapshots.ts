@@ -84,6 +84,8 @@ export class Snapshots {
     return (this.#checkpoint?.index ?? 0) > (newest?.index ?? 0) ? this.#checkpoint : newest
   }
 
+  get stagedIndex (): number | undefined { return this.#staged?.manifest.meta.index }
+
   /** Replaces the checkpoint, and deletes the snapshots before index `keepFrom`. */
   async saveCheckpoint (meta: SnapshotMeta, keepFrom: number): Promise<void> {
     const key = this.#keys.checkpoint

@@ -13,12 +13,13 @@ const COMMAND_WORK = 1_500
 const CHANGE_WORK = 300
 /** The syncs and round trips of a snapshot, however small it is. */
 const SNAPSHOT_WORK = 3_000_000
+const SMALL_COMMAND_BYTES = 32
 
 /** Returns whether a member needs longer to apply the end of the log than a new snapshot takes to build, send and install. */
 export function isLogMoreWork ({ after, bytes, baseBytes }: LogTail, { applied, revision, rows, history }: StateSize): boolean {
   if (applied <= after) return false
-  // An entry may have any number of commands, and each has a revision.
-  const commands = Math.max(applied - after, revision * (applied - after) / applied)
+  // An entry may have any number of commands, and each has a revision. But a recovery or restore makes the revision jump.
+  const commands = Math.max(applied - after, Math.min(revision * (applied - after) / applied, bytes / SMALL_COMMAND_BYTES))
   // The size of the rows is not known. They cannot have more than the log has written, and each has at most a command's bytes on average.
   const rowBytes = baseBytes + bytes * Math.min(1, rows / commands)
   return commands * COMMAND_WORK + bytes + baseBytes > SNAPSHOT_WORK + rowBytes + history.changes * CHANGE_WORK + history.bytes
