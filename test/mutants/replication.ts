@@ -60,8 +60,8 @@ export const replication = [
     {
       name: 'stuck-in-snapshot',
       bug: 'A follower whose snapshot was lost receives nothing any more',
-      find: "p.state !== 'snapshot') return\n  p.becomeProbe(s.log.prevIndex + 1)",
-      replace: "p.state !== 'snapshot') return",
+      find: 'p.becomeProbe((s.log.prevIndex === 0 ? s.log.lastIndex : s.log.prevIndex) + 1)',
+      replace: '',
       caughtBy: 'core',
       seeds: 400
     },
