@@ -97,9 +97,9 @@ function sendAppend (s: RaftState, p: Progress, prevTerm: number, entries: reado
 }
 
 /**
- * Requests a snapshot for a member that needs removed entries, or too many. Not if the member is silent, because a snapshot for a dead member would
- * delay those for others. Not soon after the last snapshot either, because the member may still be installing it. The next reply to a
- * heartbeat leads back here.
+ * Requests a snapshot for a member that needs removed entries, or too many. Not if the member is silent, because a snapshot for a dead
+ * member would delay those for others. Not soon after the last snapshot either, because the member may still be installing it. The next
+ * reply to a heartbeat leads back here.
  */
 function requireSnapshot (s: RaftState, p: Progress): void {
   const { electionTicks } = s.options
