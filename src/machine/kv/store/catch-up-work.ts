@@ -8,7 +8,7 @@ export interface StateSize {
   readonly history: { readonly changes: number, readonly bytes: number }
 }
 
-// Work is counted in bytes that take as long to send and store. The figures are from `npm run bench -- --only growth`.
+// Work is counted in bytes that take as long to send and store. These are estimates: see `npm run bench -- --only growth`.
 const COMMAND_WORK = 1_500
 const CHANGE_WORK = 300
 /** The syncs and round trips of a snapshot, however small it is. */
