@@ -14,7 +14,7 @@ const { output } = await build({
   input: { 'cli/main': 'src/cli/main.ts', 'spawn/member-process': 'src/spawn/member-process.ts' },
   platform: 'node',
   transform: { target: 'node20' },
-  // It loads a binary from its own folder.
+  // classic-level loads a binary from its own folder.
   external: ['classic-level'],
   // Drops the sources of which nothing is used. Only the polyfill is imported for its effect. Dependencies keep their effects, unless their
   // package.json says that they have none.

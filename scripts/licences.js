@@ -5,7 +5,7 @@ import { join } from 'node:path'
 const RULE = `\n\n${'-'.repeat(80)}\n\n`
 const INTRODUCTION = `The command line of raftmesh and the child process of spawnNode contain code of the packages below.
 Packages with the same licence text are listed together.`
-/** What stands for the licence file of a package that has none, by the licence in its package.json. */
+/** Replacement texts for packages without a licence file, by the licence that their package.json names. */
 const WITHOUT_FILE = {
   'Apache-2.0 OR MIT': 'Published without a licence file. Used under the Apache License 2.0, whose text is at the end of this file.',
   WTFPL: 'Published without a licence file. The WTFPL permits any use, and has no conditions.'

@@ -16,7 +16,7 @@ import type { BenchOptions } from '../support/options.js'
 import type { Usage } from '../support/usage.js'
 import type { GrowingGroup, Source } from '../systems/growing-group.js'
 
-/** What a join has cost one member. `usage` is undefined on a system without /proc. */
+/** The CPU time, memory and disk space of one member for a join. `usage` is undefined on a system without /proc. */
 export interface MemberCost { readonly usage: Usage | undefined, readonly diskBytes: number }
 
 export interface JoinResult {

@@ -81,7 +81,7 @@ export async function startGrowingEtcd (program: PeerProgram): Promise<GrowingGr
       }
     }
   }
-  // Not through the gateway, which would encode the whole file as JSON.
+  // A backup avoids the gateway, which would encode the whole file as JSON.
   const backup = async (path: string): Promise<void> => {
     await promisify(execFile)('etcdctl', ['--endpoints', (await leader()).client, 'snapshot', 'save', path])
   }

@@ -1,6 +1,6 @@
 import type { QuietResult } from '../support/growth-load.js'
 
-/** What the leader has sent to a new member. */
+/** The way in which a new member has got the state from the leader. */
 export type Source = 'snapshot' | 'log'
 
 export interface MemberProcess { readonly name: string, readonly pid: number, readonly dataDir: string }

@@ -39,7 +39,7 @@ const methods = {
     return member.isLeader()
   },
   awaitMark: async ({ value, index }: Mark) => {
-    // Not by a read alone, which the leader would serve meanwhile.
+    // A read alone proves nothing, because the leader serves it while this member is behind.
     await waitFor(`log entry ${index}`, () => member.stats().appliedIndex >= index)
     const found = await member.getText(MARK_KEY, { consistency: 'stale' })
     if (found !== value) throw new Error(`The member has applied log entry ${index}, but its mark is ${found} instead of ${value}`)

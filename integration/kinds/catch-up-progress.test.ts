@@ -1,4 +1,4 @@
-/** What the signals say about a new member in each phase of its catch-up. Gates hold the phases open. */
+/** Checks the status and probes of a new member in each phase of its catch-up. Each phase waits until the test ends it. */
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { join } from 'node:path'

@@ -28,7 +28,7 @@ describe.each(KINDS)('a node of %s', kind => {
     await (await node.join(NS, ALONE)).set('a', '1')
     expect(await answers()).toEqual([true, 200, 200])
 
-    // It never finds a group.
+    // This namespace never finds a group.
     const joining = node.join('/raft/other', { bootstrap: { mode: 'join' } })
     expect(await answers()).toEqual([false, 503, 503])
     const other = await joining

@@ -156,7 +156,7 @@ function decodeBase64 (text: string): Uint8Array {
     throw new EncryptionKeyError('An encryption key must be bytes or base64 text: make one with `raftmesh keygen`')
   }
   const digits = text.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
-  // Not `Buffer.from`, which would leave the secret in the memory that small buffers share.
+  // `Buffer.from` would leave the secret in the memory that small buffers share.
   const bytes = Buffer.alloc(Buffer.byteLength(digits, 'base64url'), digits, 'base64url')
   // Node ignores the bits after the last whole byte.
   if (bytes.toString('base64url') !== digits) {

@@ -52,7 +52,7 @@ export async function addWorkMetrics (registry: Registry, clusters: readonly Clu
   })
   for (let i = 0; i < clusters.length; i += PER_TURN) {
     if (i > 0) await setImmediate()
-    // Together, because a spawned node needs a turn of the application's event loop for each response.
+    // The reads run concurrently, because a spawned node needs a turn of the application's event loop for each response.
     const readings = await Promise.all(clusters.slice(i, i + PER_TURN).map(async cluster => {
       return { namespace: cluster.namespace, work: await memberInternals(cluster).readWork() }
     }))

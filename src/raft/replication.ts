@@ -125,7 +125,7 @@ export function onAppendReply (s: RaftState, m: AppendReply): void {
     const hint = m.hintTerm > 0 ? s.log.findConflictByTerm(m.hintIndex, m.hintTerm).index : m.hintIndex
     if (!p.refused(m.index, hint)) return
     s.replicatePending = true
-    // Only here, where the member has shown that it has nothing.
+    // The leader chooses only after a refusal, because that proves that the member's log is empty.
     const hasChoice = p.next === 1 && s.log.prevIndex === 0 && p.failedSnapshots < PREFERRED_SNAPSHOTS
     if (hasChoice && s.options.prefersSnapshot?.() === true) requireSnapshot(s, p)
     return
@@ -233,7 +233,8 @@ export function onSnapshotFailed (s: RaftState, member: MemberId): void {
   const p = s.tracker.get(member)
   if (!s.isLeader || p === undefined || p.state !== 'snapshot') return
   p.failedSnapshots++
-  // With the whole log, a probe at its start would succeed, and the member could not resume. Its refusal at the end leads to a new choice.
+  // If the leader has the whole log, it probes at the end. The member refuses that probe, and the leader may choose the snapshot again.
+  // A probe at the start would succeed, so the transfer could never resume.
   p.becomeProbe((s.log.prevIndex === 0 ? s.log.lastIndex : s.log.prevIndex) + 1)
   // Try again after the next reply to a heartbeat. An immediate retry would be a busy loop if the member keeps failing.
   p.probeSent = true

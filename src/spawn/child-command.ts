@@ -61,7 +61,7 @@ function isSingleExecutable (): boolean {
   const { Bun, Deno } = globalThis as OtherRuntimes
   if (Bun !== undefined) return /^(\/\$bunfs|B:[\\/]~BUN)[\\/]/.test(Bun.main)
   if (Deno !== undefined) return Deno.build.standalone === true
-  // Not imported, because bundlers and other runtimes may not know this module. Node 22 has this function only from 22.3 on.
+  // An import of `node:sea` could fail in bundlers and other runtimes. Node 22 has `getBuiltinModule` only from 22.3 on.
   return 'pkg' in process || process.getBuiltinModule?.('node:sea')?.isSea() === true
 }
 

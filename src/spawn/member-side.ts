@@ -42,7 +42,7 @@ export class MemberSide {
   readonly #calls: Calls<ApplicationSide>
   readonly #handles = new Map<number, Handle>()
   readonly #servers = new Map<string, HttpServer>()
-  /** The handles that have caught up and served a call, so that the report which such a first result changes was sent. */
+  /** The handles that have served a call after they caught up. Until then, each result is preceded by a report. */
   readonly #used = new WeakSet<Handle>()
   #node!: InProcessNode
   #report: NodeReport | undefined
@@ -96,7 +96,7 @@ export class MemberSide {
     whenAborted(client[PIPE_END].signal, () => { this.#forget(id) })
   }
 
-  /** Calls any method of a handle, or with the id 0 of the raft service. */
+  /** Calls any method of a handle. The id 0 stands for the raft service. */
   async forward (id: number, method: string, args: unknown[]): Promise<unknown> {
     const target: Handle | Raft = id === 0 ? this.#node.raft : this.#handle(id)
     try {

@@ -71,7 +71,7 @@ export class Reporter {
   #tick (): void {
     systemClock.setTimer(REPORT_MS, () => { this.#tick() })
     if (!this.pipe.isCongested) this.#sendHeld()
-    // Not only when the pipe is empty, which it may never be under load.
+    // A round waits only for the previous round, because the pipe may never be empty under load.
     if (!this.#isRoundTaken()) return
     this.#sendRound()
     this.#isRoundTaken = this.pipe.mark()

@@ -13,6 +13,6 @@ it("Node's timers only get constants, so that every duration of a user goes thro
     return [...code.matchAll(TIMERS)].map(([call, ...delays]) => ({ file, call, delay: delays.join('') }))
   })
   expect(calls.length).toBeGreaterThan(10)
-  // That one is the body of `setRealTimer`, whose callers are checked in its place.
+  // `setRealTimer` passes its parameter to `setTimeout`. This test checks the delays that its callers pass.
   expect(calls.filter(({ delay }) => !CONSTANT.test(delay))).toMatchObject([{ file: 'base/async/clock.ts', delay: 'ms' }])
 })

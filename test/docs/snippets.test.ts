@@ -45,7 +45,7 @@ async function snippets (): Promise<Snippet[]> {
       if (code.includes("from 'helia'")) continue
       const line = text.slice(0, index).split('\n').length
       const variants = FIRST_PAGES.includes(page) ? KINDS.map(kind => withKind(code, kind)) : [code]
-      // These use the node of an earlier snippet.
+      // A snippet that starts no node uses the node of an earlier snippet.
       if (FIRST_PAGES.includes(page) && !code.includes('const node')) variants[1] += "declare const node: import('raftmesh/spawn').SpawnedNode"
       for (const variant of variants) {
         found.push({ where: `${page}:${line}`, path: `${root}test/docs/snippet-${found.length}.ts`, text: `${variant}\nexport {}\n` })

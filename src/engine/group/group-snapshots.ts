@@ -134,7 +134,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     else if (isWorthwhile) this.#host.builder.watch(this)
   }
 
-  /** Whether this member has a part of a snapshot, and has got that far by the log. */
+  /** Whether this member has an incomplete snapshot that it no longer needs, because it has applied the log up to its index. */
   get #hasPassedStaged (): boolean { return (this.storage.stagedIndex ?? Infinity) <= this.#parts.applies.applied && !this.installs.isBusy }
 
   /** Reports to the node's budget how much a trim could remove from the log. */

@@ -69,7 +69,7 @@ export class SnapshotBuilder<G extends Buildable> {
   /** Resolves when a snapshot that was begun after this call is durable, or when the last one contains everything that is applied. */
   async request (group: G): Promise<void> { await this.#request(group, 'copy') }
 
-  /** Like {@link request}, unless a snapshot will do that exists or is on its way. So members that join together share one build. */
+  /** Waits for builds in progress, and requests another only if `hasOne` is still false. Members that join together share one build. */
   async requestUnless (group: G, hasOne: () => boolean): Promise<void> {
     while (!hasOne()) {
       const state = this.#states.get(group)
@@ -113,7 +113,7 @@ export class SnapshotBuilder<G extends Buildable> {
     })
   }
 
-  /** Returns whether other namespaces have all builds, each since before `time`. */
+  /** Returns whether no build can start, because builds of other namespaces have been running since before `time`. */
   isTakenSince (time: number, namespace: string): boolean {
     return this.#builds.free === 0 && [...this.#states].every(([group, state]) => {
       const { running } = state

@@ -70,7 +70,7 @@ export class SnapshotSendQueue<G extends SendingGroup> {
 
   has (group: G): boolean { return this.#jobs.has(group) }
 
-  /** Returns whether other namespaces have all transfers, each since before `time`. */
+  /** Returns whether no transfer can start, because transfers of other namespaces have been running since before `time`. */
   isTakenSince (time: number, namespace: string): boolean {
     return [...this.#running].filter(([{ group }, startedAt]) => group.namespace !== namespace && startedAt < time).length >= this.#atOnce
   }

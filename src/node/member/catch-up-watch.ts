@@ -15,7 +15,7 @@ export interface CatchUpWatchInit {
   readonly statsOf: (leader: string, signal: AbortSignal) => Promise<Pick<ClusterStats, 'commitIndex' | 'progress'>>
 }
 
-/** What a member knows of its progress without a request. */
+/** The progress of a member, as far as it knows that without a request to the leader. */
 interface Position { readonly leader: string | undefined, readonly applied: number, readonly snapshot: CatchUpProgress | undefined }
 
 /** Pause between two looks, in ms. A member that catches up sooner sends no request. */

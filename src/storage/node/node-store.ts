@@ -116,7 +116,7 @@ export class NodeStore implements AsyncDisposable {
     let journal: Journal | undefined
     try {
       await checkContents(path)
-      // An owner in another container is likely then, and its files should not be checked while it changes them.
+      // The node that this one waits for may be in another container. Its files must not be checked while it changes them.
       if (options.waitForDataDir !== undefined && existsSync(join(path, 'CURRENT'))) await assertLevelUnlocked(path)
       await removeStoppingMark(path)
       const damage = await DamagedRows.open(path)
@@ -226,7 +226,7 @@ export class NodeStore implements AsyncDisposable {
  */
 export async function openNodeStore (dataDir: string, options?: NodeStoreOptions): Promise<NodeStore> {
   const waitMs = checkDuration(options?.waitForDataDir, 0, 'waitForDataDir', { min: 0, max: 24 * 3_600_000 })
-  // Once, because the program may change its working directory during the wait.
+  // The path is resolved once, because the program may change its working directory during the wait.
   const path = resolve(dataPath(dataDir))
   // The whole attempt is repeated, because only LevelDB notices an owner in another container.
   for (const endsAt = performance.now() + waitMs; ; await pause(RETRY_MS)) {
