@@ -42,6 +42,9 @@ interface State {
   running?: { readonly abort: AbortController, readonly ended: Promise<void>, readonly startedAt: number }
 }
 
+/** Returns a promise for the end of the running build, or else of the queued one. Undefined if there is neither. */
+const endOfBuild = (state: State | undefined): Promise<void> | undefined => state?.running?.ended ?? state?.queued?.promise
+
 /**
  * Schedules the building of snapshots: one at a time for each group, and a few at a time for the node.
  *
@@ -73,7 +76,7 @@ export class SnapshotBuilder<G extends Buildable> {
   async requestUnless (group: G, hasOne: () => boolean): Promise<void> {
     while (!hasOne()) {
       const state = this.#states.get(group)
-      const busy = state?.purpose === 'copy' ? state.running?.ended ?? state.queued?.promise : undefined
+      const busy = state?.purpose === 'copy' ? endOfBuild(state) : undefined
       if (busy === undefined) return await this.request(group)
       // The error of that build goes to its own callers.
       await Promise.allSettled([busy])
@@ -83,8 +86,7 @@ export class SnapshotBuilder<G extends Buildable> {
   /** Requests a build after the group's present ones, whose purpose it would get otherwise. A later request may still outrank it. */
   async requestWhenIdle (group: G, purpose: Purpose): Promise<void> {
     for (;;) {
-      const state = this.#states.get(group)
-      const busy = state?.running?.ended ?? state?.queued?.promise
+      const busy = endOfBuild(this.#states.get(group))
       if (busy === undefined) return await this.#request(group, purpose)
       // The error of that build goes to its own callers.
       await Promise.allSettled([busy])
