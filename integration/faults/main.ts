@@ -63,7 +63,7 @@ async function mainOfShop (options: ShopOptions): Promise<void> {
   if (kept === undefined) return
   print(`\n${violations.map(({ text }) => text).join('\n\n')}\n\nThe ledger and the logs are kept in ${kept}`)
   const release = options.release === undefined ? '' : ` --release ${options.release}`
-  print(`Again: npm run test:faults -- --shop --minutes ${options.ms / 60_000} --seed ${options.seed} --only ${options.kinds.join(',')}${release}`)
+  print(`Again: npm run test:faults -- --shop --minutes ${options.ms / 60_000} --seed ${options.seed} --only ${options.kinds.join(',')} --orders ${options.orders}${release}`)
   process.exitCode = 1
 }
 

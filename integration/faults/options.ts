@@ -12,6 +12,8 @@ export interface FaultOptions { readonly ms: number, readonly seed: number, read
 
 export interface ShopOptions extends Omit<FaultOptions, 'nodes' | 'kinds'> {
   readonly kinds: readonly ShopKind[]
+  /** Number of orders that are finished before the first fault. */
+  readonly orders: number
   readonly page: string
   readonly release: string | undefined
   readonly installs: string | undefined
@@ -27,6 +29,7 @@ export const help = `npm run test:faults [-- OPTIONS]
 
   --shop          runs a small shop, installed from the tarball, in the place of bare nodes. --only then takes
                   ${SHOP_KINDS.join(', ')}
+  --orders N      finishes this many orders before the first fault (default 0)
   --page FILE     where its timeline is drawn (default dist/shop.svg)
   --release C     runs it on this commit (default: on the working tree, after an upgrade from the last release)
   --installs DIR  keeps its installations there, and uses those of earlier runs. Delete them after a change of the package`
@@ -49,11 +52,13 @@ export function parseOptions (argv: readonly string[]): FaultOptions | ShopOptio
   const network = NETWORKS.find(name => name === (values.network ?? 'auto'))
   if (network === undefined) throw new UsageError(`--network takes ${NETWORKS.join(', ')}, got "${values.network}"`)
   const common = { ms: minutes * 60_000, seed, network }
-  const misplaced = (values.shop === true ? ['nodes'] as const : ['page', 'release', 'installs'] as const).find(name => values[name] !== undefined)
+  const misplaced = (values.shop === true ? ['nodes'] as const : ['orders', 'page', 'release', 'installs'] as const).find(name => values[name] !== undefined)
   if (misplaced !== undefined) throw new UsageError(`--${misplaced} works only ${values.shop === true ? 'without' : 'with'} --shop`)
   if (values.shop === true) {
     const { only, page = 'dist/shop.svg', release, installs } = values
-    return { ...common, kinds: kindsOf(only, SHOP_KINDS), page: resolve(page), release, installs: installs === undefined ? undefined : resolve(installs) }
+    const orders = Number(values.orders ?? 0)
+    if (!Number.isInteger(orders) || orders < 0) throw new UsageError(`--orders must be a whole number from 0 on, got "${values.orders}"`)
+    return { ...common, kinds: kindsOf(only, SHOP_KINDS), orders, page: resolve(page), release, installs: installs === undefined ? undefined : resolve(installs) }
   }
   const nodes = Number(values.nodes ?? 3)
   if (nodes !== 3 && nodes !== 5) throw new UsageError(`--nodes takes 3 or 5, got "${values.nodes}"`)
@@ -67,7 +72,7 @@ function kindsOf<K extends string> (list: string | undefined, all: readonly K[])
   return all.filter(kind => only.includes(kind))
 }
 
-type TextOption = 'minutes' | 'seed' | 'nodes' | 'only' | 'network' | 'page' | 'release' | 'installs'
+type TextOption = 'minutes' | 'seed' | 'nodes' | 'only' | 'network' | 'orders' | 'page' | 'release' | 'installs'
 
 function parse (argv: readonly string[]): { help?: boolean, shop?: boolean } & Partial<Record<TextOption, string>> {
   const text = { type: 'string' } as const
@@ -76,7 +81,7 @@ function parse (argv: readonly string[]): { help?: boolean, shop?: boolean } & P
       args: [...argv],
       options: {
         help: { type: 'boolean', short: 'h' }, shop: { type: 'boolean' },
-        minutes: text, seed: text, nodes: text, only: text, network: text, page: text, release: text, installs: text
+        minutes: text, seed: text, nodes: text, only: text, network: text, orders: text, page: text, release: text, installs: text
       }
     }).values
   } catch (error) {

@@ -11,7 +11,7 @@ import { Repeater } from '../base/async/repeater.js'
 import { LazyMap } from '../base/memory/lazy-collections.js'
 import { dropOldest } from '../base/drop-oldest.js'
 import type { GroupRecord } from './pure/group-record.js'
-import type { Readiness } from './pure/readiness.js'
+import type { LeaderReadiness } from './pure/readiness.js'
 import type { Applicant, Plan, StewardOptions, StewardView } from './pure/steward-plan.js'
 import type { JoinClaim, StewardGroup } from './types.js'
 import type { LazyAbortController } from '../base/async/lazy-abort-controller.js'
@@ -231,7 +231,7 @@ export class Steward implements AsyncDisposable {
   }
 
   /** Returns whether the group is as safe as its members can make it. Only members that respond after this call count as alive. */
-  async readiness (signal?: AbortSignal): Promise<Readiness> {
+  async readiness (signal?: AbortSignal): Promise<LeaderReadiness> {
     this.#checkLeading()
     const liveMembers = await this.ports.group.liveMembers({ signal })
     const term = this.#checkLeading()

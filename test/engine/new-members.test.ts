@@ -63,6 +63,17 @@ describe('a new member', () => {
     expect(leader.handle.stats().snapshotsTaken).toBe(1)
   })
 
+  it('does not wait for the transfers to two others', async () => {
+    const { world, leader } = await lone()
+    await write(world, MANY)
+    const [receivers, allReceive] = [new Set<string>(), defer()]
+    world.wire.onChunk = async (_chunk, to) => {
+      if (receivers.add(to).size === 3) allReceive.resolve()
+      await allReceive.promise
+    }
+    expect(installed(await add(world, leader, 'b', 'c', 'd'))).toEqual([1, 1, 1])
+  })
+
   it('gets a new snapshot if many commands follow the last one', async () => {
     const { world, leader } = await lone()
     await write(world, MANY)
@@ -108,6 +119,27 @@ describe('a new member', () => {
     world.clock.setTimer(500, held.resolve)
     expect(installed(await add(world, leader, 'b'))).toEqual([count])
     await world.settle(built)
+  })
+
+  it.each([[0, 1], [2_000, 0]])('behind transfers of another namespace that began %i ms ago installs %i snapshots', async (ms, count) => {
+    const { world, leader } = await lone()
+    await write(world, MANY)
+    const machine = new KvMachine({ store: leader.node.store, namespace: '/raft/b', clock: world.clock })
+    const other = await leader.node.open('/raft/b', ['a'], { hosted: machine })
+    await world.until(() => machine.appliedIndex > 1)
+    await world.settle(other.handle.propose(Array.from({ length: MANY }, () => encodeKvCommand({ type: 'put', key: command('key'), value: randomBytes(8) }))))
+    const [held, receivers] = [defer(), new Set<string>()]
+    world.wire.onChunk = async (_chunk, to) => {
+      receivers.add(to)
+      await held.promise
+    }
+    const learners = await Promise.all(['x', 'y', 'z'].map(async peer => await world.add(peer).open('/raft/b', [])))
+    await world.settle(other.handle.changeMembers(learners.map(({ handle }) => ({ op: 'add-learner', member: handle.self }))))
+    await world.until(() => receivers.size === 3)
+    await world.pass(ms)
+    world.clock.setTimer(500, held.resolve)
+    world.wire.onChunk = () => {}
+    expect(installed(await add(world, leader, 'b'))).toEqual([count])
   })
 
   it('does not keep the log of its leader from shrinking while another member is away', async () => {

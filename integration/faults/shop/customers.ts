@@ -7,6 +7,7 @@ import type { Timeline } from './timeline.js'
 import type { Random } from '../../../test/simulation/random.js'
 
 const CUSTOMERS = 6
+const EARLY_CUSTOMERS = 32
 
 /** An order that the shop has acknowledged. */
 export interface Receipt { readonly id: string, readonly at: number, readonly sequence: number | undefined }
@@ -34,6 +35,16 @@ export class Customers {
   async stop (): Promise<void> {
     this.#isOpen = false
     await this.#shopping
+  }
+
+  /** Gives the shop a past: places about `count` orders without pauses, and waits for their results. */
+  async placeMany (count: number): Promise<void> {
+    await Promise.all(Array.from({ length: EARLY_CUSTOMERS }, async (_, i) => {
+      let receipt: Receipt | undefined
+      while (this.#isOpen && this.receipts.length < count) receipt = await this.#place(this.next(`early-${i}`))
+      // The jobs of one customer end in their order.
+      if (receipt !== undefined) await this.#awaitResult(receipt)
+    }))
   }
 
   /** Places one order at this replica. */

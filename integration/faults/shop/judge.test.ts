@@ -99,7 +99,7 @@ it('a seed fixes the episodes, which have every kind and at most one failure bes
 
 it('the options of the shop and of bare nodes do not mix', () => {
   expect(parseOptions(['--shop', '--only', 'flood,upgrade'])).toMatchObject({ kinds: ['upgrade', 'flood'] })
-  for (const argv of [['--shop', '--nodes', '5'], ['--page', 'a.svg'], ['--only', 'flood'], ['--shop', '--only', 'pause']]) {
+  for (const argv of [['--shop', '--nodes', '5'], ['--page', 'a.svg'], ['--only', 'flood'], ['--shop', '--only', 'pause'], ['--orders', '5'], ['--shop', '--orders', 'many']]) {
     expect(() => parseOptions(argv)).toThrow(UsageError)
   }
 })

@@ -40,8 +40,10 @@ export class Platform implements AsyncDisposable {
 
   /** Starts replicas, and waits for their probes. */
   async deploy (replicas: readonly Replica[]): Promise<void> {
+    const [{ timeline }, began] = [this.init, Date.now()]
     this.start(replicas)
-    await this.init.timeline.expect(`${namesOf(replicas)} ready`, READY_MS, () => replicas.every(({ isReady }) => isReady))
+    await timeline.expect(`${namesOf(replicas)} ready`, READY_MS, () => replicas.every(({ isReady }) => isReady))
+    timeline.journal.say(`  ${namesOf(replicas)} ready after ${Date.now() - began} ms`)
   }
 
   /** Stops replicas at the same moment. They keep their disks, so they can be started again. */

@@ -76,7 +76,7 @@ async function checkOptions ({ page, release }: ShopOptions): Promise<void> {
 }
 
 /** Rejects if the shop does not serve again, because nothing can be judged after that. */
-async function live (world: ShopWorld, old: Release | undefined, { kinds, ms }: ShopOptions, random: Random): Promise<void> {
+async function live (world: ShopWorld, old: Release | undefined, { kinds, ms, orders }: ShopOptions, random: Random): Promise<void> {
   const { platform, customers } = world
   const alone = (kind: ShopKind, own: Random): ShopFault[] => [{ kind, afterMs: 0, mayTakeMajority: true, random: own }]
   const [first, last] = [alone('upgrade', random.fork()), alone('total-loss', random.fork())]
@@ -85,6 +85,8 @@ async function live (world: ShopWorld, old: Release | undefined, { kinds, ms }: 
   await platform.deploy(replicas)
   await world.untilServing()
   customers.start()
+  if (orders > 0) world.timeline.journal.say(`placing ${orders} orders`)
+  await customers.placeMany(orders)
   const endsAt = performance.now() + ms
   if (old !== undefined) await runEpisode(world, first)
   for (const episode of shopEpisodes(random.fork(), kinds)) {

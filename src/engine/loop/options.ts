@@ -41,7 +41,7 @@ export interface EngineOptions {
   readonly wakeSpacingMs: number
   /** Maximum number of snapshots that this node builds at the same time. Default 1. */
   readonly snapshotBuilds: number
-  /** Maximum number of snapshots that this node sends at the same time. Default 2. */
+  /** Maximum number of snapshots that this node sends at the same time. Default 3, because a deploy often brings three new members. */
   readonly snapshotSends: number
   /**
    * Number of log entries that all groups together keep although no member needs them. Each 4 KiB of data count as one more entry. Beyond
@@ -51,7 +51,7 @@ export interface EngineOptions {
 }
 
 export const defaultEngineOptions: EngineOptions = {
-  turnMs: 4, tickGrainMs: 5, messagesPerTurn: 256, wakeAtOnce: 32, wakeSpacingMs: 5, snapshotBuilds: 1, snapshotSends: 2,
+  turnMs: 4, tickGrainMs: 5, messagesPerTurn: 256, wakeAtOnce: 32, wakeSpacingMs: 5, snapshotBuilds: 1, snapshotSends: 3,
   spareEntries: 131_072
 }
 

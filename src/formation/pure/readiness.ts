@@ -7,9 +7,6 @@ import type { StewardView } from './steward-plan.js'
 import type { Absence, GroupSafety, NodeFacts } from '../../base/group-safety.js'
 import type { MemberId } from '../../raft/types.js'
 
-/** The end of the reason of a group that waits for a new voter. */
-export const LEARNER_BEHIND = 'a learner is catching up'
-
 /** Whether a group is as safe as its members can make it. */
 export interface Readiness {
   readonly ready: boolean
@@ -18,6 +15,9 @@ export interface Readiness {
   /** Reason why the group is not ready, for people. Empty when it is. */
   readonly why: string
 }
+
+/** `awaitsLearner`: the group lacks only a learner that is still catching up. */
+export interface LeaderReadiness extends Readiness { readonly awaitsLearner?: true }
 
 export interface ReadinessView extends Pick<StewardView, 'status' | 'health' | 'candidates' | 'record' | 'options'> {
   /** Members that responded to a request sent for this check. Older information may be about a process that has died since. */
@@ -36,7 +36,7 @@ export function safetyAtLeader (
 }
 
 /** Returns whether the group is ready: as many voters respond as its members allow, and with three or more voters at least one may fail. */
-export function readinessOf (view: ReadinessView): Readiness {
+export function readinessOf (view: ReadinessView): LeaderReadiness {
   const { status, health, liveMembers, record, options, nodes } = view
   const { voters } = status.configuration
   const counts = (member: MemberId): boolean => !health.isStopping(member) && nodes?.stalled.has(peerOf(member)) !== true
@@ -50,8 +50,8 @@ export function readinessOf (view: ReadinessView): Readiness {
   const able = [...alive, ...comingVoters(view).filter(counts)]
   const appointed = Math.min(MAX_VOTERS, able.filter(member => isAppointed(record, member)).length)
   const wanted = Math.max(voterCount(able.length, options.maxVoters), appointed)
-  if (alive.length < wanted) return not(`it has ${alive.length} voters that answer, and should have ${wanted}: ${LEARNER_BEHIND}`)
-  return { ready: true, faultTolerance: tolerance, why: '' }
+  if (alive.length >= wanted) return { ready: true, faultTolerance: tolerance, why: '' }
+  return { ...not(`it has ${alive.length} voters that answer, and should have ${wanted}: a learner is catching up`), awaitsLearner: true }
 }
 
 /**

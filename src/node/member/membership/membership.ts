@@ -1,6 +1,6 @@
 import { withCatchUp } from '../../../base/catch-up-progress.js'
 import {
-  changeByHand, Formation, isDeletionProven, Joiner, LEARNER_BEHIND, Seniority, signJoin, Steward, takeStopNotice, UnknownSenders
+  changeByHand, Formation, isDeletionProven, Joiner, Seniority, signJoin, Steward, takeStopNotice, UnknownSenders
 } from '../../../formation/index.js'
 import { NotAuthorizedError, UnknownNamespaceError } from '../../../errors.js'
 import { successor } from '../../../engine/index.js'
@@ -434,8 +434,8 @@ export class Membership {
   /** Returns how safe the group is. This member must lead. */
   async readiness (signal?: AbortSignal): Promise<Readiness> {
     const { group } = this.#open
-    const readiness = await this.#steward(this.#open).readiness(signal)
-    if (!readiness.why.endsWith(LEARNER_BEHIND)) return readiness
+    const { awaitsLearner, ...readiness } = await this.#steward(this.#open).readiness(signal)
+    if (awaitsLearner !== true) return readiness
     const { configuration: { learners }, progress } = group.status()
     const behind = progress.find(({ member, state }) => state === 'snapshot' && learners.includes(member))
     return { ...readiness, why: withCatchUp(readiness.why, behind && group.snapshotProgressOf(behind.member)) }
