@@ -152,3 +152,34 @@ it('a new member with a state machine of its own shows how far it has read its s
   applied.resolve()
   await ready
 })
+
+it('a new member names its full disk, and reports no progress', async () => {
+  await using nodes = await Nodes.create()
+  const leader = await (await nodes.add('createNode', 'leader')).join(NS, FOUNDER)
+  await leader.set('key', 'value')
+  await expect.poll(() => leader.stats().firstIndex, WAIT).toBeGreaterThan(1)
+  const node = await nodes.add('createNode', 'new', { diskReserve: '1000000GB' })
+  const cluster = await node.join(NS, JOINER)
+  await expect.poll(() => cluster.leader(), WAIT).toBeDefined()
+  await expect(cluster.ready({ timeout: 3_000 })).rejects.toThrow('its disk is full')
+  expect(await (await (await nodes.mount(node, { namespaces: [NS] })).call('/ready')).text()).toContain('its disk is full')
+  expect(cluster.stats().catchUp).toBeUndefined()
+})
+
+it('a new member reports no progress once its leader is gone', async () => {
+  await using nodes = await Nodes.create()
+  using read = gate()
+  const first = await nodes.add('createNode', 'leader')
+  const leader = await first.join(NS, FOUNDER)
+  await leader.set('key', 'value')
+  await expect.poll(() => leader.stats().firstIndex, WAIT).toBeGreaterThan(1)
+  const { prepareRestore } = KvMachine.prototype
+  vi.spyOn(KvMachine.prototype, 'prepareRestore').mockImplementation(async function (this: KvMachine, source, ...rest) {
+    return await prepareRestore.call(this, heldAfter(source, () => true, read.promise), ...rest)
+  })
+  const cluster = await (await nodes.add('createNode', 'new')).join(NS, JOINER)
+  await expect.poll(() => cluster.stats().catchUp?.phase, WAIT).toBe('reading')
+  await first.stop()
+  await expect.poll(() => cluster.leader(), WAIT).toBeUndefined()
+  expect(cluster.stats().catchUp).toBeUndefined()
+})

@@ -36,9 +36,14 @@ async function untilCaughtUp (world: World, leader: KvMember, members: readonly 
   for (const { machine } of members) expect(await machine.rows(page)).toEqual(await leader.machine.rows(page))
 }
 
-async function add (world: World, leader: KvMember, ...peers: string[]): Promise<KvMember[]> {
+async function begin (world: World, leader: KvMember, ...peers: string[]): Promise<KvMember[]> {
   const members = await Promise.all(peers.map(async peer => await open(world.add(peer))))
   await world.settle(leader.handle.changeMembers(members.map(({ handle }) => ({ op: 'add-learner', member: handle.self }))))
+  return members
+}
+
+async function add (world: World, leader: KvMember, ...peers: string[]): Promise<KvMember[]> {
+  const members = await begin(world, leader, ...peers)
   await untilCaughtUp(world, leader, members)
   return members
 }
@@ -72,6 +77,51 @@ describe('a new member', () => {
       await allReceive.promise
     }
     expect(installed(await add(world, leader, 'b', 'c', 'd'))).toEqual([1, 1, 1])
+  })
+
+  it.each([['passes', 'stand still', Infinity], ['waits for', 'are slow', 8_000]])('%s three transfers that %s', async (_does, _how, chunkMs) => {
+    const { world, leader } = await lone()
+    await write(world, MANY, undefined, 100)
+    const receivers = new Set<string>()
+    world.wire.onChunk = async (_chunk, to) => {
+      receivers.add(to)
+      if (to !== 'e') await new Promise<void>(resolve => { if (chunkMs < Infinity) world.clock.setTimer(chunkMs, resolve) })
+    }
+    await begin(world, leader, 'b', 'c', 'd')
+    await world.until(() => receivers.size === 3)
+    await begin(world, leader, 'e')
+    await world.pass(20_000)
+    expect(receivers.has('e')).toBe(chunkMs === Infinity)
+  })
+
+  it('gets no snapshot if it was removed while it waited for one', async () => {
+    const { world, leader } = await lone()
+    await write(world, MANY)
+    const [held, snapshot] = [defer(), leader.machine.snapshot.bind(leader.machine)]
+    const build = vi.spyOn(leader.machine, 'snapshot').mockImplementation(async () => await held.promise.then(snapshot))
+    const [removed, kept] = await begin(world, leader, 'b', 'c')
+    await world.until(() => build.mock.calls.length > 0)
+    const removal = leader.handle.changeMembers([{ op: 'remove', member: removed.handle.self }])
+    await world.pass(100)
+    held.resolve()
+    await world.settle(removal)
+    await untilCaughtUp(world, leader, [kept])
+    await world.pass(1_000)
+    expect(installed([removed, kept])).toEqual([0, 1])
+  })
+
+  it('shows no progress of a broken transfer once it applies the log', async () => {
+    const { world, leader } = await lone()
+    await write(world, MANY, undefined, 100)
+    world.wire.onChunk = ({ seq }) => { if (seq === 1) throw new Error('the stream broke') }
+    const [{ handle, machine }] = await begin(world, leader, 'b')
+    const [apply, phases] = [machine.apply.bind(machine), [] as Array<string | undefined>]
+    vi.spyOn(machine, 'apply').mockImplementation(entries => {
+      phases.push(handle.snapshotProgressOf(handle.self)?.phase)
+      return apply(entries)
+    })
+    await world.until(() => phases.length > 1)
+    expect(phases.slice(0, 2)).toEqual(['receiving', undefined])
   })
 
   it('gets a new snapshot if many commands follow the last one', async () => {

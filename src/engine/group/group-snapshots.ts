@@ -247,9 +247,9 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     return manifest
   }
 
-  leadsIn (term: number): boolean {
+  leads (member: MemberId, term: number): boolean {
     const { core, group: { ended } } = this.#parts
-    return !ended && core.role === 'leader' && core.term === term
+    return !ended && core.role === 'leader' && core.term === term && core.status().progress.some(each => each.member === member)
   }
 
   snapshotSent (member: MemberId, index: number): void { this.#parts.group.run(core => { core.snapshotSent(member, index) }) }

@@ -50,7 +50,8 @@ export class SnapshotInstalls {
   readonly #counters: Pick<GroupCounters, 'snapshotProgress'>
   #current: Install | undefined
   #stopped = false
-  #progress: (CatchUpProgress & { readonly index: number }) | undefined
+  /** The last step of the incoming snapshot, and the applied index at that time. */
+  #last: { readonly progress: CatchUpProgress, readonly applied: number } | undefined
 
   /** `wake` is called when a snapshot is prepared, so that the group offers it to the core. */
   constructor (
@@ -68,12 +69,12 @@ export class SnapshotInstalls {
 
   get isBusy (): boolean { return this.#current !== undefined }
 
-  /** How far the incoming snapshot is. A broken transfer counts until this member has passed its index, because it may resume. */
+  /** How far the incoming snapshot is. A broken transfer may resume, so it counts until this member applies the log instead. */
   get progress (): CatchUpProgress | undefined {
-    if (this.#progress === undefined) return undefined
-    const { index, ...progress } = this.#progress
-    return index > this.#machine.appliedIndex ? progress : undefined
+    return this.#last?.applied === this.#machine.appliedIndex ? this.#last.progress : undefined
   }
+
+  #note (progress: CatchUpProgress): void { this.#last = { progress, applied: this.#machine.appliedIndex } }
 
   /**
    * Returns where to store an offered snapshot. Undefined while another one is being installed, because storing this one would replace it.
@@ -81,23 +82,24 @@ export class SnapshotInstalls {
   async stage (offer: SnapshotOffer): Promise<SnapshotStaging | undefined> {
     if (this.#current !== undefined || this.#stopped) return undefined
     const staging = await this.#storage.stage(offer.manifest)
-    const { meta: { index }, chunks: total } = offer.manifest
-    this.#progress = { index, phase: 'receiving', done: staging.next, total }
+    const total = offer.manifest.chunks
+    this.#note({ phase: 'receiving', done: staging.next, total })
     return {
       get next () { return staging.next },
       write: async chunk => {
         await staging.write(chunk)
         this.#counters.snapshotProgress = chunk.seq + 1
-        this.#progress = { index, phase: 'receiving', done: chunk.seq + 1, total }
+        this.#note({ phase: 'receiving', done: chunk.seq + 1, total })
       },
       finish: async () => { await staging.finish() }
     }
   }
 
-  async * #counted (parts: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-    for await (const part of parts) {
+  async * #read ({ manifest }: SnapshotOffer): AsyncGenerator<Uint8Array> {
+    let done = 0
+    for await (const part of this.#storage.openStaged(manifest)) {
       this.#counters.snapshotProgress++
-      if (this.#progress !== undefined) this.#progress = { ...this.#progress, done: this.#progress.done + part.length }
+      this.#note({ phase: 'reading', done: done += part.length, total: manifest.bytes })
       yield part
     }
   }
@@ -107,9 +109,9 @@ export class SnapshotInstalls {
     if (this.#current !== undefined || this.#stopped) return
     const install = new Install(offer, this.#storage)
     this.#current = install
-    this.#progress = { index: install.meta.index, phase: 'reading', done: 0, total: offer.manifest.bytes }
+    this.#note({ phase: 'reading', done: 0, total: offer.manifest.bytes })
     try {
-      install.prepared = await this.#machine.prepareRestore(this.#counted(this.#storage.openStaged(offer.manifest)), install.meta)
+      install.prepared = await this.#machine.prepareRestore(this.#read(offer), install.meta)
       install.phase = 'prepared'
     } catch (thrown) {
       // The state machine cannot read it. This member keeps its state. The leader gets the error, and sends a snapshot again.
@@ -197,7 +199,7 @@ export class SnapshotInstalls {
   #end (install: Install): void {
     if (this.#current === install) this.#current = undefined
     this.#counters.snapshotProgress = 0
-    this.#progress = undefined
+    this.#last = undefined
     install.ended.resolve()
   }
 }

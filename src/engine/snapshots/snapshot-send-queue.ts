@@ -1,6 +1,6 @@
 import { Fifo } from '../../base/async/fifo.js'
 import { asError } from '../../errors.js'
-import type { Clock } from '../../base/async/clock.js'
+import type { Clock, Timer } from '../../base/async/clock.js'
 import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { MemberId } from '../../raft/types.js'
 import type { GroupStorage, SnapshotChunk, SnapshotManifest } from '../../storage/types.js'
@@ -16,8 +16,8 @@ export interface SendingGroup {
   readonly term: number
   /** Pause before a failed transfer is tried again. */
   readonly retryMs: number
-  /** Whether this member still leads the group in `term`. */
-  leadsIn: (term: number) => boolean
+  /** Whether this member still leads the group in `term`, and `member` still belongs to it. */
+  leads: (member: MemberId, term: number) => boolean
   /** Returns a complete snapshot from which the log continues without a gap. Takes one if none will do for this member. */
   snapshotToSend: (member: MemberId) => Promise<SnapshotManifest>
   snapshotSent: (member: MemberId, index: number) => void
@@ -31,7 +31,11 @@ interface Job<G> {
   readonly term: number
   readonly abort: AbortController
   progress?: CatchUpProgress
+  stallTimer?: Timer
 }
+
+/** A transfer that sends nothing for this long, in ms, no longer keeps others waiting. Its receiver is stalled, or reads a large state. */
+const STALL_MS = 10_000
 
 /**
  * Sends snapshots to members that are too far behind to catch up from the log: one at a time for each member, and a few at a time for the
@@ -46,7 +50,7 @@ export class SnapshotSendQueue<G extends SendingGroup> {
   readonly #log: Log
   readonly #jobs = new Map<G, Map<MemberId, Job<G>>>()
   readonly #queue = new Fifo<Job<G>>()
-  /** The running jobs, with the times of their starts. */
+  /** The jobs that count towards the limit, with the times of their starts. */
   readonly #running = new Map<Job<G>, number>()
 
   constructor (network: Network, clock: Clock, atOnce: number, log: Log) {
@@ -89,16 +93,26 @@ export class SnapshotSendQueue<G extends SendingGroup> {
       const job = this.#queue.shift()
       if (job === undefined) return
       if (job.abort.signal.aborted) continue
-      if (!job.group.leadsIn(job.term)) {
+      if (!job.group.leads(job.member, job.term)) {
         this.#end(job.group, job.member, job.term, () => {})
         continue
       }
       this.#running.set(job, this.#clock.now())
       void this.#run(job).finally(() => {
-        this.#running.delete(job)
-        this.#pump()
+        job.stallTimer?.cancel()
+        this.#makeRoom(job)
       })
     }
+  }
+
+  #makeRoom (job: Job<G>): void {
+    this.#running.delete(job)
+    this.#pump()
+  }
+
+  #noteActivity (job: Job<G>): void {
+    job.stallTimer?.cancel()
+    if (this.#running.has(job)) job.stallTimer = this.#clock.setTimer(STALL_MS, () => { this.#makeRoom(job) })
   }
 
   async #run (job: Job<G>): Promise<void> {
@@ -106,9 +120,10 @@ export class SnapshotSendQueue<G extends SendingGroup> {
     try {
       const manifest = await group.snapshotToSend(member)
       signal.throwIfAborted()
-      if (!group.leadsIn(term)) return this.#end(group, member, term, () => {})
+      if (!group.leads(member, term)) return this.#end(group, member, term, () => {})
       const offer = { clusterId: group.clusterId, from: group.self, to: member, term, manifest }
-      await this.#network.sendSnapshot(offer, from => storedChunks(job, manifest, from), { signal })
+      this.#noteActivity(job)
+      await this.#network.sendSnapshot(offer, from => this.#storedChunks(job, manifest, from), { signal })
       this.#end(group, member, term, () => { group.snapshotSent(member, manifest.meta.index) })
     } catch (thrown) {
       if (signal.aborted) return
@@ -124,21 +139,22 @@ export class SnapshotSendQueue<G extends SendingGroup> {
     if (jobs?.get(member)?.term !== term) return
     jobs.delete(member)
     if (jobs.size === 0) this.#jobs.delete(group)
-    if (group.leadsIn(term)) report()
+    if (group.leads(member, term)) report()
   }
-}
 
-/** Damage is told apart here, because the error of a transfer may also be one that the receiver has sent about its own disk. */
-async function * storedChunks (job: Job<SendingGroup>, manifest: SnapshotManifest, from: number): AsyncGenerator<SnapshotChunk> {
-  const { group } = job
-  try {
-    for await (const chunk of group.storage.chunks(manifest, from)) {
-      job.progress = { phase: 'receiving', done: chunk.seq, total: manifest.chunks }
-      yield chunk
+  /** Damage is told apart here, because the error of a transfer may also be one that the receiver has sent about its own disk. */
+  async * #storedChunks (job: Job<G>, manifest: SnapshotManifest, from: number): AsyncGenerator<SnapshotChunk> {
+    const { group } = job
+    try {
+      for await (const chunk of group.storage.chunks(manifest, from)) {
+        job.progress = { phase: 'receiving', done: chunk.seq, total: manifest.chunks }
+        this.#noteActivity(job)
+        yield chunk
+      }
+      job.progress = { phase: 'reading', done: 0 }
+    } catch (error) {
+      group.stopIfDamaged(error)
+      throw error
     }
-    job.progress = { phase: 'reading', done: 0 }
-  } catch (error) {
-    group.stopIfDamaged(error)
-    throw error
   }
 }

@@ -191,8 +191,13 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   get isBlank (): boolean { return this.member.groupId === undefined && this.setAside?.length === 0 && this.membership.isUncommitted }
   /** Says what this member lacks since it has opened its group. Undefined once it has caught up. */
   get catchingUp (): string | undefined { return this.#firstCatchUp?.look() }
-  get catchUp (): CatchUpProgress | undefined { return this.#catchUpWatch?.progress ?? this.group?.snapshotProgressOf(this.group.self) }
   get #anyStorage (): GroupStorage | DamagedStorage | undefined { return this.#storage ?? this.#repair?.storage }
+
+  get catchUp (): CatchUpProgress | undefined {
+    // The last phase would look like work that still goes on.
+    if (this.member.leader === undefined || this.operations.diskFault !== undefined) return undefined
+    return this.#catchUpWatch?.progress ?? this.group?.snapshotProgressOf(this.group.self)
+  }
 
   get queries (): MemberQueries {
     if (this.#queries !== undefined) return this.#queries

@@ -18,7 +18,10 @@ export function memberInternals (cluster: Cluster & Partial<WithInternals<Member
 export function whyNotServing (cluster: Cluster): string | undefined {
   const state = cluster.state()
   if (state === 'failed') return 'it has failed on this node: see the log for the cause'
-  if (state === 'joining') return withCatchUp('this node is joining', cluster.stats().catchUp)
+  if (state === 'joining') {
+    const { catchUp, disk } = cluster.stats()
+    return disk?.state === 'full' ? 'this node cannot join, because its disk is full' : withCatchUp('this node is joining', catchUp)
+  }
   if (!['leader', 'follower', 'candidate'].includes(state)) return `this node is ${state}`
   return cluster.leader() === undefined ? 'there is no leader' : memberInternals(cluster).catchingUp()
 }

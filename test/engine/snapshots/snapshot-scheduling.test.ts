@@ -130,8 +130,8 @@ describe('sending snapshots', () => {
     readonly retryMs = 50
     readonly told: string[] = []
     term = 3
-    leads = true
-    leadsIn (term: number): boolean { return this.leads && term === this.term }
+    isLeader = true
+    leads (_member: string, term: number): boolean { return this.isLeader && term === this.term }
     async snapshotToSend (): Promise<SnapshotManifest> { return manifest }
     snapshotSent (member: string, index: number): void { this.told.push(`sent ${member} ${index}`) }
     snapshotFailed (member: string): void { this.told.push(`failed ${member}`) }
@@ -187,7 +187,7 @@ describe('sending snapshots', () => {
     sender.send(group, 'b.1')
     sender.send(group, 'c.1')
     await settle()
-    group.leads = false
+    group.isLeader = false
     sender.cancel(group)
     expect(transfers[0].signal.aborted).toBe(true)
     transfers[0].end.reject(new Error('aborted'))

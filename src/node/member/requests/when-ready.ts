@@ -80,6 +80,7 @@ function unreachedVoters (parts: Parts): string | undefined {
 
 function whyJoining (parts: Parts): string {
   const joining = 'this node is joining the group'
+  if (parts.operations.diskFault === 'full') return 'this node cannot join, because its disk is full'
   if (parts.membership.missingPath !== undefined) return parts.membership.withMissingPath(joining)
   const shortfall = knownShortfall(parts)
   if (shortfall !== undefined) return `${joining}, and ${shortfall}`
@@ -104,7 +105,7 @@ async function look (parts: Parts, timeoutMs: number, signal: AbortSignal | unde
   const encrypting = encryptionLeft(parts)
   if (encrypting !== undefined) return notReady(encrypting)
   // The read would wait for the same work, and report nothing meanwhile.
-  const catchUp = member.leader === undefined ? undefined : parts.catchUp
+  const { catchUp } = parts
   if (catchUp !== undefined) return notReady(parts.catchingUp ?? withCatchUp('this node is catching up', catchUp))
   await operations.readIndex(false, { timeoutMs, signal })
   const { catchingUp } = parts
