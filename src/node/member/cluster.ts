@@ -38,7 +38,7 @@ import type { BackupSchedule } from '../backups/backup-schedule.js'
 import type { LeaveOptions as CheckedLeaveOptions } from './requests/leaving.js'
 import type { MemberParts } from './requests/member-parts.js'
 import type { MemberState } from './member-state.js'
-import type { Scrubber } from './damage/scrubber.js'
+import type { OpenGroup } from './open-group.js'
 import type { PolicyEdit } from '../../access/policy-edits.js'
 import type {
   ChangeOptions, Cluster as ClusterApi, ClusterEvents, ClusterState, ClusterStats, GroupPolicy, LeaveOptions, Member, ReadyOptions, Role,
@@ -64,8 +64,7 @@ import type { EventHandler, TypedEventEmitter } from 'main-event'
 export interface ClusterHost extends MemberParts {
   readonly atRest: AtRest | undefined
   readonly setAside: readonly SetAside[] | undefined
-  readonly scrubber: Scrubber | undefined
-  readonly backups: BackupSchedule | undefined
+  readonly openGroup: OpenGroup | undefined
   /** Number of repairs since `join`. */
   readonly repairs: number
   dropSetAside: (incarnation?: string) => Promise<void>
@@ -112,7 +111,7 @@ export class Cluster extends KvHandle implements ClusterApi, WithInternals<Membe
   get isEncrypted (): boolean { return this.host.options.keys !== undefined }
   get limits (): ClusterApi['limits'] { return { ...this.host.options.limits } }
 
-  get [SCHEDULED_BACKUPS] (): BackupSchedule | undefined { return this.host.backups }
+  get [SCHEDULED_BACKUPS] (): BackupSchedule | undefined { return this.host.openGroup?.backups }
 
   get [INTERNALS] (): MemberInternals {
     return { catchingUp: () => this.host.catchingUp, readWork: async () => await this.host.kv.readWork() }
@@ -349,7 +348,8 @@ export class Cluster extends KvHandle implements ClusterApi, WithInternals<Membe
     if (relayed.length > 0) Object.assign(stats, { relayed })
     const cronJobsAhead = this.host.kv.scheduler?.jobsAhead ?? 0
     if (cronJobsAhead > 0) Object.assign(stats, { cronJobsAhead })
-    if (this.host.backups !== undefined) Object.assign(stats, { backups: this.host.backups.stats() })
+    const backups = this.host.openGroup?.backups?.stats()
+    if (backups !== undefined) Object.assign(stats, { backups })
     const accepts = access.policy?.merge?.accepts ?? []
     const pendingMerges = accepts.length === 0 ? {} : { pendingMerges: accepts }
     const quota = this.localQuota()
@@ -391,11 +391,12 @@ export class Cluster extends KvHandle implements ClusterApi, WithInternals<Membe
 
   /** Returns the statistics about damage and versions that there are. */
   #soundness (): Pick<ClusterStats, 'damage' | 'dispute' | 'outdated' | 'repairs'> {
-    const { member: { damage, leading }, membership, repairs, scrubber } = this.host
+    const { member: { damage, leading }, membership, repairs, openGroup } = this.host
+    const dispute = openGroup?.scrubber.dispute
     const outdated = leading ? membership.commandSets?.lacking(COMMAND_SET) ?? [] : []
     return {
       ...(damage === undefined ? {} : { damage }),
-      ...(scrubber?.dispute === undefined ? {} : { dispute: scrubber.dispute }),
+      ...(dispute === undefined ? {} : { dispute }),
       ...(repairs === 0 ? {} : { repairs }),
       ...(outdated.length === 0 ? {} : { outdated })
     }

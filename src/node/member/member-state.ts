@@ -45,7 +45,7 @@ const CONFIGURATION_POLL_MS = 50
 /**
  * The present state of this node in one namespace: its group, the leader and its own role. Lets callers wait for a change of these.
  *
- * NamespaceHost writes it, and everything else in this folder reads it.
+ * NamespaceHost and OpenGroup write it, and everything else in this folder reads it.
  */
 export class MemberState {
   readonly namespace: string

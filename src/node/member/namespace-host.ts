@@ -3,17 +3,15 @@ import { ClosedError, InvalidArgumentError, MembershipError, StoreCorruptError }
 import { hex } from '../../base/bytes.js'
 import { logFailure, logInfo, rareLog } from '../../base/log.js'
 import { GREETING_MS } from '../../formation/index.js'
-import { KvMachine, MachineAdapter } from '../../machine/index.js'
 import { damageIn, openGroupStorage, preloadGroup } from '../../storage/index.js'
 import { incarnationOf, peerIdOf } from '../../wire/index.js'
 import { resolvesWithin } from '../../base/async/deadlines.js'
 import { timeLimit } from '../../base/async/signals.js'
-import { CatchUpWatch } from './catch-up-watch.js'
 import { checkNotDeleted, storageOfChosenGroup } from './membership/chosen-group.js'
 import { Cluster } from './cluster.js'
 import { readDamageMark, writeDamageMark } from './damage/damage-mark.js'
-import { FirstCatchUp } from './first-catch-up.js'
-import { checkBuiltIn, MachineKindGuard } from './machine-kind.js'
+import { MachineKindGuard } from './machine-kind.js'
+import { OpenGroup } from './open-group.js'
 import { FormationEvents } from './membership/formation-events.js'
 import { LeaderRoute } from './requests/leader-route.js'
 import { requestRemoval } from './requests/leaving.js'
@@ -24,55 +22,58 @@ import { MemberState } from './member-state.js'
 import { Membership } from './membership/membership.js'
 import { Repair } from './damage/repair.js'
 import { Salvage } from './requests/salvage.js'
-import { scheduleBackups } from './scheduled-backups.js'
-import { Scrubber } from './damage/scrubber.js'
 import { SnapshotReads } from './requests/snapshot-reads.js'
-import { retentionFor } from './quota-retention.js'
-import { readStoredClock, writeStoredClock } from './stored-clock.js'
 import { splitWarning } from './membership/split-warning.js'
-import { GroupUptime } from '../merge/group-uptime.js'
 import { policyOf } from '../../access/policy-edits.js'
-import { closesLog, isDeleted } from '../../access/policy.js'
 import { LocalKv } from '../../kv-service/local/local-kv.js'
 import { MemberQueries } from '../../kv-service/local/member-queries.js'
 import { CronWorkerPresence } from '../../kv-service/leader/cron-worker-presence.js'
 import { deletedError, untilDeleted } from '../../protocol/deletion.js'
-import { isMember, peerPart, viewMembers } from '../../protocol/group-view.js'
 import { requireField } from '../../protocol/requests.js'
 import { checkNoPoolNames } from '../../pool/destruction.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
 import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { Log } from '../../base/log.js'
-import type { BackupSchedule } from '../backups/backup-schedule.js'
 import type { ClusterHost } from './cluster.js'
+import type { GroupHost } from './open-group.js'
 import type { RequestHost } from './requests/command-handlers.js'
 import type { LeaveOptions } from './requests/leaving.js'
 import type { RequestOptions } from '../../protocol/leader-call.js'
-import type { ClusterEvents, ClusterState, ClusterStats } from '../../api/api.js'
+import type { ClusterEvents, ClusterState } from '../../api/api.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { GuestClient, NodeContext } from '../context/node-context.js'
-import type { Scrubs } from '../context/scrubs.js'
-import type { Timer } from '../../base/async/clock.js'
-import type { Engine, GroupHandle, LeaderChange } from '../../engine/index.js'
-import type { ClockReading } from '../../kv-service/leader/member-clock.js'
+import type { GroupHandle } from '../../engine/index.js'
 import type { MemberId } from '../../raft/types.js'
-import type { AtRest, DamagedStorage, GroupStorage, GroupStorageOptions, OrderedStore, SetAside, StoreOp } from '../../storage/index.js'
+import type { AtRest, DamagedStorage, GroupStorage, GroupStorageOptions, OrderedStore, SetAside } from '../../storage/index.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { PeerId } from '@libp2p/interface'
 
 const CLOSE_TIMEOUT_MS = 5_000
-/** Number of election timeouts for which the first founder stands for election by itself. Later, Raft's own timeouts are enough. */
-const HURRY_TIMEOUTS = 5
 /** Longest wait for a read of this member's own state, in ms, while it imports the state of another group. */
 const OWN_ROW_MS = 3_000
 /** Longest wait for the clocks of another member, in ms. */
 const CLOCKS_MS = 3_000
 
 /**
+ * The phases of a namespace on this node. A failure or a close can come in any of them, and `MemberState` records these two.
+ *
+ * - `loading`: the storage is being opened: after `join`, and before the node comes back as a new member. Then `forming` or `open`.
+ * - `forming`: the node has no group yet, and founds or finds one. Then `open`.
+ * - `open`: the group runs. The node is a member, or asks to become one. Then `retired`.
+ * - `retired`: a removal, a merge or damage has ended the membership, and the group closes. Then `loading` or `repairing`.
+ * - `repairing`: the data is damaged, and waits until the other members can do without it. Then `loading`.
+ */
+type Phase =
+  | { readonly name: 'loading' | 'retired' }
+  | { readonly name: 'forming', readonly abort: AbortController }
+  | { readonly name: 'open', readonly open: OpenGroup }
+  | { readonly name: 'repairing', readonly repair: Repair }
+
+/**
  * One namespace on this node, from `join` to the end: opens its storage, forms or joins its group, opens that, and comes back as a new
  * member after a removal or after damage. It also makes the parts that serve callers, and connects them.
  */
-export class NamespaceHost implements ClusterHost, RequestHost {
+export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   readonly log: Log
   readonly member: MemberState
   readonly route: LeaderRoute
@@ -83,36 +84,20 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   readonly snapshots: SnapshotReads
   readonly formationEvents: FormationEvents
   readonly cluster: Cluster
-  scrubber: Scrubber | undefined
-  /** Exists from the opening of a group until this member has caught up with it. Copies in a pool have none: no probe covers them. */
-  #firstCatchUp: FirstCatchUp | undefined
-  /** Exists as long as `#firstCatchUp`. A copy in a pool has it until it finds itself in the configuration. */
-  #catchUpWatch: CatchUpWatch | undefined
-  /** Exists if the program has a state machine of its own. */
-  readonly #machineKind: MachineKindGuard | undefined
-  #isRecordingKind = false
-  /** Exists while a group is open, if this member has the option or has heard from a member that has it. */
-  backups: BackupSchedule | undefined
-  #machine: KvMachine | MachineAdapter | undefined
+  readonly machineKind: MachineKindGuard | undefined
   repairs = 0
+  #phase: Phase = { name: 'loading' }
+  /** Undefined until it is loaded, and during a repair. */
   #storage: GroupStorage | undefined
-  /** Exists from the moment when damage is found until this node comes back. `#storage` is closed in that time. */
-  #repair: Repair | undefined
-  /** Whether a state machine of the program's own may have got state. */
-  #isMachineUsed = false
+  isMachineUsed = false
   #guest: GuestClient | undefined
   #queries: MemberQueries | undefined
   /** Exists from the first query on, because a node may have thousands of groups that get none. */
   #onNodeFacts: (() => void) | undefined
-  /** Ends formation, while it runs. */
-  #forming: AbortController | undefined
   #closing: Promise<void> | undefined
   /** Set while this node leaves the group. Called when its membership has ended. */
   #onLeft: (() => void) | undefined
   #running: Promise<void> = Promise.resolve()
-  #electionTimer: Timer | undefined
-  /** Whether the log was closed at the last change of leader or configuration. */
-  #wasClosed = false
 
   constructor (
     readonly namespace: string, readonly options: ResolvedJoinOptions, readonly node: NodeContext, private readonly onClosed: () => void
@@ -124,10 +109,10 @@ export class NamespaceHost implements ClusterHost, RequestHost {
       notFormed: () => this.membership.notFormed,
       whyUnserved: origin => whyUnserved(this, origin),
       onGroupId: () => { this.membership.peers.groupChanged() },
-      onState: change => { this.#emit('state', change) }
+      onState: change => { this.emit('state', change) }
     })
-    this.#machineKind = options.machine && new MachineKindGuard(namespace, options.machine, node)
-    this.formationEvents = new FormationEvents(clock, progress => { this.#emit('formation', progress) })
+    this.machineKind = options.machine && new MachineKindGuard(namespace, options.machine, node)
+    this.formationEvents = new FormationEvents(clock, progress => { this.emit('formation', progress) })
     const route = this.route = new LeaderRoute({
       member, node, options, log,
       onLost: () => {
@@ -145,13 +130,12 @@ export class NamespaceHost implements ClusterHost, RequestHost {
       },
       onProgress: progress => { this.formationEvents.report(progress) },
       onOtherGroups: () => { this.#onOtherGroups() },
-      onDeleted: () => { this.#onDeleted() }
+      onDeleted: () => { this.onDeleted() }
     })
     this.operations = new MemberOperations({
       member, node, options, route, membership: this.membership, guest: () => this.guest, revision: () => this.kv.revision,
-      scrubber: () => this.scrubber, stamp: write => this.kv.stamp(write),
+      openGroup: () => this.openGroup,
       checkDestroy: async ({ signal }) => { if (options.machine === undefined) await checkNoPoolNames(this.cluster, { signal }) },
-      consumers: () => this.kv.consumers,
       datesCheckedAfter: write => this.kv.datesCheckedAfter(write)
     })
     this.kv = new LocalKv({
@@ -189,20 +173,20 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   get setAside (): readonly SetAside[] | undefined { return this.#anyStorage?.setAsideData }
   /** Whether this node has no group, promise or data of the namespace. False until its storage is loaded. */
   get isBlank (): boolean { return this.member.groupId === undefined && this.setAside?.length === 0 && this.membership.isUncommitted }
-  /** Says what this member lacks since it has opened its group. Undefined once it has caught up. */
-  get catchingUp (): string | undefined { return this.#firstCatchUp?.look() }
-  get #anyStorage (): GroupStorage | DamagedStorage | undefined { return this.#storage ?? this.#repair?.storage }
+  get openGroup (): OpenGroup | undefined { return this.#phase.name === 'open' ? this.#phase.open : undefined }
+  get catchingUp (): string | undefined { return this.openGroup?.catchingUp }
+  get catchUp (): CatchUpProgress | undefined { return this.openGroup?.catchUp }
 
-  get catchUp (): CatchUpProgress | undefined {
-    // The last phase would look like work that still goes on.
-    if (this.member.leader === undefined || this.operations.diskFault !== undefined) return undefined
-    return this.#catchUpWatch?.progress ?? this.group?.snapshotProgressOf(this.group.self)
+  get #anyStorage (): GroupStorage | DamagedStorage | undefined {
+    return this.#phase.name === 'repairing' ? this.#phase.repair.storage : this.#storage
   }
 
   get queries (): MemberQueries {
     if (this.#queries !== undefined) return this.#queries
     const { member, node, options, membership: { access }, kv, workers, operations: { callLeader, checkFollowing } } = this
-    if (!member.isStopping) node.health?.watch(this.#onNodeFacts = () => { this.#moveWatches() })
+    // A follower whose disk takes no entries sees no changes, so its waiting watches must go to the leader.
+    const moveWatches = (): void => { if (this.operations.diskFault !== undefined) kv.wakeWatches() }
+    if (!member.isStopping) node.health?.watch(this.#onNodeFacts = moveWatches)
     return this.#queries = new MemberQueries({ member, node, options, access, kv, workers, callLeader, checkRoute: checkFollowing })
   }
 
@@ -289,11 +273,11 @@ export class NamespaceHost implements ClusterHost, RequestHost {
       const detail = `continues in cluster ${hex(storage.identity.clusterId).slice(0, 8)} ${data}`
       this.formationEvents.report({ phase: 'restored', detail, elapsedMs: 0 })
       this.member.isRestarted = true
-      await this.#openGroup(storage, { scrubsAll: mark !== undefined })
+      await OpenGroup.open(this, storage, { scrubsAll: mark !== undefined })
       if (mark !== undefined) await writeDamageMark(store, storage, undefined)
       const { voters, outgoing } = this.group?.status().configuration ?? { voters: [], outgoing: [] }
       // The only voter need not wait for another leader.
-      if (voters.length === 1 && outgoing.length === 0) this.#hurryElection(voters[0])
+      if (voters.length === 1 && outgoing.length === 0) this.openGroup?.hurryElection(voters[0])
     }
     return storage
   }
@@ -306,11 +290,11 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   /** Forms or joins a group. */
   async #form (storage: GroupStorage): Promise<void> {
     const { member, membership } = this
-    this.#forming = new AbortController()
+    const abort = new AbortController()
     // Each request to a peer adds a listener.
-    setMaxListeners(0, this.#forming.signal)
-    const outcome = await membership.form(this.#forming.signal)
-    this.#forming = undefined
+    setMaxListeners(0, abort.signal)
+    this.#phase = { name: 'forming', abort }
+    const outcome = await membership.form(abort.signal)
     // A member that has missed the deletion may still offer its group.
     if (await this.node.deletions?.has(outcome.clusterId) === true) throw deletedError(this.namespace)
     const { incarnation } = outcome
@@ -319,8 +303,14 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     const { clusterId } = storage.identity ?? outcome
     member.groupId = clusterId
     membership.formed(clusterId)
-    await this.#openGroup(storage)
-    if (outcome.kind === 'founded') this.#hurryElection(firstLeader(clusterId, outcome.founders))
+    await OpenGroup.open(this, storage)
+    if (outcome.kind === 'founded') this.openGroup?.hurryElection(firstLeader(clusterId, outcome.founders))
+  }
+
+  onOpened (open: OpenGroup): void {
+    this.#phase = { name: 'open', open }
+    this.member.group = open.group
+    this.member.upToDateAt = -Infinity
   }
 
   /** Keeps this node a member from now on. Afterwards, it comes back as a new member, unless it is leaving or closing. */
@@ -360,8 +350,9 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     member.damage = damage.message
     await this.#storage?.close()
     this.#storage = undefined
-    const repair = this.#repair = new Repair({ member, membership, node, options, log, formationEvents }, damage)
-    await repair.prepare(this.#storageOptions, this.#isMachineUsed)
+    const repair = new Repair({ member, membership, node, options, log, formationEvents }, damage)
+    this.#phase = { name: 'repairing', repair }
+    await repair.prepare(this.#storageOptions, this.isMachineUsed)
     return repair
   }
 
@@ -369,28 +360,6 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     await repair.run()
     this.repairs++
     await this.#comeBack()
-  }
-
-  /**
-   * Makes the founder `first` stand for election at once, because a group that has just been founded has no leader to wait for. It tries
-   * again, more and more rarely, until there is a leader: the others may not have opened their groups yet.
-   */
-  #hurryElection (first: MemberId | undefined): void {
-    const { group, member, node: { clock } } = this
-    if (group === undefined || group.self !== first) return
-    const { heartbeatMs, electionMs } = this.options.timings
-    const endsAt = clock.now() + HURRY_TIMEOUTS * electionMs
-    let pause = heartbeatMs
-    const stand = (): void => {
-      // Checked first, because a failed group throws, and an error in a timer would end the process.
-      if (this.group !== group || group.failure !== undefined || member.isStopping) return
-      if (member.leader !== undefined || clock.now() > endsAt) return
-      // A new pre-vote would end an election that is in progress. On a busy node, that takes longer than a heartbeat.
-      if (group.status().role !== 'candidate') group.campaign()
-      pause = Math.min(2 * pause, electionMs)
-      this.#electionTimer = clock.setTimer(pause, stand)
-    }
-    this.#electionTimer = clock.setTimer(group.status().configuration.voters.length === 1 ? 0 : heartbeatMs, stand)
   }
 
   /**
@@ -441,20 +410,16 @@ export class NamespaceHost implements ClusterHost, RequestHost {
 
   /** Stops serving from the group at once, and resolves when it is closed. */
   async #closeGroup (next: ClusterState, successor?: Uint8Array): Promise<void> {
-    const { member, node, scrubber } = this
-    const old = this.group as GroupHandle
-    member.group = this.scrubber = undefined
-    this.#endFirstCatchUp()
-    this.#stopBackups()
-    this.snapshots.close()
-    this.kv.close()
+    const { member } = this
+    const closing = (this.openGroup as OpenGroup).close({ handOver: false })
+    this.#phase = { name: 'retired' }
+    member.group = undefined
     member.follow(undefined, false)
     this.route.reset()
     // Set before the state changes, because from then on members of that group serve this node's callers.
     if (successor !== undefined) member.groupId = successor
     member.setState(next)
-    await Promise.all([scrubber?.close(), old.close({ handOver: false })])
-    node.keyRings?.close(old.clusterId)
+    await closing
   }
 
   /** Joins as a new member, after the data of the old one was set aside. */
@@ -463,12 +428,12 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     await this.options.machine?.reset?.()
     const store = this.node.store as OrderedStore
     await this.#anyStorage?.close()
-    this.#repair = undefined
+    this.#phase = { name: 'loading' }
     const storage = await this.#openStorage(store)
     this.#storage = storage
     await this.membership.restart(storage)
     this.log('joins again as a new incarnation')
-    await this.#openGroup(storage)
+    await OpenGroup.open(this, storage)
     this.#keep()
   }
 
@@ -483,173 +448,29 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     return { retain: snapshots.retain, randomId: this.node.newId, log: this.log, ...(encryptAtRest ? { keys } : {}) }
   }
 
-  /** `scrubsAll`: check the whole state before the group opens, however large it is. */
-  async #openGroup (storage: GroupStorage, { scrubsAll = false } = {}): Promise<void> {
-    const { member, namespace, node } = this
-    const engine = node.engine as Engine
-    const { keys, timings, snapshots, limits, leaseReads } = this.options
-    const machine = this.#makeMachine(storage, scrubsAll ? undefined : node.scrubs)
-    const lastReading = machine instanceof KvMachine ? await readStoredClock(storage) : undefined
-    const uptime = new GroupUptime(node, timings.electionMs)
-    await uptime.load(storage)
-    this.#isMachineUsed = true
-    // Before the group is open, so that no unsealed frame of a peer reaches the engine.
-    if (storage.identity !== undefined) node.keyRings?.open(storage.identity.clusterId, { namespace, keys })
-    const group = await engine.openGroup({
-      namespace, storage, machine, timings, snapshots, leaseReads,
-      peerId: node.self.toString(),
-      closes: closesLog,
-      checkConfiguration: this.#machineKind?.check ?? (configuration => { checkBuiltIn(this.namespace, configuration) }),
-      hasReaders: machine instanceof KvMachine ? () => this.kv.hasReaders : undefined,
-      onMark: index => this.scrubber?.onMark(index),
-      retention: machine instanceof KvMachine ? () => retentionFor(machine.quota, this.options) : undefined,
-      limits: { maxUncommittedBytes: limits.uncommitted, maxAppendBytes: limits.append }
-    })
-    member.group = group
-    member.upToDateAt = -Infinity
-    if (machine instanceof KvMachine) this.kv.open(group, machine, lastReading)
-    this.scrubber = new Scrubber({ group, machine, storage, member, node, peers: this.membership.peers, log: this.log })
-    this.#machine = machine
-    if (this.options.backups !== undefined) this.openBackups()
-    let announced: LeaderChange | undefined
-    group.addEventListener('leader', ({ detail }) => {
-      announced = detail
-      if (this.group === group) this.#onLeader(group, detail)
-    })
-    group.addEventListener('configuration', ({ detail: { index } }) => { if (this.group === group) this.#onConfiguration(group, index) })
-    group.addEventListener('failed', ({ detail }) => { if (this.group === group) this.#onGroupFailure(detail) })
-    const storeUptime = (): void => { if (this.group === group && !member.isStopping) void this.#storeNotes(undefined) }
-    group.addEventListener('applied', () => { uptime.noteWork(storeUptime) })
-    this.membership.opened(group, uptime)
-    if (this.options.keepsVotes !== true) this.#beginFirstCatchUp(group)
-    if (this.options.keepsVotes !== true || !isMember(group.status().configuration, group.self)) this.#watchCatchUp(group)
-    // A leader that was announced before the membership was ready for it is announced again.
-    const { leader, role, term } = group.status()
-    this.#onLeader(group, announced ?? { leader, role: role === 'leader' ? 'candidate' : role, term })
-    this.#checkDeleted(group)
-  }
-
-  #beginFirstCatchUp (group: GroupHandle): void {
-    const { member, log, node: { clock } } = this
-    this.#firstCatchUp = new FirstCatchUp({
-      group, member, clock, log,
-      isUnannounced: () => this.options.role === 'voter' && !this.membership.hasAskedToJoin,
-      diskFault: () => this.operations.diskFault,
-      progress: () => this.catchUp,
-      onDone: () => { this.#endFirstCatchUp() }
-    })
-  }
-
-  #watchCatchUp (group: GroupHandle): void {
-    this.#catchUpWatch = new CatchUpWatch({
-      group, clock: this.node.clock, log: this.log,
-      statsOf: async (leader, signal) => {
-        const { stats } = await this.membership.peers.request(leader, { stats: {} }, signal)
-        return JSON.parse(requireField(stats, 'its state', peerIdOf(leader)).json) as ClusterStats
-      }
-    })
-  }
-
-  #endFirstCatchUp (): void {
-    this.#firstCatchUp?.close()
-    this.#catchUpWatch?.close()
-    this.#firstCatchUp = this.#catchUpWatch = undefined
-  }
-
-  #recordMachineKind (group: GroupHandle): void {
-    if (!this.member.leading || this.#isRecordingKind || this.#machineKind?.isDueIn(group) !== true) return
-    this.#isRecordingKind = true
-    void this.membership.editPolicy(group, this.#machineKind.record).then(() => { this.#isRecordingKind = false })
-  }
-
-  openBackups (): BackupSchedule | undefined {
-    const [group, machine, storage] = [this.group, this.#machine, this.#storage]
-    if (group === undefined || machine === undefined || storage === undefined || this.member.isStopping) return undefined
-    return this.backups ??= scheduleBackups(this, { group, machine, storage })
-  }
-
   /** Leaves the marker of a deleted group among the backups. `retiredInto`: the group to which it has committed to give way. */
   async #endBackupsOf (clusterId: Uint8Array, retiredInto?: string): Promise<void> {
     const { backups } = this.options
     if (backups !== undefined) await this.node.backups?.markDeleted(backups, this.namespace, hex(clusterId), retiredInto)
   }
 
-  #stopBackups (): void {
-    this.backups?.stop()
-    this.backups = this.#machine = undefined
-  }
-
-  #makeMachine (storage: GroupStorage, openingScrub: Scrubs | undefined): KvMachine | MachineAdapter {
-    const { namespace, node: { clock, random, kvBudgets: budgets }, options: { machine } } = this
-    if (machine !== undefined) return new MachineAdapter(machine)
-    const { vault, slot } = storage
-    return new KvMachine({
-      store: this.node.store as OrderedStore, namespace, vault, slot, log: storage, clock, random, budgets, openingScrub,
-      onDamage: damage => { if (this.#storage === storage) this.group?.stopDamaged(damage) }
-    })
-  }
-
-  #onGroupFailure (error: Error): void {
+  onGroupFailure (error: Error): void {
     const damage = damageIn(error)
     // A node that leaves or closes must not come back.
     if (damage === undefined || this.#onLeft !== undefined || this.member.isStopping) this.#fail(error)
     else this.#onDamage(damage)
   }
 
-  #onLeader (group: GroupHandle, { leader, role, term }: LeaderChange): void {
-    const { member } = this
-    if (leader !== undefined) logInfo(this.log, 'the leader is %s, in term %d', peerPart(leader), term)
-    else if (member.leader !== undefined) logInfo(this.log, 'there is no leader, in term %d', term)
-    member.follow(leader === undefined ? undefined : peerPart(leader), role === 'leader')
-    this.route.follows(member.leader)
-    member.updateRole(group)
-    this.membership.onLeader(member.leading)
-    this.#catchUpWatch?.changed()
-    this.#firstCatchUp?.changed()
-    this.#recordMachineKind(group)
-    this.node.balancer?.changed()
-    this.#wasClosed = group.closed
-    this.kv.lead(member.leading && !group.closed ? term : undefined)
-    if (leader !== undefined) this.backups?.onLeader()
-    this.#moveWatches()
-    this.#emit('leader', { leader: member.leader, term })
-    member.wake()
-  }
-
-  /** A follower whose disk takes no entries sees no changes, so its waiting watches must go to the leader. */
-  #moveWatches (): void { if (this.operations.diskFault !== undefined) this.kv.wakeWatches() }
-
-  #onConfiguration (group: GroupHandle, index: number): void {
-    this.member.updateRole(group)
-    if (group.closed) this.kv.lead(undefined)
-    // A pool opens the log again if an adoption is given up.
-    else if (this.#wasClosed && this.member.leading) this.kv.lead(group.status().term)
-    this.#wasClosed = group.closed
-    this.membership.onConfiguration()
-    const isOnlyWatched = this.#catchUpWatch !== undefined && this.#firstCatchUp === undefined
-    if (isOnlyWatched && isMember(group.status().configuration, group.self)) this.#endFirstCatchUp()
-    this.#firstCatchUp?.changed()
-    this.#recordMachineKind(group)
-    this.backups?.onMembers()
-    // A watch checks its rights when it wakes. A waiter that has lost them must leave its line before its turn comes.
-    this.kv.wakeWatches()
-    this.node.balancer?.changed()
-    this.#emit('members', { members: viewMembers(group, this.membership.addressesOf, this.node.names), index })
-    this.#checkDeleted(group)
-  }
-
   /** Deletes the namespace. Resolves once this member is closed, and has the marker in the place of its data. */
   async destroy (options: RequestOptions): Promise<void> {
     const request = async (timeoutMs: number): Promise<void> => { await this.operations.destroy({ ...options, timeoutMs }) }
     await untilDeleted(request, this.node.clock, options.timeoutMs)
-    this.#onDeleted()
+    this.onDeleted()
     await this.close()
   }
 
-  #checkDeleted (group: GroupHandle): void { if (isDeleted(group.status().committedConfiguration.policy)) this.#onDeleted() }
-
   /** The deletion of the group is committed. Members that do not know that yet learn it from this node's marker, so the log may go. */
-  #onDeleted (): void {
+  onDeleted (): void {
     const { member, log } = this
     // If the handle is closing already, the next `join` finds the deletion again.
     if (member.isStopping) return
@@ -662,7 +483,6 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   /** Replaces the data by the marker. */
   async #recordDeletion (): Promise<void> {
     const clusterId = this.member.groupId as Uint8Array
-    this.node.keyRings?.close(clusterId)
     // First, because a node that has recorded the deletion never opens this group again.
     await this.#endBackupsOf(clusterId)
     await this.node.deletions?.record(this.namespace, clusterId)
@@ -673,26 +493,23 @@ export class NamespaceHost implements ClusterHost, RequestHost {
     const { list } = this.membership.peers.otherGroups
     const clusterId = this.clusterId as string
     if (list.length > 0) this.node.warn(splitWarning(this.namespace, clusterId, list), 'split')
-    this.#emit('split', { clusterId, otherGroups: list })
+    this.emit('split', { clusterId, otherGroups: list })
   }
 
   #fail (error: Error): void {
     const { member } = this
     if (member.state === 'failed' || member.state === 'closed') return
     member.setFailure(error)
-    this.#endFirstCatchUp()
-    this.#stopBackups()
-    this.kv.close()
-    void this.scrubber?.close()
+    this.openGroup?.stopWork()
     // Ends the calls that wait for other members.
     void this.#guest?.close()
     logFailure(this.log, { kind: 'group', source: this.namespace, message: 'the group has failed on this node', error })
     member.setState('failed')
-    this.#emit('failed', error)
+    this.emit('failed', error)
     member.wake()
   }
 
-  #emit<T> (type: keyof ClusterEvents, detail: T): void { this.cluster.dispatchEvent(new CustomEvent(type, { detail })) }
+  emit<T> (type: keyof ClusterEvents, detail: T): void { this.cluster.dispatchEvent(new CustomEvent(type, { detail })) }
 
   /**
    * Closes, because the node stops. Within the node's `stopWindow`, it waits for the leader to move this member's vote, and to answer the
@@ -710,42 +527,26 @@ export class NamespaceHost implements ClusterHost, RequestHost {
   }
 
   async #closeOnce ({ signal }: AbortOptions): Promise<void> {
-    const { group, member, node: { clock } } = this
+    const { member, node: { clock } } = this
     // First, so that nothing new starts and all waits end.
     member.stop()
-    this.#forming?.abort(new ClosedError(`${this.namespace} is closing`))
-    this.#electionTimer?.cancel()
+    if (this.#phase.name === 'forming') this.#phase.abort.abort(new ClosedError(`${this.namespace} is closing`))
     this.route.stop()
-    this.#endFirstCatchUp()
-    this.#machineKind?.close()
+    this.machineKind?.close()
     if (this.#onNodeFacts !== undefined) this.node.health?.unwatch(this.#onNodeFacts)
-    this.#stopBackups()
-    this.snapshots.close()
-    const storing = this.#storeNotes(this.kv.clockReading)
-    this.kv.close()
+    const storing = this.openGroup?.storeNotes(this.kv.clockReading)
+    this.openGroup?.stopWork()
     await this.#running
     await storing
-    await Promise.all([this.membership.stop(), this.scrubber?.close()])
+    await this.membership.stop()
     try {
       const limit = timeLimit(clock, Math.min(CLOSE_TIMEOUT_MS, this.options.timings.electionMs * 2))
       const handOver = !member.isDeleted
-      await (this.group ?? group)?.close({ handOver, signal: signal === undefined ? limit : AbortSignal.any([signal, limit]) })
+      await this.openGroup?.close({ handOver, signal: signal === undefined ? limit : AbortSignal.any([signal, limit]) })
     } finally {
       await this.#anyStorage?.close()
       await this.#guest?.close()
       await this.#end()
-    }
-  }
-
-  /** Stores the uptime, and a reading of the clock. The write is not synced and may fail, because the group can do without both. */
-  async #storeNotes (reading: ClockReading | undefined): Promise<void> {
-    try {
-      const [ops, storage] = [[] as StoreOp[], this.#storage as GroupStorage]
-      if (reading !== undefined) writeStoredClock(ops, storage, reading)
-      if (this.member.failure === undefined) this.membership.uptime?.store(ops, storage)
-      if (ops.length > 0) await (this.node.store as OrderedStore).batch(ops, { sync: false })
-    } catch (error) {
-      this.log('the time of the clock and the uptime were not stored: %e', error)
     }
   }
 
@@ -760,7 +561,7 @@ export class NamespaceHost implements ClusterHost, RequestHost {
       member.wake()
       this.onClosed()
     }
-    if (member.isDeleted) this.#emit('deleted', { clusterId: member.clusterId })
+    if (member.isDeleted) this.emit('deleted', { clusterId: member.clusterId })
   }
 }
 

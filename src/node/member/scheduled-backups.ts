@@ -31,7 +31,7 @@ const SNAPSHOT_MS = 30 * 60_000
 /** Maximum compressed size of a snapshot that is kept in memory because the disk has no room for it. */
 const MEMORY_BYTES = 256 * 1024 * 1024
 
-export interface OpenGroup { readonly group: GroupHandle, readonly machine: KvMachine | MachineAdapter, readonly storage: GroupStorage }
+interface OpenGroup { readonly group: GroupHandle, readonly machine: KvMachine | MachineAdapter, readonly storage: GroupStorage }
 
 /** Starts the schedule of backups for a member's open group. */
 export function scheduleBackups (parts: MemberParts, open: OpenGroup): BackupSchedule {

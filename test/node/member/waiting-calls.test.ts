@@ -51,7 +51,7 @@ class Follower {
     member.setState('follower')
     const route = this.route = new LeaderRoute({ member, node, options, log: silentLog, onLost: () => { member.wake() } })
     this.parts = { member, route, node, options, log: silentLog, membership: {}, kv: { checkBuiltIn: () => {} } }
-    this.operations = new MemberOperations({ ...this.parts, guest: () => ({ send: never }) } as never)
+    this.operations = new MemberOperations({ ...this.parts, guest: () => ({ send: never }), openGroup: () => undefined } as never)
     this.follow(undefined)
   }
 

@@ -45,7 +45,7 @@ export class Admission {
   readonly #queue: WorkQueue
   #cronAt = -Infinity
 
-  constructor (readonly group: GroupHandle, private readonly init: AdmissionInit) {
+  constructor (private readonly group: GroupHandle, private readonly init: AdmissionInit) {
     const { clock, counters, kv, isLeading } = init
     const limits = kv ? { window: WINDOW, lagMs: () => group.lastApplyLagMs } : { window: MACHINE_WINDOW }
     this.#queue = new WorkQueue({ clock, counters, isClosed: () => !isLeading(), ...limits })

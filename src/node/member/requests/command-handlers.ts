@@ -28,8 +28,7 @@ import { fitResults, WriteChecks } from './write-checks.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { LeaveOptions } from './leaving.js'
 import type { MemberParts } from './member-parts.js'
-import type { Scrubber } from '../damage/scrubber.js'
-import type { BackupSchedule } from '../../backups/backup-schedule.js'
+import type { OpenGroup } from '../open-group.js'
 import type { ClusterStats } from '../../../api/api.js'
 import type { NodeContext } from '../../context/node-context.js'
 import type { RequestOptions } from '../../../protocol/leader-call.js'
@@ -40,10 +39,7 @@ import type { Request, Response } from '../../../wire/index.js'
 /** The member that serves the requests of peers for one namespace. */
 export interface RequestHost extends MemberParts {
   readonly cluster: { stats: () => ClusterStats }
-  /** Undefined while no group is open. */
-  readonly scrubber: Scrubber | undefined
-  /** Returns undefined while no group is open. */
-  openBackups: () => BackupSchedule | undefined
+  readonly openGroup: OpenGroup | undefined
   leave: (options: LeaveOptions) => Promise<void>
 }
 
@@ -404,10 +400,10 @@ const stopping: Handler<NonNullable<Request['stopping']>> = async ({ membership 
   return {}
 }
 
-function readDigest ({ member, membership, scrubber }: RequestHost, { index }: { index: number }, { peer }: Caller): Answer {
+function readDigest ({ member, membership, openGroup }: RequestHost, { index }: { index: number }, { peer }: Caller): Answer {
   if (!membership.access.isMember(peer)) throw new NotAuthorizedError(`Only members of ${member.namespace} may compare their states`)
-  if (scrubber === undefined) throw new UnavailableError(`${member.namespace} has no state on this node now: ask another member`)
-  return { stateDigest: scrubber.digestAt(index) }
+  if (openGroup === undefined) throw new UnavailableError(`${member.namespace} has no state on this node now: ask another member`)
+  return { stateDigest: openGroup.scrubber.digestAt(index) }
 }
 
 function memberClocks ({ member, membership, kv }: RequestHost, clocks: NonNullable<Request['memberClocks']>, { peer }: Caller): Answer {
@@ -418,7 +414,7 @@ function memberClocks ({ member, membership, kv }: RequestHost, clocks: NonNulla
 function backupReport (host: RequestHost, report: NonNullable<Request['backupReport']>, { peer }: Caller): Answer {
   const { member: { namespace }, membership } = host
   if (!membership.access.isMember(peer)) throw new NotAuthorizedError(`Only members of ${namespace} may report on its backups`)
-  const backups = host.openBackups()
+  const backups = host.openGroup?.openBackups()
   if (backups === undefined) throw new UnavailableError(`${namespace} has no state on this node now: ask another member`)
   return { backupReport: backups.answer(peer, report) }
 }

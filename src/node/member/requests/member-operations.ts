@@ -10,13 +10,11 @@ import { timeLimit } from '../../../base/async/signals.js'
 import { NEEDED_SETS } from '../../../base/command-set.js'
 import { decodeKvCommand, takesSpace } from '../../../machine/index.js'
 import { withoutResults } from '../../../machine/kv/definitions/dropped-results.js'
-import { Admission } from './admission.js'
 import { ArrivalOrder } from './arrival-order.js'
 import { CatchUp } from './catch-up.js'
 import { checkKnown } from './command-gate.js'
-import { SharedReads } from './shared-reads.js'
 import { ReserveAllowance } from './reserve-allowance.js'
-import { append, SharedEntries, SharedForwards } from './shared-writes.js'
+import { append, SharedForwards } from './shared-writes.js'
 import { encodeChanges } from '../../../protocol/member-changes.js'
 import { applyEdit, deletedPolicy } from '../../../access/policy-edits.js'
 import { isDeleted } from '../../../access/policy.js'
@@ -32,8 +30,9 @@ import { CutOffError, NotMemberError, refusalOf, retryRequest } from '../../../p
 import { verificationOf } from '../../../protocol/verification.js'
 import type { LoadCounters } from '../../../base/load/work-queue.js'
 import type { LeaderRoute } from './leader-route.js'
-import type { RoundPacerInit } from './round-pacer.js'
-import type { SharedEntriesInit } from './shared-writes.js'
+import type { Admission } from './admission.js'
+import type { SharedReads } from './shared-reads.js'
+import type { SharedEntries } from './shared-writes.js'
 import type { ChangeRequestOptions } from '../../../protocol/member-changes.js'
 import type { MemberState } from '../member-state.js'
 import type { Membership } from '../membership/membership.js'
@@ -52,6 +51,11 @@ import type { MemberChange, MemberId } from '../../../raft/types.js'
 import type { Join, Joined } from '../../../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
 
+/** The parts of `OpenGroup` that carry out calls. */
+interface GroupParts {
+  readonly admission: Admission, readonly entries: SharedEntries, readonly reads: SharedReads, readonly scrubber: Scrubber
+}
+
 export interface MemberOperationsInit {
   readonly member: MemberState
   readonly route: LeaderRoute
@@ -59,18 +63,14 @@ export interface MemberOperationsInit {
     Membership, 'addressesOf' | 'awaitVote' | 'change' | 'commandSets' | 'merger' | 'provisional' | 'readiness' | 'takeIn'
   >
   readonly node: Pick<
-    NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'engine' | 'health' | 'pools' | 'random' | 'space'
+    NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'health' | 'pools' | 'random' | 'space'
   >
-  readonly options: Pick<ResolvedJoinOptions, 'isBookkeeping' | 'isTentative' | 'leaseReads' | 'limits'>
+  readonly options: Pick<ResolvedJoinOptions, 'isBookkeeping' | 'isTentative' | 'leaseReads'>
   /** Returns a client of the members, for use while this node is not one. */
   readonly guest: () => GuestClient
-  /** Returns the scrubber of the open group. */
-  readonly scrubber: () => Scrubber | undefined
+  readonly openGroup: () => GroupParts | undefined
   /** Returns the last revision that this member has applied. Undefined if it has no KV now. */
   readonly revision: () => number | undefined
-  /** Adds the time of the replicated clock to the commands of the KV that need it. */
-  readonly stamp: (write: PendingWrite) => Uint8Array
-  readonly consumers?: SharedEntriesInit['consumers']
   /** Rejects if the group must not be destroyed. */
   readonly checkDestroy: (options: RequestOptions) => Promise<void>
   /** Returns what the result of an applied write of the KV must wait for, if anything. */
@@ -91,13 +91,10 @@ export class MemberOperations {
   /** Counts the calls of this node's program, and on the leader the writes of all callers. */
   readonly counters: LoadCounters = { waitingCalls: 0, refusedCalls: 0 }
   /** Created for the first request that needs them, because a node may have thousands of groups that get none. */
-  #entries: SharedEntries | undefined
-  #admission: Admission | undefined
   #arrivals: ArrivalOrder | undefined
   #forwards: SharedForwards | undefined
   /** Exists during a shortage of disk space, in the directory of a pool. */
   #allowance: ReserveAllowance | undefined
-  #reads: SharedReads | undefined
   #madeCatchUp: CatchUp | undefined
 
   constructor (private readonly init: MemberOperationsInit) {}
@@ -193,16 +190,16 @@ export class MemberOperations {
     }
     const noSpace = node.space?.reports.refusal(group)
     if (!kv && noSpace !== undefined) throw noSpace
-    const admission = this.#admissionOf(group, kv)
+    const open = this.init.openGroup() as GroupParts
     const request = { origin, waitMs }
-    if (!kv) return await admission.run(write, request, ms => append(group, write.bytes, ms))
+    if (!kv) return await open.admission.run(write, request, ms => append(group, write.bytes, ms))
 
-    const entries = this.#entriesOf(group)
     const fitting = this.#checkSpace(write, noSpace)
     const checking = commandSets === undefined || commandSets.isComplete ? fitting : checkKnown(fitting, commandSets)
     const known = isPromise(checking) ? await checking : checking
     if (known.commands.length === 0) return known.settle()
-    const done = withQuotaErrors(await admission.run(known, request, ms => entries.append(known, leaseOwner, ms)), member.namespace)
+    const applied = await open.admission.run(known, request, ms => open.entries.append(known, leaseOwner, ms))
+    const done = withQuotaErrors(applied, member.namespace)
     const dates = this.init.datesCheckedAfter(write)
     if (dates !== undefined) await dates
     return done
@@ -219,28 +216,6 @@ export class MemberOperations {
     // An acknowledgement must succeed, so it loses its result instead.
     return write.replace(({ decoded }) => withoutResults(decoded))
       .check(({ decoded }) => takesSpace(decoded) && this.#allowance?.admits(decoded) !== true ? noSpace : undefined)
-  }
-
-  #admissionOf (group: GroupHandle, kv: boolean): Admission {
-    if (this.#admission?.group === group) return this.#admission
-    const { member, node: { clock }, options: { limits } } = this.init
-    const isLeading = (): boolean => member.leading && member.group === group
-    return this.#admission = new Admission(group, { clock, kv, isLeading, counters: this.counters, maxBytes: limits.uncommitted })
-  }
-
-  #entriesOf (group: GroupHandle): SharedEntries {
-    if (this.#entries?.group === group) return this.#entries
-    const { member: { namespace }, options: { limits }, stamp, consumers } = this.init
-    return this.#entries = new SharedEntries(group, { namespace, maxBytes: limits.uncommitted, stamp, consumers, ...this.#pace })
-  }
-
-  #readsOf (group: GroupHandle): SharedReads {
-    return this.#reads?.group === group ? this.#reads : this.#reads = new SharedReads(group, this.#pace)
-  }
-
-  get #pace (): RoundPacerInit {
-    const { clock, engine } = this.init.node
-    return { clock, nextTurn: engine?.nextTurn ?? clock }
   }
 
   /** Resolves once this member has applied everything that was committed before the call. Waits for a leader while there is none. */
@@ -340,7 +315,8 @@ export class MemberOperations {
       route.check()
       const group = member.group ?? await member.whenGroup(remainingMs, options.signal)
       const callAt = clock.now()
-      const confirmed = lease && this.init.options.leaseReads ? group.readIndex({ lease }) : this.#readsOf(group).readIndex()
+      const reads = this.init.openGroup()?.reads ?? group
+      const confirmed = lease && this.init.options.leaseReads ? group.readIndex({ lease }) : reads.readIndex()
       const index = await route.whileHeard(confirmed, {
         ms: startedAt + options.timeoutMs - callAt,
         signal: options.signal,
@@ -419,13 +395,13 @@ export class MemberOperations {
 
   /** Has all members check their data and compare their states. */
   async verify (options: RequestOptions): Promise<Verification> {
-    const { member, membership, scrubber } = this.init
+    const { member, membership, openGroup } = this.init
     return await this.callLeader({
       what: 'a check of all members',
       write: false,
       here: async () => {
         await membership.commandSets?.require(NEEDED_SETS.marks, 'verify')
-        const verifying = scrubber()?.verify()
+        const verifying = openGroup()?.scrubber.verify()
         if (verifying === undefined) throw new NotLeaderError(`This member does not lead ${member.namespace} any more`)
         return await verifying
       },

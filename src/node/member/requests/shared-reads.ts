@@ -8,7 +8,7 @@ export class SharedReads {
   #next: Promise<number> | undefined
   #waiting = 0
 
-  constructor (readonly group: GroupHandle, init: RoundPacerInit) { this.#pacer = new RoundPacer(init) }
+  constructor (private readonly group: GroupHandle, init: RoundPacerInit) { this.#pacer = new RoundPacer(init) }
 
   readIndex (): Promise<number> {
     this.#waiting++

@@ -67,7 +67,7 @@ export class SharedEntries {
   /** The write that is being added has called a consumer whose take will probably arrive in a moment. */
   #expectsTake = false
 
-  constructor (readonly group: GroupHandle, { namespace, clock, nextTurn, maxBytes, stamp, consumers }: SharedEntriesInit) {
+  constructor (group: GroupHandle, { namespace, clock, nextTurn, maxBytes, stamp, consumers }: SharedEntriesInit) {
     this.#consumers = consumers
     const pacer = this.#pacer = new RoundPacer({ clock, nextTurn })
     const paced = { setImmediate: (start: () => void): void => { pacer.whenFree(start, this.#expectsTake) } }

@@ -10,6 +10,7 @@ import { encode, MAX_PAGE, PAGE, toSet, toTxn } from '../../../../src/handle/kv-
 import { MemberQueries } from '../../../../src/kv-service/local/member-queries.js'
 import { ArrivalOrder } from '../../../../src/node/member/requests/arrival-order.js'
 import { MemberOperations } from '../../../../src/node/member/requests/member-operations.js'
+import { SharedEntries } from '../../../../src/node/member/requests/shared-writes.js'
 import { MemberState } from '../../../../src/node/member/member-state.js'
 import { PollLimit, SCANS } from '../../../../src/net/peers/poll-limit.js'
 import { resolveJoinOptions } from '../../../../src/api/options.js'
@@ -86,6 +87,12 @@ function fake ({ policy, ...fields }: Fields = {}): Fake {
   const queries = new MemberQueries({ ...parts, access, callLeader: operations.callLeader, checkRoute: () => {} } as unknown as MemberQueriesInit)
   return { host: { ...parts, membership, operations, queries } as unknown as RequestHost, operations, membership, state: state as unknown as Fake['state'], readable }
 }
+
+/** The parts of an open group that a leader's write passes. */
+const openGroupOf = ({ member: { group } }: RequestHost): object => ({
+  admission: { run: async (_write: unknown, _request: unknown, append: (ms: number) => Promise<unknown>) => await append(1_000) },
+  entries: new SharedEntries(group as never, { namespace: '/raft/t', maxBytes: Infinity, stamp: ({ bytes }) => bytes, clock: systemClock, nextTurn: systemClock })
+})
 
 const request = (action: Partial<RequestBody>, more: Partial<RequestBody> = {}): RequestBody => ({ namespace: '/raft/t', forwarded: false, timeoutMs: 100, ...more, ...action })
 
@@ -413,8 +420,8 @@ describe('handleRequest', () => {
       member: { group: { clusterId: new Uint8Array(32), propose: async ([command]: Uint8Array[]) => [{ index: kv.revision + 1, result: kv.apply(command).answer }] } },
       node: { clock: systemClock, deadlines: new Deadlines(systemClock) }
     })
-    Object.assign(made.host, { operations: new MemberOperations({
-      ...made.host, guest: () => made.host.guest, revision: () => undefined, scrubber: () => undefined, stamp: write => write.bytes,
+    Object.assign(made.host, { openGroup: openGroupOf(made.host), operations: new MemberOperations({
+      ...made.host, guest: () => made.host.guest, revision: () => undefined, openGroup: () => made.host.openGroup,
       checkDestroy: async () => {}, datesCheckedAfter: () => undefined
     }) })
     const send = async (peer: string, command = grant): Promise<KvResult> => {

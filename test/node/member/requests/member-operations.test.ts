@@ -4,6 +4,7 @@ import { Deadlines } from '../../../../src/base/async/deadlines.js'
 import { DiskFullError } from '../../../../src/errors.js'
 import { encodeBundle, encodeKvCommand } from '../../../../src/machine/index.js'
 import { MemberOperations } from '../../../../src/node/member/requests/member-operations.js'
+import { SharedEntries } from '../../../../src/node/member/requests/shared-writes.js'
 import { ManualClock } from '../../support/manual-clock.js'
 import { PendingWrite } from '../../../../src/protocol/pending-write.js'
 import type { MemberOperationsInit } from '../../../../src/node/member/requests/member-operations.js'
@@ -41,12 +42,15 @@ it('a leader that is short of space refuses commands one by one, and decides ane
   const log: Uint8Array[] = []
   let noSpace: Error | undefined = new DiskFullError('no room')
   const group = { propose: async ([entry]: Uint8Array[]) => [{ index: log.push(entry), result: entry }] }
+  const pace = { clock: systemClock, nextTurn: systemClock }
+  const entries = new SharedEntries(group as never, { namespace: '/raft/t', maxBytes: Infinity, stamp: ({ bytes }) => bytes, ...pace })
+  const admission = { run: async (_write: unknown, _request: unknown, append: (ms: number) => Promise<unknown>) => await append(1_000) }
   const operations = new MemberOperations({
     member: { checkOpen: () => {}, leading: true, group },
     membership: {},
     node: { clock: systemClock, deadlines: new Deadlines(systemClock), space: { reports: { refusal: () => noSpace } } },
     options: { limits: {} },
-    stamp: ({ bytes }: PendingWrite) => bytes,
+    openGroup: () => ({ admission, entries }),
     datesCheckedAfter: () => undefined
   } as unknown as MemberOperationsInit)
   const bundle = encodeBundle([put, del, put, del])

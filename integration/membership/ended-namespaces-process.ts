@@ -1,0 +1,80 @@
+/** Opens namespaces, ends each in another way, and prints what the heap still has of them. */
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { createNode } from '../../src/index.js'
+import { Heap } from '../support/heap.js'
+import type { Cluster, JoinOptions, StateMachine } from '../../src/index.js'
+
+const [directory] = process.argv.slice(2)
+const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
+const a = await createNode({ dataDir: join(directory, 'a'), logger })
+const b = await createNode({ dataDir: join(directory, 'b'), logger, bootstrap: a.addresses() })
+const COMMON = { encryptionKey: randomBytes(32).toString('base64'), backups: { to: join(directory, 'backups') } }
+const FOUND: JoinOptions = { ...COMMON, bootstrap: { mode: 'force' } }
+const JOIN: JoinOptions = { ...COMMON, bootstrap: { mode: 'join' } }
+
+async function until (test: () => boolean): Promise<void> { while (!test()) await pause(20) }
+
+/** Returns the handles of a group of two, after each has written, read and locked. */
+async function pair (name: string): Promise<[Cluster, Cluster]> {
+  const handles: [Cluster, Cluster] = [await a.join(name, FOUND), await b.join(name, JOIN)]
+  for (const cluster of handles) await use(cluster)
+  return handles
+}
+
+async function use (cluster: Cluster): Promise<void> {
+  await cluster.ready()
+  await cluster.set('key', 'value')
+  await cluster.get('key')
+  await (await cluster.lock('lock')).release()
+}
+
+async function closeAll (name: string): Promise<void> { for (const node of [b, a]) await node.raft.joined(name)?.close() }
+
+const WAYS: Record<string, (name: string) => Promise<unknown>> = {
+  close: pair,
+  leave: async name => { await (await pair(name))[1].leave() },
+  destroy: async name => {
+    await (await pair(name))[0].destroy()
+    await until(() => b.raft.joined(name) === undefined)
+  },
+  drop: async name => {
+    await pair(name)
+    for (const node of [b, a]) await node.raft.dropData(name)
+  },
+  removal: async name => {
+    const [first, second] = await pair(name)
+    await first.removeServer(b.peerId)
+    await until(() => second.state() === 'removed')
+    await second.joinVoter()
+    await use(second)
+  },
+  failure: async name => {
+    const machine: StateMachine = { apply: () => { throw new Error('a bug') }, async * snapshot () {}, restore: async () => {} }
+    const cluster = await a.join(name, { ...FOUND, machine })
+    await Promise.allSettled([once(cluster, 'failed'), cluster.apply(Uint8Array.of(1))])
+  },
+  forming: async name => await a.join(name, JOIN),
+  abort: async name => {
+    const stop = new AbortController()
+    const joining = a.join(name, { ...FOUND, signal: stop.signal })
+    stop.abort()
+    await Promise.allSettled([joining])
+  }
+}
+
+const PREFIX = ['/raft', 'ended-'].join('/')
+await Promise.all(Object.entries(WAYS).map(async ([way, end]) => {
+  await end(PREFIX + way)
+  await closeAll(PREFIX + way)
+}))
+
+const PARTS = ['NamespaceHost', 'OpenGroup', 'HostedGroup', 'Membership', 'KvMachine', 'MachineAdapter', 'KeyRing', 'Client', 'BackupSchedule']
+const names = new RegExp(`/ended-(${Object.keys(WAYS).join('|')})`)
+let heap = await Heap.take()
+// Requests that were on their way, and their timers, keep a part for a moment.
+for (let tries = 0; tries < 10 && heap.pathsToInstances(PARTS).length > 0; tries++) heap = await pause(2_000).then(Heap.take)
+console.log(JSON.stringify({ parts: heap.pathsToInstances(PARTS), names: heap.pathsToStrings(names) }))
+await Promise.all([a.stop(), b.stop()])

@@ -1,0 +1,299 @@
+import { logInfo } from '../../base/log.js'
+import { KvMachine, MachineAdapter } from '../../machine/index.js'
+import { closesLog, isDeleted } from '../../access/policy.js'
+import { isMember, peerPart, viewMembers } from '../../protocol/group-view.js'
+import { requireField } from '../../protocol/requests.js'
+import { peerIdOf } from '../../wire/index.js'
+import { GroupUptime } from '../merge/group-uptime.js'
+import { CatchUpWatch } from './catch-up-watch.js'
+import { Scrubber } from './damage/scrubber.js'
+import { FirstCatchUp } from './first-catch-up.js'
+import { checkBuiltIn } from './machine-kind.js'
+import { retentionFor } from './quota-retention.js'
+import { Admission } from './requests/admission.js'
+import { SharedReads } from './requests/shared-reads.js'
+import { SharedEntries } from './requests/shared-writes.js'
+import { scheduleBackups } from './scheduled-backups.js'
+import { readStoredClock, writeStoredClock } from './stored-clock.js'
+import type { ClusterEvents, ClusterStats } from '../../api/api.js'
+import type { Timer } from '../../base/async/clock.js'
+import type { CatchUpProgress } from '../../base/catch-up-progress.js'
+import type { Engine, GroupHandle, LeaderChange } from '../../engine/index.js'
+import type { ClockReading } from '../../kv-service/leader/member-clock.js'
+import type { MemberId } from '../../raft/types.js'
+import type { GroupStorage, OrderedStore, StoreOp } from '../../storage/index.js'
+import type { BackupSchedule } from '../backups/backup-schedule.js'
+import type { MachineKindGuard } from './machine-kind.js'
+import type { MemberParts } from './requests/member-parts.js'
+
+/** Number of election timeouts for which the first founder stands for election by itself. Later, Raft's own timeouts are enough. */
+const HURRY_TIMEOUTS = 5
+
+/** The namespace that a group belongs to. Its parts outlive the group. */
+export interface GroupHost extends MemberParts {
+  /** Exists if the program has a state machine of its own. */
+  readonly machineKind: MachineKindGuard | undefined
+  /** Whether a state machine of the program's own may have got state. */
+  isMachineUsed: boolean
+  /** Called when the group is open, and before its first event. */
+  onOpened: (open: OpenGroup) => void
+  onGroupFailure: (error: Error) => void
+  /** Called when the deletion of the group is committed. */
+  onDeleted: () => void
+  emit: <T>(type: keyof ClusterEvents, detail: T) => void
+}
+
+/**
+ * The Raft group of one membership, and everything that lives only as long as it does. A node that is removed or repaired closes this
+ * object, and opens another one. Most parts are made on first use, because a node may have thousands of idle groups.
+ */
+export class OpenGroup {
+  readonly scrubber: Scrubber
+  /** Exists if this member has the option, or has heard from a member that has it. */
+  backups: BackupSchedule | undefined
+  /** Exists until this member has caught up. Copies in a pool have none, because no probe covers them. */
+  #firstCatchUp: FirstCatchUp | undefined
+  /** Exists as long as `#firstCatchUp`. A copy in a pool has it until it finds itself in the configuration. */
+  #catchUpWatch: CatchUpWatch | undefined
+  #admission: Admission | undefined
+  #entries: SharedEntries | undefined
+  #reads: SharedReads | undefined
+  #electionTimer: Timer | undefined
+  /** Whether the log was closed at the last change of leader or configuration. */
+  #wasLogClosed = false
+  #isRecordingKind = false
+  #isWorking = true
+
+  private constructor (
+    private readonly host: GroupHost, readonly group: GroupHandle, readonly machine: KvMachine | MachineAdapter,
+    readonly storage: GroupStorage
+  ) {
+    const { member, node, membership: { peers }, log } = host
+    this.scrubber = new Scrubber({ group, machine, storage, member, node, peers, log })
+  }
+
+  /** `scrubsAll`: check the whole state before the group opens, however large it is. */
+  static async open (host: GroupHost, storage: GroupStorage, { scrubsAll = false } = {}): Promise<void> {
+    const { member: { namespace }, node, options, kv } = host
+    const { keys, timings, snapshots, limits, leaseReads } = options
+    let open: OpenGroup | undefined
+    const machine = options.machine !== undefined
+      ? new MachineAdapter(options.machine)
+      : new KvMachine({
+        namespace, store: node.store as OrderedStore, vault: storage.vault, slot: storage.slot, log: storage,
+        clock: node.clock, random: node.random, budgets: node.kvBudgets, openingScrub: scrubsAll ? undefined : node.scrubs,
+        onDamage: damage => { if (open !== undefined && open.#isCurrent) open.group.stopDamaged(damage) }
+      })
+    const lastReading = machine instanceof KvMachine ? await readStoredClock(storage) : undefined
+    const uptime = new GroupUptime(node, timings.electionMs)
+    await uptime.load(storage)
+    host.isMachineUsed = true
+    const clusterId = storage.identity?.clusterId as Uint8Array
+    // Before the group is open, so that no unsealed frame of a peer reaches the engine.
+    node.keyRings?.open(clusterId, { namespace, keys })
+    try {
+      open = new OpenGroup(host, await (node.engine as Engine).openGroup({
+        namespace, storage, machine, timings, snapshots, leaseReads,
+        peerId: node.self.toString(),
+        closes: closesLog,
+        checkConfiguration: host.machineKind?.check ?? (configuration => { checkBuiltIn(namespace, configuration) }),
+        hasReaders: machine instanceof KvMachine ? () => kv.hasReaders : undefined,
+        onMark: index => open?.scrubber.onMark(index),
+        retention: machine instanceof KvMachine ? () => retentionFor(machine.quota, options) : undefined,
+        limits: { maxUncommittedBytes: limits.uncommitted, maxAppendBytes: limits.append }
+      }), machine, storage)
+    } finally {
+      if (open === undefined) node.keyRings?.close(clusterId)
+    }
+    open.#start(uptime, lastReading)
+  }
+
+  #start (uptime: GroupUptime, lastReading: ClockReading | undefined): void {
+    const { group, machine, host, host: { member, options } } = this
+    host.onOpened(this)
+    if (machine instanceof KvMachine) host.kv.open(group, machine, lastReading)
+    if (options.backups !== undefined) this.openBackups()
+    let announced: LeaderChange | undefined
+    group.addEventListener('leader', ({ detail }) => {
+      announced = detail
+      if (this.#isCurrent) this.#onLeader(detail)
+    })
+    group.addEventListener('configuration', ({ detail: { index } }) => { if (this.#isCurrent) this.#onConfiguration(index) })
+    group.addEventListener('failed', ({ detail }) => { if (this.#isCurrent) host.onGroupFailure(detail) })
+    const storeUptime = (): void => { if (this.#isWorking) void this.storeNotes(undefined) }
+    group.addEventListener('applied', () => { uptime.noteWork(storeUptime) })
+    host.membership.opened(group, uptime)
+    this.#beginCatchUp()
+    // A leader that was announced before the membership was ready for it is announced again.
+    const { leader, role, term } = group.status()
+    this.#onLeader(announced ?? { leader, role: role === 'leader' ? 'candidate' : role, term })
+    this.#checkDeleted()
+    if (member.isStopping) this.stopWork()
+  }
+
+  /** Ends everything that runs for the group. A failed group is left like this, because it still serves backups of a lost directory. */
+  stopWork (): void {
+    this.#isWorking = false
+    this.#electionTimer?.cancel()
+    this.#endCatchUp()
+    this.backups?.stop()
+    this.backups = undefined
+    this.host.kv.close()
+    void this.scrubber.close()
+  }
+
+  /** Stops the work at once, and resolves when the node has nothing of the group left but its storage. */
+  async close (options: { readonly handOver: boolean, readonly signal?: AbortSignal }): Promise<void> {
+    this.stopWork()
+    this.host.snapshots.close()
+    try {
+      await Promise.all([this.scrubber.close(), this.group.close(options)])
+    } finally {
+      this.host.node.keyRings?.close(this.group.clusterId)
+    }
+  }
+
+  /** Whether the namespace still uses this group. It does while the handle closes, because leadership may still be handed over. */
+  get #isCurrent (): boolean { return this.host.member.group === this.group }
+
+  get catchingUp (): string | undefined { return this.#firstCatchUp?.look() }
+
+  get catchUp (): CatchUpProgress | undefined {
+    const { member, operations } = this.host
+    // The last phase would look like work that still goes on.
+    if (member.leader === undefined || operations.diskFault !== undefined) return undefined
+    return this.#catchUpWatch?.progress ?? this.group.snapshotProgressOf(this.group.self)
+  }
+
+  get admission (): Admission {
+    const { member, node: { clock }, options: { limits, machine }, operations: { counters } } = this.host
+    return this.#admission ??= new Admission(this.group, {
+      clock, counters, kv: machine === undefined, maxBytes: limits.uncommitted, isLeading: () => member.leading && this.#isCurrent
+    })
+  }
+
+  get entries (): SharedEntries {
+    const { member: { namespace }, node: { clock, engine }, options: { limits }, kv } = this.host
+    return this.#entries ??= new SharedEntries(this.group, {
+      namespace, clock, nextTurn: engine?.nextTurn ?? clock, maxBytes: limits.uncommitted,
+      stamp: write => kv.stamp(write),
+      consumers: () => kv.consumers
+    })
+  }
+
+  get reads (): SharedReads {
+    const { clock, engine } = this.host.node
+    return this.#reads ??= new SharedReads(this.group, { clock, nextTurn: engine?.nextTurn ?? clock })
+  }
+
+  /** Returns undefined once the work has stopped. */
+  openBackups (): BackupSchedule | undefined { return this.#isWorking ? this.backups ??= scheduleBackups(this.host, this) : undefined }
+
+  /**
+   * Makes the founder `first` stand for election at once, because a group that has just been founded has no leader to wait for. It tries
+   * again, more and more rarely, until there is a leader: the others may not have opened their groups yet.
+   */
+  hurryElection (first: MemberId): void {
+    const { group, host: { member, node: { clock }, options: { timings: { heartbeatMs, electionMs } } } } = this
+    if (group.self !== first || !this.#isWorking) return
+    const endsAt = clock.now() + HURRY_TIMEOUTS * electionMs
+    let pause = heartbeatMs
+    const stand = (): void => {
+      // A failed group throws, and an error in a timer would end the process.
+      if (group.failure !== undefined || member.leader !== undefined || clock.now() > endsAt) return
+      // A new pre-vote would end an election that is in progress. On a busy node, that takes longer than a heartbeat.
+      if (group.status().role !== 'candidate') group.campaign()
+      pause = Math.min(2 * pause, electionMs)
+      this.#electionTimer = clock.setTimer(pause, stand)
+    }
+    this.#electionTimer = clock.setTimer(group.status().configuration.voters.length === 1 ? 0 : heartbeatMs, stand)
+  }
+
+  /** Stores the uptime, and a reading of the clock. The write is not synced and may fail, because the group can do without both. */
+  async storeNotes (reading: ClockReading | undefined): Promise<void> {
+    const { member, membership, node, log } = this.host
+    try {
+      const ops: StoreOp[] = []
+      if (reading !== undefined) writeStoredClock(ops, this.storage, reading)
+      if (member.failure === undefined) membership.uptime?.store(ops, this.storage)
+      if (ops.length > 0) await (node.store as OrderedStore).batch(ops, { sync: false })
+    } catch (error) {
+      log('the time of the clock and the uptime were not stored: %e', error)
+    }
+  }
+
+  #beginCatchUp (): void {
+    const { group, host: { member, membership, operations, options, log, node: { clock } } } = this
+    if (options.keepsVotes !== true) {
+      this.#firstCatchUp = new FirstCatchUp({
+        group, member, clock, log,
+        isUnannounced: () => options.role === 'voter' && !membership.hasAskedToJoin,
+        diskFault: () => operations.diskFault,
+        progress: () => this.catchUp,
+        onDone: () => { this.#endCatchUp() }
+      })
+    } else if (isMember(group.status().configuration, group.self)) return
+    this.#catchUpWatch = new CatchUpWatch({
+      group, clock, log,
+      statsOf: async (leader, signal) => {
+        const { stats } = await membership.peers.request(leader, { stats: {} }, signal)
+        return JSON.parse(requireField(stats, 'its state', peerIdOf(leader)).json) as ClusterStats
+      }
+    })
+  }
+
+  #endCatchUp (): void {
+    this.#firstCatchUp?.close()
+    this.#catchUpWatch?.close()
+    this.#firstCatchUp = this.#catchUpWatch = undefined
+  }
+
+  #onLeader ({ leader, role, term }: LeaderChange): void {
+    const { group, host, host: { member, kv, log } } = this
+    if (leader !== undefined) logInfo(log, 'the leader is %s, in term %d', peerPart(leader), term)
+    else if (member.leader !== undefined) logInfo(log, 'there is no leader, in term %d', term)
+    member.follow(leader === undefined ? undefined : peerPart(leader), role === 'leader')
+    host.route.follows(member.leader)
+    member.updateRole(group)
+    host.membership.onLeader(member.leading)
+    this.#catchUpWatch?.changed()
+    this.#firstCatchUp?.changed()
+    this.#recordMachineKind()
+    host.node.balancer?.changed()
+    this.#wasLogClosed = group.closed
+    kv.lead(member.leading && !group.closed ? term : undefined)
+    if (leader !== undefined) this.backups?.onLeader()
+    if (host.operations.diskFault !== undefined) kv.wakeWatches()
+    host.emit('leader', { leader: member.leader, term })
+    member.wake()
+  }
+
+  #onConfiguration (index: number): void {
+    const { group, host, host: { member, membership, kv, node } } = this
+    member.updateRole(group)
+    if (group.closed) kv.lead(undefined)
+    // A pool opens the log again if an adoption is given up.
+    else if (this.#wasLogClosed && member.leading) kv.lead(group.status().term)
+    this.#wasLogClosed = group.closed
+    membership.onConfiguration()
+    const isOnlyWatched = this.#catchUpWatch !== undefined && this.#firstCatchUp === undefined
+    if (isOnlyWatched && isMember(group.status().configuration, group.self)) this.#endCatchUp()
+    this.#firstCatchUp?.changed()
+    this.#recordMachineKind()
+    this.backups?.onMembers()
+    // A watch checks its rights when it wakes. A waiter that has lost them must leave its wait queue before its turn comes.
+    kv.wakeWatches()
+    node.balancer?.changed()
+    host.emit('members', { members: viewMembers(group, membership.addressesOf, node.names), index })
+    this.#checkDeleted()
+  }
+
+  #recordMachineKind (): void {
+    const { member, membership, machineKind } = this.host
+    if (!member.leading || this.#isRecordingKind || machineKind?.isDueIn(this.group) !== true) return
+    this.#isRecordingKind = true
+    void membership.editPolicy(this.group, machineKind.record).then(() => { this.#isRecordingKind = false })
+  }
+
+  #checkDeleted (): void { if (isDeleted(this.group.status().committedConfiguration.policy)) this.host.onDeleted() }
+}
