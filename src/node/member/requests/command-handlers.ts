@@ -7,7 +7,6 @@ import { equalBytes } from '../../../base/bytes.js'
 import { commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
 import { checkIncarnation, decodeChanges } from '../../../protocol/member-changes.js'
 import { guestError } from '../member-state.js'
-import { answerForPool } from './pool-requests.js'
 import { safetyFromWire, safetyOnWire } from '../membership/group-health.js'
 import { whenReady } from './when-ready.js'
 import { rightsForQuery } from '../../../access/kv-rights.js'
@@ -31,6 +30,7 @@ import type { MemberParts } from './member-parts.js'
 import type { OpenGroup } from '../open-group.js'
 import type { ClusterStats } from '../../../api/api.js'
 import type { NodeContext } from '../../context/node-context.js'
+import type { DrainProgress } from '../../../pool/drain-progress.js'
 import type { RequestOptions } from '../../../protocol/leader-call.js'
 import type { Query } from '../../../protocol/queries.js'
 import type { Proposed } from '../../../protocol/proposed.js'
@@ -46,61 +46,180 @@ export interface RequestHost extends MemberParts {
 /** The peer that sent a request. */
 export interface RequestSender { readonly peer: string, readonly signal?: AbortSignal }
 
+type Incoming = Omit<Request, 'id'>
 type Answer = Omit<Response, 'id'>
-/** `by`: the peer whose rights decide. It is not the sender if a member forwarded the request. */
-interface Caller { readonly by: string, readonly peer: string, readonly sender: RequestSender }
-type Handler<T> = (host: RequestHost, body: T, options: RequestOptions, sender: Caller) => Promise<Answer>
+/** The fields that say what a request asks for. The others say who asks, and where. */
+type Field = Exclude<keyof Incoming,
+  'accessToken' | 'clusterId' | 'forPool' | 'forwarded' | 'namespace' | 'operatorToken' | 'origin' | 'passTo' | 'relayed' | 'timeoutMs'>
+type Body<F extends Field> = NonNullable<Request[F]>
 
 /** The parts of this node that serve requests which are for no single namespace. */
 export type ServingNode = Pick<NodeContext, 'exchange' | 'balancer' | 'deletions' |
   'backupReceivers' | 'health' | 'introductions' | 'isOperator' | 'objectionsToStop' | 'pools' | 'self' | 'space'
 >
 
+interface NodeCall { readonly node: ServingNode, readonly peer: string, readonly request: Incoming }
+
+/** A request for a namespace. `by`: the peer whose rights decide. It is not `peer`, the sender, if a member forwarded the request. */
+interface Call {
+  readonly host: RequestHost, readonly by: string, readonly peer: string, readonly sender: RequestSender, readonly request: Incoming
+  readonly options: RequestOptions
+}
+
+/** Throws unless the caller may make the request. */
+type Right<C, B = unknown> = (call: C, body: B) => void
+interface Route<C, B> { readonly right: Right<C, B>, readonly serve: (call: C, body: B) => Answer | Promise<Answer> }
+
+/**
+ * The state that this node must have in the namespace. Each one includes those before it.
+ *
+ * - `loaded`: its storage is loaded. These requests are how nodes find out which groups exist
+ * - `group`: it is in the group that the request names
+ * - `working`: it has neither failed nor closed
+ * - `member`: it is a member, or follows a leader
+ */
+type State = 'loaded' | 'group' | 'working' | 'member'
+interface NamespaceRoute<B> extends Route<Call, B> { readonly state: State | ((host: RequestHost, body: B) => State) }
+
+const anybody: Right<unknown> = () => {}
+/** The rights depend on the keys and commands in the request, so `serve` checks them while it decodes these. */
+const byContent: Right<unknown> = () => {}
+const reader = (action: string): Right<Call> => ({ host, by }) => { host.membership.access.checkAnyRead(by, action) }
+const admin = (action: string): Right<Call> => ({ host, by }) => { host.membership.access.checkAdmin(by, action) }
+const otherMember = (action: string): Right<Call> => ({ host: { member, membership }, peer }) => {
+  if (!membership.access.isMember(peer)) throw new NotAuthorizedError(`Only members of ${member.namespace} may ${action}`)
+}
+
+/** For a request that concerns all namespaces of the node. A role in one of them is not enough. */
+const operator = (action: string): Right<NodeCall> => ({ node: { self, isOperator }, peer, request: { operatorToken } }) => {
+  if (peer === self.toString() || (operatorToken !== undefined && isOperator(operatorToken))) return
+  throw new NotAuthorizedError(`Only the operator of a node may ${action}: run the command on its machine with --data DIR, ` +
+    'or pass its operator token with --token-file')
+}
+
+const NODE_ROUTES = {
+  diskReport: { right: anybody, serve: ({ node, peer }, report) => noted(node.space?.reports.heard(peer, report)) },
+  healthReport: {
+    right: anybody,
+    serve: ({ node, peer }, report) => {
+      return { healthReport: present(node.health, 'This node hosts no groups, so it has no health to report').answer(peer, report) }
+    }
+  },
+  compact: {
+    right: operator('compact it'),
+    serve: ({ node }, { start }) => {
+      return { compaction: present(node.space, 'This node has no data directory, so it has nothing to compact').compaction(start) }
+    }
+  },
+  poolQuestion: { right: operatorOfPool, serve: answerForPool },
+  safeToStop: { right: operator('ask whether it may stop'), serve: safeToStop },
+  leaderLoad: {
+    right: anybody,
+    serve: ({ node, peer }, load) => ({ leaderLoad: present(node.balancer, 'This node does not balance leaders').answer(peer, load) })
+  },
+  meet: {
+    right: anybody,
+    serve: async ({ node, peer, request: { namespace } }, meet) => ({ met: await node.exchange.answer(peer, { namespace, meet }) })
+  },
+  findHosts: { right: anybody, serve: ({ node, peer }, { places }) => ({ hosts: { peers: node.exchange.hostsAt(peer, places) } }) },
+  stopHosting: { right: anybody, serve: ({ node, peer }, { places }) => noted(node.exchange.stoppedHosting(peer, places)) },
+  readKnownGroup: { right: anybody, serve: ({ node }, { places }) => ({ knownGroup: { report: node.exchange.known.reportAt(places) } }) },
+  introduce: {
+    right: anybody, serve: async ({ node, peer }, body) => ({ introduction: await introductionsOf(node).introduce(peer, body) })
+  },
+  dialBack: { right: anybody, serve: async ({ node, peer }, body) => noted(await introductionsOf(node).dialBack(peer, body)) },
+  backupPiece: {
+    right: anybody,
+    serve: async ({ node }, piece) => {
+      const receive = present(node.backupReceivers?.get(piece.pool), 'This node does not host that pool now: try again when it does')
+      return noted(await receive(piece))
+    }
+  },
+  readDeletion: {
+    right: anybody,
+    serve: async ({ node, request: { clusterId: id } }) => id?.length === 32 && await node.deletions?.has(id) === true ? { deleted: {} } : {}
+  }
+} satisfies { readonly [F in Field]?: Route<NodeCall, Body<F>> }
+
+/** `queryCodecs` decodes a query, and `rightsForQuery` has its rights. */
+const QUERY: NamespaceRoute<unknown> = { state: 'member', right: byContent, serve: answerQuery }
+
+/** A field of `Request` that neither table has does not compile. */
+const NAMESPACE_ROUTES: { readonly [F in Exclude<Field, keyof typeof NODE_ROUTES>]: NamespaceRoute<Body<F>> } = {
+  formation: { state: 'loaded', right: anybody, serve: formation },
+  exchangePeers: { state: 'loaded', right: anybody, serve: exchangePeers },
+  readGroupFacts: { state: 'loaded', right: anybody, serve: ({ host }) => ({ groupFacts: host.membership.merger.witness() }) },
+  removed: { state: 'group', right: anybody, serve: ({ host, peer }) => noted(host.membership.suspect(peer)) },
+  deleted: { state: 'group', right: anybody, serve: deleted },
+  stats: {
+    state: 'group', right: reader('see the state of this member'),
+    serve: ({ host }) => ({ stats: { json: JSON.stringify(host.cluster.stats()) } })
+  },
+  groupHealth: { state: 'group', right: mayAskForHealth, serve: groupHealth },
+  // A backup contains everything, also the secrets of sessions.
+  readSnapshot: { state: ({ member }) => member.isDirectoryLost ? 'group' : 'member', right: admin('take a backup'), serve: readSnapshot },
+  leave: {
+    state: 'working', right: admin('have this member leave'),
+    serve: async ({ host, options }, { force }) => noted(await host.leave({ timeoutMs: options.timeoutMs * 0.9, force }))
+  },
+  ready: { state: (_host, { group }) => group ? 'member' : 'working', right: reader('ask whether the group is ready'), serve: ready },
+  propose: { state: 'member', right: byContent, serve: (call, { kv, command }) => (kv ? proposeToKv : proposeToMachine)(call, command) },
+  get: QUERY, getMany: QUERY, scan: QUERY, changes: QUERY, keepAlive: QUERY, leaseStatus: QUERY, listLeases: QUERY, readQuota: QUERY,
+  publish: QUERY, listen: QUERY, waitForItems: QUERY, readUnattended: QUERY, updateWaits: QUERY, pollWaits: QUERY,
+  barrier: {
+    state: 'member', right: reader('ask for a barrier'),
+    serve: async ({ host, options }) => ({ index: await host.operations.latest(options) })
+  },
+  members: { state: 'member', right: anybody, serve: members },
+  changeMembers: { state: 'member', right: mayChangeMembers, serve: changeMembers },
+  changePolicy: { state: 'member', right: admin('change the policy'), serve: changePolicy },
+  readPolicy: { state: 'member', right: admin('see the policy'), serve: readPolicy },
+  transfer: { state: 'member', right: admin('hand leadership over'), serve: transfer },
+  // The leader checks the signed claim against the policy.
+  join: { state: 'member', right: anybody, serve: join },
+  verify: {
+    state: 'member', right: admin('have the members check their data'),
+    serve: async ({ host, options }) => ({ verified: { json: JSON.stringify(await host.operations.verify(options)) } })
+  },
+  destroy: {
+    state: 'member', right: admin('delete the namespace'),
+    serve: async ({ host, options }) => await host.operations.destroy(options).then(() => ({ deleted: {} }))
+  },
+  // These two concern only the sender's own member, so no peer can speak for another one.
+  knownCommands: {
+    state: 'member', right: anybody,
+    serve: ({ host, peer }, known) => noted(host.membership.commandSets?.heard(memberOf(peer, known), known.commandSet))
+  },
+  stopping: {
+    state: 'member', right: anybody,
+    serve: async ({ host, peer, options }, body) => noted(await host.membership.takeStopNotice(memberOf(peer, body), options.timeoutMs))
+  },
+  readDigest: {
+    state: 'member', right: otherMember('compare their states'),
+    serve: ({ host }, { index }) => ({ stateDigest: withState(host, host.openGroup).scrubber.digestAt(index) })
+  },
+  backupReport: {
+    state: 'member', right: otherMember('report on its backups'),
+    serve: ({ host, peer }, report) => ({ backupReport: withState(host, host.openGroup?.openBackups()).answer(peer, report) })
+  },
+  memberClocks: {
+    state: 'member', right: otherMember('compare their clocks'),
+    serve: ({ host }, clocks) => ({ memberClocks: host.kv.compareClocks(clocks) })
+  }
+}
+
+const NODE_FIELDS = Object.keys(NODE_ROUTES) as Array<keyof typeof NODE_ROUTES>
+const NAMESPACE_FIELDS = Object.keys(NAMESPACE_ROUTES) as Array<keyof typeof NAMESPACE_ROUTES>
+
 /** Carries out a request of a peer. It may be for any namespace of this node, or for none. */
 export async function serve (
-  hosts: ReadonlyMap<string, RequestHost>, node: ServingNode, request: Omit<Request, 'id'>, from: RequestSender
+  hosts: ReadonlyMap<string, RequestHost>, node: ServingNode, request: Incoming, from: RequestSender
 ): Promise<Answer> {
-  const { exchange, balancer, deletions, introductions } = node
-  if (request.diskReport !== undefined) {
-    node.space?.reports.heard(from.peer, request.diskReport)
-    return {}
-  }
-  if (request.healthReport !== undefined) {
-    if (node.health === undefined) throw new UnavailableError('This node hosts no groups, so it has no health to report')
-    return { healthReport: node.health.answer(from.peer, request.healthReport) }
-  }
-  if (request.compact !== undefined) return compact(node, request.compact.start, request.operatorToken, from)
-  if (request.poolQuestion !== undefined) {
-    const checkRights = (): void => { checkOperator(node, request.operatorToken, from, 'ask it about its pool') }
-    return { outstanding: await answerForPool(node.pools, request.poolQuestion, checkRights) }
-  }
-  if (request.safeToStop !== undefined) return await safeToStop(node, request.operatorToken, from)
-  if (request.leaderLoad !== undefined) {
-    if (balancer === undefined) throw new UnavailableError('This node does not balance leaders')
-    return { leaderLoad: balancer.answer(from.peer, request.leaderLoad) }
-  }
-  if (request.meet !== undefined) return { met: await exchange.answer(from.peer, { namespace: request.namespace, meet: request.meet }) }
-  if (request.findHosts !== undefined) return { hosts: { peers: exchange.hostsAt(from.peer, request.findHosts.places) } }
-  if (request.stopHosting !== undefined) {
-    exchange.stoppedHosting(from.peer, request.stopHosting.places)
-    return {}
-  }
-  if (request.readKnownGroup !== undefined) return { knownGroup: { report: exchange.known.reportAt(request.readKnownGroup.places) } }
-  if (request.introduce !== undefined && introductions !== undefined) {
-    return { introduction: await introductions.introduce(from.peer, request.introduce) }
-  }
-  if (request.dialBack !== undefined && introductions !== undefined) {
-    await introductions.dialBack(from.peer, request.dialBack)
-    return {}
-  }
-  if (request.backupPiece !== undefined) {
-    const receive = node.backupReceivers?.get(request.backupPiece.pool)
-    if (receive === undefined) throw new UnavailableError('This node does not host that pool now: try again when it does')
-    await receive(request.backupPiece)
-    return {}
-  }
-  if (request.readDeletion !== undefined) {
-    return request.clusterId?.length === 32 && await deletions?.has(request.clusterId) === true ? { deleted: {} } : {}
+  const field = NODE_FIELDS.find(name => request[name] !== undefined)
+  if (field !== undefined) {
+    const [route, call] = [NODE_ROUTES[field] as Route<NodeCall, unknown>, { node, peer: from.peer, request }]
+    route.right(call, request[field])
+    return await route.serve(call, request[field])
   }
   const host = hosts.get(request.namespace)
   try {
@@ -117,7 +236,7 @@ export async function serve (
  * Nodes that form a new group under the name must see this node as one that does not host it.
  */
 async function isForDeleted (
-  host: RequestHost | undefined, { namespace, clusterId, exchangePeers }: Omit<Request, 'id'>, error: Error, { deletions }: ServingNode
+  host: RequestHost | undefined, { namespace, clusterId, exchangePeers }: Incoming, error: Error, { deletions }: ServingNode
 ): Promise<boolean> {
   const own = host?.member.groupId
   if (clusterId === undefined) {
@@ -128,34 +247,15 @@ async function isForDeleted (
   return clusterId.length === 32 && mayHideDeletion(error) && await deletions?.has(clusterId) === true
 }
 
-/** Checks the rights for a request that concerns all namespaces of the node. A role in one of them is not enough. */
-function checkOperator ({ self, isOperator }: ServingNode, token: string | undefined, from: RequestSender, action: string): void {
-  if (from.peer === self.toString() || (token !== undefined && isOperator(token))) return
-  throw new NotAuthorizedError(`Only the operator of a node may ${action}: run the command on its machine with --data DIR, ` +
-    'or pass its operator token with --token-file')
-}
-
-async function safeToStop (node: ServingNode, token: string | undefined, from: RequestSender): Promise<Answer> {
-  checkOperator(node, token, from, 'ask whether it may stop')
-  const missing = (await node.objectionsToStop()).map(({ namespace = 'node', why }) => `${namespace}: ${why}`)
-  return { outstanding: { missing, copies: 0, alarms: [], isMember: false, isKnown: false } }
-}
-
-function compact (node: ServingNode, start: boolean, token: string | undefined, from: RequestSender): Answer {
-  checkOperator(node, token, from, 'compact it')
-  const { space } = node
-  if (space === undefined) throw new UnavailableError('This node has no data directory, so it has nothing to compact')
-  return { compaction: space.compaction(start) }
-}
-
 /** Carries out a request of a peer for one namespace. The peer gets the error if this throws. */
-export async function handleRequest (host: RequestHost | undefined, request: Omit<Request, 'id'>, from: RequestSender): Promise<Answer> {
+export async function handleRequest (host: RequestHost | undefined, request: Incoming, sender: RequestSender): Promise<Answer> {
   if (host === undefined) throw new UnknownNamespaceError(`This node does not host ${request.namespace.slice(0, 255)}: ask another`)
   const { member, membership } = host
   if (!membership.isReady && member.damage !== undefined) throw new UnavailableError(member.damage)
   // Requests can arrive while `join` still loads the namespace.
   if (!membership.isReady) throw new UnavailableError(`${member.namespace} is being loaded on this node: ask another, or again in a moment`)
-  const sender = resolveCaller(host, request, from)
+  const { peer } = sender
+  const by = resolveCaller(host, request, peer)
   const options: RequestOptions = {
     timeoutMs: request.timeoutMs > 0 ? Math.min(request.timeoutMs, MAX_TIMEOUT_MS) : host.options.requestMs,
     // There is no signal, because a signal for each request costs more than a wait that nobody needs any more. The timeout ends that wait.
@@ -163,63 +263,33 @@ export async function handleRequest (host: RequestHost | undefined, request: Omi
     forwarded: request.forwarded && request.relayed !== true,
     asIntermediary: request.relayed === true,
     // Set for members too, because the member that gets this next may know already that the caller was removed.
-    origin: sender.by
+    origin: by
   }
-  if (request.formation !== undefined) return await formation(host, request.formation, options, sender)
-  if (request.exchangePeers !== undefined) return await exchangePeers(host, sender)
-  if (request.readGroupFacts !== undefined) return { groupFacts: membership.merger.witness() }
-  // The requests above are how nodes find out which groups exist. All others are for one group.
-  if (request.clusterId !== undefined) member.checkGroup(request.clusterId)
-  if (request.removed !== undefined) {
-    membership.suspect(sender.peer)
-    return {}
-  }
-  if (request.deleted !== undefined && request.clusterId !== undefined) {
-    membership.heardOfDeletion(sender.peer)
-    return {}
-  }
-  if (request.stats !== undefined) {
-    membership.access.checkAnyRead(sender.by, 'see the state of this member')
-    return { stats: { json: JSON.stringify(host.cluster.stats()) } }
-  }
-  if (request.groupHealth !== undefined) return groupHealth(host, request.groupHealth, sender)
-  if (request.readSnapshot !== undefined && member.isDirectoryLost) return await readSnapshot(host, request.readSnapshot, options, sender)
+  const field = NAMESPACE_FIELDS.find(name => request[name] !== undefined)
+  if (field === undefined) return refuseUnknown(host, request)
+  const [route, body] = [NAMESPACE_ROUTES[field] as NamespaceRoute<unknown>, request[field]]
+  const call = { host, by, peer, sender, request, options }
+  checkState(host, request, typeof route.state === 'string' ? route.state : route.state(host, body))
+  route.right(call, body)
+  return await route.serve(call, body)
+}
+
+function checkState ({ member }: RequestHost, { clusterId }: Incoming, state: State): void {
+  if (state === 'loaded') return
+  if (clusterId !== undefined) member.checkGroup(clusterId)
+  if (state === 'group') return
   const { failure } = member
   if (failure !== undefined && !(failure instanceof NamespaceDeletedError)) {
     throw new FailedMemberError(`${member.namespace} has failed on this node (${failure.message}): ask another member`, { cause: failure })
   }
   member.checkOpen()
-  if (request.leave !== undefined) return await leave(host, request.leave, options, sender)
-  if (request.ready?.group === false) return await ready(host, request.ready, options, sender)
   // The caller would wait for this node, while the members could answer at once.
-  if (member.isGuest) throw guestError(member.namespace)
-  return await handleForGroup(host, request, options, sender)
+  if (state === 'member' && member.isGuest) throw guestError(member.namespace)
 }
 
-/** Carries out a request that needs a member. */
-function handleForGroup (
-  host: RequestHost, request: Omit<Request, 'id'>, options: RequestOptions, sender: Caller
-): Answer | Promise<Answer> {
-  const { propose } = request
-  if (propose !== undefined) return (propose.kv ? proposeToKv : proposeToMachine)(host, propose.command, options, sender.by)
-  const query = decodeQuery(request)
-  if (query !== undefined) return answer(host, query, options, sender)
-  if (request.barrier !== undefined) return barrier(host, request.barrier, options, sender)
-  if (request.members !== undefined) return members(host, request.members, options, sender)
-  if (request.changeMembers !== undefined) return changeMembers(host, request.changeMembers, options, sender)
-  if (request.changePolicy !== undefined) return changePolicy(host, request.changePolicy, options, sender)
-  if (request.readPolicy !== undefined) return readPolicy(host, request.readPolicy, options, sender)
-  if (request.transfer !== undefined) return transfer(host, request.transfer, options, sender)
-  if (request.join !== undefined) return join(host, request.join, options, sender)
-  if (request.ready !== undefined) return ready(host, request.ready, options, sender)
-  if (request.verify !== undefined) return verify(host, request.verify, options, sender)
-  if (request.destroy !== undefined) return destroy(host, request.destroy, options, sender)
-  if (request.knownCommands !== undefined) return knownCommands(host, request.knownCommands, sender)
-  if (request.stopping !== undefined) return stopping(host, request.stopping, options, sender)
-  if (request.readDigest !== undefined) return readDigest(host, request.readDigest, sender)
-  if (request.backupReport !== undefined) return backupReport(host, request.backupReport, sender)
-  if (request.memberClocks !== undefined) return memberClocks(host, request.memberClocks, sender)
-  if (request.readSnapshot !== undefined) return readSnapshot(host, request.readSnapshot, options, sender)
+/** A node that is no working member says that instead, so that the caller tries another one. */
+function refuseUnknown (host: RequestHost, request: Incoming): never {
+  checkState(host, request, 'member')
   throw new InvalidArgumentError('The request holds nothing that this version knows: upgrade this node, or ask another')
 }
 
@@ -228,15 +298,59 @@ function handleForGroup (
  * because that member may not know yet that they were withdrawn. Peers that are not members cannot name another caller,
  * except by showing its access token.
  */
-function resolveCaller (host: RequestHost, request: Omit<Request, 'id'>, sender: RequestSender): Caller {
-  const { forwarded, origin, operatorToken, accessToken, forPool } = request
-  const { peer } = sender
+function resolveCaller (host: RequestHost, { forwarded, origin, operatorToken, accessToken, forPool }: Incoming, peer: string): string {
   const { access } = host.membership
-  if (accessToken !== undefined) return { by: access.checkToken(peer, accessToken), peer, sender }
+  if (accessToken !== undefined) return access.checkToken(peer, accessToken)
   const isOperator = operatorToken !== undefined && host.node.isOperator(operatorToken)
-  if (isOperator || (forPool === true && access.mayActForPool(peer))) return { by: host.node.self.toString(), peer, sender }
-  const isForOther = forwarded && origin !== undefined && origin !== '' && access.isMember(peer)
-  return { by: isForOther ? origin : peer, peer, sender }
+  if (isOperator || (forPool === true && access.mayActForPool(peer))) return host.node.self.toString()
+  return forwarded && origin !== undefined && origin !== '' && access.isMember(peer) ? origin : peer
+}
+
+/** The response to a request that has no result. */
+const noted = (_done: unknown): Answer => ({})
+
+function present<T> (part: T | undefined, whyAbsent: string): T {
+  if (part === undefined) throw new UnavailableError(whyAbsent)
+  return part
+}
+
+const withState = <T>({ member }: RequestHost, part: T | undefined): T =>
+  present(part, `${member.namespace} has no state on this node now: ask another member`)
+
+const introductionsOf = (node: ServingNode): NonNullable<ServingNode['introductions']> =>
+  present(node.introductions, 'This node does not introduce peers to each other')
+
+function memberOf (peer: string, { incarnation }: { incarnation: string }): string {
+  checkIncarnation(incarnation)
+  return memberId(peer, incarnation)
+}
+
+const NOTHING_OUTSTANDING = { missing: [], copies: 0, alarms: [], isMember: false, isKnown: false }
+
+async function safeToStop ({ node }: NodeCall): Promise<Answer> {
+  const missing = (await node.objectionsToStop()).map(({ namespace = 'node', why }) => `${namespace}: ${why}`)
+  return { outstanding: { ...NOTHING_OUTSTANDING, missing } }
+}
+
+/** Anybody may find out whether this node is in a pool. */
+function operatorOfPool (call: NodeCall, { pool, probe }: Body<'poolQuestion'>): void {
+  const { pools } = call.node
+  if (pools?.find(pool) === undefined && pools?.opening().includes(pool) !== true) {
+    throw new UnknownNamespaceError(`This node is in no pool ${pool.slice(0, 255)}: ask another`)
+  }
+  if (probe !== true) operator('ask it about its pool')(call, undefined)
+}
+
+/** Answers one question of the command line about a pool. The node does the work, because only it has the pool's keys and rights. */
+async function answerForPool ({ node }: NodeCall, { pool: name, probe, leave, drain }: Body<'poolQuestion'>): Promise<Answer> {
+  if (probe === true) return { outstanding: NOTHING_OUTSTANDING }
+  const pool = present(node.pools.find(name), 'this node has not opened the pool yet')
+  const look = async (): Promise<Partial<DrainProgress>> => {
+    if (leave !== undefined) return await pool.departures.step(checkPeer(leave, 'the node that leaves').toString(), {})
+    return drain === undefined ? { missing: await pool.whyNotReady({}) } : await pool.departures.progress(drain, {})
+  }
+  const { missing, ...progress } = await look()
+  return { outstanding: { ...NOTHING_OUTSTANDING, ...progress, missing: missing === undefined ? [] : [missing] } }
 }
 
 /** Names the leader in the response of a follower, so that the caller can go there at once next time. */
@@ -244,7 +358,7 @@ function withLeaderHint ({ member: { leading, leader } }: RequestHost, body: Ans
   return leading || leader === undefined ? body : { leader: leader.toString(), ...body }
 }
 
-async function proposeToMachine (host: RequestHost, command: Uint8Array, options: RequestOptions, by: string): Promise<Answer> {
+async function proposeToMachine ({ host, by, options }: Call, command: Uint8Array): Promise<Answer> {
   const { access } = host.membership
   if (host.options.machine === undefined) {
     throw new InvalidArgumentError(`${host.member.namespace} has the built-in KV: use set, delete or batch, not apply`)
@@ -254,7 +368,7 @@ async function proposeToMachine (host: RequestHost, command: Uint8Array, options
   return answerToWrite(host, await host.operations.propose(PendingWrite.of(command), false, options))
 }
 
-async function proposeToKv (host: RequestHost, bytes: Uint8Array, options: RequestOptions, by: string): Promise<Answer> {
+async function proposeToKv ({ host, by, options }: Call, bytes: Uint8Array): Promise<Answer> {
   const { access } = host.membership
   host.kv.checkBuiltIn('the commands of the KV')
   // Checked before the command is decoded, because decoding costs work that a peer without any right must not be able to cause. A peer
@@ -279,7 +393,8 @@ function answerToWrite (host: RequestHost, { index, result, refused }: Proposed)
   return withLeaderHint(host, { proposed: { index, result: result as Uint8Array<ArrayBuffer>, refused: refused?.slice() ?? [] } })
 }
 
-async function answer (host: RequestHost, query: Query, options: RequestOptions, { by, peer, sender }: Caller): Promise<Answer> {
+async function answerQuery ({ host, by, peer, sender, request, options }: Call): Promise<Answer> {
+  const query = decodeQuery(request) ?? refuseUnknown(host, request)
   host.kv.checkBuiltIn(query.type)
   if (query.type === 'rowsOf') return await answerMany(host, query, options, by)
   if ('key' in query) checkKey(query.key, host.options.limits)
@@ -322,16 +437,11 @@ async function answerMany (host: RequestHost, query: Query<'rowsOf'>, options: R
   return withLeaderHint(host, encodeResponse('rowsOf', { ...found, refused: bothRefused(own, found.refused) }))
 }
 
-const barrier: Handler<unknown> = async (host, _body, options, { by }) => {
-  host.membership.access.checkAnyRead(by, 'ask for a barrier')
-  return { index: await host.operations.latest(options) }
-}
-
 /**
  * A peer without the right to read gets only the leader and itself, without names, because a member that was removed must be able to find
  * that out.
  */
-const members: Handler<NonNullable<Request['members']>> = async ({ member, membership, node }, { name }, options, { by, peer: from }) => {
+async function members ({ host: { member, membership, node }, by, peer: from, options }: Call, { name }: Body<'members'>): Promise<Answer> {
   const group = member.group ?? await member.whenGroup(options.timeoutMs, options.signal)
   if (name !== undefined && membership.access.isMember(from)) node.names.heard(from, name)
   if (membership.access.mayRead(by)) return { memberList: memberList(membership, group, node.names) }
@@ -339,12 +449,16 @@ const members: Handler<NonNullable<Request['members']>> = async ({ member, membe
   return { memberList: { ...list, members: list.members.filter(({ peer }) => peer === by || peer === list.leader) } }
 }
 
-const changeMembers: Handler<NonNullable<Request['changeMembers']>> = async (host, body, options, { by }) => {
-  const { access } = host.membership
-  if (body.leaving !== true) access.checkAdmin(by, 'change the members')
-  const changes = decodeChanges(body)
-  const leaving = body.leaving === true && changes.every(({ op, peer }) => op === 'remove' && peer === by)
-  if (!leaving) access.checkAdmin(by, 'change the members')
+const isLeaving = (by: string, body: Body<'changeMembers'>): boolean =>
+  body.leaving === true && decodeChanges(body).every(({ op, peer }) => op === 'remove' && peer === by)
+
+/** Every peer may remove itself. */
+function mayChangeMembers ({ host, by }: Call, body: Body<'changeMembers'>): void {
+  if (!isLeaving(by, body)) host.membership.access.checkAdmin(by, 'change the members')
+}
+
+async function changeMembers ({ host, by, options }: Call, body: Body<'changeMembers'>): Promise<Answer> {
+  const [changes, leaving] = [decodeChanges(body), isLeaving(by, body)]
   // A change stays in the log for good, and every member must be able to decode it.
   for (const { peer, incarnation = '' } of changes) {
     checkPeer(peer, 'the peer of a membership change')
@@ -354,88 +468,41 @@ const changeMembers: Handler<NonNullable<Request['changeMembers']>> = async (hos
   return { index: { index: await host.operations.changeMembers(changes, { ...options, expectedIndex, force, leaving }) } }
 }
 
-const ready: Handler<NonNullable<Request['ready']>> = async (host, { group, withoutSplit }, options, { by }) => {
-  host.membership.access.checkAnyRead(by, 'ask whether the group is ready')
+async function ready ({ host, options }: Call, { group, withoutSplit }: Body<'ready'>): Promise<Answer> {
   if (group) return { readiness: await host.operations.readiness(options) }
   return { readiness: await whenReady(host, { timeoutMs: options.timeoutMs * 0.9, withoutSplit }) }
 }
 
-const leave: Handler<NonNullable<Request['leave']>> = async (host, { force }, options, { by }) => {
-  host.membership.access.checkAdmin(by, 'have this member leave')
-  await host.leave({ timeoutMs: options.timeoutMs * 0.9, force })
-  return {}
+function deleted ({ host, peer, request }: Call): Answer {
+  return request.clusterId === undefined ? refuseUnknown(host, request) : noted(host.membership.heardOfDeletion(peer))
 }
 
-/** With `faultTolerance`, the leader reports how many voters may fail. Without it, a member asks for that. */
-function groupHealth ({ member, membership }: RequestHost, body: NonNullable<Request['groupHealth']>, { peer }: Caller): Answer {
+/** With `faultTolerance`, the leader reports how many voters may fail. Without it, a peer asks for that. */
+function mayAskForHealth ({ host, peer }: Call, body: Body<'groupHealth'>): void {
+  if (safetyFromWire(body) === undefined) host.membership.access.checkAnyRead(peer, 'see how the group stands')
+}
+
+function groupHealth ({ host: { member, membership }, peer }: Call, body: Body<'groupHealth'>): Answer {
   const told = safetyFromWire(body)
   const { access, health } = membership
-  if (told === undefined) access.checkAnyRead(peer, 'see how the group stands')
-  else health.heard(peer, told)
+  if (told !== undefined) health.heard(peer, told)
   const safety = safetyOnWire(told === undefined && member.leading ? health.safety : undefined)
   return { groupHealth: { ...safety, uptime: access.isMember(peer) ? membership.uptime?.encode() : undefined } }
 }
 
-const verify: Handler<unknown> = async (host, _body, options, { by }) => {
-  host.membership.access.checkAdmin(by, 'have the members check their data')
-  return { verified: { json: JSON.stringify(await host.operations.verify(options)) } }
-}
-
-const destroy: Handler<unknown> = async (host, _body, options, { by }) => {
-  host.membership.access.checkAdmin(by, 'delete the namespace')
-  await host.operations.destroy(options)
-  return { deleted: {} }
-}
-
-function knownCommands ({ membership }: RequestHost, known: NonNullable<Request['knownCommands']>, { peer }: Caller): Answer {
-  checkIncarnation(known.incarnation)
-  membership.commandSets?.heard(memberId(peer, known.incarnation), known.commandSet)
-  return {}
-}
-
-/** Only the sender's own member counts, so no peer can take the vote of another one. */
-const stopping: Handler<NonNullable<Request['stopping']>> = async ({ membership }, { incarnation }, { timeoutMs }, { peer }) => {
-  checkIncarnation(incarnation)
-  await membership.takeStopNotice(memberId(peer, incarnation), timeoutMs)
-  return {}
-}
-
-function readDigest ({ member, membership, openGroup }: RequestHost, { index }: { index: number }, { peer }: Caller): Answer {
-  if (!membership.access.isMember(peer)) throw new NotAuthorizedError(`Only members of ${member.namespace} may compare their states`)
-  if (openGroup === undefined) throw new UnavailableError(`${member.namespace} has no state on this node now: ask another member`)
-  return { stateDigest: openGroup.scrubber.digestAt(index) }
-}
-
-function memberClocks ({ member, membership, kv }: RequestHost, clocks: NonNullable<Request['memberClocks']>, { peer }: Caller): Answer {
-  if (!membership.access.isMember(peer)) throw new NotAuthorizedError(`Only members of ${member.namespace} may compare their clocks`)
-  return { memberClocks: kv.compareClocks(clocks) }
-}
-
-function backupReport (host: RequestHost, report: NonNullable<Request['backupReport']>, { peer }: Caller): Answer {
-  const { member: { namespace }, membership } = host
-  if (!membership.access.isMember(peer)) throw new NotAuthorizedError(`Only members of ${namespace} may report on its backups`)
-  const backups = host.openGroup?.openBackups()
-  if (backups === undefined) throw new UnavailableError(`${namespace} has no state on this node now: ask another member`)
-  return { backupReport: backups.answer(peer, report) }
-}
-
-const changePolicy: Handler<NonNullable<Request['changePolicy']>> = async (host, { expectedIndex, ...edit }, options, { by }) => {
-  host.membership.access.checkAdmin(by, 'change the policy')
+async function changePolicy ({ host, options }: Call, { expectedIndex, ...edit }: Body<'changePolicy'>): Promise<Answer> {
   checkEdit(edit)
   return { index: { index: await host.operations.changePolicy(edit, expectedIndex, options) } }
 }
 
-/** For a backup. It contains everything, also the secrets of sessions, so it needs the right to everything. */
-const readSnapshot: Handler<NonNullable<Request['readSnapshot']>> = async (host, { id, chunk }, options, { by }) => {
-  const { snapshots, membership } = host
-  membership.access.checkAdmin(by, 'take a backup')
+async function readSnapshot ({ host, options }: Call, { id, chunk }: Body<'readSnapshot'>): Promise<Answer> {
+  const { snapshots } = host
   if (id !== undefined) return { snapshotPart: { manifest: '', data: await snapshots.chunk(id, chunk) as Uint8Array<ArrayBuffer> } }
   const manifest = encodeSnapshotFacts({ ...await snapshots.take(options), poolSettings: host.options.poolSettings?.() })
   return { snapshotPart: { manifest, data: new Uint8Array(0) } }
 }
 
-const readPolicy: Handler<unknown> = async ({ member, membership, operations }, _body, options, { by }) => {
-  membership.access.checkAdmin(by, 'see the policy')
+async function readPolicy ({ host: { member, operations }, options }: Call): Promise<Answer> {
   const here = async (group: GroupHandle): Promise<NonNullable<Answer['policy']>> => {
     const { configuration, configurationIndex } = group.status()
     return { text: encodePolicy(policyForClients(policyOf(configuration))), configurationIndex }
@@ -453,23 +520,21 @@ const readPolicy: Handler<unknown> = async ({ member, membership, operations }, 
   return { policy }
 }
 
-const transfer: Handler<NonNullable<Request['transfer']>> = async (host, { peer }, options, { by }) => {
-  host.membership.access.checkAdmin(by, 'hand leadership over')
+async function transfer ({ host, options }: Call, { peer }: Body<'transfer'>): Promise<Answer> {
   await host.operations.transfer(peer, options)
   return { index: { index: host.member.group?.status().commit ?? 0 } }
 }
 
-const join: Handler<NonNullable<Request['join']>> = async ({ member, membership, node, operations }, signed, options, sender) => {
+async function join ({ host: { member, membership, node, operations }, peer, options }: Call, signed: Body<'join'>): Promise<Answer> {
   // A member that forwards a request has counted it already. Other peers only claim that they forward one.
-  if (isFirstHop(options) || !membership.access.isMember(sender.peer)) node.joins.enter(sender.peer, member.namespace)
+  if (isFirstHop(options) || !membership.access.isMember(peer)) node.joins.enter(peer, member.namespace)
   return { joined: await operations.admit(signed, options) }
 }
 
-const exchangePeers = async ({ member, membership }: RequestHost, sender: RequestSender): Promise<Answer> => {
-  const known = await membership.peers.known(sender.peer)
+async function exchangePeers ({ host: { member, membership }, peer }: Call): Promise<Answer> {
   return {
     peerList: {
-      peers: known,
+      peers: await membership.peers.known(peer),
       clusterId: member.groupId ?? new Uint8Array(0),
       configurationIndex: member.group?.status().committedConfigurationIndex ?? 0,
       missingPath: member.groupId === undefined ? membership.missingPath : undefined,
@@ -478,8 +543,7 @@ const exchangePeers = async ({ member, membership }: RequestHost, sender: Reques
   }
 }
 
-const formation: Handler<NonNullable<Request['formation']>> = async ({ member, membership }, { message }, _options, sender) => {
-  const answer = await membership.formationMessage(sender.peer, message)
-  if (answer === undefined) throw new UnavailableError(`${member.namespace} is closing on this node: ask another`)
+async function formation ({ host: { member, membership }, peer }: Call, { message }: Body<'formation'>): Promise<Answer> {
+  const answer = present(await membership.formationMessage(peer, message), `${member.namespace} is closing on this node: ask another`)
   return { formation: { message: answer as Uint8Array<ArrayBuffer> } }
 }
