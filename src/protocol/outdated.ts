@@ -1,32 +1,17 @@
 import { InvalidArgumentError, MembershipError } from '../errors.js'
 import { UNDECODABLE } from '../api/kv-limits.js'
-import { decodeKvCommand, KvCommandError, neededSet } from '../machine/index.js'
-import { hasTies } from '../machine/kv/rules/queue-link-rows.js'
+import { featureOf, KvCommandError, neededSet } from '../machine/index.js'
 import { failureOf } from '../wire/index.js'
-import type { KvCommand } from '../machine/index.js'
 import type { PendingCommand, PendingWrite } from './pending-write.js'
 import type { Proposed } from './proposed.js'
 import type { PeerId } from '@libp2p/interface'
+
+export { featureOf }
 
 /** Returns the refusal of a feature that needs a newer command set. Its class is one that all clients know, and do not retry. */
 export function outdatedError (feature: string, namespace: string, peers: readonly string[]): MembershipError {
   return new MembershipError(`${feature} needs a newer version of raftmesh on all members of ${namespace}. These are too old for it, ` +
     `or do not respond: ${peers.join(', ')}. Upgrade and start them, or remove them`)
-}
-
-/** Names a command of a newer set in {@link outdatedError}. */
-export function featureOf (command: KvCommand): string {
-  if (command.type === 'session' || command.type === 'owned') return featureOf(decodeKvCommand(command.command))
-  if (command.type === 'quota-set') return 'A quota'
-  if (command.type === 'queue-keep') return 'The setting keep of a queue'
-  if (command.type === 'queue-progress') return 'The progress of an item'
-  if (command.type === 'queue-erase') return 'The removal of a finished item'
-  if (command.type === 'queue-ack') return 'The result of an item'
-  if (command.type === 'put') return 'The ttl of a key'
-  if (command.type === 'txn' && [...command.then, ...command.else].some(op => op.type === 'push' && hasTies(op))) {
-    return 'The key or the pending id of an item'
-  }
-  return command.type === 'txn' || command.type === 'batch' ? 'An operation of this write' : `The command "${command.type}"`
 }
 
 /** The member that has refused a write. */

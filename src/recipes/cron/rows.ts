@@ -8,6 +8,7 @@
  *
  * Numbers have 16 digits, so that keys sort by number.
  */
+import { CRON_ROOT } from '../../machine/kv/commands/kv-types.js'
 import { isProgress, isTime, readDefinition } from './job.js'
 import type { Definition, JobProgress } from './job.js'
 import type { Run, RunState } from './types.js'
@@ -34,7 +35,7 @@ export interface WorkerRecord {
   readonly peer?: string
 }
 
-export const ROOT = '\0cron/'
+export const ROOT = CRON_ROOT
 export const jobsPrefix = `${ROOT}job/`
 export const progressPrefix = `${ROOT}progress/`
 export const jobKey = (job: string): string => `${jobsPrefix}${job}`

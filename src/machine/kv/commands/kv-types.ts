@@ -350,6 +350,8 @@ export const MAX_SESSION_BYTES = 8 * 1024 * 1024
 export const MAX_SESSION_SECRET = 32
 /** Maximum number of keys that ranges can delete, read and count in one command, and of ranges in it. */
 export const MAX_RANGE_DELETE = 10_000
+/** Prefix of the rows of cron jobs. Transactions on them have a priority under overload. */
+export const CRON_ROOT = '\0cron/'
 export const MAX_TXN_RANGES = 32
 /** Maximum bytes of keys and values that one transaction can read. The first key is always read. */
 export const MAX_TXN_READ = 4 * 1024 * 1024

@@ -19,6 +19,25 @@ export type Fact<C, T> = T | ((command: C) => T)
 
 export const factOf = <C, T extends number | boolean> (fact: Fact<C, T>, command: C): T => typeof fact === 'function' ? fact(command) : fact
 
+/**
+ * How a call is treated under overload.
+ *
+ * - `plain`: it waits for its turn.
+ * - `ending`: it ends a job or a lease. It waits only for the earlier writes of its own caller.
+ * - `cron`: it does not wait for those either, because the scheduler uses the handle of the leader's program.
+ */
+export type Priority = 'plain' | 'ending' | 'cron'
+
+/** `work` is a rough estimate, in units of a small `set`. The windows measure how long a unit takes. */
+export interface Load { readonly work: number, readonly priority: Priority }
+
+/** Work of a command that changes several rows, such as a push. */
+export const ITEM_WORK = 4
+/** Work of an operation on a range of unknown size. */
+export const RANGE_WORK = 64
+export const ONE_ITEM: Load = { work: ITEM_WORK, priority: 'plain' }
+export const endingLoad = (items: number): Load => ({ work: ITEM_WORK * Math.max(1, items), priority: 'ending' })
+
 /** Is told what a command uses. From that follow the rights that it needs (kv-rights.ts), and the limits that apply (kv-limits.ts). */
 export interface Uses {
   reads: (key: Uint8Array) => void
@@ -60,6 +79,8 @@ interface Facts<C> {
 }
 
 export interface OperationDefinition<Op, Result> extends Codec<Op>, Facts<Op> {
+  /** What it adds to the {@link Load} of its command. */
+  readonly work: Fact<Op, number>
   /** Whether it attaches a key to the lease in its field `lease`. */
   readonly attachesLease: boolean
   readonly result: Codec<Result>
@@ -68,6 +89,10 @@ export interface OperationDefinition<Op, Result> extends Codec<Op>, Facts<Op> {
 }
 
 interface CommandFacts<C, Read> extends Codec<C, Read>, Facts<C> {
+  /** Its cost and priority. The caller adds `byteWork`, which is the work for the size of the command. */
+  readonly load: Load | ((command: C, byteWork: number) => Load)
+  /** Names it in the error for members that are too old for its `set`. Default: `The command "<type>"`. */
+  readonly feature?: string | ((command: C) => string)
   /** Whether it may grant a lease. The lease then counts for the client that sent the command. */
   readonly grantsLease: Fact<C, boolean>
   /** Returns the leases that it revokes or attaches keys to. The peer needs the right to all keys of these leases: see `LeaseRights`. */

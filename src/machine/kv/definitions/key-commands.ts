@@ -1,17 +1,20 @@
+import { hasPrefix } from '../../../base/bytes.js'
 import { NEEDED_SETS } from '../../../base/command-set.js'
 import { PutCommand } from '../commands/applied-change.js'
 import { Input, Output } from '../commands/kv-bytes.js'
+import { CRON_ROOT } from '../commands/kv-types.js'
 import { LEAST_COMPARE, LEAST_OP, MAX_TXN_OPS, readCompare, readLease, readTtl, writeCompare } from '../commands/txn-codec.js'
 import { runPut } from '../rules/expiry.js'
 import { adoptQueueId, adoptQueueKeep, adoptSequences } from '../rules/queue.js'
+import { hasTies } from '../rules/queue-link-rows.js'
 import { runSteps } from '../rules/steps.js'
 import { batchSteps, txnSteps } from '../rules/txn.js'
 import { deleteKey, written } from '../rules/write-row.js'
-import { factOf, noLeases, readersByTag, readTagged } from './definition.js'
+import { factOf, noLeases, ONE_ITEM, readersByTag, readTagged } from './definition.js'
 import { operationOf, OPERATIONS } from './operations.js'
 import { QUEUE_COMMANDS } from './queue-commands.js'
 import type { CommandContext, CommandOf, KvCommand, KvOp, KvResult, QueuePush, TxnCommand, TxnOp, View } from '../commands/kv-types.js'
-import type { CommandDefinition, Readers, Uses } from './definition.js'
+import type { CommandDefinition, Load, Readers, Uses } from './definition.js'
 
 /** The tags of a put without a ttl, and of a delete. */
 export const PUT = 1
@@ -24,6 +27,11 @@ export const SMALL_BYTES = 1024
 /** Size of the smallest push in an import: its length, its tag and the length of a name. */
 const LEAST_PUSH = 3
 
+/** A transaction with more work is plain, whatever it holds. */
+const MAX_ENDING_TXN_WORK = 32
+const MAX_CRON_TXN_WORK = 256
+const CRON_ROWS = new TextEncoder().encode(CRON_ROOT)
+
 const BATCH_READERS = readersByTag<KvOp>([OPERATIONS.put, OPERATIONS.delete])
 const TXN_READERS = readersByTag<TxnOp>(Object.values(OPERATIONS))
 const QUEUE_READERS = readersByTag<KvCommand>(Object.values(QUEUE_COMMANDS))
@@ -32,6 +40,7 @@ const QUEUE_READERS = readersByTag<KvCommand>(Object.values(QUEUE_COMMANDS))
 export const KEY_COMMANDS: { readonly [T in 'put' | 'delete' | 'batch' | 'txn' | 'import']: CommandDefinition<CommandOf<T>> } = {
   put: {
     ...OPERATIONS.put, obeysQuota: true, grantsLease: false, leases: op => leasesAttached([op]), checksFirst: true,
+    load: ONE_ITEM, feature: 'The ttl of a key',
     write: (out, { key, value, lease = 0, ttl }) => {
       if (ttl !== undefined) return out.byte(66).number(ttl).bytes(key).raw(value)
       return (lease === 0 ? out.byte(PUT) : out.byte(PUT_LEASED).number(lease)).bytes(key).raw(value)
@@ -44,7 +53,7 @@ export const KEY_COMMANDS: { readonly [T in 'put' | 'delete' | 'batch' | 'txn' |
     run: (view, command, context) => written(context, runPut(view, command, context))
   },
   delete: {
-    ...OPERATIONS.delete, obeysQuota: false, grantsLease: false, leases: noLeases, checksFirst: true,
+    ...OPERATIONS.delete, obeysQuota: false, grantsLease: false, leases: noLeases, checksFirst: true, load: ONE_ITEM,
     write: (out, { key }) => out.byte(DELETE).raw(key),
     read: { [DELETE]: input => ({ type: 'delete', key: input.filled(input.rest()) }) },
     run: (view, { key }, context) => {
@@ -55,6 +64,7 @@ export const KEY_COMMANDS: { readonly [T in 'put' | 'delete' | 'batch' | 'txn' |
   batch: {
     set: ({ ops }) => setOf(ops), needsTime: ({ ops }) => ops.some(needsTime), takesSpace: ({ ops }) => branchTakesSpace(ops),
     hasSmallResult: true, obeysQuota: true, grantsLease: false, leases: ({ ops }) => leasesAttached(ops),
+    load: ({ ops }) => ({ work: 1 + workOf(ops), priority: 'plain' }), feature: 'An operation of this write',
     uses: (uses, { ops }) => { uses.operations(ops, 'The batch') },
     write: (out, { ops }) => writeOps(out.byte(3), ops),
     read: { 3: input => ({ type: 'batch', ops: readOps(input, BATCH_READERS) }) },
@@ -64,7 +74,8 @@ export const KEY_COMMANDS: { readonly [T in 'put' | 'delete' | 'batch' | 'txn' |
   txn: {
     set: txn => setOf(opsOf(txn)), needsTime: txnNeedsTime, takesSpace: txn => branchTakesSpace(txn.then) || branchTakesSpace(txn.else),
     hasSmallResult: txn => opsOf(txn).every(op => factOf(operationOf(op).hasSmallResult, op)),
-    obeysQuota: true, grantsLease: false, leases: txn => leasesAttached(opsOf(txn)),
+    obeysQuota: true, grantsLease: false, leases: txn => leasesAttached(opsOf(txn)), load: loadOfTxn,
+    feature: txn => opsOf(txn).some(isTiedPush) ? 'The key or the pending id of an item' : 'An operation of this write',
     uses: (uses, txn) => {
       uses.comparisons(txn.compare)
       uses.operations(txn.then, 'The transaction')
@@ -81,7 +92,7 @@ export const KEY_COMMANDS: { readonly [T in 'put' | 'delete' | 'batch' | 'txn' |
       Math.max(setOf(opsOf(txn)), ids === undefined ? 1 : NEEDED_SETS.importedIds, sequences === undefined ? 1 : NEEDED_SETS.keyedJobs)
     ),
     needsTime: ({ txn, pushes }) => txnNeedsTime(txn) || pushes.some(push => factOf(QUEUE_COMMANDS['queue-push'].needsTime, push)),
-    takesSpace: true, hasSmallResult: false, obeysQuota: false, grantsLease: false, leases: noLeases, uses: importsState,
+    takesSpace: true, hasSmallResult: false, obeysQuota: false, grantsLease: false, leases: noLeases, load: ONE_ITEM, uses: importsState,
     write: (out, { txn, pushes, ids, sequences }) => {
       if (sequences !== undefined) out.byte(97).list(sequences, ({ queue, next }) => { out.text(queue).number(next) })
       else if (ids !== undefined) out.byte(96).list(ids, ({ queue, id }) => { out.text(queue).bytes(id) })
@@ -104,6 +115,17 @@ export function importsState (uses: Uses): void {
 const opsOf = (txn: TxnCommand): readonly TxnOp[] => [...txn.then, ...txn.else]
 const setOf = (ops: readonly TxnOp[]): number => ops.reduce((set, op) => Math.max(set, factOf(operationOf(op).set, op)), 1)
 const needsTime = (op: TxnOp): boolean => factOf(operationOf(op).needsTime, op)
+const addWork = (work: number, op: TxnOp): number => work + factOf(operationOf(op).work, op)
+const workOf = (ops: readonly TxnOp[]): number => ops.reduce(addWork, 0)
+const isTiedPush = (op: TxnOp): boolean => op.type === 'push' && hasTies(op)
+const isOfCron = (op: TxnOp): boolean => (op.type === 'put' || op.type === 'delete' || op.type === 'get') && hasPrefix(op.key, CRON_ROWS)
+
+function loadOfTxn (txn: TxnCommand, byteWork: number): Load {
+  const work = 1 + txn.compare.length + Math.max(workOf(txn.then), workOf(txn.else))
+  if (work + byteWork <= MAX_ENDING_TXN_WORK && txn.then.some(({ type }) => type === 'ack')) return { work, priority: 'ending' }
+  const isCron = work + byteWork <= MAX_CRON_TXN_WORK && txn.then.length > 0 && txn.then.every(isOfCron) && txn.else.every(isOfCron)
+  return { work, priority: isCron ? 'cron' : 'plain' }
+}
 
 function txnNeedsTime (txn: TxnCommand): boolean { return txn.then.some(needsTime) || txn.else.some(needsTime) }
 

@@ -8,13 +8,13 @@ import { readLease } from '../commands/txn-codec.js'
 import { runStamped } from '../rules/clock.js'
 import { runMetered } from '../rules/quota.js'
 import { runSession } from '../rules/sessions.js'
-import { factOf, noLeases, readersByTag } from './definition.js'
+import { factOf, noLeases, ONE_ITEM, readersByTag } from './definition.js'
 import { DELETE, KEY_COMMANDS, PUT, PUT_LEASED } from './key-commands.js'
 import { encodeKvRefused, encodeKvResult } from './kv-result.js'
 import { QUEUE_COMMANDS } from './queue-commands.js'
 import { advancesClock, UPKEEP_COMMANDS } from './upkeep-commands.js'
 import type { CommandContext, CommandOf, KvCommand, KvResult, View } from '../commands/kv-types.js'
-import type { CommandDefinition, Uses, WrapperDefinition } from './definition.js'
+import type { CommandDefinition, Load, Uses, WrapperDefinition } from './definition.js'
 
 export { KvCommandError, Refused } from '../commands/kv-bytes.js'
 export type { KvCommand, KvOp } from '../commands/kv-types.js'
@@ -43,6 +43,7 @@ const COMMANDS: { readonly [T in KvCommand['type']]: Definition<CommandOf<T>> } 
   ...UPKEEP_COMMANDS,
   session: {
     ...AS_INNER, hasSmallResult: session => isPlainWrite(session.command) || hasSmallResult(innerOf(session)),
+    load: (session, byteWork) => loadOfDecoded(innerOf(session), byteWork), feature: session => featureOf(innerOf(session)),
     grantsLease: session => grantsLease(innerOf(session)), leases: session => leasesOf(innerOf(session)),
     uses: (uses, { command }) => { uses.inner(command) },
     write: (out, { lease, sequence, acknowledged, secret = NO_SECRET, command }) => {
@@ -55,7 +56,7 @@ const COMMANDS: { readonly [T in KvCommand['type']]: Definition<CommandOf<T>> } 
     }
   },
   owned: {
-    ...AS_INNER, hasSmallResult: false, grantsLease: false, leases: noLeases,
+    ...AS_INNER, hasSmallResult: false, grantsLease: false, leases: noLeases, load: ONE_ITEM, feature: owned => featureOf(innerOf(owned)),
     uses: uses => { uses.leader('grant leases for another peer', 'add the owner of a lease to a command: send the command without it') },
     write: (out, { owner, command }) => out.byte(OWNED).text(owner).raw(command),
     read: { [OWNED]: readOwned },
@@ -63,7 +64,7 @@ const COMMANDS: { readonly [T in KvCommand['type']]: Definition<CommandOf<T>> } 
   },
   stamped: {
     ...AS_INNER, set: stamped => Math.max(NEEDED_SETS.kvCommands, neededSet(innerOf(stamped))),
-    needsTime: false, hasSmallResult: false, grantsLease: false, leases: noLeases, uses: advancesClock,
+    needsTime: false, hasSmallResult: false, grantsLease: false, leases: noLeases, load: ONE_ITEM, uses: advancesClock,
     write: (out, { stamp, command }) => out.byte(STAMPED).number(stamp.now).number(stamp.wall).number(stamp.term).raw(command),
     read: { [STAMPED]: readStamped },
     runInner: (view, { stamp, command }, context) => runStamped(view, stamp, context, timed => runEncoded(view, command, timed))
@@ -85,6 +86,14 @@ export const hasSmallResult = (command: KvCommand): boolean => factOf(definition
 export const grantsLease = (command: KvCommand): boolean => factOf(definitionOf(command).grantsLease, command)
 export const leasesOf = (command: KvCommand): readonly number[] => definitionOf(command).leases(command)
 export function tellUses (uses: Uses, command: KvCommand): void { definitionOf(command).uses(uses, command) }
+export function loadOfDecoded (command: KvCommand, byteWork: number): Load {
+  const { load } = definitionOf(command)
+  return typeof load === 'function' ? load(command, byteWork) : load
+}
+export function featureOf (command: KvCommand): string {
+  const { feature = `The command "${command.type}"` } = definitionOf(command)
+  return typeof feature === 'function' ? feature(command) : feature
+}
 
 /** Returns whether an encoded command is a put without a ttl, or a delete. */
 export const isPlainWrite = (bytes: Uint8Array): boolean => bytes[0] === PUT || bytes[0] === DELETE || bytes[0] === PUT_LEASED

@@ -1,12 +1,13 @@
 import { NEEDED_SETS } from '../../../base/command-set.js'
 import { isBytes } from '../../../base/realms.js'
-import { MAX_TIME } from '../commands/kv-types.js'
+import { MAX_RANGE_DELETE, MAX_TIME } from '../commands/kv-types.js'
 import { readName } from '../commands/queue-codec.js'
 import { readResult, resultTakesSpace, writeResult } from '../commands/result-codec.js'
 import { LEAST_ROW, readLease, readRange, readRow, readTtl, writeRange, writeRow } from '../commands/txn-codec.js'
 import { increment } from '../rules/increment.js'
 import { hasTies, readTies, writeTies } from '../rules/queue-link-rows.js'
 import { deleteKey } from '../rules/write-row.js'
+import { ITEM_WORK, RANGE_WORK } from './definition.js'
 import type { Input } from '../commands/kv-bytes.js'
 import type { OpOf, TxnOp, TxnOpResult } from '../commands/kv-types.js'
 import type { Codec, OperationDefinition } from './definition.js'
@@ -14,6 +15,8 @@ import type { Codec, OperationDefinition } from './definition.js'
 type Result<T> = Extract<TxnOpResult, { type: T extends 'delete-range' ? 'delete' : T }>
 
 const NO_ID = new Uint8Array(0)
+/** Work of the deletion of a range without a limit. A few of these can take a second, so many must not share a log entry. */
+const DELETION_WORK = 1_024
 
 const DELETED: Codec<Result<'delete'>> = {
   write: (out, { deleted }) => out.byte(1).number(deleted),
@@ -23,7 +26,7 @@ const DELETED: Codec<Result<'delete'>> = {
 /** The operations of a transaction. A batch can have `put` and `delete`. Operations and their results each have tags of their own. */
 export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<OpOf<T>, Result<T>> } = {
   put: {
-    set: ({ ttl }) => ttl === undefined ? 1 : NEEDED_SETS.kvCommands,
+    set: ({ ttl }) => ttl === undefined ? 1 : NEEDED_SETS.kvCommands, work: ({ ttl }) => ttl === undefined ? 1 : ITEM_WORK,
     needsTime: ({ ttl }) => ttl !== undefined, takesSpace: true, hasSmallResult: true, attachesLease: true,
     uses: (uses, { key, value }) => { uses.writes(key); uses.value(value) },
     write: (out, { key, value, lease = 0, ttl }) => {
@@ -38,7 +41,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: (txn, op) => txn.put(op)
   },
   delete: {
-    set: 1, needsTime: false, takesSpace: false, hasSmallResult: true, attachesLease: false,
+    set: 1, needsTime: false, takesSpace: false, hasSmallResult: true, attachesLease: false, work: 1,
     uses: (uses, { key }) => { uses.writes(key) },
     write: (out, { key }) => out.byte(2).bytes(key),
     read: { 2: input => ({ type: 'delete', key: input.key() }) },
@@ -46,7 +49,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: ({ view }, { key }) => ({ type: 'delete', deleted: deleteKey(view, key) ? 1 : 0 })
   },
   get: {
-    set: 1, needsTime: false, takesSpace: false, hasSmallResult: false, attachesLease: false,
+    set: 1, needsTime: false, takesSpace: false, hasSmallResult: false, attachesLease: false, work: 1,
     uses: (uses, { key }) => { uses.reads(key) },
     write: (out, { key, withoutValue }) => out.byte(withoutValue === true ? 8 : 5).bytes(key),
     read: { 5: input => ({ type: 'get', key: input.key() }), 8: input => ({ type: 'get', key: input.key(), withoutValue: true }) },
@@ -58,6 +61,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
   },
   'delete-range': {
     set: 1, needsTime: false, takesSpace: false, hasSmallResult: true, attachesLease: false,
+    work: ({ limit = DELETION_WORK }) => Math.min(Math.max(limit, RANGE_WORK), MAX_RANGE_DELETE),
     uses: (uses, op) => { uses.deletesRange(op) },
     write: (out, op) => writeRange(out.byte(6), op),
     read: { 6: input => ({ type: 'delete-range', ...readRange(input) }) },
@@ -65,7 +69,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: (txn, op) => txn.deleteRange(op)
   },
   append: {
-    set: 1, needsTime: false, takesSpace: true, hasSmallResult: true, attachesLease: true,
+    set: 1, needsTime: false, takesSpace: true, hasSmallResult: true, attachesLease: true, work: 1,
     uses: (uses, { prefix, value }) => { uses.appendsTo(prefix); uses.value(value) },
     write: (out, { lease = 0, prefix, value }) => out.byte(7).number(lease).bytes(prefix).bytes(value),
     read: {
@@ -78,7 +82,8 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: (txn, op) => txn.append(op)
   },
   increment: {
-    set: NEEDED_SETS.kvCommands, needsTime: ({ ttl }) => ttl !== undefined, takesSpace: true, hasSmallResult: true, attachesLease: false,
+    set: NEEDED_SETS.kvCommands, work: 1,
+    needsTime: ({ ttl }) => ttl !== undefined, takesSpace: true, hasSmallResult: true, attachesLease: false,
     uses: (uses, { key }) => { uses.writes(key) },
     write: (out, { key, by, ttl }) => {
       out.byte(10).bytes(key).signed(by).flag(ttl !== undefined)
@@ -89,7 +94,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: increment
   },
   scan: {
-    set: NEEDED_SETS.kvCommands, needsTime: false, takesSpace: false, hasSmallResult: false, attachesLease: false,
+    set: NEEDED_SETS.kvCommands, needsTime: false, takesSpace: false, hasSmallResult: false, attachesLease: false, work: RANGE_WORK,
     uses: (uses, op) => { uses.readsRange(op) },
     write: (out, op) => writeRange(out.byte(11).flag(op.withoutValues === true), op),
     read: {
@@ -107,7 +112,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: (txn, op) => txn.scan(op)
   },
   count: {
-    set: NEEDED_SETS.kvCommands, needsTime: false, takesSpace: false, hasSmallResult: true, attachesLease: false,
+    set: NEEDED_SETS.kvCommands, needsTime: false, takesSpace: false, hasSmallResult: true, attachesLease: false, work: RANGE_WORK,
     uses: (uses, op) => { uses.readsRange(op) },
     write: (out, op) => writeRange(out.byte(12), op),
     read: { 12: input => ({ type: 'count', ...readRange(input) }) },
@@ -116,7 +121,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
   },
   push: {
     set: op => hasTies(op) ? NEEDED_SETS.keyedJobs : op.at === undefined ? NEEDED_SETS.kvCommands : NEEDED_SETS.dates,
-    needsTime: ({ delay }) => delay > 0, takesSpace: true, hasSmallResult: true, attachesLease: false,
+    needsTime: ({ delay }) => delay > 0, takesSpace: true, hasSmallResult: true, attachesLease: false, work: ITEM_WORK,
     uses: (uses, { queue, id = NO_ID, key, pendingId, value }) => {
       uses.queue(queue)
       for (const name of [id, key, pendingId]) if (name !== undefined) uses.itemId(name)
@@ -137,7 +142,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
   },
   ack: {
     set: ({ result }) => result === undefined ? NEEDED_SETS.kvCommands : NEEDED_SETS.followedJobs,
-    needsTime: false, takesSpace: resultTakesSpace, hasSmallResult: true, attachesLease: false,
+    needsTime: false, takesSpace: resultTakesSpace, hasSmallResult: true, attachesLease: false, work: ITEM_WORK,
     uses: (uses, { queue, result }) => {
       uses.queue(queue)
       if (isBytes(result)) uses.value(result)

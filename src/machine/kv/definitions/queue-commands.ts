@@ -10,12 +10,12 @@ import { writeClaim } from '../commands/txn-codec.js'
 import { isItemId, Queue } from '../rules/queue.js'
 import { MAX_QUEUE_ITEMS, queueKeys } from '../rules/queue-rows.js'
 import { take } from '../rules/queue-take.js'
-import { noLeases } from './definition.js'
+import { endingLoad, ITEM_WORK, noLeases, ONE_ITEM, RANGE_WORK } from './definition.js'
 import type { Input } from '../commands/kv-bytes.js'
 import type { CommandOf, KvResult, QueueCommand, View } from '../commands/kv-types.js'
-import type { CommandDefinition } from './definition.js'
+import type { CommandDefinition, Load } from './definition.js'
 
-type OwnFacts = 'set' | 'needsTime' | 'takesSpace' | 'obeysQuota' | 'grantsLease' | 'checksFirst' | 'write' | 'read'
+type OwnFacts = 'set' | 'needsTime' | 'takesSpace' | 'obeysQuota' | 'grantsLease' | 'load' | 'feature' | 'checksFirst' | 'write' | 'read'
 
 interface QueueDefinition<C> extends Pick<CommandDefinition<C>, OwnFacts> {
   /** Names what it uses besides the queue. */
@@ -40,6 +40,8 @@ function ofQueue<C extends QueueCommand> ({ uses: usesMore, isValid, run, ...fac
 
 /** The facts of a command that only moves or deletes what a queue has. */
 const TIDIES = { needsTime: false, takesSpace: false, obeysQuota: false, grantsLease: false } as const
+const ONE_RANGE: Load = { work: RANGE_WORK, priority: 'plain' }
+const loadOfLimit = ({ limit }: { limit: number }): Load => ({ work: ITEM_WORK + Math.min(limit, RANGE_WORK), priority: 'plain' })
 
 const PUSH = 16
 const PUSH_ID = 17
@@ -64,7 +66,7 @@ function readFail (input: Input): CommandOf<'queue-fail'> {
 /** The commands of queues. Each has the queue's name after its tag. */
 export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefinition<CommandOf<T>> } = {
   'queue-push': ofQueue({
-    set: 1, needsTime: false, takesSpace: true, obeysQuota: true, grantsLease: false, checksFirst: true,
+    set: 1, needsTime: false, takesSpace: true, obeysQuota: true, grantsLease: false, checksFirst: true, load: ONE_ITEM,
     uses: (uses, { id, value }) => {
       if (id !== undefined) uses.itemId(id)
       uses.value(value)
@@ -80,7 +82,7 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
   }),
   // A take needs the time, because it may have to obey a rate.
   'queue-take': ofQueue({
-    set: ({ taker }) => taker === undefined ? 1 : NEEDED_SETS.claimedTakes,
+    set: ({ taker }) => taker === undefined ? 1 : NEEDED_SETS.claimedTakes, load: loadOfLimit,
     needsTime: true, takesSpace: false, obeysQuota: false, grantsLease: true,
     write: (out, { queue, limit, visibility, taker }) => {
       out.byte(taker === undefined ? 18 : 31).text(queue).number(limit).number(visibility)
@@ -98,7 +100,7 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
   }),
   'queue-ack': ofQueue({
     ...TIDIES, set: ({ result }) => result === undefined ? 1 : NEEDED_SETS.followedJobs,
-    takesSpace: resultTakesSpace,
+    takesSpace: resultTakesSpace, load: ({ items }) => endingLoad(items.length), feature: 'The result of an item',
     uses: (uses, { result }) => { if (isBytes(result)) uses.value(result) },
     write: (out, { queue, lease, items, result }) => {
       out.byte(result === undefined ? 19 : 32).text(queue).number(lease).numbers(items)
@@ -110,6 +112,7 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
   }),
   'queue-keep': ofQueue({
     set: NEEDED_SETS.followedJobs, needsTime: false, takesSpace: false, obeysQuota: isNewQueue, grantsLease: false,
+    load: ONE_ITEM, feature: 'The setting keep of a queue',
     write: (out, command) => QUEUE_KEEP.write(out.byte(33).text(command.queue), command),
     read: { 33: input => ({ type: 'queue-keep', queue: readName(input), ...QUEUE_KEEP.read(input) }) },
     isValid: command => QUEUE_KEEP.allows(command),
@@ -117,6 +120,7 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
   }),
   'queue-progress': ofQueue({
     set: NEEDED_SETS.followedJobs, needsTime: false, takesSpace: true, obeysQuota: true, grantsLease: false,
+    load: ONE_ITEM, feature: 'The progress of an item',
     write: (out, { queue, lease, sequence, value }) => out.byte(34).text(queue).number(lease).number(sequence).raw(value),
     read: {
       34: input => ({
@@ -127,21 +131,21 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
     run: (queue, command) => queue.finished.setProgress(command)
   }),
   'queue-prune': ofQueue({
-    ...TIDIES, set: NEEDED_SETS.followedJobs,
+    ...TIDIES, set: NEEDED_SETS.followedJobs, load: ONE_RANGE,
     write: (out, { queue, to }) => out.byte(35).text(queue).number(to),
     read: { 35: input => ({ type: 'queue-prune', queue: readName(input), to: input.number() }) },
     isValid: () => true,
     run: (queue, { to }) => queue.finished.purge(to)
   }),
   'queue-erase': ofQueue({
-    ...TIDIES, set: NEEDED_SETS.followedJobs,
+    ...TIDIES, set: NEEDED_SETS.followedJobs, load: ONE_ITEM, feature: 'The removal of a finished item',
     write: (out, { queue, sequence }) => out.byte(36).text(queue).number(sequence),
     read: { 36: input => ({ type: 'queue-erase', queue: readName(input), sequence: input.number() }) },
     isValid: () => true,
     run: (queue, { sequence }) => queue.finished.erase(sequence)
   }),
   'queue-release': ofQueue({
-    ...TIDIES, set: 1,
+    ...TIDIES, set: 1, load: ({ items }) => endingLoad(items.length),
     write: (out, { queue, lease, items, untried }) => out.byte(untried === true ? 24 : 20).text(queue).number(lease).numbers(items),
     read: {
       20: input => ({ type: 'queue-release', queue: readName(input), lease: input.number(), items: input.numbers() }),
@@ -151,7 +155,7 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
     run: (queue, { lease, items, untried }) => queue.settle(lease, items, untried === true ? 'not tried' : 'not done')
   }),
   'queue-redrive': ofQueue({
-    ...TIDIES, set: 1,
+    ...TIDIES, set: 1, load: loadOfLimit,
     write: (out, { queue, limit }) => out.byte(21).text(queue).number(limit),
     read: { 21: input => ({ type: 'queue-redrive', queue: readName(input), limit: input.number() }) },
     isValid: ({ limit }) => isCount(limit),
@@ -159,13 +163,14 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
   }),
   'queue-configure': ofQueue({
     set: command => QUEUE_SETTINGS.neededSet(command), needsTime: false, takesSpace: false, obeysQuota: isNewQueue, grantsLease: false,
+    load: ONE_ITEM,
     write: (out, command) => QUEUE_SETTINGS.write(out.byte(22).text(command.queue), command),
     read: { 22: input => ({ type: 'queue-configure', queue: readName(input), ...QUEUE_SETTINGS.read(input) }) },
     isValid: command => QUEUE_SETTINGS.allows(command),
     run: (queue, command) => queue.configure(command)
   }),
   'queue-discard': ofQueue({
-    ...TIDIES, set: 1,
+    ...TIDIES, set: 1, load: ONE_ITEM,
     write: (out, { queue, items }) => out.byte(23).text(queue).numbers(items),
     read: { 23: input => ({ type: 'queue-discard', queue: readName(input), items: input.numbers() }) },
     isValid: ({ items }) => isCount(items.length),
@@ -173,7 +178,7 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
   }),
   'queue-fail': ofQueue({
     ...TIDIES, set: ({ stack, age }) => (stack ?? age) === undefined ? NEEDED_SETS.kvCommands : NEEDED_SETS.errorStacks,
-    needsTime: ({ delay }) => delay > 0,
+    needsTime: ({ delay }) => delay > 0, load: endingLoad(1),
     write: (out, { queue, lease, sequence, final, delay, worker, message, stack, age }) => {
       const code = stack === undefined ? 25 : 37
       out.byte(age === undefined ? code : 38).text(queue).number(lease).number(sequence).flag(final).number(delay)
@@ -191,13 +196,14 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
   }),
   'queue-limit': ofQueue({
     set: command => QUEUE_LIMITS.neededSet(command), needsTime: false, takesSpace: false, obeysQuota: isNewQueue, grantsLease: false,
+    load: ONE_ITEM,
     write: (out, command) => QUEUE_LIMITS.write(out.byte(26).text(command.queue), command),
     read: { 26: input => ({ type: 'queue-limit', queue: readName(input), ...QUEUE_LIMITS.read(input) }) },
     isValid: command => QUEUE_LIMITS.allows(command),
     run: (queue, command) => queue.limit(command)
   }),
   'queue-purge': ofQueue({
-    ...TIDIES, set: NEEDED_SETS.kvCommands,
+    ...TIDIES, set: NEEDED_SETS.kvCommands, load: ONE_RANGE,
     write: (out, { queue, table, from, to }) => out.byte(27).text(queue).byte(ITEM_TABLES.indexOf(table)).number(from).number(to),
     read: {
       27: input => ({ type: 'queue-purge', queue: readName(input), table: readTable(input), from: input.number(), to: input.number() })
@@ -206,21 +212,21 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
     run: (queue, command) => queue.purge(command)
   }),
   'queue-delete': ofQueue({
-    ...TIDIES, set: NEEDED_SETS.kvCommands,
+    ...TIDIES, set: NEEDED_SETS.kvCommands, load: ONE_RANGE,
     write: (out, { queue, to }) => out.byte(28).text(queue).number(to),
     read: { 28: input => ({ type: 'queue-delete', queue: readName(input), to: input.number() }) },
     isValid: () => true,
     run: (queue, { to }) => queue.dissolve(to)
   }),
   'queue-remove': ofQueue({
-    ...TIDIES, set: NEEDED_SETS.kvCommands,
+    ...TIDIES, set: NEEDED_SETS.kvCommands, load: ONE_ITEM,
     write: (out, { queue, items }) => out.byte(29).text(queue).numbers(items),
     read: { 29: input => ({ type: 'queue-remove', queue: readName(input), items: input.numbers() }) },
     isValid: ({ items }) => isCount(items.length),
     run: (queue, { items }) => queue.withdraw(items)
   }),
   'queue-retry': ofQueue({
-    ...TIDIES, set: NEEDED_SETS.kvCommands,
+    ...TIDIES, set: NEEDED_SETS.kvCommands, load: ONE_ITEM,
     write: (out, { queue, items }) => out.byte(30).text(queue).numbers(items),
     read: { 30: input => ({ type: 'queue-retry', queue: readName(input), items: input.numbers() }) },
     isValid: ({ items }) => isCount(items.length),

@@ -9,7 +9,7 @@ import { revoke } from '../rules/revoke.js'
 import { raiseFloor } from '../rules/sequence-floor.js'
 import { runDateTick, runTick } from '../rules/tick.js'
 import { written } from '../rules/write-row.js'
-import { noLeases } from './definition.js'
+import { endingLoad, noLeases, ONE_ITEM } from './definition.js'
 import { importsState, SMALL_BYTES } from './key-commands.js'
 import type { Input } from '../commands/kv-bytes.js'
 import type { CommandContext, CommandOf, KvCommand, KvResult, LineCommand, QuotaCommand, View } from '../commands/kv-types.js'
@@ -25,14 +25,14 @@ export function advancesClock (uses: Uses): void { uses.leader('advance the cloc
 /** The commands of leases, waiting lines, the clock, the history and the quota. */
 export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandOf<T>, KvCommand> } = {
   grant: {
-    ...UPKEEP, set: 1, hasSmallResult: true, grantsLease: true, checksFirst: true,
+    ...UPKEEP, set: 1, hasSmallResult: true, grantsLease: true, checksFirst: true, load: ONE_ITEM,
     uses: uses => { uses.writer('grant leases') },
     write: (out, { ttl }) => out.byte(6).number(ttl),
     read: { 6: input => ({ type: 'grant', ttl: input.number() }) },
     run: (view, { ttl }, context) => written(context, grant(view, ttl, context))
   },
   revoke: {
-    ...UPKEEP, set: ({ noted }) => noted === true ? NEEDED_SETS.kvCommands : 1,
+    ...UPKEEP, set: ({ noted }) => noted === true ? NEEDED_SETS.kvCommands : 1, load: ({ leases }) => endingLoad(leases.length),
     hasSmallResult: true, leases: ({ leases }) => leases, checksFirst: true,
     uses: uses => { uses.writer('revoke leases') },
     write: (out, { leases, expired, noted }) => (noted === true ? out.byte(47) : out.byte(7).flag(expired)).numbers(leases),
@@ -44,6 +44,7 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
   },
   'line-join': {
     ...UPKEEP, set: NEEDED_SETS.kvCommands, takesSpace: ({ value }) => value.length > SMALL_BYTES, obeysQuota: true, grantsLease: true,
+    load: ONE_ITEM,
     uses: (uses, { prefix, value }) => { uses.joinsLine(prefix); uses.value(value) },
     write: (out, { claim, ttl, withValues, peer, prefix, value }) => {
       return writeClaim(out.byte(64).byte(0), claim).number(ttl).flag(withValues).text(peer).bytes(prefix).raw(value)
@@ -52,7 +53,7 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
     run: joinLine
   },
   'line-cancel': {
-    ...UPKEEP, set: NEEDED_SETS.kvCommands, grantsLease: true,
+    ...UPKEEP, set: NEEDED_SETS.kvCommands, grantsLease: true, load: endingLoad(1),
     // Only the peer that has joined knows the claim.
     uses: uses => { uses.writer('leave a line') },
     write: (out, { claim, ttl }) => writeClaim(out.byte(64).byte(1), claim).number(ttl),
@@ -60,19 +61,19 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
     run: cancelTicket
   },
   tick: {
-    ...UPKEEP, set: NEEDED_SETS.kvCommands, needsTime: true, checksFirst: true, uses: advancesClock,
+    ...UPKEEP, set: NEEDED_SETS.kvCommands, needsTime: true, checksFirst: true, uses: advancesClock, load: ONE_ITEM,
     write: out => out.byte(65),
     read: { 65: () => ({ type: 'tick' }) },
     run: (view, _, context) => runTick(view, context)
   },
   'date-tick': {
-    ...UPKEEP, set: NEEDED_SETS.dates, checksFirst: true, uses: advancesClock,
+    ...UPKEEP, set: NEEDED_SETS.dates, checksFirst: true, uses: advancesClock, load: ONE_ITEM,
     write: (out, { date }) => out.byte(67).number(date),
     read: { 67: readDateTick },
     run: (view, { date }, context) => runDateTick(view, date, context)
   },
   compact: {
-    ...UPKEEP, set: 1, checksFirst: true,
+    ...UPKEEP, set: 1, checksFirst: true, load: ONE_ITEM,
     uses: uses => { uses.admin('compact history') },
     write: (out, { revision }) => out.byte(8).number(revision),
     read: { 8: input => ({ type: 'compact', revision: input.number() }) },
@@ -80,6 +81,7 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
   },
   raise: {
     ...UPKEEP, set: ({ sequences }) => sequences === true ? NEEDED_SETS.sequenceFloor : 1, checksFirst: true, uses: importsState,
+    load: ONE_ITEM,
     write: (out, { revision, sequences }) => out.byte(sequences === true ? 98 : 13).number(revision),
     read: {
       13: input => ({ type: 'raise', revision: input.number() }),
@@ -92,7 +94,7 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
     }
   },
   require: {
-    ...UPKEEP, set: 1, checksFirst: true,
+    ...UPKEEP, set: 1, checksFirst: true, load: ONE_ITEM,
     uses: uses => { uses.leader('require a version of the members', 'require a version of the members') },
     write: (out, { version }) => out.byte(14).number(version),
     read: { 14: input => ({ type: 'require', version: input.number() }) },
@@ -102,14 +104,14 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
     }
   },
   'quota-set': {
-    ...UPKEEP, set: NEEDED_SETS.quotas,
+    ...UPKEEP, set: NEEDED_SETS.quotas, load: ONE_ITEM, feature: 'A quota',
     uses: uses => { uses.admin('set the quota') },
     write: (out, { limits }) => writeLimits(out.byte(80), limits),
     read: { 80: input => ({ type: 'quota-set', limits: readLimits(input) }) },
     run: (view, { limits }, context) => setQuota(view, limits, context)
   },
   'quota-count': {
-    ...UPKEEP, set: NEEDED_SETS.quotas,
+    ...UPKEEP, set: NEEDED_SETS.quotas, load: ONE_ITEM,
     uses: uses => { uses.leader('set the quota', 'count the rows for a quota: use setQuota') },
     write: (out, { limit }) => out.byte(81).number(limit),
     read: { 81: input => ({ type: 'quota-count', limit: input.number() }) },
