@@ -21,14 +21,10 @@ export class RaftMeshError extends Error {
   }
 }
 
-/** Words of a message that only a program can follow, and those that replace them on the command line and over HTTP. */
-export interface Advice { readonly program: string, readonly cli: string, readonly http: string }
-
 /** Details of an error that code reads, so that no code depends on the wording of its message. Peers send them with the message. */
 export interface ErrorFacts {
   /** The reason why a member is not ready. */
   readonly missing?: string | undefined
-  readonly advice?: Advice | undefined
   /** The peer that refuses a key has no group, promise or data of the namespace. */
   readonly isBlank?: boolean | undefined
 }
@@ -41,11 +37,6 @@ export function withFacts<E extends Error> (error: E, facts: ErrorFacts): E {
 }
 
 export const factsOf = (error: unknown): ErrorFacts => (isError(error) ? FACTS.get(error) : undefined) ?? {}
-
-/** Returns an error whose message is `text`, followed by the advice for programs. */
-export function withAdvice<E extends Error> (Kind: new (message: string) => E, text: string, advice: Advice): E {
-  return withFacts(new Kind(text + advice.program), { advice })
-}
 
 /** An option, key, value, namespace or argument is invalid. Nothing was changed. */
 export class InvalidArgumentError extends RaftMeshError { static override readonly name: string = 'InvalidArgumentError' }
@@ -216,9 +207,9 @@ const FATAL: readonly string[] = [StorePoisonedError.name, GroupFailedError.name
  * the peer's own service: another peer may still serve the request.
  */
 export function errorFromWire (name: string, message: string, leader?: string, facts: ErrorFacts = {}): RaftMeshError {
-  const { missing, advice, isBlank } = facts
+  const { missing, isBlank } = facts
   const error = errorNamed(name, message, leader)
-  return (missing ?? advice ?? isBlank) === undefined ? error : withFacts(error, { missing, advice, isBlank })
+  return (missing ?? isBlank) === undefined ? error : withFacts(error, { missing, isBlank })
 }
 
 function errorNamed (name: string, message: string, leader: string | undefined): RaftMeshError {

@@ -1,5 +1,3 @@
-import { factsOf } from '../errors.js'
-
 /** Where a message is shown to somebody who writes no program. */
 export type Audience = 'cli' | 'http'
 
@@ -9,8 +7,8 @@ type Rewording = readonly [phrase: RegExp, cli: string, http?: string]
 const OPERATOR = 'ask the operator of this node to'
 
 /**
- * Phrases of the messages that have no advice of their own: give a new error one, with `withAdvice`. Keep a row for as long as a
- * supported version sends its phrase. A message may quote the user's text, so a phrase has enough of its sentence. Earlier rows come first.
+ * Phrases that name an option or a call. Keep a row for as long as a supported version sends its phrase. A message may quote the user's
+ * text, so a phrase has enough of its sentence. Earlier rows come first.
  */
 export const REWORDINGS: readonly Rewording[] = [
   [/give join\(\) or client\(\) the namespace's encryptionKey/g,
@@ -75,9 +73,7 @@ export const REWORDINGS: readonly Rewording[] = [
   [/is closed on this node: join it again/g, 'is closed on this node: try again when it has started, or use another node']
 ]
 
-/** Replaces the options and calls that a message recommends by the flags, commands or routes that its reader has. `of`: its error. */
-export function fitAdvice (message: string, audience: Audience, of?: unknown): string {
-  const { advice } = factsOf(of)
-  if (advice !== undefined) return message.replace(advice.program, () => advice[audience])
+/** Replaces the options and calls that a message recommends by the flags, commands or routes that its reader has. */
+export function fitAdvice (message: string, audience: Audience): string {
   return REWORDINGS.reduce((text, [phrase, cli, http = cli]) => text.replace(phrase, audience === 'cli' ? cli : http), message)
 }

@@ -78,7 +78,7 @@ export function errorText (error: unknown): string {
   const { cause } = error
   const more = isError(cause) && !error.message.includes(cause.message) ? ` (${cause.message})` : ''
   // The message of a JSON error quotes the text, which may have several lines.
-  return fitAdvice(`${error.message}${more}`, 'cli', error).replaceAll('\n', ' ')
+  return fitAdvice(`${error.message}${more}`, 'cli').replaceAll('\n', ' ')
 }
 
 /** Returns a warning about the input of a command, as a line for standard error. */

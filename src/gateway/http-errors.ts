@@ -54,7 +54,7 @@ const statusOf = (error: unknown): number | undefined => {
 /** Returns name and message of an error after which the same request may succeed a moment later. Undefined for other errors. */
 export function describeTemporary (error: unknown): { name: string, message: string } | undefined {
   if (!PASSING.includes(statusOf(error) ?? 0)) return undefined
-  return { name: (error as Error).name, message: fitAdvice(messageOf(error), 'http', error) }
+  return { name: (error as Error).name, message: fitAdvice(messageOf(error), 'http') }
 }
 
 /** Returns the response for an error. `report` gets errors that nobody expected; clients do not see their messages. */
@@ -71,7 +71,7 @@ export function errorResponse (error: unknown, report: (error: unknown) => void)
   }
   const { name, outcome } = error as RaftMeshError
   const headers: Record<string, string> = PASSING.includes(status ?? 0) ? { 'Retry-After': '1' } : {}
-  return respond(status ?? 500, name, fitAdvice(messageOf(error), 'http', error), outcome, headers)
+  return respond(status ?? 500, name, fitAdvice(messageOf(error), 'http'), outcome, headers)
 }
 
 function respond (

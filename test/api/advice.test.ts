@@ -3,8 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { fitAdvice, REWORDINGS } from '../../src/api/advice.js'
 import { errorLines } from '../../src/cli/output.js'
 import { resolveJoinOptions } from '../../src/api/options.js'
-import { EncryptionKeyError, errorFromWire, MembershipError, withAdvice } from '../../src/errors.js'
-import { failureOf } from '../../src/wire/index.js'
+import { EncryptionKeyError, MembershipError, RemovedError } from '../../src/errors.js'
 import { HandleClosedError } from '../../src/protocol/retry.js'
 import { describeTemporary, errorResponse } from '../../src/gateway/http-errors.js'
 import type { JoinOptions } from '../../src/api/api.js'
@@ -55,11 +54,10 @@ describe('advice', () => {
     expect(fitted).toEqual(['--bootstrap-timeout', '--expect', '--founder', '--bootstrap-mode'])
   })
 
-  it('takes the advice that a peer has sent with its error', () => {
-    const failure = failureOf(withAdvice(MembershipError, 'No: ', { program: 'call a()', cli: 'run b', http: 'POST /c' }))
-    const error = errorFromWire(failure.name, failure.message, failure.leader, failure)
-    expect([error.message, errorLines(error, false)[0]]).toEqual(['No: call a()', 'raftmesh: No: run b'])
-    expect(Buffer.from(errorResponse(error, () => {}).body as string).toString()).toContain('No: POST /c')
+  it('tells each audience how to add a removed node again', () => {
+    const error = new RemovedError('add it again with "raftmesh member add", or call joinVoter() here')
+    expect(errorLines(error, false)[0]).toBe('raftmesh: add it again with "raftmesh member add"')
+    expect(fitAdvice(error.message, 'http')).toBe('add it again with PUT /v1/members/{peer} on a member')
   })
 
   it('has no phrase that the sources lack', () => {

@@ -1,6 +1,4 @@
-import {
-  ClosedError, InvalidArgumentError, NotAuthorizedError, RemovedError, UnavailableError, withAdvice, withFacts
-} from '../../../errors.js'
+import { ClosedError, InvalidArgumentError, NotAuthorizedError, RemovedError, UnavailableError, withFacts } from '../../../errors.js'
 import { withCatchUp } from '../../../base/catch-up-progress.js'
 import { describeShortfall } from '../../../base/group-safety.js'
 import { LinkedSignal, pause } from '../../../base/async/signals.js'
@@ -34,9 +32,8 @@ export async function whenReady (parts: Parts, options: WhenReadyOptions & { rea
     signal?.throwIfAborted()
     member.checkOpen()
     if (member.state === 'removed') {
-      throw withAdvice(RemovedError, `This node was removed from ${namespace} by an operator: add it again with `, {
-        program: '"raftmesh member add", or call joinVoter() here', cli: '"raftmesh member add"', http: 'PUT /v1/members/{peer} on a member'
-      })
+      throw new RemovedError(`This node was removed from ${namespace} by an operator: add it again with "raftmesh member add", or call ` +
+        'joinVoter() here')
     }
     let why: string
     const limitMs = Math.min(requestMs, Math.max(1, endsAt - clock.now()))
