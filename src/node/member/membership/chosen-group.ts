@@ -14,7 +14,7 @@ export interface ChosenGroupPorts {
   readonly warn: (message: string) => void
 }
 
-/** Stored with the data, and followed by the chosen id. */
+/** Stored with the data, and followed by the chosen id. The stored record has no other sign of this cause, so this text never changes. */
 const REASON = 'this node was told to join cluster '
 
 /**
