@@ -1,4 +1,3 @@
-import type { RelayOptions } from './relay.js'
 import type { Client, ClientOptions } from './client.js'
 import type { Cluster } from './cluster.js'
 import type { Compacted, CompactOptions } from './disk.js'
@@ -8,6 +7,7 @@ import type { LeaveOptions } from './membership.js'
 import type { Pool, PoolOptions } from './pool.js'
 import type { Logger } from './logger.js'
 import type { NodeStats } from './stats.js'
+import type { KeyRing, KeyRingInit, Secret } from '../crypto/index.js'
 import type { EntryPoint } from '../formation/index.js'
 import type { NodeStore } from '../storage/index.js'
 import type { AbortOptions } from '../base/async/signals.js'
@@ -408,4 +408,17 @@ export interface Raft extends TypedEventTarget<RaftEvents> {
   compact: (options?: CompactOptions) => Promise<Compacted>
   /** Returns statistics over all namespaces, and how much of the node's limits is in use. */
   stats: () => NodeStats
+}
+
+/** Options of a node that carries connections between nodes that cannot dial each other. */
+export interface RelayOptions {
+  /**
+   * The relay serves only peers that have one of these keys. Default: the keys of the namespaces that this node has joined. Without any
+   * key, it serves everybody.
+   */
+  encryptionKey?: Secret | KeyRingInit | KeyRing | undefined
+  /** Maximum number of connections that the relay carries at the same time. Default 1,024. */
+  maxCircuits?: number | undefined
+  /** Maximum number of nodes that can be dialed through the relay. Default 256. */
+  maxReservations?: number | undefined
 }

@@ -1,7 +1,6 @@
 import type { CatchUpProgress } from '../base/catch-up-progress.js'
 import type { BackupStats } from './backup.js'
 import type { QuotaStatus } from './quota.js'
-import type { RelayStats } from './relay.js'
 import type { DiskStats } from './disk.js'
 import type { LatencyStats } from '../engine/loop/apply-latency.js'
 import type { Configuration } from '../raft/types.js'
@@ -241,4 +240,18 @@ export interface RelayedLink {
   readonly relay: string
   /** Peer ids of the other relays that both can use. Without one, the link ends with its relay. */
   readonly spares: readonly string[]
+}
+
+/** The work of a relay. Counters start at 0 with the node. */
+export interface RelayStats {
+  /** Number of connections that the relay carries now. */
+  readonly circuits: number
+  /** Number of nodes that can be dialed through the relay now. */
+  readonly reservations: number
+  /** Bytes that the relay has carried. */
+  readonly bytes: number
+  /** Number of requests that were refused because the peer proved no key. */
+  readonly refusedForKey: number
+  /** Number of requests that were refused because of `maxCircuits` or `maxReservations`. */
+  readonly refusedAtLimit: number
 }

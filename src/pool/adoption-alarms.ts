@@ -1,8 +1,7 @@
 import { adoptionOf } from './directory.js'
 import { alarm } from './planner.js'
 import { hasEnded, isUnderWay, leaseWaitOf } from './adoption.js'
-import type { Placement } from './directory.js'
-import type { Contents } from './status.js'
+import type { Contents, Placement } from './directory.js'
 
 /** How long a step of an adoption may take before it is reported, in ms. */
 export const STEP_MS = 60_000

@@ -138,6 +138,11 @@ export interface NodeRows {
   readonly presence: ReadonlyMap<string, Versioned<Presence>>
 }
 
+/** The rows of a directory, by peer id or by name. */
+export interface Contents extends NodeRows {
+  readonly placements: ReadonlyMap<string, Versioned<Placement>>
+}
+
 /** Reads and changes the rows of a pool's directory. */
 export class Directory {
   constructor (readonly kv: KeyValue) {}

@@ -1,9 +1,8 @@
 import { majority } from '../raft/quorum.js'
 import { deleted } from './directory.js'
 import { alarm } from './planner.js'
-import type { Directory, Placement } from './directory.js'
+import type { Contents, Directory, Placement } from './directory.js'
 import type { PoolPorts } from './ports.js'
-import type { Contents } from './status.js'
 import type { Comparison, TxnOperation } from '../api/api.js'
 
 /** Key of the placements that the planner has seen unchanged for too long. */

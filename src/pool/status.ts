@@ -5,7 +5,7 @@ import { without } from './directory.js'
 import { diskAlarms } from './disk-alarms.js'
 import { DEFAULT_REPLICAS } from './options.js'
 import { giversOf, plan } from './planner.js'
-import type { NodeRows, Placement, Presence, Versioned } from './directory.js'
+import type { Contents, Placement, Presence } from './directory.js'
 import type { PlannedNamespace, PlannedNode } from './planner.js'
 import type { PoolNode, PoolStatus } from '../api/api.js'
 import type { Absence, Shortage } from '../base/group-safety.js'
@@ -14,11 +14,6 @@ import type { Absence, Shortage } from '../base/group-safety.js'
 const MOVES_PER_NODE = 8
 /** Maximum number of namespaces in each list of a status. */
 const MAX_LISTED = 100
-
-/** The rows of a directory, by peer id or by name. */
-export interface Contents extends NodeRows {
-  readonly placements: ReadonlyMap<string, Versioned<Placement>>
-}
 
 export function plannedNodes ({ records, presence }: Pick<Contents, 'records' | 'presence'>): PlannedNode[] {
   return [...records].map(([peer, { value: { name, zone, draining = false, lost = false } }]) => {

@@ -10,10 +10,9 @@ import { loop } from './loop.js'
 import { SEATS } from './options.js'
 import { OverdueWatch } from './overdue.js'
 import { planFor, plannedNodes } from './status.js'
-import type { Directory, NodeRecord, Placement, Presence, Seat, Settings, Versioned } from './directory.js'
+import type { Contents, Directory, NodeRecord, Placement, Presence, Seat, Settings, Versioned } from './directory.js'
 import type { Move, PlannedNode } from './planner.js'
 import type { PoolPorts } from './ports.js'
-import type { Contents } from './status.js'
 import type { Client, Comparison, TxnOperation } from '../api/api.js'
 
 /** Shortest time between two plans, in ms. */

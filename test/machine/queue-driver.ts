@@ -4,7 +4,8 @@ import { queueKeys, sequenceOf } from '../../src/machine/kv/rules/queue-rows.js'
 import { bytes } from '../storage/support.js'
 import { MemoryKv } from './memory-view.js'
 import type { Applied } from './memory-view.js'
-import type { ItemTable, KvCommand, KvResult, KvRow, TakeClaim, TxnOp } from '../../src/machine/kv/commands/kv-types.js'
+import type { KvCommand, KvResult, KvRow, TakeClaim, TxnOp } from '../../src/machine/kv/commands/kv-types.js'
+import type { ItemTable } from '../../src/machine/kv/commands/queue-codec.js'
 
 export const queue = 'q'
 export const keys = queueKeys(queue)

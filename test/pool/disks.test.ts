@@ -11,8 +11,7 @@ import type { DiskStats } from '../../src/api/api.js'
 import type { Clock } from '../../src/base/async/clock.js'
 import type { KvCommand } from '../../src/machine/index.js'
 import type { WatchedMember } from '../../src/pool/copy-health.js'
-import type { Placement, Presence, Versioned } from '../../src/pool/directory.js'
-import type { Contents } from '../../src/pool/status.js'
+import type { Contents, Placement, Presence, Versioned } from '../../src/pool/directory.js'
 
 const MIB = 1 << 20
 

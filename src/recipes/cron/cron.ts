@@ -10,7 +10,7 @@ import {
   encodeRecord, jobKey, jobsPrefix, parseKey, progressKey, progressPrefix, runKey, runsPrefix, seen, viewRun, workersPrefix
 } from './rows.js'
 import { Worker } from './worker.js'
-import type { Definition, JobProgress } from './job.js'
+import type { Definition, JobProgress } from './types.js'
 import type { RunRecord, Seen } from './rows.js'
 import type {
   AddOptions, CronApi, HistoryOptions, Job, JobOptions, NewJob, RemovableOptions, Run, RunHandler, RunOptions, Subscription,

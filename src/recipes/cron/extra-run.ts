@@ -2,7 +2,7 @@ import { ConflictError } from '../../errors.js'
 import { isOver } from './rows.js'
 import { ticksOf } from './schedule.js'
 import { MAX_WAITING } from './types.js'
-import type { Definition, JobProgress } from './job.js'
+import type { Definition, JobProgress } from './types.js'
 import type { RunRecord } from './rows.js'
 
 /** The rows of a job that an extra run depends on. */

@@ -7,52 +7,9 @@ import { advanced, aheadBy, rewound, ticksOutside } from './rewind.js'
 import { FORMS, parseTime } from '../../base/values.js'
 import { warnOnce } from '../../base/warn.js'
 import type { StoredSchedule } from './schedule.js'
-import type { Delivery, Job, JobOptions, Missed, NewJob, Overlap, RemovableOptions, Retries, Schedule, SkipReason } from './types.js'
+import type { Definition, Job, JobOptions, JobProgress, NewJob, RemovableOptions, Schedule, SkipReason, StoredSkip } from './types.js'
 import type { Changes } from '../key-value.js'
-import type { Duration, InNumbers } from '../../base/values.js'
-
-/** A job as it is stored. */
-export interface Definition {
-  readonly schedule: StoredSchedule
-  readonly delivery: Delivery
-  readonly missed: Missed
-  readonly grace: number
-  readonly overlap: Overlap
-  readonly retries: InNumbers<Retries>
-  /** Encoded as base64. */
-  readonly data: string
-  readonly history: number
-  readonly paused: boolean
-  readonly timeout?: number
-}
-
-/** How far the schedule of a job is processed. The scheduler writes it in every transaction, so that concurrent schedulers conflict. */
-export interface JobProgress {
-  /** All ticks up to this time are decided. */
-  readonly cursor: number
-  readonly skipped: number
-  /** Newest last. */
-  readonly skips?: readonly StoredSkip[]
-  /** Start of an interval, from which its ticks are counted. */
-  readonly from?: number
-  /**
-   * Set after a change of the schedule or the end of a pause: ticks count from now on. The scheduler replaces it by a time of its own
-   * clock, because the clock of the process that made the change may differ.
-   */
-  readonly restart?: 'schedule' | 'pause'
-  /** Set by `rewind`. The scheduler carries it out, for the same reason. */
-  readonly rewind?: true
-  /** Some spans before the cursor in which no tick has had a run, oldest first. */
-  readonly gaps?: readonly Span[]
-  /** Spans after the cursor whose ticks may have had a run before a rewind. Undefined if there was no rewind. */
-  readonly spent?: readonly Span[]
-}
-
-/** The time after `start`, up to and including `end`, in ms since 1970. */
-export type Span = readonly [start: number, end: number]
-
-/** A {@link Skip} as it is stored. Times are in ms since 1970. */
-export interface StoredSkip { readonly reason: SkipReason, readonly from: number, readonly to: number, readonly count?: number }
+import type { Duration } from '../../base/values.js'
 
 /** Progress of a new job. */
 export const BEGINNING: JobProgress = { cursor: 0, skipped: 0, restart: 'schedule' }

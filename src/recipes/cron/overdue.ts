@@ -1,7 +1,7 @@
 import { settled } from './job.js'
 import { ticksOutside } from './rewind.js'
 import { ticksOf } from './schedule.js'
-import type { Definition, JobProgress } from './job.js'
+import type { Definition, JobProgress } from './types.js'
 import type { RunRecord } from './rows.js'
 
 /** A job counts as overdue after this many ms, so that the restart of a worker goes unnoticed. */

@@ -4,10 +4,9 @@ import { advanced } from './rewind.js'
 import { attemptsOf, isOver } from './rows.js'
 import { lastTicks } from './schedule.js'
 import { MAX_CATCH_UP, MAX_SKIPS, MAX_WAITING } from './types.js'
-import type { Definition, JobProgress } from './job.js'
 import type { RunRecord, Seen, WorkerRecord } from './rows.js'
 import type { Ticks } from './schedule.js'
-import type { SkipReason } from './types.js'
+import type { Definition, JobProgress, SkipReason } from './types.js'
 
 export interface SeenRun extends Seen<RunRecord> {
   /**

@@ -5,7 +5,7 @@
  * cursor has passed ticks without a run. A rewind reopens only those. The rest of the way back is spent, and the job passes over it.
  */
 import { lastTicks, ticksOf } from './schedule.js'
-import type { Definition, JobProgress, Span, StoredSkip } from './job.js'
+import type { Definition, JobProgress, Span, StoredSkip } from './types.js'
 import type { Ticks } from './schedule.js'
 
 /** A cursor counts as ahead from this many ms on. The clocks of two leaders may well differ by less. */

@@ -10,8 +10,7 @@
  */
 import { CRON_ROOT } from '../../machine/kv/commands/kv-types.js'
 import { isProgress, isTime, readDefinition } from './job.js'
-import type { Definition, JobProgress } from './job.js'
-import type { Run, RunState } from './types.js'
+import type { Definition, JobProgress, Run, RunState } from './types.js'
 import type { Row } from '../key-value.js'
 
 export interface RunRecord {

@@ -1,6 +1,7 @@
+import type { StoredSchedule } from './schedule.js'
 import type { Changes, Complete, LeaseOptions, Value } from '../key-value.js'
 import type { AbortOptions } from '../../base/async/signals.js'
-import type { Duration } from '../../base/values.js'
+import type { Duration, InNumbers } from '../../base/values.js'
 
 /**
  * When a job is due:
@@ -244,3 +245,46 @@ export const MAX_SKIPS = 10
 export const MAX_CATCH_UP = 100
 /** Maximum number of waiting runs of a job. */
 export const MAX_WAITING = 100
+
+/** A job as it is stored. */
+export interface Definition {
+  readonly schedule: StoredSchedule
+  readonly delivery: Delivery
+  readonly missed: Missed
+  readonly grace: number
+  readonly overlap: Overlap
+  readonly retries: InNumbers<Retries>
+  /** Encoded as base64. */
+  readonly data: string
+  readonly history: number
+  readonly paused: boolean
+  readonly timeout?: number
+}
+
+/** How far the schedule of a job is processed. The scheduler writes it in every transaction, so that concurrent schedulers conflict. */
+export interface JobProgress {
+  /** All ticks up to this time are decided. */
+  readonly cursor: number
+  readonly skipped: number
+  /** Newest last. */
+  readonly skips?: readonly StoredSkip[]
+  /** Start of an interval, from which its ticks are counted. */
+  readonly from?: number
+  /**
+   * Set after a change of the schedule or the end of a pause: ticks count from now on. The scheduler replaces it by a time of its own
+   * clock, because the clock of the process that made the change may differ.
+   */
+  readonly restart?: 'schedule' | 'pause'
+  /** Set by `rewind`. The scheduler carries it out, for the same reason. */
+  readonly rewind?: true
+  /** Some spans before the cursor in which no tick has had a run, oldest first. */
+  readonly gaps?: readonly Span[]
+  /** Spans after the cursor whose ticks may have had a run before a rewind. Undefined if there was no rewind. */
+  readonly spent?: readonly Span[]
+}
+
+/** The time after `start`, up to and including `end`, in ms since 1970. */
+export type Span = readonly [start: number, end: number]
+
+/** A {@link Skip} as it is stored. Times are in ms since 1970. */
+export interface StoredSkip { readonly reason: SkipReason, readonly from: number, readonly to: number, readonly count?: number }

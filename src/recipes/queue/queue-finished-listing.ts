@@ -5,8 +5,7 @@ import { decodeSequence, sequenceOf } from '../../machine/kv/rules/queue-rows.js
 import { decodeTimeline, NO_TIMELINE } from '../../machine/kv/rules/queue-timeline.js'
 import { checkPageLimit, idText, readPage, timelineDetails, toEntry } from './queue-listing.js'
 import type { QueueKeys } from '../../machine/kv/rules/queue-rows.js'
-import type { PeekOptions } from './queue-listing.js'
-import type { QueueItemStatus } from './queue-lookup.js'
+import type { PeekOptions, QueueItemStatus } from './queue-listing.js'
 import type { Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 

@@ -5,7 +5,7 @@ import { decodeItem, MAX_QUEUE_ITEMS, MAX_TAKE_BYTES, sequenceOf } from '../../m
 import { timelineOf } from '../../machine/kv/rules/queue-timeline.js'
 import { checkInteger, checkOptions } from '../../base/arguments.js'
 import { withStack } from './queue-failures.js'
-import type { KvRow } from '../../machine/kv/commands/kv-types.js'
+import type { DropReason, KvRow } from '../../machine/kv/commands/kv-types.js'
 import type { QueueKeys } from '../../machine/kv/rules/queue-rows.js'
 import type { Timeline } from '../../machine/kv/rules/queue-timeline.js'
 import type { QueueFailure } from './queue-failures.js'
@@ -54,6 +54,19 @@ export interface QueueEntryDetails extends QueueEntry {
   readonly startedAt?: number | undefined
   /** Time at which it became a dead letter. */
   readonly diedAt?: number | undefined
+}
+
+/** An item in any state. A finished one has the state `done`, its last `holder`, and no priority. */
+export interface QueueItemStatus extends Omit<QueueEntryDetails, 'state'> {
+  readonly state: QueueState | 'done'
+  /** The result of a finished item. Missing if the handler returned nothing, or if the result was dropped. */
+  readonly result?: Uint8Array | undefined
+  /** Why the result was not stored: its size, the quota, a short disk, or a value that cannot be stored. */
+  readonly dropped?: DropReason | undefined
+  /** Time in ms since 1970 at which the item was acknowledged, by the leader's clock. */
+  readonly finishedAt?: number | undefined
+  /** Position in the order in which the items have finished. Only a list with `newest` sets it. */
+  readonly place?: number | undefined
 }
 
 /** Returns the items of a state in the order of their sequences. */

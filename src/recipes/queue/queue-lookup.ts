@@ -11,25 +11,12 @@ import { idText, withDetails } from './queue-listing.js'
 import { checkSequence, describeItem, keyOfName } from './queue-operations.js'
 import type { DropReason } from '../../machine/kv/commands/kv-types.js'
 import type { QueueKeys, StoredItem } from '../../machine/kv/rules/queue-rows.js'
-import type { QueueEntryDetails, QueueState } from './queue-listing.js'
+import type { QueueItemStatus } from './queue-listing.js'
 import type { ItemName } from './queue-operations.js'
 import type { Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Duration } from '../../base/values.js'
-
-/** An item in any state. A finished one has the state `done`, its last `holder`, and no priority. */
-export interface QueueItemStatus extends Omit<QueueEntryDetails, 'state'> {
-  readonly state: QueueState | 'done'
-  /** The result of a finished item. Missing if the handler returned nothing, or if the result was dropped. */
-  readonly result?: Uint8Array | undefined
-  /** Why the result was not stored: its size, the quota, a short disk, or a value that cannot be stored. */
-  readonly dropped?: DropReason | undefined
-  /** Time in ms since 1970 at which the item was acknowledged, by the leader's clock. */
-  readonly finishedAt?: number | undefined
-  /** Position in the order in which the items have finished. Only a list with `newest` sets it. */
-  readonly place?: number | undefined
-}
 
 export interface GetItemOptions extends AbortOptions {
   /** Maximum time in ms to wait until the item is done, dead or gone. Default 0; Infinity waits without a limit. */

@@ -5,7 +5,7 @@ import { addJob, jobHistory, listJobs, rewindJob, triggerJob, updateJob } from '
 import { InvalidArgumentError, NotFoundError } from '../../../src/errors.js'
 import { World } from '../../recipes/support/world.js'
 import { encodeRecord, progressKey, runKey } from '../../../src/recipes/cron/rows.js'
-import type { JobProgress } from '../../../src/recipes/cron/job.js'
+import type { JobProgress } from '../../../src/recipes/cron/types.js'
 import type { SimClient } from '../../recipes/support/client.js'
 
 let world: World

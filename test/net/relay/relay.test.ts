@@ -7,7 +7,7 @@ import { relayOf } from '../../../src/libp2p/relay-address.js'
 import { keyProof } from '../../../src/net/relay/key-proofs.js'
 import { relayAddresses } from '../../../src/net/relay/reserve.js'
 import { newPeer } from '../support/dial-world.js'
-import type { RelayOptions } from '../../../src/api/relay.js'
+import type { RelayOptions } from '../../../src/api/node.js'
 
 const [relay, peer, other] = [await newPeer(), await newPeer(), await newPeer()]
 const at = (host: string, port = 4_001): string => `/ip4/${host}/tcp/${port}/p2p/${relay.toString()}`

@@ -3,11 +3,10 @@ import { progressKey } from '../../../src/recipes/cron/rows.js'
 import { World } from '../support/world.js'
 import { silentLog } from '../../../src/base/log.js'
 import type { Log } from '../../../src/base/log.js'
-import type { JobProgress } from '../../../src/recipes/cron/job.js'
 import type { Answer, Query, QueryType } from '../../../src/protocol/queries.js'
 import type { NodePresence } from '../../../src/recipes/cron/scheduler.js'
 import type { RecipeContext } from '../../../src/recipes/shared/context.js'
-import type { NewJob, RunContext, RunHandler, RunOptions, Subscription } from '../../../src/recipes/cron/types.js'
+import type { JobProgress, NewJob, RunContext, RunHandler, RunOptions, Subscription } from '../../../src/recipes/cron/types.js'
 import type { SimClient } from '../support/client.js'
 
 /** One call of a handler. */

@@ -1,3 +1,4 @@
+import type { ItemTable } from './queue-codec.js'
 import type { StoredKeep, StoredLimits, StoredSettings } from './queue-options.js'
 
 /**
@@ -250,8 +251,6 @@ export type QueueCommand =
 export type DropReason = 'too-large' | 'quota' | 'disk' | 'invalid'
 /** The result of a finished item, or the reason why it was dropped. */
 export type ItemResult = Uint8Array | DropReason
-
-export type ItemTable = 'ready' | 'delayed' | 'taken' | 'dead'
 
 /** An operation of a transaction on a queue. */
 export type QueueOp =

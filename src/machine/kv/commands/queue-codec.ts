@@ -1,5 +1,4 @@
 import type { Input } from './kv-bytes.js'
-import type { ItemTable } from './kv-types.js'
 
 const MAX_NAME = 255
 export const MAX_QUEUE_PRIORITY = 255
@@ -12,6 +11,7 @@ export const MAX_WORKER_NAME = 128
 /** Maximum number of queues that one transaction can push to. Members check it before they propose one. */
 export const MAX_TXN_QUEUES = 32
 
+export type ItemTable = 'ready' | 'delayed' | 'taken' | 'dead'
 export const ITEM_TABLES: readonly ItemTable[] = ['ready', 'delayed', 'taken', 'dead']
 
 export function readTable (input: Input): ItemTable {

@@ -1,7 +1,7 @@
 import { allocateShared, concat, equalBytes, hasPrefix, utf8Bytes } from '../../../base/bytes.js'
 import { Reader, readExactly, readU32, u64, Writer, writeU32, writeU64 } from '../../../base/codec.js'
 import { QUEUE_SETTINGS } from '../commands/queue-options.js'
-import type { ItemTable } from '../commands/kv-types.js'
+import type { ItemTable } from '../commands/queue-codec.js'
 
 /**
  * The rows of a queue, under `\0queue/<name>/\0`. A name has no zero byte, so the second one separates the rows of `a` from those of `a/b`.

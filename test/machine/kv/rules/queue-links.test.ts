@@ -20,7 +20,8 @@ import { bytes } from '../../../storage/support.js'
 import { KeyedQueueModel } from '../../keyed-queue-model.js'
 import { Driver, fail, keys, push, queue, txn, value, wakes } from '../../queue-driver.js'
 import { entry, metaAt, pieces, stateOf } from '../../support.js'
-import type { ItemTable, KvCommand, KvResult, OpOf, TxnOp } from '../../../../src/machine/kv/commands/kv-types.js'
+import type { KvCommand, KvResult, OpOf, TxnOp } from '../../../../src/machine/kv/commands/kv-types.js'
+import type { ItemTable } from '../../../../src/machine/kv/commands/queue-codec.js'
 
 const optional = (text: string | undefined): Uint8Array | undefined => text === undefined ? undefined : bytes(text)
 const keyed = (key: string | undefined, more: Partial<OpOf<'push'>> = {}): TxnOp =>

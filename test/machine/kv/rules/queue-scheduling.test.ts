@@ -10,7 +10,8 @@ import { MemoryKv, MemoryView } from '../../memory-view.js'
 import { Driver, fail, keys, push, queue, txn, value, wakes } from '../../queue-driver.js'
 import { ScheduledQueueModel } from '../../scheduled-queue-model.js'
 import type { Applied } from '../../memory-view.js'
-import type { ItemTable, KvCommand, TakeClaim, TxnOp } from '../../../../src/machine/kv/commands/kv-types.js'
+import type { KvCommand, TakeClaim, TxnOp } from '../../../../src/machine/kv/commands/kv-types.js'
+import type { ItemTable } from '../../../../src/machine/kv/commands/queue-codec.js'
 
 /** Runs a random command on the machine and on the model. */
 function step (q: Driver, model: ScheduledQueueModel, random: Random): void {

@@ -5,7 +5,8 @@ import { decodeCounters, queueKeys, sequenceOf } from '../../../../src/machine/k
 import { NodeOracle } from '../oracle.js'
 import type { OracleWorld } from '../oracle.js'
 import type { LogReplay, Step } from '../replay.js'
-import type { ItemTable, KvCommand } from '../../../../src/machine/kv/commands/kv-types.js'
+import type { KvCommand } from '../../../../src/machine/kv/commands/kv-types.js'
+import type { ItemTable } from '../../../../src/machine/kv/commands/queue-codec.js'
 import type { QueueKeys } from '../../../../src/machine/kv/rules/queue-rows.js'
 
 interface Item {

@@ -1,9 +1,8 @@
 import { isOver, jobKey, parseKey, progressKey, workerKey } from '../../../../src/recipes/cron/rows.js'
 import { MAX_CATCH_UP, MAX_WAITING } from '../../../../src/recipes/cron/types.js'
-import type { Definition, JobProgress } from '../../../../src/recipes/cron/job.js'
 import type { RunRecord } from '../../../../src/recipes/cron/rows.js'
 import type { KvChange } from '../../../../src/machine/kv/commands/kv-types.js'
-import type { RunState } from '../../../../src/recipes/cron/types.js'
+import type { Definition, JobProgress, RunState } from '../../../../src/recipes/cron/types.js'
 import type { LogReplay } from '../replay.js'
 
 const SECOND = 1_000
