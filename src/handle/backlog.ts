@@ -55,7 +55,7 @@ export interface BacklogInit<I> {
 interface Timed { readonly timeoutMs?: number | undefined }
 
 /** Calls that are sent as one request. `madeAt`: the start of their timeout. */
-interface Request<I, K> extends Group<I, K> { readonly madeAt: number, readonly send: SendGroup<I, K> }
+interface Request<I, K> extends Group<I, K> { readonly madeAt: number, readonly sendGroup: SendGroup<I, K> }
 
 /**
  * Holds back the calls of a handle while it has enough work in flight. They wait in order, and their timeouts run. A call that would have
@@ -93,7 +93,7 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
   /** Call it when a part of a request is answered. */
   noteServed (): void { this.#outages.endSilence(this.context.clock.now()) }
 
-  dispatch (groups: ReadonlyArray<Group<I, K>>, send: SendGroup<I, K>): void {
+  dispatch (groups: ReadonlyArray<Group<I, K>>, sendGroup: SendGroup<I, K>): void {
     const madeAt = this.context.clock.now()
     const expectedMs = this.#expectedWaitMs(madeAt)
     const wholeWork = Math.min(WHOLE_TURN_WORK, this.#queue.window.size)
@@ -108,7 +108,7 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
         this.#reject(all.filter(isRefused), refusal)
       }
       const wanted = isHopeless ? all.filter(call => !isRefused(call)) : all
-      for (const calls of isWhole ? [wanted] : this.#partsOf(wanted)) this.#add({ options, calls, madeAt, send })
+      for (const calls of isWhole ? [wanted] : this.#partsOf(wanted)) this.#add({ options, calls, madeAt, sendGroup })
     }
   }
 
@@ -168,7 +168,7 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
 
   /** `waitMs`: default until only the reserve of a flood is left. */
   #taskOf (request: Request<I, K>, mayWait: boolean, waitMs?: number): Task {
-    const { calls, options, send } = request
+    const { calls, options, sendGroup } = request
     const { work, priority } = this.#loadOf(calls)
     const isUrgent = priority !== 'plain'
     const timeoutMs = this.#timeoutOf(options)
@@ -186,7 +186,7 @@ export class Backlog<I, K extends Timed> implements Dispatcher<I, K> {
         if (mayWait) this.#endWait(calls)
         this.#sentWork += work + ROUND_WORK
         const isLate = mayWait && !this.#noteForming()
-        void send(isLate ? { calls, options: { ...options, timeoutMs: this.#leftOf(request) } } : request).then(isServed => {
+        void sendGroup(isLate ? { calls, options: { ...options, timeoutMs: this.#leftOf(request) } } : request).then(isServed => {
           if (isServed) this.noteServed()
           end(isServed)
         })

@@ -40,14 +40,14 @@ export class GatheredReads {
   readonly #barriers: Partial<Record<string, Gatherer<undefined, AskOptions, number>>> = {}
   readonly #queries: Partial<Record<string, SingleRequests>> = {}
 
-  constructor (private readonly context: BacklogContext, private readonly send: SendRead, private readonly sendBarrier: SendBarrier) {}
+  constructor (private readonly context: BacklogContext, private readonly sendQuery: SendRead, private readonly sendBarrier: SendBarrier) {}
 
   ask<K extends QueryType> (query: Query<K>, options: AskOptions = {}): Promise<Answer<K>> {
     this.context.engine?.noteCall()
     if (query.type === 'row') return this.#askRow(query as Query<'row'>, options) as Promise<Answer<K>>
-    if (query.type === 'keepAlive' || ('waitMs' in query && query.waitMs > 0)) return this.send(query, options)
+    if (query.type === 'keepAlive' || ('waitMs' in query && query.waitMs > 0)) return this.sendQuery(query, options)
     const kind = atPeer('consistency' in query ? `${query.type} ${query.consistency}` : query.type, options.peer)
-    return (this.#queries[kind] ??= new SingleRequests(this.context, QUERIES_WINDOW)).run(limits => this.send(query, limits), options)
+    return (this.#queries[kind] ??= new SingleRequests(this.context, QUERIES_WINDOW)).run(limits => this.sendQuery(query, limits), options)
   }
 
   barrier ({ signal, timeoutMs, peer }: AskOptions = {}): Promise<number> {
@@ -78,7 +78,7 @@ export class GatheredReads {
       maxBytes: MAX_KEY_BYTES,
       send: async (keys, { consistency, maxAge, timeoutMs, peer }, signal, settle) => {
         const options = { signal, timeoutMs, peer }
-        if (keys.length === 1) return [await this.send({ type: 'row', key: keys[0], consistency, maxAge }, options)]
+        if (keys.length === 1) return [await this.sendQuery({ type: 'row', key: keys[0], consistency, maxAge }, options)]
         // Large values take several responses. Each goes to its callers at once, who may then drop it.
         for (let left = keys; left.length > 0;) {
           left = left.slice(await this.#readPage({ type: 'rowsOf', keys: left, consistency, maxAge }, options, settle))
@@ -92,7 +92,7 @@ export class GatheredReads {
 
   /** Resolves with the number of keys that the response has covered. */
   async #readPage (query: Query<'rowsOf'>, options: AskOptions, settle: (page: Array<Answer<'row'> | Error>) => void): Promise<number> {
-    const { rows, refused, revision, age } = await this.send(query, options)
+    const { rows, refused, revision, age } = await this.sendQuery(query, options)
     const page = withRefused(rows.map((row): Answer<'row'> => ({ row, revision, age })), refused)
     settle(page)
     return page.length

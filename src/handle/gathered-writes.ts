@@ -50,7 +50,7 @@ export class GatheredWrites {
       clock: init.clock,
       maxCalls: MAX_BUNDLE_COMMANDS,
       maxBytes: MAX_BUNDLE_BYTES,
-      send: (writes, options, signal) => this.#send(writes, signal === undefined ? options : { signal, ...options }),
+      send: (writes, options, signal) => this.#sendTogether(writes, signal === undefined ? options : { signal, ...options }),
       givenUp: ({ what }, reason) => givenUpError(`${what} in ${init.namespace}`, reason)
     })
   }
@@ -84,8 +84,8 @@ export class GatheredWrites {
     this.init.engine?.noteCall()
     this.#machineCommands ??= new SingleRequests(this.init, WINDOW)
     const load = loadOfMachineCommand(command)
-    const send = (limits: ProposeOptions): Promise<Proposed> => this.init.send('apply', command, false, limits, load)
-    return this.#machineCommands.run(send, options, load, command.byteLength)
+    const apply = (limits: ProposeOptions): Promise<Proposed> => this.init.send('apply', command, false, limits, load)
+    return this.#machineCommands.run(apply, options, load, command.byteLength)
   }
 
   /** Lets later writes wait for those in flight. Call it when they will take a shorter path, on which they could overtake them. */
@@ -94,7 +94,7 @@ export class GatheredWrites {
     this.#machineCommands?.drain()
   }
 
-  async #send (writes: readonly Write[], options: ProposeOptions): Promise<ReadonlyArray<Proposed | Error>> {
+  async #sendTogether (writes: readonly Write[], options: ProposeOptions): Promise<ReadonlyArray<Proposed | Error>> {
     const { what, command, load } = writes[0]
     if (writes.length === 1) return [await this.init.send(what, unshared(command), true, options, load)]
     const name = writes.every(write => write.what === what) ? what : 'a write'

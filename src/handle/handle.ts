@@ -193,8 +193,8 @@ export abstract class KvHandle implements KeyValue, Recipes {
     checkWrite(options, 'txn')
     const command = toTxn(txn, this.context.clock)
     const reads = [...command.then, ...command.else].some(({ type }) => type === 'get' || type === 'scan')
-    const send = (own: TxnCommand): Promise<TxnResult> => this.#transact('txn', own, reads ? { ...options, alone: true } : options)
-    return await noteAcknowledgements(txn, sendWithDates(command, this.context.clock, send))
+    const transact = (own: TxnCommand): Promise<TxnResult> => this.#transact('txn', own, reads ? { ...options, alone: true } : options)
+    return await noteAcknowledgements(txn, sendWithDates(command, this.context.clock, transact))
   }
 
   async compact (revision: number, options?: WriteOptions): Promise<Written> {
@@ -372,7 +372,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
     const renewals = new Renewals({
       namespace, clock, log,
       clusterId: () => this.context.clusterId?.(),
-      send: async (leases, limits) => {
+      keepAlive: async (leases, limits) => {
         const kept = await this.ask({ type: 'keepAlive', leases }, limits)
         return leases.map((id, i) => kept[i].ttl === 0 ? noLease(this, id) : undefined)
       }

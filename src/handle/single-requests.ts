@@ -13,14 +13,14 @@ export class SingleRequests {
 
   drain (): void { this.#backlog.drain() }
 
-  /** Calls `send` when there is room, with the rest of the timeout. `size`: the bytes that the call keeps in memory. */
-  run<O extends AskOptions, T> (send: (options: O) => Promise<T>, options: O, load = ONE_UNIT, size = 0): Promise<T> {
+  /** Calls `makeRequest` when there is room, with the rest of the timeout. `size`: the bytes that the call keeps in memory. */
+  run<O extends AskOptions, T> (makeRequest: (options: O) => Promise<T>, options: O, load = ONE_UNIT, size = 0): Promise<T> {
     return new Promise((resolve, reject) => {
       const { signal } = options
       this.#backlog.dispatch([{ options, calls: [{ input: load, size, signal, reject }] }], async request => {
         try {
           signal?.throwIfAborted()
-          resolve(await send(request.options as O))
+          resolve(await makeRequest(request.options as O))
           return true
         } catch (error) {
           reject(error)

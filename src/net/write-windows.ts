@@ -40,20 +40,20 @@ export class WriteWindows {
   concerns (bytes: number): boolean { return bytes >= LARGE_WRITE_BYTES || this.#windows.size > 0 }
 
   /**
-   * Calls `send` as soon as there is room.
+   * Calls `makeRequest` as soon as there is room.
    *
    * @throws BusyError if there is none in time
    */
-  async run<T> (write: WindowedWrite, send: () => Promise<T>): Promise<T> {
+  async run<T> (write: WindowedWrite, makeRequest: () => Promise<T>): Promise<T> {
     const { target, bytes } = write
     const window = this.#windows.get(target) ?? { bytes: 0, size: WINDOW_BYTES, answered: new RecentAmount(), waiting: new Set<Waiting>() }
-    if (window.waiting.size === 0 && bytes < LARGE_WRITE_BYTES) return await send()
+    if (window.waiting.size === 0 && bytes < LARGE_WRITE_BYTES) return await makeRequest()
     this.#windows.set(target, window)
     const waiting = { bytes, start: () => {} }
     try {
       if (window.waiting.size === 0 && fits(window, bytes)) window.bytes += bytes
       else await this.#wait(window, waiting, write)
-      const response = await send()
+      const response = await makeRequest()
       const answered = window.answered.add(bytes, this.deadlines.clock.now(), ROUND_TRIPS * write.roundTripMs)
       window.size = Math.min(WINDOW_BYTES + answered, MAX_WINDOW_BYTES)
       return response

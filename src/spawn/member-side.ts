@@ -107,7 +107,7 @@ export class MemberSide {
     }
   }
 
-  async send (id: number, what: string, command: Uint8Array, load: Load, options: ProposeOptions): Promise<Plain<Proposed>> {
+  async propose (id: number, what: string, command: Uint8Array, load: Load, options: ProposeOptions): Promise<Plain<Proposed>> {
     return await this.#serve(id, handle => handle[PIPE_END].send(what, command, load, options))
   }
 

@@ -81,7 +81,7 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
       ...backlog,
       send: async (what, command, _kv, options, load) => {
         signal.throwIfAborted()
-        return await calls.call('send', [id, what, new Plain(command), new Plain(load), options], limit)
+        return await calls.call('propose', [id, what, new Plain(command), new Plain(load), options], limit)
       }
     })
     this.#reads = new GatheredReads(backlog, ask, async options => await this.#call('barrier', [this.barrierOptions(options)]) as number)

@@ -32,7 +32,7 @@ class Leases {
     return await holdLease({
       ...context,
       signal: this.closing.signal,
-      renewals: new Renewals({ ...context, clusterId: () => undefined, send: async (_ids, { signal }) => [await keepAlive(signal).catch(asEnd)] }),
+      renewals: new Renewals({ ...context, clusterId: () => undefined, keepAlive: async (_ids, { signal }) => [await keepAlive(signal).catch(asEnd)] }),
       leases: {
         grant: async options => await this.grant(options),
         keepAlive: async (_id, options) => {

@@ -33,7 +33,7 @@ export interface Group<I, K> { readonly options: K, readonly calls: ReadonlyArra
 export type SendGroup<I, K> = (group: Group<I, K>) => Promise<boolean>
 
 /** Decides when the groups of a turn are sent. It may split a group, and reject calls in place of sending them. */
-export interface Dispatcher<I, K> { dispatch: (groups: ReadonlyArray<Group<I, K>>, send: SendGroup<I, K>) => void }
+export interface Dispatcher<I, K> { dispatch: (groups: ReadonlyArray<Group<I, K>>, sendGroup: SendGroup<I, K>) => void }
 
 export interface CallOptions<K> {
   /** Only calls of the same kind are sent together. Calls of one kind have equal `options`. */

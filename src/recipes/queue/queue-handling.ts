@@ -204,14 +204,15 @@ export class Handling {
    * Sends a request that gives up an item, and repeats it while the item is held. The item shares its lease with those that were taken with
    * it, so it would otherwise stay taken for as long as their handlers run.
    */
-  async #giveUp (item: QueueItem, send: () => Promise<void>, stopExtending: () => void): Promise<void> {
+  async #giveUp (item: QueueItem, settle: () => Promise<void>, stopExtending: () => void): Promise<void> {
     try {
-      await send()
+      await settle()
     } catch (error) {
       if (!isTransient(error)) throw error
       stopExtending()
       using linked = new LinkedSignal([this.init.ending, lossOf(item)])
-      await retryTransient(this.init.context, linked.signal, send).catch((last: unknown) => { throw linked.signal.aborted ? error : last })
+      await retryTransient(this.init.context, linked.signal, settle)
+        .catch((last: unknown) => { throw linked.signal.aborted ? error : last })
     }
   }
 

@@ -352,12 +352,12 @@ export class TakenItem implements QueueItem {
     await item.#giveUp(async () => await sendFailure(context, command, { signal: options.signal }), options.signal)
   }
 
-  async #giveUp (send: () => Promise<unknown>, signal: AbortSignal | undefined): Promise<void> {
+  async #giveUp (settle: () => Promise<unknown>, signal: AbortSignal | undefined): Promise<void> {
     // A pending acknowledgement may succeed, even if its response is lost.
     if (this.#acking !== undefined) await raceSignal(this.#acking.catch(() => { /* reported by ack() */ }), signal)
     if (this.#end !== undefined) return
     try {
-      await send()
+      await settle()
     } catch (error) {
       if (!(error instanceof LockLostError)) throw error
     }

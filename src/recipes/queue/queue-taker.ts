@@ -132,9 +132,9 @@ export class Taker {
     this.#givingBack.add(giving)
   }
 
-  async #release (signal: AbortSignal, send: (options: CommandOptions) => Promise<unknown>): Promise<void> {
+  async #release (signal: AbortSignal, release: (options: CommandOptions) => Promise<unknown>): Promise<void> {
     let tries = 0
-    const attempt = async (): Promise<unknown> => await send({ signal, attemptMs: attemptMsAfter(tries++) })
+    const attempt = async (): Promise<unknown> => await release({ signal, attemptMs: attemptMsAfter(tries++) })
     await retryTransient(this.context, signal, attempt).catch((error: unknown) => {
       // An earlier request has succeeded, or the visibility has ended.
       if (error instanceof LockLostError) return

@@ -45,7 +45,7 @@ export interface RenewalsInit {
   readonly log: Log
   readonly clusterId: () => string | undefined
   /** Sends one keep-alive. Returns an error for each lease that does not exist, and undefined for the others. */
-  readonly send: (ids: readonly number[], limits: RenewalLimits) => Promise<ReadonlyArray<Error | undefined>>
+  readonly keepAlive: (ids: readonly number[], limits: RenewalLimits) => Promise<ReadonlyArray<Error | undefined>>
 }
 
 interface Kept {
@@ -154,7 +154,7 @@ export class Renewals {
     const onFailedAttempt = (error: Error): void => { for (const { lease } of leases) lease.onFailure?.(error) }
     const limits = { signal: request.unwanted.signal, timeoutMs: Math.min(ttl, MAX_WAIT_MS), overdueMs, onFailedAttempt }
     try {
-      const ends = await this.init.send(leases.map(({ lease }) => lease.id), limits)
+      const ends = await this.init.keepAlive(leases.map(({ lease }) => lease.id), limits)
       leases.forEach((kept, i) => { this.#answered(kept, sentAt, ends[i]) })
     } catch (error) {
       if (error instanceof NamespaceDeletedError) for (const kept of leases) this.#answered(kept, sentAt, error)
