@@ -76,5 +76,5 @@ const names = new RegExp(`/ended-(${Object.keys(WAYS).join('|')})`)
 let heap = await Heap.take()
 // Requests that were on their way, and their timers, keep a part for a moment.
 for (let tries = 0; tries < 10 && heap.pathsToInstances(PARTS).length > 0; tries++) heap = await pause(2_000).then(Heap.take)
-console.log(JSON.stringify({ parts: heap.pathsToInstances(PARTS), names: heap.pathsToStrings(names) }))
+process.stdout.write(JSON.stringify({ parts: heap.pathsToInstances(PARTS), names: heap.pathsToStrings(names) }))
 await Promise.all([a.stop(), b.stop()])

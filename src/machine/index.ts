@@ -1,6 +1,6 @@
 export { decodeBundle, encodeBundle, isBundle, MAX_BUNDLE_BYTES, MAX_BUNDLE_COMMANDS } from './kv/commands/bundle.js'
 export {
-  decodeKvCommand, encodeKvCommand, featureOf, hasSmallResult, isPlainWrite, KvCommandError, neededSet, takesSpace
+  decodeKvCommand, encodeKvCommand, featureOf, isPlainWrite, KvCommandError, neededSet, takesSpace
 } from './kv/definitions/kv-command.js'
 export { TooManyItemsError } from './kv/commands/kv-bytes.js'
 export { KvBudgets } from './kv/kv-budgets.js'

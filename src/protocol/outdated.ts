@@ -6,8 +6,6 @@ import type { PendingCommand, PendingWrite } from './pending-write.js'
 import type { Proposed } from './proposed.js'
 import type { PeerId } from '@libp2p/interface'
 
-export { featureOf }
-
 /** Returns the refusal of a feature that needs a newer command set. Its class is one that all clients know, and do not retry. */
 export function outdatedError (feature: string, namespace: string, peers: readonly string[]): MembershipError {
   return new MembershipError(`${feature} needs a newer version of raftmesh on all members of ${namespace}. These are too old for it, ` +

@@ -73,8 +73,6 @@ interface Facts<C> {
    * of locks do not count. They are small, their number is limited, and programs need them to delete data.
    */
   readonly takesSpace: Fact<C, boolean>
-  /** Whether its result has no stored values. Only such writes of several callers share a bundle, whose results must fit one response. */
-  readonly hasSmallResult: Fact<C, boolean>
   readonly uses: (uses: Uses, command: C) => void
 }
 

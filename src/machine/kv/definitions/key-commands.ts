@@ -63,7 +63,7 @@ export const KEY_COMMANDS: { readonly [T in 'put' | 'delete' | 'batch' | 'txn' |
   },
   batch: {
     set: ({ ops }) => setOf(ops), needsTime: ({ ops }) => ops.some(needsTime), takesSpace: ({ ops }) => branchTakesSpace(ops),
-    hasSmallResult: true, obeysQuota: true, grantsLease: false, leases: ({ ops }) => leasesAttached(ops),
+    obeysQuota: true, grantsLease: false, leases: ({ ops }) => leasesAttached(ops),
     load: ({ ops }) => ({ work: 1 + workOf(ops), priority: 'plain' }), feature: 'An operation of this write',
     uses: (uses, { ops }) => { uses.operations(ops, 'The batch') },
     write: (out, { ops }) => writeOps(out.byte(3), ops),
@@ -73,7 +73,6 @@ export const KEY_COMMANDS: { readonly [T in 'put' | 'delete' | 'batch' | 'txn' |
   // Both branches count, because it is known only later which one runs.
   txn: {
     set: txn => setOf(opsOf(txn)), needsTime: txnNeedsTime, takesSpace: txn => branchTakesSpace(txn.then) || branchTakesSpace(txn.else),
-    hasSmallResult: txn => opsOf(txn).every(op => factOf(operationOf(op).hasSmallResult, op)),
     obeysQuota: true, grantsLease: false, leases: txn => leasesAttached(opsOf(txn)), load: loadOfTxn,
     feature: txn => opsOf(txn).some(isTiedPush) ? 'The key or the pending id of an item' : 'An operation of this write',
     uses: (uses, txn) => {
@@ -92,7 +91,7 @@ export const KEY_COMMANDS: { readonly [T in 'put' | 'delete' | 'batch' | 'txn' |
       Math.max(setOf(opsOf(txn)), ids === undefined ? 1 : NEEDED_SETS.importedIds, sequences === undefined ? 1 : NEEDED_SETS.keyedJobs)
     ),
     needsTime: ({ txn, pushes }) => txnNeedsTime(txn) || pushes.some(push => factOf(QUEUE_COMMANDS['queue-push'].needsTime, push)),
-    takesSpace: true, hasSmallResult: false, obeysQuota: false, grantsLease: false, leases: noLeases, load: ONE_ITEM, uses: importsState,
+    takesSpace: true, obeysQuota: false, grantsLease: false, leases: noLeases, load: ONE_ITEM, uses: importsState,
     write: (out, { txn, pushes, ids, sequences }) => {
       if (sequences !== undefined) out.byte(97).list(sequences, ({ queue, next }) => { out.text(queue).number(next) })
       else if (ids !== undefined) out.byte(96).list(ids, ({ queue, id }) => { out.text(queue).bytes(id) })

@@ -42,7 +42,7 @@ const COMMANDS: { readonly [T in KvCommand['type']]: Definition<CommandOf<T>> } 
   ...QUEUE_COMMANDS,
   ...UPKEEP_COMMANDS,
   session: {
-    ...AS_INNER, hasSmallResult: session => isPlainWrite(session.command) || hasSmallResult(innerOf(session)),
+    ...AS_INNER,
     load: (session, byteWork) => loadOfDecoded(innerOf(session), byteWork), feature: session => featureOf(innerOf(session)),
     grantsLease: session => grantsLease(innerOf(session)), leases: session => leasesOf(innerOf(session)),
     uses: (uses, { command }) => { uses.inner(command) },
@@ -56,7 +56,7 @@ const COMMANDS: { readonly [T in KvCommand['type']]: Definition<CommandOf<T>> } 
     }
   },
   owned: {
-    ...AS_INNER, hasSmallResult: false, grantsLease: false, leases: noLeases, load: ONE_ITEM, feature: owned => featureOf(innerOf(owned)),
+    ...AS_INNER, grantsLease: false, leases: noLeases, load: ONE_ITEM, feature: owned => featureOf(innerOf(owned)),
     uses: uses => { uses.leader('grant leases for another peer', 'add the owner of a lease to a command: send the command without it') },
     write: (out, { owner, command }) => out.byte(OWNED).text(owner).raw(command),
     read: { [OWNED]: readOwned },
@@ -64,7 +64,7 @@ const COMMANDS: { readonly [T in KvCommand['type']]: Definition<CommandOf<T>> } 
   },
   stamped: {
     ...AS_INNER, set: stamped => Math.max(NEEDED_SETS.kvCommands, neededSet(innerOf(stamped))),
-    needsTime: false, hasSmallResult: false, grantsLease: false, leases: noLeases, load: ONE_ITEM, uses: advancesClock,
+    needsTime: false, grantsLease: false, leases: noLeases, load: ONE_ITEM, uses: advancesClock,
     write: (out, { stamp, command }) => out.byte(STAMPED).number(stamp.now).number(stamp.wall).number(stamp.term).raw(command),
     read: { [STAMPED]: readStamped },
     runInner: (view, { stamp, command }, context) => runStamped(view, stamp, context, timed => runEncoded(view, command, timed))
@@ -82,7 +82,6 @@ function definitionOf ({ type }: KvCommand): CommandDefinition<KvCommand> | Wrap
 export const neededSet = (command: KvCommand): number => factOf(definitionOf(command).set, command)
 export const needsTime = (command: KvCommand): boolean => factOf(definitionOf(command).needsTime, command)
 export const takesSpace = (command: KvCommand): boolean => factOf(definitionOf(command).takesSpace, command)
-export const hasSmallResult = (command: KvCommand): boolean => factOf(definitionOf(command).hasSmallResult, command)
 export const grantsLease = (command: KvCommand): boolean => factOf(definitionOf(command).grantsLease, command)
 export const leasesOf = (command: KvCommand): readonly number[] => definitionOf(command).leases(command)
 export function tellUses (uses: Uses, command: KvCommand): void { definitionOf(command).uses(uses, command) }

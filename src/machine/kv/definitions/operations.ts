@@ -27,7 +27,7 @@ const DELETED: Codec<Result<'delete'>> = {
 export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<OpOf<T>, Result<T>> } = {
   put: {
     set: ({ ttl }) => ttl === undefined ? 1 : NEEDED_SETS.kvCommands, work: ({ ttl }) => ttl === undefined ? 1 : ITEM_WORK,
-    needsTime: ({ ttl }) => ttl !== undefined, takesSpace: true, hasSmallResult: true, attachesLease: true,
+    needsTime: ({ ttl }) => ttl !== undefined, takesSpace: true, attachesLease: true,
     uses: (uses, { key, value }) => { uses.writes(key); uses.value(value) },
     write: (out, { key, value, lease = 0, ttl }) => {
       return (ttl !== undefined ? out.byte(9).number(ttl) : lease !== 0 ? out.byte(4).number(lease) : out.byte(1)).bytes(key).bytes(value)
@@ -41,7 +41,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: (txn, op) => txn.put(op)
   },
   delete: {
-    set: 1, needsTime: false, takesSpace: false, hasSmallResult: true, attachesLease: false, work: 1,
+    set: 1, needsTime: false, takesSpace: false, attachesLease: false, work: 1,
     uses: (uses, { key }) => { uses.writes(key) },
     write: (out, { key }) => out.byte(2).bytes(key),
     read: { 2: input => ({ type: 'delete', key: input.key() }) },
@@ -49,7 +49,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: ({ view }, { key }) => ({ type: 'delete', deleted: deleteKey(view, key) ? 1 : 0 })
   },
   get: {
-    set: 1, needsTime: false, takesSpace: false, hasSmallResult: false, attachesLease: false, work: 1,
+    set: 1, needsTime: false, takesSpace: false, attachesLease: false, work: 1,
     uses: (uses, { key }) => { uses.reads(key) },
     write: (out, { key, withoutValue }) => out.byte(withoutValue === true ? 8 : 5).bytes(key),
     read: { 5: input => ({ type: 'get', key: input.key() }), 8: input => ({ type: 'get', key: input.key(), withoutValue: true }) },
@@ -60,7 +60,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: (txn, op) => txn.get(op)
   },
   'delete-range': {
-    set: 1, needsTime: false, takesSpace: false, hasSmallResult: true, attachesLease: false,
+    set: 1, needsTime: false, takesSpace: false, attachesLease: false,
     work: ({ limit = DELETION_WORK }) => Math.min(Math.max(limit, RANGE_WORK), MAX_RANGE_DELETE),
     uses: (uses, op) => { uses.deletesRange(op) },
     write: (out, op) => writeRange(out.byte(6), op),
@@ -69,7 +69,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: (txn, op) => txn.deleteRange(op)
   },
   append: {
-    set: 1, needsTime: false, takesSpace: true, hasSmallResult: true, attachesLease: true, work: 1,
+    set: 1, needsTime: false, takesSpace: true, attachesLease: true, work: 1,
     uses: (uses, { prefix, value }) => { uses.appendsTo(prefix); uses.value(value) },
     write: (out, { lease = 0, prefix, value }) => out.byte(7).number(lease).bytes(prefix).bytes(value),
     read: {
@@ -83,7 +83,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
   },
   increment: {
     set: NEEDED_SETS.kvCommands, work: 1,
-    needsTime: ({ ttl }) => ttl !== undefined, takesSpace: true, hasSmallResult: true, attachesLease: false,
+    needsTime: ({ ttl }) => ttl !== undefined, takesSpace: true, attachesLease: false,
     uses: (uses, { key }) => { uses.writes(key) },
     write: (out, { key, by, ttl }) => {
       out.byte(10).bytes(key).signed(by).flag(ttl !== undefined)
@@ -94,7 +94,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: increment
   },
   scan: {
-    set: NEEDED_SETS.kvCommands, needsTime: false, takesSpace: false, hasSmallResult: false, attachesLease: false, work: RANGE_WORK,
+    set: NEEDED_SETS.kvCommands, needsTime: false, takesSpace: false, attachesLease: false, work: RANGE_WORK,
     uses: (uses, op) => { uses.readsRange(op) },
     write: (out, op) => writeRange(out.byte(11).flag(op.withoutValues === true), op),
     read: {
@@ -112,7 +112,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
     run: (txn, op) => txn.scan(op)
   },
   count: {
-    set: NEEDED_SETS.kvCommands, needsTime: false, takesSpace: false, hasSmallResult: true, attachesLease: false, work: RANGE_WORK,
+    set: NEEDED_SETS.kvCommands, needsTime: false, takesSpace: false, attachesLease: false, work: RANGE_WORK,
     uses: (uses, op) => { uses.readsRange(op) },
     write: (out, op) => writeRange(out.byte(12), op),
     read: { 12: input => ({ type: 'count', ...readRange(input) }) },
@@ -121,7 +121,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
   },
   push: {
     set: op => hasTies(op) ? NEEDED_SETS.keyedJobs : op.at === undefined ? NEEDED_SETS.kvCommands : NEEDED_SETS.dates,
-    needsTime: ({ delay }) => delay > 0, takesSpace: true, hasSmallResult: true, attachesLease: false, work: ITEM_WORK,
+    needsTime: ({ delay }) => delay > 0, takesSpace: true, attachesLease: false, work: ITEM_WORK,
     uses: (uses, { queue, id = NO_ID, key, pendingId, value }) => {
       uses.queue(queue)
       for (const name of [id, key, pendingId]) if (name !== undefined) uses.itemId(name)
@@ -142,7 +142,7 @@ export const OPERATIONS: { readonly [T in TxnOp['type']]: OperationDefinition<Op
   },
   ack: {
     set: ({ result }) => result === undefined ? NEEDED_SETS.kvCommands : NEEDED_SETS.followedJobs,
-    needsTime: false, takesSpace: resultTakesSpace, hasSmallResult: true, attachesLease: false, work: ITEM_WORK,
+    needsTime: false, takesSpace: resultTakesSpace, attachesLease: false, work: ITEM_WORK,
     uses: (uses, { queue, result }) => {
       uses.queue(queue)
       if (isBytes(result)) uses.value(result)

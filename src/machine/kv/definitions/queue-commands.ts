@@ -29,7 +29,6 @@ interface QueueDefinition<C> extends Pick<CommandDefinition<C>, OwnFacts> {
 function ofQueue<C extends QueueCommand> ({ uses: usesMore, isValid, run, ...facts }: QueueDefinition<NoInfer<C>>): CommandDefinition<C> {
   return {
     ...facts,
-    hasSmallResult: false,
     leases: noLeases,
     uses: (uses, command) => { uses.queue(command.queue); usesMore?.(uses, command) },
     run: (view, command, context) => {

@@ -18,14 +18,14 @@ import type { CommandDefinition, Uses } from './definition.js'
 type Type = 'grant' | 'revoke' | 'tick' | 'date-tick' | 'compact' | 'raise' | 'require' | (LineCommand | QuotaCommand)['type']
 
 /** The facts of a command that stores none of a program's data. */
-const UPKEEP = { needsTime: false, takesSpace: false, hasSmallResult: false, obeysQuota: false, grantsLease: false, leases: noLeases }
+const UPKEEP = { needsTime: false, takesSpace: false, obeysQuota: false, grantsLease: false, leases: noLeases }
 
 export function advancesClock (uses: Uses): void { uses.leader('advance the clock', 'advance the clock: send the command without a time') }
 
 /** The commands of leases, waiting lines, the clock, the history and the quota. */
 export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandOf<T>, KvCommand> } = {
   grant: {
-    ...UPKEEP, set: 1, hasSmallResult: true, grantsLease: true, checksFirst: true, load: ONE_ITEM,
+    ...UPKEEP, set: 1, grantsLease: true, checksFirst: true, load: ONE_ITEM,
     uses: uses => { uses.writer('grant leases') },
     write: (out, { ttl }) => out.byte(6).number(ttl),
     read: { 6: input => ({ type: 'grant', ttl: input.number() }) },
@@ -33,7 +33,7 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
   },
   revoke: {
     ...UPKEEP, set: ({ noted }) => noted === true ? NEEDED_SETS.kvCommands : 1, load: ({ leases }) => endingLoad(leases.length),
-    hasSmallResult: true, leases: ({ leases }) => leases, checksFirst: true,
+    leases: ({ leases }) => leases, checksFirst: true,
     uses: uses => { uses.writer('revoke leases') },
     write: (out, { leases, expired, noted }) => (noted === true ? out.byte(47) : out.byte(7).flag(expired)).numbers(leases),
     read: {

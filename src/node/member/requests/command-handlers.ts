@@ -27,7 +27,8 @@ import { fitResults, WriteChecks } from './write-checks.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { LeaveOptions } from './leaving.js'
 import type { MemberParts } from './member-parts.js'
-import type { OpenGroup } from '../open-group.js'
+import type { Scrubber } from '../damage/scrubber.js'
+import type { BackupSchedule } from '../../backups/backup-schedule.js'
 import type { ClusterStats } from '../../../api/api.js'
 import type { NodeContext } from '../../context/node-context.js'
 import type { DrainProgress } from '../../../pool/drain-progress.js'
@@ -39,7 +40,7 @@ import type { Request, Response } from '../../../wire/index.js'
 /** The member that serves the requests of peers for one namespace. */
 export interface RequestHost extends MemberParts {
   readonly cluster: { stats: () => ClusterStats }
-  readonly openGroup: OpenGroup | undefined
+  readonly openGroup: { readonly scrubber: Scrubber, openBackups: () => BackupSchedule | undefined } | undefined
   leave: (options: LeaveOptions) => Promise<void>
 }
 
@@ -137,7 +138,9 @@ const NODE_ROUTES = {
   },
   readDeletion: {
     right: anybody,
-    serve: async ({ node, request: { clusterId: id } }) => id?.length === 32 && await node.deletions?.has(id) === true ? { deleted: {} } : {}
+    serve: async ({ node, request: { clusterId } }) => {
+      return clusterId?.length === 32 && await node.deletions?.has(clusterId) === true ? { deleted: {} } : {}
+    }
   }
 } satisfies { readonly [F in Field]?: Route<NodeCall, Body<F>> }
 

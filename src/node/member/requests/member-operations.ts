@@ -14,7 +14,7 @@ import { ArrivalOrder } from './arrival-order.js'
 import { CatchUp } from './catch-up.js'
 import { checkKnown } from './command-gate.js'
 import { ReserveAllowance } from './reserve-allowance.js'
-import { append, SharedForwards } from './shared-writes.js'
+import { append } from './shared-writes.js'
 import { encodeChanges } from '../../../protocol/member-changes.js'
 import { applyEdit, deletedPolicy } from '../../../access/policy-edits.js'
 import { isDeleted } from '../../../access/policy.js'
@@ -92,7 +92,6 @@ export class MemberOperations {
   readonly counters: LoadCounters = { waitingCalls: 0, refusedCalls: 0 }
   /** Created for the first request that needs them, because a node may have thousands of groups that get none. */
   #arrivals: ArrivalOrder | undefined
-  #forwards: SharedForwards | undefined
   /** Exists during a shortage of disk space, in the directory of a pool. */
   #allowance: ReserveAllowance | undefined
   #madeCatchUp: CatchUp | undefined
@@ -136,15 +135,8 @@ export class MemberOperations {
     return retryRequest(attempt, { clock, random, signal, timeoutMs, what, write, failsIfBusy: options.failsIfBusy })
   }
 
-  /** Writes of the KV that arrive together share a request to the leader, and a log entry. Other commands see the index of their entry. */
-  propose (write: PendingWrite, kv: boolean, options: RequestOptions): Promise<Proposed> {
-    const { member, node: { clock } } = this.init
-    if (!kv || (member.leading && this.#forwards?.isIdle !== false)) return this.#propose(write, kv, options)
-    this.#forwards ??= new SharedForwards({ namespace: member.namespace, clock, send: (all, limits) => this.#propose(all, true, limits) })
-    return this.#forwards.propose(write, options)
-  }
-
-  async #propose (write: PendingWrite, kv: boolean, options: RequestOptions): Promise<Proposed> {
+  /** Writes of the KV that reach the leader together share a log entry. Other commands see the index of their own entry. */
+  async propose (write: PendingWrite, kv: boolean, options: RequestOptions): Promise<Proposed> {
     const { member, guest, node: { clock } } = this.init
     const elsewhere = options.forwarded !== true && options.forward !== false
     const endsAt = clock.now() + options.timeoutMs

@@ -5,7 +5,9 @@ import { peerIdOf, peerOf } from '../../../wire/index.js'
 import { allMembers } from '../../../protocol/group-view.js'
 import { requireField } from '../../../protocol/requests.js'
 import { describeSnapshot } from './describe-snapshot.js'
-import type { MemberParts } from './member-parts.js'
+import type { MemberState } from '../member-state.js'
+import type { Membership } from '../membership/membership.js'
+import type { NodeContext } from '../../context/node-context.js'
 import type { ClusterStats } from '../../../api/api.js'
 import type { SnapshotReader } from '../../../backup/backup.js'
 import type { Log } from '../../../base/log.js'
@@ -13,7 +15,9 @@ import type { GroupHandle } from '../../../engine/index.js'
 import type { MemorySnapshot } from '../../../storage/group/memory-snapshot.js'
 import type { RequestOptions } from '../../../protocol/leader-call.js'
 
-export interface SalvageInit extends Pick<MemberParts, 'member' | 'membership' | 'node'> { readonly log: Log }
+export interface SalvageInit {
+  readonly member: MemberState, readonly membership: Membership, readonly node: NodeContext, readonly log: Log
+}
 
 /** Longest wait for another member to show how new its state is, in ms. It leaves time for an election. */
 const PROBE_MS = 5_000

@@ -1,16 +1,13 @@
 import { Gatherer } from '../../../base/async/gatherer.js'
 import { UnknownOutcomeError } from '../../../errors.js'
-import { hasSmallResult, isPlainWrite, MAX_BUNDLE_COMMANDS } from '../../../machine/index.js'
+import { MAX_BUNDLE_COMMANDS } from '../../../machine/index.js'
 import { encodeKvCommand, grantsLease } from '../../../machine/kv/definitions/kv-command.js'
 import { givenUpError } from '../../../protocol/kv-results.js'
 import { PendingWrite } from '../../../protocol/pending-write.js'
 import { MAX_HOLD_MS, RoundPacer } from './round-pacer.js'
 import type { RoundPacerInit } from './round-pacer.js'
-import type { Clock } from '../../../base/async/clock.js'
-import type { GathererInit } from '../../../base/async/gatherer.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { IdleConsumers } from '../../../kv-service/leader/idle-consumers.js'
-import type { RequestOptions } from '../../../protocol/leader-call.js'
 import type { Proposed } from '../../../protocol/proposed.js'
 
 /** A larger write travels alone, because copying it costs more than sharing saves. */
@@ -20,25 +17,6 @@ const MAX_SHARED_BYTES = 256 << 10
 const LEAST_COMMAND_BYTES = MAX_SHARED_BYTES / MAX_BUNDLE_COMMANDS
 /** The most bytes that a bundle adds to a write that may share it. */
 const LENGTH_BYTES = 3
-
-/** Sends a write that `callers` share, and resolves with its outcome. */
-type Send<K> = (write: PendingWrite, options: K, signal: AbortSignal | undefined, callers: number) => Promise<Proposed>
-
-/** Puts the checked writes of different callers into one bundle, in the order of their arrival. `clock` decides when it leaves. */
-function sharedBundles<K> (
-  namespace: string, clock: GathererInit<PendingWrite, K, Proposed>['clock'], maxBytes: number, send: Send<K>
-): Gatherer<PendingWrite, K, Proposed> {
-  return new Gatherer({
-    clock,
-    maxCalls: MAX_BUNDLE_COMMANDS,
-    maxBytes,
-    send: async (writes, options, signal) => {
-      if (writes.length === 1) return [await send(writes[0], options, signal, 1)]
-      return PendingWrite.split(writes, await send(PendingWrite.join(writes), options, signal, writes.length))
-    },
-    givenUp: (_write, reason) => givenUpError(`a write in ${namespace}`, reason)
-  })
-}
 
 /** Returns how many bytes a write counts for in a shared bundle. Infinity: it travels alone. */
 function sharedSize (write: PendingWrite): number {
@@ -71,8 +49,17 @@ export class SharedEntries {
     this.#consumers = consumers
     const pacer = this.#pacer = new RoundPacer({ clock, nextTurn })
     const paced = { setImmediate: (start: () => void): void => { pacer.whenFree(start, this.#expectsTake) } }
-    this.#bundles = sharedBundles(namespace, paced, Math.min(MAX_SHARED_BYTES, maxBytes), async (write, waitMs, _signal, callers) => {
+    const appendAs = async (write: PendingWrite, waitMs: number | undefined, callers: number): Promise<Proposed> => {
       return write.settle(await pacer.during(append(group, stamp(write), waitMs), callers))
+    }
+    this.#bundles = new Gatherer({
+      clock: paced,
+      maxCalls: MAX_BUNDLE_COMMANDS,
+      maxBytes: Math.min(MAX_SHARED_BYTES, maxBytes),
+      send: async (writes, waitMs) => writes.length === 1
+        ? [await appendAs(writes[0], waitMs, 1)]
+        : PendingWrite.split(writes, await appendAs(PendingWrite.join(writes), waitMs, writes.length)),
+      givenUp: (_write, reason) => givenUpError(`a write in ${namespace}`, reason)
     })
   }
 
@@ -99,47 +86,4 @@ export async function append (group: GroupHandle, command: Uint8Array, waitMs: n
   const [done] = await group.propose([command], { waitMs })
   if (done === undefined) throw new UnknownOutcomeError('The engine answered a proposal with nothing')
   return done
-}
-
-/** A bundle of so many commands is forwarded alone. Its sender may have split a burst, so that other callers get their turns. */
-const PART_COMMANDS = 32
-
-export interface SharedForwardsInit {
-  readonly namespace: string
-  readonly clock: Pick<Clock, 'setImmediate'>
-  readonly send: (write: PendingWrite, options: RequestOptions) => Promise<Proposed>
-}
-
-/**
- * Forwards the writes to the KV that reach a follower within one turn in one request. A request names one caller, whose rights the leader
- * checks again, and has one timeout. So writes that differ in these share only a frame, and then the leader's entry.
- */
-export class SharedForwards {
-  readonly #bundles: Gatherer<PendingWrite, Omit<RequestOptions, 'signal'>, Proposed>
-  #unanswered = 0
-
-  constructor (private readonly init: SharedForwardsInit) {
-    const { namespace, clock, send } = init
-    this.#bundles = sharedBundles(namespace, clock, MAX_SHARED_BYTES, (write, options, signal) => send(write, { signal, ...options }))
-  }
-
-  /** True: no write is under way, so none can be overtaken. */
-  get isIdle (): boolean { return this.#unanswered === 0 }
-
-  async propose (write: PendingWrite, options: RequestOptions): Promise<Proposed> {
-    const isLone = this.#unanswered++ === 0
-    try {
-      if (isLone) return await this.init.send(write, options)
-      const { signal, ...shared } = options
-      const { origin, leaseOwner, timeoutMs, attemptMs, forward, forwarded, asIntermediary } = shared
-      const kind = `${origin} ${leaseOwner} ${timeoutMs} ${attemptMs} ${forward} ${forwarded} ${asIntermediary}`
-      const size = sharedSize(write)
-      // All results must fit into one response.
-      const mayShare = size < Infinity && write.commands.length < PART_COMMANDS &&
-        write.commands.every(one => isPlainWrite(one.bytes) || hasSmallResult(one.decoded))
-      return await this.#bundles.call(write, { kind, options: shared, size: mayShare ? size : Infinity, signal })
-    } finally {
-      this.#unanswered--
-    }
-  }
 }

@@ -421,7 +421,7 @@ describe('handleRequest', () => {
       node: { clock: systemClock, deadlines: new Deadlines(systemClock) }
     })
     Object.assign(made.host, { openGroup: openGroupOf(made.host), operations: new MemberOperations({
-      ...made.host, guest: () => made.host.guest, revision: () => undefined, openGroup: () => made.host.openGroup,
+      ...made.host, guest: () => made.host.guest, revision: () => undefined, openGroup: () => made.host.openGroup as never,
       checkDestroy: async () => {}, datesCheckedAfter: () => undefined
     }) })
     const send = async (peer: string, command = grant): Promise<KvResult> => {

@@ -1,11 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { NotAuthorizedError, NotLeaderError, UnknownOutcomeError } from '../../../../src/errors.js'
+import { NotLeaderError } from '../../../../src/errors.js'
 import { decodeBundle, decodeKvCommand, encodeBundle, encodeKvCommand, isBundle, MAX_BUNDLE_COMMANDS } from '../../../../src/machine/index.js'
-import { SharedEntries, SharedForwards } from '../../../../src/node/member/requests/shared-writes.js'
+import { SharedEntries } from '../../../../src/node/member/requests/shared-writes.js'
 import { ManualClock } from '../../support/manual-clock.js'
 import { PendingWrite } from '../../../../src/protocol/pending-write.js'
 import type { GroupHandle } from '../../../../src/engine/index.js'
-import type { RequestOptions } from '../../../../src/protocol/leader-call.js'
 import type { Proposed } from '../../../../src/protocol/proposed.js'
 
 const put = (key: number, bytes = 0): Uint8Array => Uint8Array.from(encodeKvCommand({ type: 'put', key: Uint8Array.of(key), value: new Uint8Array(bytes) }))
@@ -75,70 +74,5 @@ describe('writes that reach a leader together', () => {
     const ends = Promise.allSettled([entries.append(PendingWrite.of(a), undefined), entries.append(PendingWrite.of(b), undefined)])
     await clock.advance(0)
     expect(await ends).toMatchObject([{ reason: expect.any(NotLeaderError) }, { reason: expect.any(NotLeaderError) }])
-  })
-})
-
-interface Sent { command: Uint8Array, options: RequestOptions, answer: (proposed: Proposed) => void }
-
-/** A follower that has forwarded one write, which is not answered. */
-function follower (): { forwards: SharedForwards, sent: Sent[], clock: ManualClock } {
-  const sent: Sent[] = []
-  const clock = new ManualClock()
-  const send = async ({ bytes: command }: PendingWrite, options: RequestOptions): Promise<Proposed> => await new Promise(answer => { sent.push({ command, options, answer }) })
-  const forwards = new SharedForwards({ namespace: '/raft/t', clock, send })
-  void forwards.propose(PendingWrite.of(d), ONE)
-  // A lone write does not wait for the end of the turn.
-  expect(sent.splice(0)).toMatchObject([{ command: d }])
-  return { forwards, sent, clock }
-}
-const ONE = { timeoutMs: 100, origin: 'one' }
-
-describe('writes that reach a follower together', () => {
-  it('share a request, and get the refusals of the leader at their own positions', async () => {
-    const { forwards, sent, clock } = follower()
-    const ends = Promise.allSettled([a, encodeBundle([b, c]), d].map(async write => await forwards.propose(PendingWrite.of(write), ONE)))
-    await clock.advance(0)
-    expect(sent).toMatchObject([{ command: encodeBundle([a, b, c, d]), options: ONE }])
-    const failure = { name: 'NotAuthorizedError', message: 'not yours' }
-    sent[0].answer({ index: 7, result: encodeBundle([b, d]), refused: [{ position: 0, failure }, { position: 2, failure }] })
-    expect(await ends).toMatchObject([
-      { reason: expect.any(NotAuthorizedError) },
-      { value: { index: 7, result: encodeBundle([b]), refused: [{ position: 1, failure }] } },
-      { value: { index: 7, result: d } }
-    ])
-  })
-
-  it.each([
-    { origin: 'two' }, { origin: undefined }, { timeoutMs: 200 }, { leaseOwner: 'one' }, { forwarded: true }, { asIntermediary: true }, { forward: false }
-  ])('share none with %j', async other => {
-    const { forwards, sent, clock } = follower()
-    void forwards.propose(PendingWrite.of(a), ONE)
-    void forwards.propose(PendingWrite.of(b), { ...ONE, ...other })
-    await clock.advance(0)
-    expect(sent).toMatchObject([{ command: a, options: ONE }, { command: b, options: other }])
-  })
-
-  it('share none if a result may be large', async () => {
-    const { forwards, sent, clock } = follower()
-    const read = encodeKvCommand({ type: 'txn', compare: [], then: [], else: [{ type: 'get', key: a }] })
-    const writes = [a, read, encodeBundle([b, read]), c]
-    for (const write of writes) void forwards.propose(PendingWrite.of(write), ONE)
-    await clock.advance(0)
-    expect(sent.map(({ command }) => command)).toEqual(writes)
-  })
-
-  it('can be given up one by one', async () => {
-    const { forwards, sent, clock } = follower()
-    const [early, late] = [new AbortController(), new AbortController()]
-    const ends = Promise.allSettled([
-      forwards.propose(PendingWrite.of(a), { ...ONE, signal: early.signal }), forwards.propose(PendingWrite.of(b), { ...ONE, signal: late.signal }),
-      forwards.propose(PendingWrite.of(c), ONE)
-    ])
-    early.abort('early')
-    await clock.advance(0)
-    expect(sent).toMatchObject([{ command: encodeBundle([b, c]), options: { signal: undefined } }])
-    late.abort('late')
-    sent[0].answer({ index: 7, result: encodeBundle([b, c]) })
-    expect(await ends).toMatchObject([{ reason: 'early' }, { reason: expect.any(UnknownOutcomeError) }, { value: { result: c } }])
   })
 })
