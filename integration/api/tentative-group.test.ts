@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { IS_TENTATIVE } from '../../src/api/options.js'
+import { withHooks } from '../../src/api/pool-hooks.js'
 import { createNode } from '../../src/index.js'
 
 it('a group that its pool may still discard takes its quota, and writes only once it is ready', async () => {
@@ -11,7 +11,7 @@ it('a group that its pool may still discard takes its quota, and writes only onc
   const node = await createNode({ dataDir })
   onTestFinished(async () => { await node.stop() })
   const isTentative = vi.fn(() => true)
-  const cluster = await node.join('/raft/tentative', { timeouts: { request: 1_500 }, bootstrap: { mode: 'force' }, ...{ [IS_TENTATIVE]: isTentative } })
+  const cluster = await node.join('/raft/tentative', { timeouts: { request: 1_500 }, bootstrap: { mode: 'force' }, ...withHooks({ isTentative }) })
   await cluster.waitForLeader()
   await cluster.setQuota({ keys: 10 })
   await expect(cluster.set('early', 'v')).rejects.toThrow(/nothing was written.*takes no writes/)

@@ -1,6 +1,6 @@
 import { atLeast, emptyPolicy, EVERYBODY, isToken } from './policy.js'
 import type { Policy, Role } from './policy.js'
-import type { PoolRights } from '../api/pool-rights.js'
+import type { PoolRights } from '../api/pool-hooks.js'
 
 /** The rules by which a peer is judged, and its role for keys without a rule. */
 export interface PeerRules { readonly policy: Policy, readonly fallback: Role }

@@ -11,8 +11,6 @@ const DEFAULT_KEEP = 24
 
 /** Key of an internal field of the option `backups`. Its value is an {@link InPool}. */
 export const IN_POOL = Symbol('in pool')
-/** Key of an internal option of `join` for a namespace of a pool. Its value returns the settings for the header of a backup. */
-export const POOL_SETTINGS = Symbol('pool settings')
 /** Key of an internal property of a member's handle. Its value is a {@link ScheduledBackups}, or undefined. */
 export const SCHEDULED_BACKUPS = Symbol('scheduled backups')
 

@@ -8,13 +8,11 @@ import { checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, che
 import { KeyRing } from '../crypto/index.js'
 import { resolveNodeLimits } from './node-limits.js'
 import { DEFAULT_PRESET, MAX_REQUEST_MS, presets } from './presets.js'
-import { POOL_SETTINGS, resolveBackupOptions } from './backup-options.js'
+import { resolveBackupOptions } from './backup-options.js'
 import { checkAddress } from './address.js'
 import { FORMS, parseSwitch } from '../base/values.js'
-import { FOR_POOL, POOL_RIGHTS } from './pool-rights.js'
-import type { PoolRights } from './pool-rights.js'
-import { bindingIn } from './group-binding.js'
-import type { GroupBinding } from './group-binding.js'
+import { FOR_POOL, hooksIn } from './pool-hooks.js'
+import type { PoolHooks } from './pool-hooks.js'
 import type {
   AdmissionFunction, BootstrapOptions, ClientOptions, HistoryOptions, JoinOptions, LimitOptions, OnSplit, Preset, RaftInit, SnapshotOptions,
   SplitFunction, TimeoutOptions
@@ -40,7 +38,7 @@ export interface HistoryPolicy {
 }
 
 /** The checked options of `join`, with all defaults. */
-export interface ResolvedJoinOptions {
+export interface ResolvedJoinOptions extends PoolHooks {
   readonly bootstrap: Required<Pick<BootstrapOptions, 'threshold' | 'mode'>> & {
     readonly waitForAddresses?: false
     readonly timeout: number
@@ -65,18 +63,6 @@ export interface ResolvedJoinOptions {
   readonly advertise: boolean
   readonly useDht: boolean
   readonly keepsFailed?: boolean
-  /** See {@link KEEP_OTHER_GROUP}. */
-  readonly keepsOtherGroup?: boolean
-  /** See {@link KEEP_VOTES}. */
-  readonly keepsVotes?: boolean
-  /** See {@link IS_TENTATIVE}. */
-  readonly isTentative?: () => boolean
-  /** See {@link POOL_RIGHTS}. */
-  readonly poolRights?: PoolRights
-  /** See {@link POOL_SETTINGS}. */
-  readonly poolSettings?: () => object
-  /** See {@link BOOKKEEPING}. */
-  readonly isBookkeeping?: BookkeepingTest
   /** Whether the program has set `bootstrap.timeout`. */
   readonly hasBootstrapTimeout?: boolean
   /** Whether the program has set `timeouts.request`. */
@@ -85,17 +71,15 @@ export interface ResolvedJoinOptions {
   readonly encryptAtRest: boolean
   readonly admission: 'open' | 'key' | 'allow-list' | AdmissionFunction
   readonly onSplit?: OnSplit
-  readonly binding?: GroupBinding
   readonly clusterId?: string
   readonly backups?: ResolvedBackupOptions
 }
 
 /** The checked options of `client`, with all defaults. */
-export interface ResolvedClientOptions {
+export interface ResolvedClientOptions extends Pick<PoolHooks, 'binding'> {
   readonly peers: ReadonlyArray<PeerId | Multiaddr>
   readonly findPeers?: (options: { signal: AbortSignal }) => Promise<Array<PeerId | Multiaddr>>
   readonly clusterId?: string
-  readonly binding?: GroupBinding
   readonly trust: 'named' | 'any'
   readonly requestMs: number
   readonly attemptMs: number
@@ -117,15 +101,6 @@ export const defaultLimits: InNumbers<LimitOptions> = {
  * the node goes on with its other namespaces, and its status and metrics show this one.
  */
 export const KEEP_FAILED = Symbol('keep failed')
-/** Key of an internal option of `join`: a stop of the node moves no vote, because a pool decides who votes. */
-export const KEEP_VOTES = Symbol('keep votes')
-/** Key of an internal option of `join`: returns whether a pool may still discard the group. Its leader refuses writes meanwhile. */
-export const IS_TENTATIVE = Symbol('is tentative')
-/** Key of an internal option of `join` for the directory of a pool. Its value selects the rows that may use the reserve of the disks. */
-export const BOOKKEEPING = Symbol('bookkeeping')
-export type BookkeepingTest = (key: Uint8Array, value: Uint8Array) => boolean
-/** Key of an internal option of `join`: data of another group than `clusterId` is not set aside, and `join` throws ForeignClusterError. */
-export const KEEP_OTHER_GROUP = Symbol('keep other group')
 /** Key of an internal method of a client: asks the leader once how safe its group is. */
 export const GROUP_READINESS = Symbol('group readiness')
 
@@ -184,12 +159,6 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
     advertise: checkBoolean(options.advertise, keys === undefined, 'advertise'),
     useDht: checkBoolean(options.useDht, true, 'useDht'),
     ...(KEEP_FAILED in options ? { keepsFailed: true } : {}),
-    ...(KEEP_OTHER_GROUP in options ? { keepsOtherGroup: true } : {}),
-    ...(KEEP_VOTES in options ? { keepsVotes: true } : {}),
-    ...(IS_TENTATIVE in options ? { isTentative: options[IS_TENTATIVE] as () => boolean } : {}),
-    ...(POOL_RIGHTS in options ? { poolRights: options[POOL_RIGHTS] as PoolRights } : {}),
-    ...(POOL_SETTINGS in options ? { poolSettings: options[POOL_SETTINGS] as () => object } : {}),
-    ...(BOOKKEEPING in options ? { isBookkeeping: options[BOOKKEEPING] as BookkeepingTest } : {}),
     ...(options.bootstrap?.timeout === undefined ? {} : { hasBootstrapTimeout: true }),
     ...(options.timeouts?.request === undefined ? {} : { hasRequestTimeout: true }),
     ...(options.backups === undefined ? {} : { backups: resolveBackupOptions(options.backups) }),
@@ -197,7 +166,7 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
     encryptAtRest: checkBoolean(options.encryptAtRest, keys !== undefined, 'encryptAtRest'),
     admission: resolveAdmission(options.admission, keys, options.bootstrap?.mode),
     onSplit: resolveOnSplit(options),
-    ...bindingIn(options),
+    ...hooksIn(options),
     clusterId: options.clusterId === undefined ? undefined : checkClusterId(options.clusterId)
   }
 }
@@ -265,7 +234,7 @@ export function resolveClientOptions (options: ClientOptions & { [REST_AFTER]?: 
     peers,
     findPeers: findPeers === undefined ? undefined : async limit => checkClientPeers(await findPeers(limit)),
     clusterId: options.clusterId === undefined ? undefined : checkClusterId(options.clusterId),
-    ...bindingIn(options),
+    ...hooksIn(options),
     trust,
     requestMs,
     restAfterMs: options[REST_AFTER],

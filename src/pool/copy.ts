@@ -6,9 +6,7 @@ import { expel } from './expel.js'
 import { backupsOfCopy } from './host-backups.js'
 import { loop } from './loop.js'
 import { nextStep } from './reconcile.js'
-import { IS_TENTATIVE, KEEP_OTHER_GROUP, KEEP_VOTES } from '../api/options.js'
-import { POOL_SETTINGS } from '../api/backup-options.js'
-import { POOL_RIGHTS } from '../api/pool-rights.js'
+import { withHooks } from '../api/pool-hooks.js'
 import { isTransient } from '../recipes/shared/waiting.js'
 import type { CopyCondition } from './copy-health.js'
 import type { Directory, NodeRecord, Placement, Versioned } from './directory.js'
@@ -16,7 +14,7 @@ import type { ResolvedPoolOptions } from './options.js'
 import type { PoolMemory, PoolPorts } from './ports.js'
 import type { Step } from './reconcile.js'
 import type { Cluster, JoinOptions } from '../api/api.js'
-import type { PoolRights } from '../api/pool-rights.js'
+import type { PoolRights } from '../api/pool-hooks.js'
 import type { Repeater } from '../base/async/repeater.js'
 
 /** Prefix of the placements that a node remembers for its copies. */
@@ -202,12 +200,16 @@ export class Copy {
     const cluster = this.#cluster = await raft.join(this.#namespace, {
       ...own,
       ...how,
-      // Only an operator can have put another group in the place of a confirmed copy.
-      ...state === 'ready' && !arriving.includes(this.init.ports.self) ? { [KEEP_OTHER_GROUP]: true } : {},
+      ...withHooks({
+        keepsVotes: true,
+        // Only an operator can have replaced a confirmed copy by another group.
+        keepsOtherGroup: state === 'ready' && !arriving.includes(this.init.ports.self),
+        isTentative: () => this.#readyId === undefined || this.#readyId !== (id ?? this.#cluster?.clusterId),
+        poolRights: this.init.rights,
+        poolSettings: () => this.#assigned?.value.settings ?? {}
+      }),
       preset: settings?.preset ?? own.preset,
       maxVoters: replicas(),
-      ...{ [KEEP_VOTES]: true, [POOL_RIGHTS]: this.init.rights, [POOL_SETTINGS]: () => this.#assigned?.value.settings ?? {} },
-      ...{ [IS_TENTATIVE]: () => this.#readyId === undefined || this.#readyId !== (id ?? this.#cluster?.clusterId) },
       backups: backupsOfCopy(options.backups, () => this.#assigned?.value),
       // Only the planner decides that a node is lost.
       removeAfter: Infinity,

@@ -1,6 +1,6 @@
 import { majority } from '../raft/quorum.js'
 import type { Cluster } from '../api/api.js'
-import type { PoolRights } from '../api/pool-rights.js'
+import type { PoolRights } from '../api/pool-hooks.js'
 
 export interface Expelling { readonly self: string, readonly rights: Pick<PoolRights, 'isBanned'>, readonly replicas: number }
 

@@ -8,7 +8,7 @@ import { OPEN_RULES, RULES, rulesOf } from './rules.js'
 import type { PoolMemory, PoolPorts } from './ports.js'
 import type { Rules } from './rules.js'
 import type { Client, Cluster, Role } from '../api/api.js'
-import type { PoolRights } from '../api/pool-rights.js'
+import type { PoolRights } from '../api/pool-hooks.js'
 import type { Repeater } from '../base/async/repeater.js'
 
 /** Key of the rules in this node's memory. */

@@ -1,9 +1,8 @@
 import { InvalidArgumentError } from '../errors.js'
 import { checkBoolean, checkDuration, checkOneOf, checkOptions, describe } from '../base/arguments.js'
 import { resolveBackupOptions } from '../api/backup-options.js'
-import { BOOKKEEPING, checkClusterId, KEEP_VOTES, resolveJoinOptions, resolveKeyRing } from '../api/options.js'
+import { checkClusterId, resolveJoinOptions, resolveKeyRing } from '../api/options.js'
 import { checkQuota } from '../api/validate.js'
-import { isBookkeeping } from './bookkeeping.js'
 import type { ResolvedJoinOptions } from '../api/options.js'
 import type { JoinOptions, PoolNamespaceOptions, PoolNamespaceSettings, PoolOptions } from '../api/api.js'
 import type { ResolvedBackupOptions } from '../api/backup-options.js'
@@ -55,9 +54,7 @@ export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): Res
   const encryptionKey = resolveKeyRing(options.encryptionKey)
   const chosen = options.directory?.clusterId
   const clusterId = chosen === undefined ? undefined : checkClusterId(chosen)
-  const directory = {
-    ...options.directory, clusterId: undefined, encryptionKey, maxVoters: SEATS, [KEEP_VOTES]: true, [BOOKKEEPING]: isBookkeeping
-  }
+  const directory = { ...options.directory, clusterId: undefined, encryptionKey, maxVoters: SEATS }
   resolveJoinOptions(directory)
 
   const complete = (own: PoolNamespaceOptions): NamespaceOptions => {

@@ -2,7 +2,7 @@ import { ClosedError, NamespaceDeletedError, NotFoundError } from '../errors.js'
 import { checkBoolean, checkOptions } from '../base/arguments.js'
 import { FreshRuns } from '../base/async/fresh-runs.js'
 import { checkReady } from '../api/ready-options.js'
-import { BINDING } from '../api/group-binding.js'
+import { withHooks } from '../api/pool-hooks.js'
 import { checkNamespace } from '../api/validate.js'
 import { resolveKeyRing } from '../api/options.js'
 import { PoolAdmin } from './admin.js'
@@ -97,7 +97,7 @@ export class Pool implements PoolApi {
     private readonly seat: DirectorySeat | undefined, private readonly identity: DirectoryIdentity
   ) {
     const { raft, memory, clock, random, reach, self } = ports
-    const client = this.#client = raft.client(name, { encryptionKey: options.directory.encryptionKey, ...{ [BINDING]: identity } })
+    const client = this.#client = raft.client(name, { encryptionKey: options.directory.encryptionKey, ...withHooks({ binding: identity }) })
     identity.onEnded = () => { this.stop().catch((error: unknown) => { ports.log.error('the pool %s has not stopped: %e', name, error) }) }
     const directory = this.#directory = new Directory(client)
     const admin = this.#admin = new PoolAdmin({ directory: client, clock, random, reach, self })

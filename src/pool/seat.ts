@@ -1,5 +1,6 @@
 import { NamespaceDeletedError, RaftMeshError } from '../errors.js'
-import { BINDING } from '../api/group-binding.js'
+import { withHooks } from '../api/pool-hooks.js'
+import { isBookkeeping } from './bookkeeping.js'
 import { timeLimit } from '../base/async/signals.js'
 import { SEAT } from './identity.js'
 import { loop } from './loop.js'
@@ -60,7 +61,7 @@ export class DirectorySeat {
   async close (): Promise<void> { await this.#cluster?.close() }
 
   #client (): Client {
-    return this.ports.raft.client(this.pool, { encryptionKey: this.options.encryptionKey, ...{ [BINDING]: this.identity } })
+    return this.ports.raft.client(this.pool, { encryptionKey: this.options.encryptionKey, ...withHooks({ binding: this.identity }) })
   }
 
   async #isFull (): Promise<boolean> {
@@ -80,7 +81,8 @@ export class DirectorySeat {
   async #join (how: JoinOptions, seat: string): Promise<void> {
     const { ports: { raft }, identity } = this
     await this.memory.set(SEAT, seat)
-    const cluster = this.#cluster = await raft.join(this.pool, { ...this.options, ...how, ...{ [BINDING]: identity } })
+    const hooks = withHooks({ binding: identity, keepsVotes: true, isBookkeeping })
+    const cluster = this.#cluster = await raft.join(this.pool, { ...this.options, ...how, ...hooks })
     let seen: string | undefined
     const look = (): void => {
       const { clusterId } = cluster

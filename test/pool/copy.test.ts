@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { IS_TENTATIVE } from '../../src/api/options.js'
+import { hooksIn } from '../../src/api/pool-hooks.js'
 import { COMMAND_SET } from '../../src/base/command-set.js'
 import { silentLog } from '../../src/base/log.js'
 import { Copy } from '../../src/pool/copy.js'
@@ -60,7 +60,7 @@ describe('a new group', () => {
   function founder () {
     const clock = new ManualClock()
     const cluster = { clusterId: 'id', state: () => 'follower', members: () => [], isLeader: () => false, addEventListener: () => {} }
-    const join = vi.fn(async (_namespace: string, _options: { [IS_TENTATIVE]: () => boolean }) => cluster)
+    const join = vi.fn(async (_namespace: string, _options: object) => cluster)
     const set = vi.fn(async (_key: string, _text: string) => {})
     const change = vi.fn<Directory['change']>()
     const read = async (key: string) => ({ value: { ...OWN_RELEASE, commandSet: key === `${NODES}older` ? COMMAND_SET - 1 : undefined } })
@@ -76,7 +76,7 @@ describe('a new group', () => {
       copy.assign({ value, revision })
       await clock.advance(1_000)
     }
-    return { assign, change, remembered: () => JSON.parse(set.mock.lastCall?.[1] ?? '') as Placement, isTentative: () => join.mock.lastCall?.[1][IS_TENTATIVE]() }
+    return { assign, change, remembered: () => JSON.parse(set.mock.lastCall?.[1] ?? '') as Placement, isTentative: () => hooksIn(join.mock.lastCall?.[1] ?? {}).isTentative?.() }
   }
 
   it('is founded by the node with the oldest command set', async () => {

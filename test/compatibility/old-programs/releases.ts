@@ -152,6 +152,7 @@ const set10: Release = {
     ...excludedSinceSet7,
     'integration/faults/shop/judge.test.ts': FAULT_TOOLS,
     'integration/wire/other-peer.test.ts': 'tests an internal function of the transport',
+    'integration/api/tentative-group.test.ts': 'sets an internal option of join. The test of today does the same',
     'integration/long/upgrade-set-7.test.ts': OTHER_COMMIT
   },
   edits: [

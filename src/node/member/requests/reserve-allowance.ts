@@ -1,6 +1,6 @@
 import { byteString } from '../../../base/bytes.js'
 import { decodeKvCommand } from '../../../machine/index.js'
-import type { BookkeepingTest } from '../../../api/options.js'
+import type { BookkeepingTest } from '../../../api/pool-hooks.js'
 import type { KvCommand } from '../../../machine/index.js'
 
 /** The allowance is this part of the node's reserve, but at least {@link LEAST_BYTES}. */
