@@ -11,7 +11,7 @@ import { clientPollMs } from '../handle/waits.js'
 import { GatheredReads } from '../handle/gathered-reads.js'
 import { GatheredWrites } from '../handle/gathered-writes.js'
 import { commandSetOf } from '../base/command-set.js'
-import { KvHandle } from '../handle/handle.js'
+import { AdminHandle } from '../handle/admin-handle.js'
 import { PIPE_END } from '../handle/pipe-end.js'
 import { checkLeave, encodeChanges, memberChanges, requestVote } from '../protocol/member-changes.js'
 import { checkVerify, verificationOf } from '../protocol/verification.js'
@@ -21,7 +21,7 @@ import { checkReady, WITHOUT_SPLIT } from '../api/ready-options.js'
 import { printableName } from '../api/node-name.js'
 import { readRecord } from '../net/peers/peer-record.js'
 import { decodePolicy } from '../access/policy.js'
-import { authorizeEdit, cancelMergeEdit, deauthorizeEdit, roleEdit, viewPolicy } from '../access/policy-edits.js'
+import { viewPolicy } from '../access/policy-edits.js'
 import { untilDeleted } from '../protocol/deletion.js'
 import { readResult } from '../protocol/kv-results.js'
 import { explainError, explainRefused, outdatedError } from '../protocol/outdated.js'
@@ -35,7 +35,7 @@ import { mayBeStale, queryNames, withoutStaleness } from '../protocol/queries.js
 import { copyResponseBytes, freeWhenWritten } from '../wire/index.js'
 import { checkSignal, warnOfIgnored } from '../base/arguments.js'
 import type {
-  ChangeOptions, Client as ClientApi, ClusterStats, GroupPolicy, LeaveOptions, ReadyOptions, RemoteMembers, Role, RoleOptions, Session,
+  ChangeOptions, Client as ClientApi, ClusterStats, GroupPolicy, LeaveOptions, ReadyOptions, RemoteMembers, Session,
   ReadOptions, SessionOptions, Verification, VerifyOptions, VoteResult
 } from '../api/api.js'
 import type { QuotaOptions, QuotaStatus } from '../api/quota.js'
@@ -44,6 +44,7 @@ import type { AskOptions, HandleContext, ProposeOptions } from '../handle/handle
 import type { PipeEnd } from '../handle/pipe-end.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { Answer, Freshness, Query, QueryType } from '../protocol/queries.js'
+import type { MemberChanges } from '../protocol/member-changes.js'
 import type { PolicyEdit } from '../access/policy-edits.js'
 import type { SessionInit } from '../handle/session.js'
 import type { Action, ClientInit, ClientRequestOptions, Read } from './client-requests.js'
@@ -66,7 +67,7 @@ const FIRST_PROGRESS_MS = 1_000
 const SNAPSHOT_MS = 5 * 60_000
 
 /** A handle on a namespace for a process that is not a member: see {@link ClientApi}. */
-export class Client extends KvHandle implements ClientApi {
+export class Client extends AdminHandle implements ClientApi {
   readonly namespace: string
   protected readonly context: HandleContext
   readonly #requests: ClientRequests
@@ -101,6 +102,8 @@ export class Client extends KvHandle implements ClientApi {
     const send: Client['send'] = (what, command, kv, options) => this.send(what, command, kv, options)
     this.#writes = new GatheredWrites({ ...backlog, send, onBundle: freeWhenWritten })
     this.#reads = new GatheredReads(backlog, (query, options) => this.#ask(query, options), options => this.#barrier(options))
+    // Programs may call these methods without their client.
+    Object.assign(this, this.memberChanges())
   }
 
   get clusterId (): string | undefined {
@@ -254,23 +257,6 @@ export class Client extends KvHandle implements ClientApi {
     return readable('a state', () => JSON.parse(json) as ClusterStats)
   }
 
-  async authorize (peer: PeerId | string, options?: ChangeOptions): Promise<void> {
-    await this.#changePolicy('authorize', authorizeEdit(peer), options)
-  }
-
-  async deauthorize (peer: PeerId | string, options?: ChangeOptions): Promise<void> {
-    await this.#changePolicy('deauthorize', deauthorizeEdit(peer), options)
-  }
-
-  async setRole (peer: PeerId | string, role: Role | 'default', options?: RoleOptions): Promise<void> {
-    const { signal, expectedIndex } = options ?? {}
-    await this.#changePolicy('setRole', roleEdit(peer, role, options), { signal, expectedIndex })
-  }
-
-  async cancelMerge (clusterId: string, options?: ChangeOptions): Promise<void> {
-    await this.#changePolicy('cancelMerge', cancelMergeEdit(clusterId), options)
-  }
-
   async policy (options?: CallOptions): Promise<GroupPolicy> {
     warnOfIgnored(options, 'policy', CALL_OPTIONS)
     const { text } = await this.#requests.request('policy', this.#inNameOfPool({ readPolicy: {} }),
@@ -303,22 +289,13 @@ export class Client extends KvHandle implements ClientApi {
     return { ...facts, roundTripMs, chunk: async position => (await read(position, { at: peer }, facts.manifest.id)).part.data }
   }
 
-  /** Returns the changes of members. `at`: the only member that is asked. */
-  #changesAt (at?: PeerId): ReturnType<typeof memberChanges> {
+  /** `at`: the only member that is asked. */
+  protected memberChanges (at?: PeerId): MemberChanges {
     return memberChanges(async (changes, { signal, ...options }) => {
       const changeMembers = encodeChanges(changes, options)
       await this.#administer('a membership change', { changeMembers }, readIndex, { signal, write: true, at })
     })
   }
-
-  readonly #changes = this.#changesAt()
-
-  readonly addVoter = this.#changes.addVoter
-  readonly addLearner = this.#changes.addLearner
-  readonly promote = this.#changes.promote
-  readonly demote = this.#changes.demote
-  readonly replace = this.#changes.replace
-  readonly removeServer = this.#changes.removeServer
 
   async verify (options?: VerifyOptions): Promise<Verification> {
     const { timeoutMs, signal } = checkVerify(options)
@@ -399,7 +376,7 @@ export class Client extends KvHandle implements ClientApi {
         // Not a write, so it may be sent again. The group adds each incarnation only once.
         await this.#requests.request('joinVoter', { join },
           (response, peer) => requireField(response.joined, 'the outcome of joining', peer), route)
-        const changes = this.#changesAt(route.at === undefined ? undefined : peerOfAddress(route.at))
+        const changes = this.memberChanges(route.at === undefined ? undefined : peerOfAddress(route.at))
         return await requestVote(changes, checkPeer(this.init.self, 'this node'), { signal: options?.signal })
       } catch (error) {
         // The request names the configuration that it was signed for. If another node has joined meanwhile, it must be signed again.
@@ -447,7 +424,7 @@ export class Client extends KvHandle implements ClientApi {
     throw new InvalidArgumentError(`A client from clientFor() asks only its own node, not ${chosen.toString()}: leave out the option peer`)
   }
 
-  async #changePolicy (what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<void> {
+  protected async changePolicy (what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<void> {
     const expectedIndex = checkExpectedIndex(options)
     const action = { changePolicy: { ...edit, ...(expectedIndex === undefined ? {} : { expectedIndex }) } }
     await this.#administer(what, action, readIndex, { signal: options?.signal, write: true })

@@ -23,21 +23,21 @@ export interface ChangeRequestOptions extends RequestOptions {
   readonly leaving?: boolean
 }
 
-type Changes = Omit<MemberOperations, 'transferLeadership'>
+export type MemberChanges = Omit<MemberOperations, 'transferLeadership'>
 
 /** Returns the methods that change the members, which members and clients offer alike. `change` sends the changes to the leader. */
-export function memberChanges (change: ChangeMembers): Changes {
+export function memberChanges (change: ChangeMembers): MemberChanges {
   const run = async (changes: readonly ManualChange[], options: MemberChangeOptions | undefined): Promise<void> => {
     await change(changes, { ...checkMemberChange(options), signal: options?.signal })
   }
   const one = (op: ManualChange['op']) => async (peer: PeerId | string, options?: MemberChangeOptions): Promise<void> => {
     await run([{ op, peer: idOf(peer, 'peer') }], options)
   }
-  const add = (op: ManualChange['op']): Changes['addLearner'] => async (peer, incarnation, options) => {
+  const add = (op: ManualChange['op']): MemberChanges['addLearner'] => async (peer, incarnation, options) => {
     if (incarnation !== undefined) checkIncarnation(incarnation)
     await run([{ op, peer: idOf(peer, 'peer'), incarnation }], options)
   }
-  const promote: Changes['promote'] = async (peer, options) => {
+  const promote: MemberChanges['promote'] = async (peer, options) => {
     await one('promote')(peer, options)
     return { voter: true }
   }
@@ -62,7 +62,7 @@ export function memberChanges (change: ChangeMembers): Changes {
  * rejects only if the caller aborts.
  */
 export async function requestVote (
-  { promote }: Pick<Changes, 'promote'>, peer: PeerId | string, options: MemberChangeOptions | undefined
+  { promote }: Pick<MemberChanges, 'promote'>, peer: PeerId | string, options: MemberChangeOptions | undefined
 ): Promise<VoteResult> {
   try {
     return await promote(peer, { signal: options?.signal, force: options?.force })

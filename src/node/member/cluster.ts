@@ -7,7 +7,7 @@ import { checkLeave, memberChanges, requestVote } from '../../protocol/member-ch
 import { whenReady } from './requests/when-ready.js'
 import { RestartWait } from './requests/restart-wait.js'
 import { emptyPolicy } from '../../access/policy.js'
-import { authorizeEdit, cancelMergeEdit, deauthorizeEdit, policyOf, roleEdit, viewPolicy } from '../../access/policy-edits.js'
+import { policyOf, viewPolicy } from '../../access/policy-edits.js'
 import { checkCommand, checkKey, checkKvCommand } from '../../api/kv-limits.js'
 import { SCHEDULED_BACKUPS } from '../../api/backup-options.js'
 import { MEMBER_POLL_MS, sessionAttemptMs } from '../../handle/waits.js'
@@ -17,7 +17,7 @@ import { checkExpectedIndex } from '../../api/validate.js'
 import { LongPolls } from '../../handle/long-polls.js'
 import { GatheredReads } from '../../handle/gathered-reads.js'
 import { GatheredWrites } from '../../handle/gathered-writes.js'
-import { KvHandle } from '../../handle/handle.js'
+import { AdminHandle } from '../../handle/admin-handle.js'
 import { PIPE_END } from '../../handle/pipe-end.js'
 import { ownAnswer } from '../../kv-service/local/own-answer.js'
 import { readQuota, toSetQuota } from '../../handle/quota.js'
@@ -39,10 +39,11 @@ import type { LeaveOptions as CheckedLeaveOptions } from './requests/leaving.js'
 import type { MemberParts } from './requests/member-parts.js'
 import type { MemberState } from './member-state.js'
 import type { OpenGroup } from './open-group.js'
+import type { MemberChanges } from '../../protocol/member-changes.js'
 import type { PolicyEdit } from '../../access/policy-edits.js'
 import type {
-  ChangeOptions, Cluster as ClusterApi, ClusterEvents, ClusterState, ClusterStats, GroupPolicy, LeaveOptions, Member, ReadyOptions, Role,
-  RoleOptions, Session, SessionOptions, Verification, VerifyOptions, VoteResult, WriteOptions
+  ChangeOptions, Cluster as ClusterApi, ClusterEvents, ClusterState, ClusterStats, GroupPolicy, LeaveOptions, Member, ReadyOptions,
+  Session, SessionOptions, Verification, VerifyOptions, VoteResult, WriteOptions
 } from '../../api/api.js'
 import type { MemberInternals, WithInternals } from '../context/internals.js'
 import type { QuotaOptions, QuotaStatus } from '../../api/quota.js'
@@ -83,7 +84,7 @@ const EVENTS = Object.keys({
 } satisfies Record<keyof ClusterEvents, true>)
 
 /** A member's handle on a namespace; see {@link ClusterApi}. */
-export class Cluster extends KvHandle implements ClusterApi, WithInternals<MemberInternals> {
+export class Cluster extends AdminHandle implements ClusterApi, WithInternals<MemberInternals> {
   readonly namespace: string
   protected readonly pollMs = MEMBER_POLL_MS
   readonly #member: MemberState
@@ -258,20 +259,13 @@ export class Cluster extends KvHandle implements ClusterApi, WithInternals<Membe
     return group === undefined ? [] : viewMembers(group, membership.addressesOf, this.host.node.names)
   }
 
-  async addVoter (...change: Parameters<ClusterApi['addVoter']>): Promise<VoteResult> { return await this.#changes.addVoter(...change) }
-  async addLearner (...change: Parameters<ClusterApi['addLearner']>): Promise<void> { await this.#changes.addLearner(...change) }
-  async promote (...change: Parameters<ClusterApi['promote']>): Promise<VoteResult> { return await this.#changes.promote(...change) }
-  async demote (...change: Parameters<ClusterApi['demote']>): Promise<void> { await this.#changes.demote(...change) }
-  async replace (...change: Parameters<ClusterApi['replace']>): Promise<void> { await this.#changes.replace(...change) }
-  async removeServer (...change: Parameters<ClusterApi['removeServer']>): Promise<void> { await this.#changes.removeServer(...change) }
-
   async joinVoter (options?: AbortOptions): Promise<VoteResult> {
     warnOfIgnored(options, 'joinVoter')
     if (this.#isStarting) await this.#whenStarted(options)
     const { timeoutMs, signal } = this.#requestOptions(options)
     this.host.membership.insist()
     await this.#member.whenMember(timeoutMs, signal)
-    return await requestVote(this.#changes, this.host.node.self, { signal })
+    return await requestVote(this.memberChanges(), this.host.node.self, { signal })
   }
 
   async leave (options?: LeaveOptions): Promise<void> { await this.host.leave(checkLeave(options)) }
@@ -300,23 +294,6 @@ export class Cluster extends KvHandle implements ClusterApi, WithInternals<Membe
     const peer = to === undefined ? undefined : checkPeer(to, 'to').toString()
     if (this.#isStarting) await this.#whenStarted(options)
     await this.host.operations.transfer(peer, this.#requestOptions(options))
-  }
-
-  async authorize (peer: PeerId | string, options?: ChangeOptions): Promise<void> {
-    await this.#changePolicy(authorizeEdit(peer), options)
-  }
-
-  async deauthorize (peer: PeerId | string, options?: ChangeOptions): Promise<void> {
-    await this.#changePolicy(deauthorizeEdit(peer), options)
-  }
-
-  async setRole (peer: PeerId | string, role: Role | 'default', options?: RoleOptions): Promise<void> {
-    const { signal, expectedIndex } = options ?? {}
-    await this.#changePolicy(roleEdit(peer, role, options), { signal, expectedIndex })
-  }
-
-  async cancelMerge (clusterId: string, options?: ChangeOptions): Promise<void> {
-    await this.#changePolicy(cancelMergeEdit(clusterId), options)
   }
 
   policy (): GroupPolicy {
@@ -402,7 +379,7 @@ export class Cluster extends KvHandle implements ClusterApi, WithInternals<Membe
     }
   }
 
-  get #changes (): ReturnType<typeof memberChanges> {
+  protected memberChanges (): MemberChanges {
     return memberChanges(async (changes, { signal, ...options }) => {
       if (this.#isStarting) await this.#whenStarted({ signal })
       await this.host.operations.changeMembers(changes, { ...this.#requestOptions({ signal }), ...options })
@@ -433,7 +410,7 @@ export class Cluster extends KvHandle implements ClusterApi, WithInternals<Membe
 
   #whyLeaderless (): string { return this.#member.leader === undefined ? this.#member.leaderless().message : '' }
 
-  async #changePolicy (edit: PolicyEdit, options: ChangeOptions | undefined): Promise<void> {
+  protected async changePolicy (_what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<void> {
     const expectedIndex = checkExpectedIndex(options)
     if (this.#isStarting) await this.#whenStarted(options)
     await this.host.operations.changePolicy(edit, expectedIndex, this.#requestOptions(options))

@@ -1,0 +1,39 @@
+import { authorizeEdit, cancelMergeEdit, deauthorizeEdit, roleEdit } from '../access/policy-edits.js'
+import { KvHandle } from './handle.js'
+import type { PolicyEdit } from '../access/policy-edits.js'
+import type { ChangeOptions, Role, RoleOptions, VoteResult } from '../api/api.js'
+import type { MemberChanges } from '../protocol/member-changes.js'
+import type { PeerId } from '@libp2p/interface'
+
+type Arguments<K extends keyof MemberChanges> = Parameters<MemberChanges[K]>
+
+/** The methods that change the members and the policy, which a member's handle and a client offer alike. */
+export abstract class AdminHandle extends KvHandle {
+  protected abstract memberChanges (): MemberChanges
+  /** `what`: the name of the method, for errors. */
+  protected abstract changePolicy (what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<void>
+
+  async addVoter (...change: Arguments<'addVoter'>): Promise<VoteResult> { return await this.memberChanges().addVoter(...change) }
+  async addLearner (...change: Arguments<'addLearner'>): Promise<void> { await this.memberChanges().addLearner(...change) }
+  async promote (...change: Arguments<'promote'>): Promise<VoteResult> { return await this.memberChanges().promote(...change) }
+  async demote (...change: Arguments<'demote'>): Promise<void> { await this.memberChanges().demote(...change) }
+  async replace (...change: Arguments<'replace'>): Promise<void> { await this.memberChanges().replace(...change) }
+  async removeServer (...change: Arguments<'removeServer'>): Promise<void> { await this.memberChanges().removeServer(...change) }
+
+  async authorize (peer: PeerId | string, options?: ChangeOptions): Promise<void> {
+    await this.changePolicy('authorize', authorizeEdit(peer), options)
+  }
+
+  async deauthorize (peer: PeerId | string, options?: ChangeOptions): Promise<void> {
+    await this.changePolicy('deauthorize', deauthorizeEdit(peer), options)
+  }
+
+  async setRole (peer: PeerId | string, role: Role | 'default', options?: RoleOptions): Promise<void> {
+    const { signal, expectedIndex } = options ?? {}
+    await this.changePolicy('setRole', roleEdit(peer, role, options), { signal, expectedIndex })
+  }
+
+  async cancelMerge (clusterId: string, options?: ChangeOptions): Promise<void> {
+    await this.changePolicy('cancelMerge', cancelMergeEdit(clusterId), options)
+  }
+}
