@@ -99,8 +99,8 @@ export class Client extends AdminHandle implements ClientApi {
       isForming: () => this.#requests.isForming,
       whyUnserved: () => routing.report()
     }
-    const send: Client['send'] = (what, command, kv, options) => this.send(what, command, kv, options)
-    this.#writes = new GatheredWrites({ ...backlog, send, onBundle: freeWhenWritten })
+    const sendWrite: Client['send'] = (what, command, kv, options) => this.send(what, command, kv, options)
+    this.#writes = new GatheredWrites({ ...backlog, sendWrite, onBundle: freeWhenWritten })
     this.#reads = new GatheredReads(backlog, (query, options) => this.#ask(query, options), options => this.#barrier(options))
     // Programs may call these methods without their client.
     Object.assign(this, this.memberChanges())
@@ -116,7 +116,7 @@ export class Client extends AdminHandle implements ClientApi {
 
   get [PIPE_END] (): PipeEnd {
     const { signal, isForming } = this.#requests
-    return { ...this.#backlog, signal, starting: isForming ? 'forming' : undefined, send: this.#writes.passOn }
+    return { ...this.#backlog, signal, starting: isForming ? 'forming' : undefined, passOn: this.#writes.passOn }
   }
 
   /** Not longer than the client waits for a member that does not respond at all. */
@@ -154,7 +154,7 @@ export class Client extends AdminHandle implements ClientApi {
 
   get #polls (): LongPolls {
     const { context, namespace, pollMs } = this
-    return this.#madePolls ??= new LongPolls({ ...context, namespace, pollMs, send: (query, options) => this.#ask(query, options) })
+    return this.#madePolls ??= new LongPolls({ ...context, namespace, pollMs, ask: (query, options) => this.#ask(query, options) })
   }
 
   #ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
@@ -206,9 +206,9 @@ export class Client extends AdminHandle implements ClientApi {
 
   async session (options?: SessionOptions): Promise<Session> {
     const { requestMs, attemptMs } = this.init.options
-    const send: SessionInit['send'] = async (what, command, options) => await this.propose(what, command, options)
+    const propose: SessionInit['propose'] = async (what, command, options) => await this.propose(what, command, options)
     const { context, pollMs } = this
-    return await openSession({ handle: this, context, pollMs, requestMs, attemptMs, send }, options)
+    return await openSession({ handle: this, context, pollMs, requestMs, attemptMs, propose }, options)
   }
 
   async barrier (options?: CallOptions): Promise<number> {

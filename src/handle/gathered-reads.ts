@@ -56,7 +56,7 @@ export class GatheredReads {
       clock: this.context.clock,
       maxCalls: Infinity,
       maxBytes: Infinity,
-      send: async ({ length }, options, signal) => new Array<number>(length).fill(await this.sendBarrier({ ...options, signal })),
+      sendBatch: async ({ length }, options, signal) => new Array<number>(length).fill(await this.sendBarrier({ ...options, signal })),
       givenUp: (_input, reason) => reason
     })
     return gatherer.call(undefined, { kind: String(timeoutMs), options: { timeoutMs, peer }, size: 0, signal })
@@ -76,7 +76,7 @@ export class GatheredReads {
       clock: this.context.clock,
       maxCalls: MAX_KEYS,
       maxBytes: MAX_KEY_BYTES,
-      send: async (keys, { consistency, maxAge, timeoutMs, peer }, signal, settle) => {
+      sendBatch: async (keys, { consistency, maxAge, timeoutMs, peer }, signal, settle) => {
         const options = { signal, timeoutMs, peer }
         if (keys.length === 1) return [await this.sendQuery({ type: 'row', key: keys[0], consistency, maxAge }, options)]
         // Large values take several responses. Each goes to its callers at once, who may then drop it.

@@ -19,7 +19,7 @@ interface Write { readonly what: string, readonly command: Uint8Array, readonly 
 
 export interface GatheredWritesInit extends BacklogContext {
   /** Sends a command, or a bundle of them. `kv`: it is one for the key-value store. */
-  readonly send: (what: string, command: Uint8Array, kv: boolean, options: ProposeOptions, load: Load) => Promise<Proposed>
+  readonly sendWrite: (what: string, command: Uint8Array, kv: boolean, options: ProposeOptions, load: Load) => Promise<Proposed>
   /** Called with each new bundle before it is sent. */
   readonly onBundle?: (bundle: Uint8Array) => void
 }
@@ -50,7 +50,7 @@ export class GatheredWrites {
       clock: init.clock,
       maxCalls: MAX_BUNDLE_COMMANDS,
       maxBytes: MAX_BUNDLE_BYTES,
-      send: (writes, options, signal) => this.#sendTogether(writes, signal === undefined ? options : { signal, ...options }),
+      sendBatch: (writes, options, signal) => this.#sendTogether(writes, signal === undefined ? options : { signal, ...options }),
       givenUp: ({ what }, reason) => givenUpError(`${what} in ${init.namespace}`, reason)
     })
   }
@@ -84,7 +84,7 @@ export class GatheredWrites {
     this.init.engine?.noteCall()
     this.#machineCommands ??= new SingleRequests(this.init, WINDOW)
     const load = loadOfMachineCommand(command)
-    const apply = (limits: ProposeOptions): Promise<Proposed> => this.init.send('apply', command, false, limits, load)
+    const apply = (limits: ProposeOptions): Promise<Proposed> => this.init.sendWrite('apply', command, false, limits, load)
     return this.#machineCommands.run(apply, options, load, command.byteLength)
   }
 
@@ -96,11 +96,11 @@ export class GatheredWrites {
 
   async #sendTogether (writes: readonly Write[], options: ProposeOptions): Promise<ReadonlyArray<Proposed | Error>> {
     const { what, command, load } = writes[0]
-    if (writes.length === 1) return [await this.init.send(what, unshared(command), true, options, load)]
+    if (writes.length === 1) return [await this.init.sendWrite(what, unshared(command), true, options, load)]
     const name = writes.every(write => write.what === what) ? what : 'a write'
     const bundle = copyCommands(writes.map(({ command }) => command), encodeBundle)
     this.init.onBundle?.(bundle)
-    const { index, result, refused } = await this.init.send(name, bundle, true, options, totalLoad(writes, write => write.load))
+    const { index, result, refused } = await this.init.sendWrite(name, bundle, true, options, totalLoad(writes, write => write.load))
     const all = withRefused(resultsIn(result).map((result): Proposed => ({ index, result })), refused)
     if (all.length !== writes.length) throw unreadableResult(`${all.length} results for ${writes.length} commands`)
     return all

@@ -29,15 +29,15 @@ export class LongPolls {
   ask<K extends QueryType> (query: Query<K>, options: AskOptions = {}): Promise<Answer<K>> {
     const any = query as Query
     const mayShare = isWait(any) && bytesOfWait(any) <= MAX_SHARED_BYTES
-    return mayShare ? this.#wait(any, options) as Promise<Answer<K>> : this.init.send(query, options)
+    return mayShare ? this.#wait(any, options) as Promise<Answer<K>> : this.init.ask(query, options)
   }
 
   async #wait (query: Query<WaitType>, options: AskOptions): Promise<Answer<WaitType>> {
-    const { clock, send } = this.init
+    const { clock, ask } = this.init
     if (this.#own < OWN_POLLS) {
       this.#own++
       try {
-        return await send(query, { ...options, failsIfBusy: true })
+        return await ask(query, { ...options, failsIfBusy: true })
       } catch (error) {
         // The polls that fill the member's limit come back at once whenever they end, so this one might never get a turn.
         if (!(error instanceof BusyError)) throw error
@@ -56,7 +56,7 @@ export class LongPolls {
     const quietBefore = options.progress?.quietBefore?.() ?? 0
     const rest = query.type === 'changes' ? { ...query, position: laterPosition(query.position, quietBefore) } : query
     this.#oldPolls ??= new TaskLimit(OLD_POLLS)
-    return await this.#oldPolls.run(async () => await send<WaitType>(rest, options), options.signal)
+    return await this.#oldPolls.run(async () => await ask<WaitType>(rest, options), options.signal)
   }
 
   #sharedFor ({ type }: Query<WaitType>): SharedWaits {
@@ -65,10 +65,10 @@ export class LongPolls {
 
   #share (atLeader: boolean): SharedWaits {
     const { init } = this
-    const send: SharedWaitsInit['send'] = async (query, options) => await init.send(query, options).catch((error: unknown) => {
+    const ask: SharedWaitsInit['ask'] = async (query, options) => await init.ask(query, options).catch((error: unknown) => {
       if (error instanceof InvalidArgumentError) this.#oldUntil = init.clock.now() + OLD_WAY_MS
       throw error
     })
-    return new SharedWaits({ ...init, send }, atLeader)
+    return new SharedWaits({ ...init, ask }, atLeader)
   }
 }

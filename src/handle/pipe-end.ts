@@ -18,5 +18,5 @@ export interface PipeEnd {
   readonly starting: Starting | undefined
   readonly whyUnserved: () => string
   /** Sends a command or a bundle that the other handle has checked and gathered. */
-  readonly send: (what: string, command: Uint8Array, load: Load, options: ProposeOptions) => Promise<Proposed>
+  readonly passOn: (what: string, command: Uint8Array, load: Load, options: ProposeOptions) => Promise<Proposed>
 }

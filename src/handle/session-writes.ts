@@ -25,7 +25,7 @@ export interface SessionWritesInit {
   /** Timeout of its first try. */
   readonly attemptMs: number
   /** Sends one write. Within `timeoutMs`, it is retried only while it is certain that it did not happen. */
-  readonly send: (what: string, command: Uint8Array, options: WriteOptions & { timeoutMs: number }) => Promise<Proposed>
+  readonly propose: (what: string, command: Uint8Array, options: WriteOptions & { timeoutMs: number }) => Promise<Proposed>
   /** Called when the group does not know the session. The error is for writes that were not sent yet. */
   readonly onOver: (error: SessionExpiredError) => void
 }
@@ -67,7 +67,7 @@ export class SessionWrites {
   }
 
   async #untilSettled (what: string, sequence: number, command: Uint8Array, options: WriteOptions): Promise<Proposed> {
-    const { clock, random, requestMs, attemptMs, send, lease, secret, namespace } = this.init
+    const { clock, random, requestMs, attemptMs, propose, lease, secret, namespace } = this.init
     const { signal } = options
     const name = `${what} in ${namespace}`
     const endsAt = clock.now() + requestMs
@@ -76,7 +76,7 @@ export class SessionWrites {
       const timeoutMs = Math.min(endsAt - clock.now(), attemptMs * 2 ** count)
       // Encoded again for each try, because `acknowledged` may have risen and made room in the session.
       const bytes = encodeKvCommand({ type: 'session', lease, sequence, acknowledged: this.#acknowledged, secret, command })
-      const proposed = await send(what, bytes, { ...options, timeoutMs })
+      const proposed = await propose(what, bytes, { ...options, timeoutMs })
       const reason = refusalReason(proposed)
       if (reason === 'no-such-session') throw this.#over(doubt !== undefined)
       if (reason === 'session-full') throw new BusyError(`The session ${lease} of ${namespace} has too many writes in flight`)

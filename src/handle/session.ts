@@ -18,7 +18,7 @@ export interface SessionInit {
   readonly pollMs: number
   readonly requestMs: number
   readonly attemptMs: number
-  readonly send: SessionWritesInit['send']
+  readonly propose: SessionWritesInit['propose']
 }
 
 /** Opens a session. If the response of the grant is lost, that lease expires by itself. */

@@ -25,7 +25,7 @@ export interface SharedWaitsInit extends Pick<HandleContext, 'clock' | 'log' | '
   readonly namespace: string
   readonly pollMs: number
   /** Sends a query in a request of its own. */
-  readonly send: <K extends QueryType>(query: Query<K>, options?: AskOptions) => Promise<Answer<K>>
+  readonly ask: <K extends QueryType>(query: Query<K>, options?: AskOptions) => Promise<Answer<K>>
 }
 
 interface Wait {
@@ -128,13 +128,13 @@ export class SharedWaits {
 
   /** One request at a time, so that thousands of new waits reach the member no faster than it takes them. */
   async #update (set: OpenSet): Promise<void> {
-    const { init: { clock, send }, atLeader } = this
+    const { init: { clock, ask }, atLeader } = this
     set.isUpdating = true
     for (;;) {
       await nextTurn(clock)
       if (set !== this.#set || this.#unsent.size + set.cancelled.length === 0) break
       const [add, cancel, sequence] = [this.#nextWaits(set), set.cancelled.splice(0, MAX_WAITS), set.updates]
-      const found = await send({ type: 'updateWaits', set: set.name, atLeader, sequence, add, cancel }, { signal: set.closing.signal })
+      const found = await ask({ type: 'updateWaits', set: set.name, atLeader, sequence, add, cancel }, { signal: set.closing.signal })
       if (!this.#take(set, found)) break
       set.updates++
       for (const { id } of add) {
@@ -160,11 +160,11 @@ export class SharedWaits {
   }
 
   async #poll (set: OpenSet): Promise<void> {
-    const { init: { clock, pollMs, send }, atLeader } = this
+    const { init: { clock, pollMs, ask }, atLeader } = this
     for (let sequence = 0; set === this.#set; sequence++) {
       const waitMs = this.#isEmpty ? Math.min(pollMs, EMPTY_MS) : pollMs
       const { name, updates, closing: { signal } } = set
-      const found = await send({ type: 'pollWaits', set: name, atLeader, sequence, updates, waitMs }, { signal })
+      const found = await ask({ type: 'pollWaits', set: name, atLeader, sequence, updates, waitMs }, { signal })
       if (!this.#take(set, found)) return
       this.#backoff.reset()
       if (found.answers.length === 0 && this.#isEmpty) this.#close()

@@ -17,7 +17,7 @@ export class WatchStarts {
       clock: { setImmediate: fire => Promise.resolve().then(fire) },
       maxCalls: Infinity,
       maxBytes: Infinity,
-      send: async ({ length }, _options, signal) => new Array<number>(length).fill(await latestRevision(signal) + 1),
+      sendBatch: async ({ length }, _options, signal) => new Array<number>(length).fill(await latestRevision(signal) + 1),
       givenUp: (_input, reason) => reason
     })
   }

@@ -108,7 +108,7 @@ export class MemberSide {
   }
 
   async propose (id: number, what: string, command: Uint8Array, load: Load, options: ProposeOptions): Promise<Plain<Proposed>> {
-    return await this.#serve(id, handle => handle[PIPE_END].send(what, command, load, options))
+    return await this.#serve(id, handle => handle[PIPE_END].passOn(what, command, load, options))
   }
 
   async ask (id: number, query: Query, options: AskOptions): Promise<Plain<Answer<QueryType>>> {

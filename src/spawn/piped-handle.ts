@@ -79,13 +79,13 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
     }
     this.#writes = new GatheredWrites({
       ...backlog,
-      send: async (what, command, _kv, options, load) => {
+      sendWrite: async (what, command, _kv, options, load) => {
         signal.throwIfAborted()
         return await calls.call('propose', [id, what, new Plain(command), new Plain(load), options], limit)
       }
     })
     this.#reads = new GatheredReads(backlog, ask, async options => await this.#call('barrier', [this.barrierOptions(options)]) as number)
-    this.#polls = new LongPolls({ ...this.context, namespace, pollMs, send: ask })
+    this.#polls = new LongPolls({ ...this.context, namespace, pollMs, ask })
   }
 
   get clusterId (): string | undefined { return this.known.report.clusterId }
@@ -113,8 +113,8 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
 
   async session (options?: SessionOptions): Promise<Session> {
     const { pollMs, requestMs, attemptMs } = this.init
-    const send = async (...write: Parameters<KvHandle['propose']>): Promise<Proposed> => await this.propose(...write)
-    return await openSession({ handle: this, context: this.context, pollMs, requestMs, attemptMs, send }, options)
+    const propose = async (...write: Parameters<KvHandle['propose']>): Promise<Proposed> => await this.propose(...write)
+    return await openSession({ handle: this, context: this.context, pollMs, requestMs, attemptMs, propose }, options)
   }
 
   backup (options?: AbortOptions): AsyncIterable<Uint8Array> {

@@ -22,7 +22,7 @@ function handle (requestMs = 10_000, member: Pick<OutageContext, 'hasLeader' | '
   const context = { ...backlogContext(clock), ...member, requestMs, work, isClosed: () => state.isClosed, isForming: () => state.isForming }
   const writes = new GatheredWrites({
     ...context,
-    send: async (_what, bytes, _kv, { timeoutMs = state.isForming ? Infinity : requestMs }) => {
+    sendWrite: async (_what, bytes, _kv, { timeoutMs = state.isForming ? Infinity : requestMs }) => {
       if (state.isClosed) throw new ClosedError('closed')
       const commands = isBundle(bytes) ? decodeBundle(bytes) : [bytes]
       state.sent.push(...commands.map(String))

@@ -58,7 +58,7 @@ describe('the writes of a turn', () => {
     const sent: Array<[string, string[]]> = []
     const writes = new GatheredWrites({
       ...backlogContext(clock),
-      send: async (what, command) => {
+      sendWrite: async (what, command) => {
         sent.push([what, isBundle(command) ? decodeBundle(command).map(text) : [text(command)]])
         return answer(command)
       }

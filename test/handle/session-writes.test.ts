@@ -34,7 +34,7 @@ class Group {
     random: () => 0.5,
     requestMs: 10_000,
     attemptMs: 1_000,
-    send: async (_what, command, { timeoutMs, signal }) => await this.send(command, timeoutMs, signal),
+    propose: async (_what, command, { timeoutMs, signal }) => await this.send(command, timeoutMs, signal),
     onOver: error => { this.over.push(error) }
   })
 

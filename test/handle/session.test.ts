@@ -20,7 +20,7 @@ afterEach(() => {
 class SessionClient extends SimClient {
   async session (): Promise<Session> {
     return await openSession({
-      handle: this, context: this.context, pollMs: 5_000, requestMs: 10_000, attemptMs: 3_000, send: async (what, command, options) => await this.propose(what, command, options)
+      handle: this, context: this.context, pollMs: 5_000, requestMs: 10_000, attemptMs: 3_000, propose: async (what, command, options) => await this.propose(what, command, options)
     })
   }
 }

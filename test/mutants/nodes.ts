@@ -288,9 +288,9 @@ export const clients = [
     {
       name: 'bundle-sent-again',
       bug: 'A bundle of writes is sent again after its response was lost, so it is applied twice',
-      find: 'await this.init.send(name, bundle, true, options, totalLoad(writes, write => write.load))',
-      replace: 'await this.init.send(name, bundle, true, options, totalLoad(writes, write => write.load))' +
-        '.catch(() => this.init.send(name, bundle, true, options, totalLoad(writes, write => write.load)))',
+      find: 'await this.init.sendWrite(name, bundle, true, options, totalLoad(writes, write => write.load))',
+      replace: 'await this.init.sendWrite(name, bundle, true, options, totalLoad(writes, write => write.load))' +
+        '.catch(() => this.init.sendWrite(name, bundle, true, options, totalLoad(writes, write => write.load)))',
       caughtBy: 'nodes',
       seeds: 80
     }

@@ -10,7 +10,7 @@ export interface GathererInit<I, K, O> {
    * Sends a group of calls. Resolves with a result or an error for each, in order. If it rejects, all of them fail with its error. It may
    * pass the first results to `settle`, and then deals only with the other calls.
    */
-  readonly send: (
+  readonly sendBatch: (
     inputs: readonly I[], options: K, signal: AbortSignal | undefined, settle: (outputs: ReadonlyArray<O | Error>) => void
   ) => Promise<ReadonlyArray<O | Error>>
   /** Returns the error for a caller that has given up a call that was sent. */
@@ -63,7 +63,7 @@ class Call<I, K, O> implements GatheredCall<I> {
   handleEvent (): void { this.reject(this.givenUp(this.input, this.signal?.reason)) }
 }
 
-interface OpenGroup<I, K, O> { readonly kind: string, readonly options: K, readonly calls: Array<Call<I, K, O>>, bytes: number }
+interface GrowingGroup<I, K, O> { readonly kind: string, readonly options: K, readonly calls: Array<Call<I, K, O>>, bytes: number }
 
 /**
  * Gathers the calls of a turn of the event loop and sends them together, because a request costs more than what is in it. Calls leave in
@@ -73,7 +73,7 @@ interface OpenGroup<I, K, O> { readonly kind: string, readonly options: K, reado
  * on. Otherwise each caller can give up alone, and the group goes on.
  */
 export class Gatherer<I, K, O> {
-  readonly #groups: Array<OpenGroup<I, K, O>> = []
+  readonly #groups: Array<GrowingGroup<I, K, O>> = []
 
   constructor (private readonly init: GathererInit<I, K, O>) {}
 
@@ -85,7 +85,7 @@ export class Gatherer<I, K, O> {
     })
   }
 
-  #groupFor ({ kind, options, size }: CallOptions<K>): OpenGroup<I, K, O> {
+  #groupFor ({ kind, options, size }: CallOptions<K>): GrowingGroup<I, K, O> {
     const { clock, maxCalls, maxBytes } = this.init
     const last = this.#groups.at(-1)
     if (last !== undefined && last.kind === kind && last.calls.length < maxCalls && last.bytes + size <= maxBytes) {
@@ -115,7 +115,7 @@ export class Gatherer<I, K, O> {
     let settled = 0
     const settle = (outputs: ReadonlyArray<O | Error>): void => { for (const output of outputs) calls[settled++].settle(output) }
     try {
-      const outputs = await this.init.send(calls.map(({ input }) => input), options, shared ? calls[0].signal : undefined, settle)
+      const outputs = await this.init.sendBatch(calls.map(({ input }) => input), options, shared ? calls[0].signal : undefined, settle)
       const count = settled + outputs.length
       if (count !== calls.length) throw new Error(`${calls.length} calls were sent together, and ${count} have a result`)
       settle(outputs)

@@ -121,11 +121,11 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   get [PIPE_END] (): PipeEnd {
     const { signal, isForming, isResuming } = this.#member
     const starting = isForming ? 'forming' : isResuming && this.host.options.hasRequestTimeout !== true ? 'resuming' : undefined
-    const send: PipeEnd['send'] = async (...write) => {
+    const passOn: PipeEnd['passOn'] = async (...write) => {
       if (this.#isStarting) await this.#whenStarted(write[3])
       return await this.#writes.passOn(...write)
     }
-    return { ...this.#backlogContext, signal, starting, send }
+    return { ...this.#backlogContext, signal, starting, passOn }
   }
 
   /** Returns a scheduler for the cron jobs of the namespace. It runs while this member leads. */
@@ -167,7 +167,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
 
   get #polls (): LongPolls {
     const { namespace, pollMs } = this
-    return this.#madePolls ??= new LongPolls({ ...this.context, namespace, pollMs, send: (query, options) => this.#ask(query, options) })
+    return this.#madePolls ??= new LongPolls({ ...this.context, namespace, pollMs, ask: (query, options) => this.#ask(query, options) })
   }
 
   async #ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
@@ -205,9 +205,9 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
 
   async session (options?: SessionOptions): Promise<Session> {
     const { requestMs } = this.host.options
-    const send: SessionInit['send'] = async (what, command, options) => await this.propose(what, command, options)
+    const propose: SessionInit['propose'] = async (what, command, options) => await this.propose(what, command, options)
     return await openSession({
-      handle: this, context: this.context, pollMs: this.pollMs, requestMs, send,
+      handle: this, context: this.context, pollMs: this.pollMs, requestMs, propose,
       attemptMs: sessionAttemptMs(requestMs)
     }, options)
   }
@@ -390,7 +390,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     const { operations } = this.host
     return this.#madeWrites ??= new GatheredWrites({
       ...this.#backlogContext,
-      send: async (_what, bytes, kv, options) => await operations.propose(PendingWrite.of(bytes), kv, this.#requestOptions(options))
+      sendWrite: async (_what, bytes, kv, options) => await operations.propose(PendingWrite.of(bytes), kv, this.#requestOptions(options))
     })
   }
 

@@ -15,7 +15,7 @@ function setup (answer: (inputs: readonly string[]) => Promise<ReadonlyArray<str
     clock,
     maxCalls: 3,
     maxBytes: 10,
-    send: async (inputs, options, signal) => {
+    sendBatch: async (inputs, options, signal) => {
       sent.push({ inputs, options, signal })
       return await answer(inputs)
     },

@@ -198,7 +198,7 @@ describe('update', () => {
   it('learns the outcome of such a write in a session', async () => {
     const context = { clock: world.clock, random: () => 0.5, log: silentLog, signal: new AbortController().signal }
     const limits = { pollMs: 5_000, requestMs: 10_000, attemptMs: 3_000 }
-    const session = await world.run(openSession({ handle: other, context: { ...context, newId: () => '1'.repeat(16) }, ...limits, send: other.propose.bind(other) }))
+    const session = await world.run(openSession({ handle: other, context: { ...context, newId: () => '1'.repeat(16) }, ...limits, propose: other.propose.bind(other) }))
     other.fate = what => what === 'txn' && other.sent.get('txn') === 1 ? 'unanswered' : 'done'
     expect(await world.run(session.json<number>().update('n', increment))).toBe(1)
     expect([other.sent.get('txn'), await world.run(kv.getJson('n'))]).toEqual([2, 1])

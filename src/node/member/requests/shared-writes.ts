@@ -56,7 +56,7 @@ export class SharedEntries {
       clock: paced,
       maxCalls: MAX_BUNDLE_COMMANDS,
       maxBytes: Math.min(MAX_SHARED_BYTES, maxBytes),
-      send: async (writes, waitMs) => writes.length === 1
+      sendBatch: async (writes, waitMs) => writes.length === 1
         ? [await appendAs(writes[0], waitMs, 1)]
         : PendingWrite.split(writes, await appendAs(PendingWrite.join(writes), waitMs, writes.length)),
       givenUp: (_write, reason) => givenUpError(`a write in ${namespace}`, reason)
