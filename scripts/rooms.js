@@ -33,7 +33,7 @@ export const layers = {
   'protocol': { uses: ['raft', 'crypto', 'wire', 'machine', 'engine', 'formation', 'recipes', 'api'] },
   'access': { uses: ['raft', 'wire', 'machine', 'formation', 'api', 'protocol'] },
   'net': { uses: ['crypto', 'libp2p', 'storage', 'wire', 'formation', 'api', 'protocol'], rooms: ['peers', 'dht', 'relay/pb', 'relay', 'bootstrap', '.'] },
-  'handle': { uses: ['wire', 'machine', 'recipes', 'api', 'protocol'], rooms: ['kv-operations.ts', 'json', '.'] },
+  'handle': { uses: ['wire', 'machine', 'recipes', 'api', 'protocol', 'access'], rooms: ['kv-operations.ts', 'json', '.'] },
   'kv-service': { uses: ['raft', 'wire', 'machine', 'engine', 'recipes', 'api', 'protocol', 'access', 'net', 'handle'], rooms: ['leader', 'local'] },
   'client': { uses: ['crypto', 'wire', 'formation', 'backup', 'recipes', 'api', 'protocol', 'access', 'net', 'handle'] },
   'node': {
