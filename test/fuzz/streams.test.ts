@@ -91,7 +91,7 @@ describe('a stream of frames', () => {
 })
 
 describe('a request', () => {
-  // The admission limit uses this estimate, so it must not be too low.
+  // The limit of a stream uses this estimate, so it must not be too low.
   const isCounted = (r: Request): void => {
     const bytes = encodeFrame(CommandFrame.codec(), { requests: [r], responses: [], cancels: [] })
     expect(bytes.length).toBeLessThanOrEqual(requestBytes(r) + 2 * r.namespace.length)
@@ -126,7 +126,7 @@ describe('the server side of a command stream', () => {
         salt: new Uint8Array(32),
         keys: { ringOf: () => undefined, hosts: () => true },
         onSealRejected: () => {},
-        admission: { enter: () => { inside++; return undefined }, leave: () => { inside-- } },
+        limit: { enter: () => { inside++; return undefined }, leave: () => { inside-- } },
         handle: async ({ id }) => {
           asked.set(id, (asked.get(id) ?? 0) + 1)
           if (fails) throw new MalformedFrameError('a request for nothing')

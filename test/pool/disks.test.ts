@@ -24,16 +24,16 @@ describe('the allowance of a directory below the reserve', () => {
     const admitted = [put('pool/up/a', '{}'), put('at/a/anna', '{}'), put('pool/ns/anna', '{"state":"deleting"}')]
     const refused = [put('pool/ns/anna', '{"state":"creating"}'), put('pool/ns/anna', 'text'), put('own', '{}')]
     const inSession = (command: KvCommand): KvCommand => ({ type: 'session', lease: 1, sequence: 1, acknowledged: 0, command: encodeKvCommand(command) })
-    for (const command of admitted.flatMap(each => [each, inSession(each)])) expect(allowance.admits(command)).toBe(true)
-    for (const command of refused.flatMap(each => [each, inSession(each)])) expect(allowance.admits(command)).toBe(false)
+    for (const command of admitted.flatMap(each => [each, inSession(each)])) expect(allowance.covers(command)).toBe(true)
+    for (const command of refused.flatMap(each => [each, inSession(each)])) expect(allowance.covers(command)).toBe(false)
   })
 
   it('ends at a quarter of the reserve, and still admits rows that it has counted', () => {
     const allowance = new ReserveAllowance(isBookkeeping, 8 * MIB)
     const value = 'x'.repeat(100_000)
-    expect(Array.from({ length: 30 }, (_, i) => allowance.admits(put(`pool/up/${i}`, value))).filter(Boolean)).toHaveLength(20)
-    expect(allowance.admits(put('pool/up/0', value))).toBe(true)
-    expect(allowance.admits(put('pool/up/0', value + value))).toBe(false)
+    expect(Array.from({ length: 30 }, (_, i) => allowance.covers(put(`pool/up/${i}`, value))).filter(Boolean)).toHaveLength(20)
+    expect(allowance.covers(put('pool/up/0', value))).toBe(true)
+    expect(allowance.covers(put('pool/up/0', value + value))).toBe(false)
   })
 })
 

@@ -85,7 +85,7 @@ export class RelayServer {
     await limited(clock, REQUEST_MS, stopping, async signal => {
       const request = await messages.read(HopMessage, { signal })
       messages.unwrap()
-      const outcome = this.#admit(connection) ?? await this.#serve(request, stream, connection, signal)
+      const outcome = this.#refusalOf(connection) ?? await this.#serve(request, stream, connection, signal)
       if (outcome === undefined) return
       respond(stream, outcome)
       // Otherwise, the stream would buffer all that the peer sends.
@@ -95,7 +95,7 @@ export class RelayServer {
   }
 
   /** Returns the status of a refusal, or undefined if the peer may use this relay. */
-  #admit (connection: Connection): Status | undefined {
+  #refusalOf (connection: Connection): Status | undefined {
     if (!isDirect(connection)) return Status.PERMISSION_DENIED
     const keys = this.#keys()
     if (keys !== undefined && !this.#checker.hasProved(connection, keys)) {

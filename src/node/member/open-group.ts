@@ -10,7 +10,7 @@ import { Scrubber } from './damage/scrubber.js'
 import { FirstCatchUp } from './first-catch-up.js'
 import { checkBuiltIn } from './machine-kind.js'
 import { retentionFor } from './quota-retention.js'
-import { Admission } from './requests/admission.js'
+import { Throttle } from './requests/throttle.js'
 import { SharedReads } from './requests/shared-reads.js'
 import { SharedEntries } from './requests/shared-writes.js'
 import { scheduleBackups } from './scheduled-backups.js'
@@ -55,7 +55,7 @@ export class OpenGroup {
   #firstCatchUp: FirstCatchUp | undefined
   /** Exists as long as `#firstCatchUp`. A copy in a pool has it until it finds itself in the configuration. */
   #catchUpWatch: CatchUpWatch | undefined
-  #admission: Admission | undefined
+  #throttle: Throttle | undefined
   #entries: SharedEntries | undefined
   #reads: SharedReads | undefined
   #electionTimer: Timer | undefined
@@ -165,9 +165,9 @@ export class OpenGroup {
     return this.#catchUpWatch?.progress ?? this.group.snapshotProgressOf(this.group.self)
   }
 
-  get admission (): Admission {
+  get throttle (): Throttle {
     const { member, node: { clock }, options: { limits, machine }, operations: { counters } } = this.host
-    return this.#admission ??= new Admission(this.group, {
+    return this.#throttle ??= new Throttle(this.group, {
       clock, counters, kv: machine === undefined, maxBytes: limits.uncommitted, isLeading: () => member.leading && this.#isCurrent
     })
   }

@@ -77,7 +77,7 @@ export class ControlSocket implements AsyncDisposable {
       clock, self, keys, handle,
       maxFrameBytes: DEFAULT_MAX_FRAME_BYTES,
       maxQueueBytes: MAX_QUEUE_BYTES,
-      admission: { enter: () => undefined, leave: () => {} },
+      limit: { enter: () => undefined, leave: () => {} },
       salt: randomBytes(SALT_BYTES),
       onSealRejected: ({ error }) => { log('refused a local request: %s', error.message) },
       onError: text => { log.error('a local request failed: %s', text) },

@@ -14,7 +14,7 @@ import type { NamespaceService } from '../advertised-namespaces.js'
 import type { PartialFrames } from '../stream/partial-frames.js'
 import type { NamespaceKeys } from './command-opener.js'
 import type { CommandOptions } from './command-connections.js'
-import type { Admission, RequestContext } from './command-stream.js'
+import type { RequestLimit, RequestContext } from './command-stream.js'
 import type { Request, Response } from './pb/command.js'
 import type { ComponentLogger, Connection, Logger, PeerId, Stream } from '@libp2p/interface'
 import type { Registrar } from '@libp2p/interface-internal'
@@ -140,7 +140,7 @@ export class CommandServer implements NamespaceService, AsyncDisposable {
       maxFrameBytes: this.options.maxFrameBytes ?? DEFAULT_MAX_FRAME_BYTES,
       partial: this.options.partial,
       maxQueueBytes: this.options.maxInflightBytes ?? 64 * 1024 * 1024,
-      admission: this.#admission(peer, load),
+      limit: this.#limitOf(peer, load),
       self: this.components.peerId.toString(),
       salt: (this.options.randomBytes ?? randomBytes)(SALT_BYTES),
       keys: this.options.keys ?? noKeys,
@@ -175,7 +175,7 @@ export class CommandServer implements NamespaceService, AsyncDisposable {
   }
 
   /** Limits what a peer has in flight over all its streams. */
-  #admission (peer: string, load: PeerLoad): Admission {
+  #limitOf (peer: string, load: PeerLoad): RequestLimit {
     const most = this.options.maxInflight ?? 8_192
     const mostBytes = this.options.maxInflightBytes ?? 64 * 1024 * 1024
     return {

@@ -24,7 +24,7 @@ export interface RequestContext {
 }
 
 /** Limits what one peer may have in flight. `size` is the approximate size of a request in bytes. */
-export interface Admission {
+export interface RequestLimit {
   /** Counts a request. Returns an error if it exceeds the limit. */
   enter: (size: number, request: Request) => Error | undefined
   leave: (size: number) => void
@@ -36,7 +36,7 @@ export interface CommandStreamInit {
   readonly partial?: PartialFrames
   /** Maximum size of the responses that wait because the peer does not read them. */
   readonly maxQueueBytes: number
-  readonly admission: Admission
+  readonly limit: RequestLimit
   /** This node's peer id. */
   readonly self: string
   /** A new random salt for this stream. The keys for sealed requests and responses are derived from it. */
@@ -147,7 +147,7 @@ export class CommandStream {
     const size = requestBytes(request)
     const refused = this.#contexts.has(request.id)
       ? new BusyError(`request id ${request.id} is in use: wait for its response, or use another id`)
-      : this.init.admission.enter(size, request)
+      : this.init.limit.enter(size, request)
     if (refused !== undefined) {
       this.#answer(request.id, { failure: failureOf(refused) }, envelope)
       return
@@ -180,7 +180,7 @@ export class CommandStream {
   }
 
   #leave (id: number, context: Context, size: number): void {
-    this.init.admission.leave(size)
+    this.init.limit.leave(size)
     if (this.#contexts.get(id) === context) this.#contexts.delete(id)
   }
 

@@ -12,6 +12,7 @@ const MOVED: ReadonlyArray<readonly [string, string]> = [
   ['node/service/bootstrap-', 'net/bootstrap/bootstrap-'],
   ...['tcp-by-name', 'dht-records', 'connection-limit', 'foreign-relays', 'command-port', 'write-windows'].map(name => [`node/service/${name}`, `net/${name}`] as const),
   ...['leader-balancer', 'spread-plan', 'leader-edits'].map(name => [`node/leader/${name}`, `node/leader/${name}`] as const),
+  ['node/member/requests/admission', 'node/member/requests/throttle'],
   ['node/leader/', 'kv-service/leader/'],
   ['node/local-kv/', 'kv-service/local/']
 ]

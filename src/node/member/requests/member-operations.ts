@@ -30,7 +30,7 @@ import { CutOffError, NotMemberError, refusalOf, retryRequest } from '../../../p
 import { verificationOf } from '../../../protocol/verification.js'
 import type { LoadCounters } from '../../../base/load/work-queue.js'
 import type { LeaderRoute } from './leader-route.js'
-import type { Admission } from './admission.js'
+import type { Throttle } from './throttle.js'
 import type { SharedReads } from './shared-reads.js'
 import type { SharedEntries } from './shared-writes.js'
 import type { ChangeRequestOptions } from '../../../protocol/member-changes.js'
@@ -53,7 +53,7 @@ import type { PeerId } from '@libp2p/interface'
 
 /** The parts of `OpenGroup` that carry out calls. */
 interface GroupParts {
-  readonly admission: Admission, readonly entries: SharedEntries, readonly reads: SharedReads, readonly scrubber: Scrubber
+  readonly throttle: Throttle, readonly entries: SharedEntries, readonly reads: SharedReads, readonly scrubber: Scrubber
 }
 
 export interface MemberOperationsInit {
@@ -184,20 +184,20 @@ export class MemberOperations {
     if (!kv && noSpace !== undefined) throw noSpace
     const open = this.init.openGroup() as GroupParts
     const request = { origin, waitMs }
-    if (!kv) return await open.admission.run(write, request, ms => append(group, write.bytes, ms))
+    if (!kv) return await open.throttle.run(write, request, ms => append(group, write.bytes, ms))
 
     const fitting = this.#checkSpace(write, noSpace)
     const checking = commandSets === undefined || commandSets.isComplete ? fitting : checkKnown(fitting, commandSets)
     const known = isPromise(checking) ? await checking : checking
     if (known.commands.length === 0) return known.settle()
-    const applied = await open.admission.run(known, request, ms => open.entries.append(known, leaseOwner, ms))
+    const applied = await open.throttle.run(known, request, ms => open.entries.append(known, leaseOwner, ms))
     const done = withQuotaErrors(applied, member.namespace)
     const dates = this.init.datesCheckedAfter(write)
     if (dates !== undefined) await dates
     return done
   }
 
-  /** While the group is short of disk space, a command that takes more gets `noSpace`, unless the allowance admits it. */
+  /** While the group is short of disk space, a command that takes more gets `noSpace`, unless the allowance covers it. */
   #checkSpace (write: PendingWrite, noSpace: Error | undefined): PendingWrite {
     if (noSpace === undefined) {
       this.#allowance = undefined
@@ -207,7 +207,7 @@ export class MemberOperations {
     if (isBookkeeping !== undefined) this.#allowance ??= new ReserveAllowance(isBookkeeping, space?.gauge.reserveBytes ?? 0)
     // An acknowledgement must succeed, so it loses its result instead.
     return write.replace(({ decoded }) => withoutResults(decoded))
-      .check(({ decoded }) => takesSpace(decoded) && this.#allowance?.admits(decoded) !== true ? noSpace : undefined)
+      .check(({ decoded }) => takesSpace(decoded) && this.#allowance?.covers(decoded) !== true ? noSpace : undefined)
   }
 
   /** Resolves once this member has applied everything that was committed before the call. Waits for a leader while there is none. */

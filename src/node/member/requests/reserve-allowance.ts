@@ -23,8 +23,8 @@ export class ReserveAllowance {
   }
 
   /** Returns whether a command that takes space may go on. If so, its rows are counted. */
-  admits (command: KvCommand): boolean {
-    if (command.type === 'session') return this.admits(decodeKvCommand(command.command))
+  covers (command: KvCommand): boolean {
+    if (command.type === 'session') return this.covers(decodeKvCommand(command.command))
     if (command.type !== 'txn') return false
     const grown = new Map<string, number>()
     let bytes = 0

@@ -90,7 +90,7 @@ function fake ({ policy, ...fields }: Fields = {}): Fake {
 
 /** The parts of an open group that a leader's write passes. */
 const openGroupOf = ({ member: { group } }: RequestHost): object => ({
-  admission: { run: async (_write: unknown, _request: unknown, append: (ms: number) => Promise<unknown>) => await append(1_000) },
+  throttle: { run: async (_write: unknown, _request: unknown, append: (ms: number) => Promise<unknown>) => await append(1_000) },
   entries: new SharedEntries(group as never, { namespace: '/raft/t', maxBytes: Infinity, stamp: ({ bytes }) => bytes, clock: systemClock, nextTurn: systemClock })
 })
 

@@ -44,13 +44,13 @@ it('a leader that is short of space refuses commands one by one, and decides ane
   const group = { propose: async ([entry]: Uint8Array[]) => [{ index: log.push(entry), result: entry }] }
   const pace = { clock: systemClock, nextTurn: systemClock }
   const entries = new SharedEntries(group as never, { namespace: '/raft/t', maxBytes: Infinity, stamp: ({ bytes }) => bytes, ...pace })
-  const admission = { run: async (_write: unknown, _request: unknown, append: (ms: number) => Promise<unknown>) => await append(1_000) }
+  const throttle = { run: async (_write: unknown, _request: unknown, append: (ms: number) => Promise<unknown>) => await append(1_000) }
   const operations = new MemberOperations({
     member: { checkOpen: () => {}, leading: true, group },
     membership: {},
     node: { clock: systemClock, deadlines: new Deadlines(systemClock), space: { reports: { refusal: () => noSpace } } },
     options: { limits: {} },
-    openGroup: () => ({ admission, entries }),
+    openGroup: () => ({ throttle, entries }),
     datesCheckedAfter: () => undefined
   } as unknown as MemberOperationsInit)
   const bundle = encodeBundle([put, del, put, del])

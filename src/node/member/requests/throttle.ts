@@ -15,22 +15,22 @@ const WINDOW: WindowLimits = { least: 64, first: 512, most: 65_536, delayMs: 80,
 /** A program's own machine has no leases to protect. Its lag may be a fixed cost of each call, which a smaller window would not lower. */
 const MACHINE_WINDOW: WindowLimits = { least: 256, first: 1_024, most: 65_536, delayMs: 500 }
 /** While so many commands wait, a caller that has one of them gets no more in. */
-export const MAX_ADMISSION_CALLS = 250_000
+export const MAX_THROTTLED_CALLS = 250_000
 /** A slow write with this much work, such as 500 pushes, is followed by a pause, if cron has written recently. */
 const BULK_WORK = 2_000
 const RECENT_CRON_MS = 3_000
 
-export interface AdmissionInit {
+export interface ThrottleInit {
   readonly clock: Clock
   readonly counters: LoadCounters
-  /** Like {@link MAX_ADMISSION_CALLS}, in bytes. */
+  /** Like {@link MAX_THROTTLED_CALLS}, in bytes. */
   readonly maxBytes: number
   /** Whether the namespace has the built-in KV. */
   readonly kv: boolean
   readonly isLeading: () => boolean
 }
 
-export interface AdmissionRequest {
+export interface ThrottleRequest {
   /** Peer id or token of the caller. Default: the program of this node. */
   readonly origin?: string | undefined
   /** Longest wait for a place in the log, in ms. */
@@ -41,25 +41,25 @@ export interface AdmissionRequest {
  * Lets only those writes into the leader's log that it can apply soon. The others wait before the log, where callers get equal shares, and
  * where a write that runs out of time can still be refused. The leader's own proposals, such as expiries, do not come through here.
  */
-export class Admission {
+export class Throttle {
   readonly #queue: WorkQueue
   #cronAt = -Infinity
 
-  constructor (private readonly group: GroupHandle, private readonly init: AdmissionInit) {
+  constructor (private readonly group: GroupHandle, private readonly init: ThrottleInit) {
     const { clock, counters, kv, isLeading } = init
     const limits = kv ? { window: WINDOW, lagMs: () => group.lastApplyLagMs } : { window: MACHINE_WINDOW }
     this.#queue = new WorkQueue({ clock, counters, isClosed: () => !isLeading(), ...limits })
   }
 
   /** Calls `append` when it is the write's turn, with the rest of `waitMs`. If there is room, that is before this returns. */
-  run (write: PendingWrite, { origin = '', waitMs }: AdmissionRequest, append: (ms: number) => Promise<Proposed>): Promise<Proposed> {
+  run (write: PendingWrite, { origin = '', waitMs }: ThrottleRequest, append: (ms: number) => Promise<Proposed>): Promise<Proposed> {
     const { clock, kv, maxBytes } = this.init
     const { work, priority } = kv ? totalLoad(write.commands, loadOfCommand) : loadOfMachineCommand(write.bytes)
     const caller = priority === 'cron' ? `${origin} cron` : origin
     if (priority === 'cron') this.#cronAt = clock.now()
     const calls = kv ? write.commands.length : 1
     const { waiting } = this.#queue
-    if ((waiting.calls >= MAX_ADMISSION_CALLS || waiting.bytes >= maxBytes) && this.#queue.waitingOf(caller).calls > 0) {
+    if ((waiting.calls >= MAX_THROTTLED_CALLS || waiting.bytes >= maxBytes) && this.#queue.waitingOf(caller).calls > 0) {
       return Promise.reject(this.#refuse(calls))
     }
     const appendBy = clock.now() + waitMs

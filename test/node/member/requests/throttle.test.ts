@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { defer } from '../../../../src/base/async/deferred.js'
 import { BusyError, NotLeaderError } from '../../../../src/errors.js'
 import { encodeBundle, encodeKvCommand } from '../../../../src/machine/index.js'
-import { Admission } from '../../../../src/node/member/requests/admission.js'
+import { Throttle } from '../../../../src/node/member/requests/throttle.js'
 import { ArrivalOrder } from '../../../../src/node/member/requests/arrival-order.js'
 import { PendingWrite } from '../../../../src/protocol/pending-write.js'
 import { retryRequest } from '../../../../src/protocol/retry.js'
@@ -20,8 +20,8 @@ function leader (maxBytes = Infinity) {
   const clock = new ManualClock()
   const state = { isLeading: true, freeAt: 0, log: [] as string[], counters: { waitingCalls: 0, refusedCalls: 0 } }
   const group = { namespace: '/raft/t', lastApplyLagMs: Infinity } as GroupHandle
-  const admission = new Admission(group, { clock, kv: true, maxBytes, counters: state.counters, isLeading: () => state.isLeading })
-  const write = async (origin: string, bytes: Uint8Array, name = origin) => await admission.run(PendingWrite.of(bytes), { origin, waitMs: 5_000 }, async () => {
+  const throttle = new Throttle(group, { clock, kv: true, maxBytes, counters: state.counters, isLeading: () => state.isLeading })
+  const write = async (origin: string, bytes: Uint8Array, name = origin) => await throttle.run(PendingWrite.of(bytes), { origin, waitMs: 5_000 }, async () => {
     if (!state.isLeading) throw new NotLeaderError('no')
     state.log.push(name)
     state.freeAt = Math.max(state.freeAt, clock.now()) + 100
@@ -32,7 +32,7 @@ function leader (maxBytes = Infinity) {
   return { clock, state, write, flood }
 }
 
-describe('the admission of a leader', () => {
+describe('the throttle of a leader', () => {
   it('keeps a flood out of the log, and refuses what does not get in within its time', async () => {
     const { clock, state, flood } = leader()
     const ends = flood('a', 100)
@@ -97,8 +97,8 @@ describe('the admission of a leader', () => {
   it('keeps the batches of a machine large whose calls have a fixed cost', async () => {
     const clock = new ManualClock()
     const group = { lastApplyLagMs: 200 } as GroupHandle
-    const admission = new Admission(group, { clock, kv: false, maxBytes: Infinity, counters: { waitingCalls: 0, refusedCalls: 0 }, isLeading: () => true })
-    const ends = Promise.all(Array.from({ length: 1_000 }, async () => await admission.run(PendingWrite.of(release), { waitMs: 5_000 }, async () => {
+    const throttle = new Throttle(group, { clock, kv: false, maxBytes: Infinity, counters: { waitingCalls: 0, refusedCalls: 0 }, isLeading: () => true })
+    const ends = Promise.all(Array.from({ length: 1_000 }, async () => await throttle.run(PendingWrite.of(release), { waitMs: 5_000 }, async () => {
       await new Promise<void>(resolve => clock.setTimer(200, resolve))
       return { index: 1, result: release }
     })))
