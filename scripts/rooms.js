@@ -42,7 +42,7 @@ export const layers = {
       'kv-service', 'client'
     ],
     rooms: [
-      'successor', 'space', 'health', 'backups', 'context', 'leader', 'merge', 'member/member-state.ts', 'member/membership', 'member/damage', 'member/requests',
+      'restore', 'space', 'health', 'backups', 'context', 'leader', 'merge', 'member/member-state.ts', 'member/membership', 'member/damage', 'member/requests',
       'member', 'service'
     ]
   },

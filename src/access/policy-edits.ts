@@ -112,7 +112,7 @@ export function establishedPolicy (configuration: Configuration): string | undef
 /**
  * Returns the policy that deletes the namespace. It drops the record of members, so that the text cannot become too long.
  *
- * @throws UnavailableError or MembershipError during a merge, which would bring the data back or leave the other group without a successor
+ * @throws UnavailableError or MembershipError during a merge, which would bring the data back or take the winner from the other group
  */
 export function deletedPolicy (configuration: Configuration, namespace: string): string {
   const policy = policyOf(configuration)

@@ -2,7 +2,7 @@
 export interface Predecessor {
   /** In hex. */
   readonly clusterId: string
-  /** Its last log index that the successor knows. Absent if a pool has ended the group, so that it cannot have gone on. */
+  /** Its last log index that the restored group knows. Absent if a pool has ended the group, so that it cannot have gone on. */
   readonly index?: number | undefined
 }
 
@@ -22,7 +22,7 @@ export interface GroupOrigin {
 
 const MAX_PREDECESSORS = 8
 
-/** The data from which a successor is made: its group, its last log index, and that group's own origin. */
+/** The data from which a restored group is made: its group, its last log index, and that group's own origin. */
 export interface OriginSource { readonly clusterId: string, readonly index: number, readonly origin?: GroupOrigin | undefined }
 
 /** Returns the origin of a new group. `ended`: the groups that its pool has ended, the most recent one last. */

@@ -272,7 +272,7 @@ export class ClientRequests {
       return answer
     } catch (err) {
       const limits = { timeoutMs: attemptMs, signal, keys }
-      const error = err instanceof ForeignClusterError ? await this.#followSuccessor(peer, err, limits) : err
+      const error = err instanceof ForeignClusterError ? await this.#followNewGroup(peer, err, limits) : err
       // The peer did nothing, and the next attempt names the right group.
       if (error === undefined) {
         throw new NoLeaderError(`Another group has just taken over ${this.init.namespace}, and this client has followed it: try again`)
@@ -308,7 +308,7 @@ export class ClientRequests {
   }
 
   /** Follows the group of a peer if it has replaced this client's group. Otherwise returns the error for the refused request. */
-  async #followSuccessor (peer: PeerId, refusal: ForeignClusterError, options: SendOptions): Promise<RaftMeshError | undefined> {
+  async #followNewGroup (peer: PeerId, refusal: ForeignClusterError, options: SendOptions): Promise<RaftMeshError | undefined> {
     try {
       return await this.#group.follow(peer, options) ? undefined : refusal
     } catch (cause) {

@@ -9,7 +9,7 @@ export type { EntryPoint } from './pure/entries.js'
 export type { WitnessedPeer } from './pure/witnesses.js'
 export { GREETING_MS } from './pure/timings.js'
 export {
-  afterCancel, factsAfterImport, factsAfterOutliving, factsAfterYielding, factsOfSuccessor, nextMergeFacts, nextStep, noMerge, prove,
+  afterCancel, factsAfterImport, factsAfterOutliving, factsAfterYielding, factsOfRecovery, nextMergeFacts, nextStep, noMerge, prove,
   WILLINGNESS
 } from './pure/merge.js'
 export type { GroupFacts, MergeFacts, Proven, Step, Willingness, Witness } from './pure/merge.js'

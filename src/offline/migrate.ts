@@ -9,7 +9,7 @@ import { explainDamage, isFormat1, oldNamespaces, openOldGroup } from './format-
 import { checkFollow, checkKeep, checkStates } from './migration/checks.js'
 import { openDatabase } from './migration/database.js'
 import { clearWaiting, oldDirectoryOf, switchFormat } from './migration/directory.js'
-import { foundSuccessor } from './migration/found.js'
+import { foundMigratedGroup } from './migration/found.js'
 import { readStates, setState, waitingOf } from './migration/states.js'
 import { checkDataDirectory } from './node-identity.js'
 import type { Database } from './migration/database.js'
@@ -136,7 +136,7 @@ async function migrateNamespaces (request: Request, { peer, machines }: Plan): P
     // An interrupted call may have left a part of a log in the journal.
     await deleteRange(store, new KeyLayout(namespace).all, { sync: true, signal })
     const found = async (old: Predecessor): Promise<string> =>
-      await foundSuccessor({ store, namespace, self: peer, old, machine: machine as MachineKind, keys, advance })
+      await foundMigratedGroup({ store, namespace, self: peer, old, machine: machine as MachineKind, keys, advance })
     const state: MigrationState = clusterId === undefined
       ? { state: 'kept', successor: await withOldGroup(request, saved?.store, namespace, found) }
       : { state: 'followed', successor: clusterId }

@@ -8,12 +8,12 @@ import { isQuorum } from '../raft/quorum.js'
 import { copyDataDirectory } from '../storage/index.js'
 import { peerOf } from '../wire/index.js'
 import { identityOf, openExistingStore } from './node-identity.js'
-import { foundFromCopy, lastEntry } from '../node/successor/from-copy.js'
-import { highestRevision, openStoredGroup } from '../node/successor/stored-group.js'
-import { newIdentity } from '../node/successor/successor.js'
+import { foundFromCopy, lastEntry } from '../node/restore/from-copy.js'
+import { highestRevision, openStoredGroup } from '../node/restore/stored-group.js'
+import { newIdentity } from '../node/restore/restored-group.js'
 import { askMembers } from './ask-members.js'
 import { dataPath } from '../storage/directory/data-path.js'
-import type { StoredGroup } from '../node/successor/stored-group.js'
+import type { StoredGroup } from '../node/restore/stored-group.js'
 import type { KeyRing } from '../crypto/index.js'
 import type { NodeStore } from '../storage/index.js'
 import type { AbortOptions } from '../base/async/signals.js'
@@ -118,7 +118,7 @@ async function inspectForRecovery (options: RecoverOptions): Promise<RecoveryFac
   })
 }
 
-/** @throws ConflictError if the group can go on, or has a successor already */
+/** @throws ConflictError if the group can go on, or was recovered already */
 async function checkLost (
   { namespace, keys, signal }: RecoverOptions, store: NodeStore, group: StoredGroup
 ): Promise<Pick<RecoveryFacts, 'clusterId' | 'voters' | 'reached'>> {
@@ -130,9 +130,9 @@ async function checkLost (
   const others = [...voters, ...learners.map(peerOf)].filter(peer => peer !== self)
   const members = new Map(others.map(peer => [peer, known.get(peer) ?? []]))
   const { reports, untold } = await askMembers({ namespace, keys, members, signal })
-  const successor = reports.find(({ replaced }) => replaced.includes(clusterId))
-  if (successor !== undefined) {
-    throw new ConflictError(`${namespace} was recovered already, as cluster ${successor.clusterId}: ` +
+  const recovered = reports.find(({ replaced }) => replaced.includes(clusterId))
+  if (recovered !== undefined) {
+    throw new ConflictError(`${namespace} was recovered already, as cluster ${recovered.clusterId}: ` +
       'start this node, and it joins that group')
   }
   const running = reports.filter(report => report.clusterId === clusterId)

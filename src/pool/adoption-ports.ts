@@ -42,6 +42,6 @@ export interface AdoptionPorts {
   inspect: (namespace: string, options: JoinOptions) => Promise<StoredCopy | undefined>
   /** Makes this node the only member of the new group, unless it has that group already. */
   found: (namespace: string, group: NewGroup, options: JoinOptions, signal: AbortSignal) => Promise<void>
-  /** Sets the data aside, unless it is of the group `successor`. */
-  setAside: (namespace: string, successor: string, options: JoinOptions) => Promise<void>
+  /** Sets the data aside, unless it is of the group `adopted`. */
+  setAside: (namespace: string, adopted: string, options: JoinOptions) => Promise<void>
 }

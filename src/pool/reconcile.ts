@@ -48,7 +48,7 @@ export function nextStep (
   const unfit = state === 'ready' ? awaited.filter(peer => short.includes(peer)) : []
   const learner = without(awaited.length > 0 ? awaited : waiting, unfit).find(peer => learners.includes(peer))
   const old = others.find(peer => voters.includes(peer))
-  // A successor that is short of space may hand the group back before it has made the change.
+  // A new leader that is short of space may hand the group back before it has made the change.
   const mayHandOver = voting.length > 0 && (short.includes(leader) || !voting.some(peer => short.includes(peer)))
   if (learner !== undefined && old !== undefined) {
     return old === leader && mayHandOver ? { type: 'hand-over' } : { type: 'replace', old, peer: learner }

@@ -51,8 +51,8 @@ export function memberChanges (change: ChangeMembers): MemberChanges {
     promote,
     demote: one('demote'),
     removeServer: one('remove'),
-    replace: async (old, successor, options) => {
-      await run([{ op: 'demote', peer: idOf(old, 'old') }, { op: 'promote', peer: idOf(successor, 'successor') }], options)
+    replace: async (old, learner, options) => {
+      await run([{ op: 'demote', peer: idOf(old, 'old') }, { op: 'promote', peer: idOf(learner, 'successor') }], options)
     }
   }
 }

@@ -51,7 +51,7 @@ export function afterCommit (s: RaftState): void {
  */
 function retire (s: RaftState): void {
   replicate(s)
-  const successor = mostCaughtUp(s)
-  if (successor !== undefined && successor.match === s.log.lastIndex) sendTimeoutNow(s, successor.id)
+  const nextLeader = mostCaughtUp(s)
+  if (nextLeader !== undefined && nextLeader.match === s.log.lastIndex) sendTimeoutNow(s, nextLeader.id)
   becomeFollower(s, s.term, undefined)
 }

@@ -9,7 +9,7 @@ import { folderOf, groupPrefixOf, newPathOf, parsePath, prefixOf } from './layou
 import { manualMarkerOf } from './markers.js'
 import { isKept, resolveKeep } from './retention.js'
 import { hasCode } from './s3-client.js'
-import { decisionMarkers, deletionMarkers, groupIn, pruningMarkers, signsOfLife, successionMarkers } from './succession.js'
+import { decisionMarkers, deletionMarkers, groupIn, pruningMarkers, signsOfLife, claimMarkers } from './event-markers.js'
 import { missingFile } from './target.js'
 import { matchingName, verifyBackup } from './verify.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -83,7 +83,7 @@ export class BackupStore {
       const isRunning = !isManual || (calledAt <= createdAt && createdAt <= new Date().toISOString())
       if (isManual || origin !== undefined) {
         const groups = await this.groupsIfAllowed(namespace, { signal, onActivity })
-        const claims = origin === undefined ? [] : successionMarkers(groups, clusterId, origin, isRunning)
+        const claims = origin === undefined ? [] : claimMarkers(groups, clusterId, origin, isRunning)
         await this.#mark(namespace, [...claims, ...isManual && isRunning ? signsOfLife(groups, clusterId) : []], { signal, onActivity })
       }
       let bytes = 0

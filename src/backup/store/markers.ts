@@ -14,9 +14,9 @@ export interface Claim {
   readonly name: string
   /** `dismissed`: an operator has chosen another group. */
   readonly kind: 'deleted' | 'replaced' | 'dismissed'
-  /** For `replaced`: cluster id of the successor. */
+  /** For `replaced`: cluster id of the group that has replaced it. */
   readonly by?: string | undefined
-  /** For `replaced`: the last log index of the group that the successor knew. Infinity if a pool has ended the group. */
+  /** For `replaced`: the last log index of the group that the restored group knew. Infinity if a pool has ended the group. */
   readonly index?: number | undefined
 }
 

@@ -1,7 +1,7 @@
 /** Explains a rivalry to an operator, and finds the group that the operator means. */
 import { ORIGIN } from './markers.js'
 import { hasClaim, isFinal, isLiving } from './standing.js'
-import { groupIn } from './succession.js'
+import { groupIn } from './event-markers.js'
 import type { JudgedClaim, JudgedGroup } from './standing.js'
 
 /** Number of digits of a cluster id that people see. */
@@ -18,7 +18,7 @@ export function rivalOn (side: RivalSide, groups: readonly JudgedGroup[]): Judge
   const rivals = groups.filter(({ standing }) => standing === 'rival')
   const undecided = groups.filter(group => !hasClaim(group, 'dismissed', 'holds')).flatMap(({ claims }) => claims.filter(isContested))
   const isOriginal = ({ clusterId, claims }: JudgedGroup): boolean => {
-    // A successor that the group has never seen may be the real restore after its loss.
+    // A restored group that the group has never seen may be the real restore after its loss.
     if (claims.some(({ kind, state }) => kind === 'replaced' && state === 'holds')) return false
     return claims.some(isContested) && !undecided.some(({ by }) => by === clusterId)
   }
@@ -29,7 +29,7 @@ export function rivalOn (side: RivalSide, groups: readonly JudgedGroup[]): Judge
   return found.length === 1 ? found[0] : undefined
 }
 
-/** Returns whether only the word of a successor has replaced a group. It may have died before it saw the claim of a drill. */
+/** Returns whether only the word of a restored group has replaced a group. It may have died before it saw the claim of a drill. */
 export const isReplacedUnheard = (group: JudgedGroup): boolean => group.standing === 'replaced' && !group.claims.some(isFinal)
 
 /** Returns a few words that tell a group from its rivals. */

@@ -9,7 +9,7 @@ import type { Claim } from './markers.js'
  * - `current`: a restore takes its backups.
  * - `rival`: it is one of several groups that could be the right one, or has worked on after its deletion was marked. A restore needs a
  *   cluster id, until an operator chooses a group.
- * - `replaced`: a restored or recovered group has taken its place, or an operator has chosen another one.
+ * - `replaced`: a restore or recovery has made a new group of it, or an operator has chosen another one.
  * - `deleted`: it was deleted on purpose, or has merged into another group.
  */
 export type BackupStanding = 'current' | 'rival' | 'replaced' | 'deleted'
@@ -41,8 +41,8 @@ export interface JudgedGroup extends GroupFiles {
 }
 
 /** A restored or recovered group takes its first revision from the clock, which gives more than this. Other groups count from 1. */
-const LEAST_SUCCESSOR_POSITION = 1e13
-/** The clocks of two nodes may differ by this much before an old group seems to have outlived a successor without markers. */
+const LEAST_RESTORED_POSITION = 1e13
+/** The clocks of two nodes may differ by this much before an old group seems to have outlived a restored group without markers. */
 const CLOCK_TOLERANCE_MS = 5 * 60 * 1_000
 
 export const isLiving = ({ standing }: Pick<JudgedGroup, 'standing'>): boolean => standing === 'current' || standing === 'rival'
@@ -79,7 +79,7 @@ function ownStanding (group: Pick<JudgedGroup, 'claims'>): BackupStanding {
   return hasClaim(group, 'deleted', 'holds') ? 'deleted' : 'current'
 }
 
-/** The claims of a successor count only once it has a backup. */
+/** The claims of a restored group count only once it has a backup. */
 function claimsAgainst (group: GroupFiles, present: ReadonlyMap<string, GroupFiles>): JudgedClaim[] {
   const { markers, backups } = group
   const judged = (claim: Claim, isOutlived: boolean): JudgedClaim => {
@@ -88,7 +88,7 @@ function claimsAgainst (group: GroupFiles, present: ReadonlyMap<string, GroupFil
     return { ...claim, state: isOutlived ? 'outlived' : 'holds' }
   }
   const stored = claimsIn(markers).filter(({ by }) => by === undefined || present.has(by))
-  const unmarked = [...present.values()].filter(other => seemsSuccessor(other, group) && !stored.some(({ by }) => by === other.clusterId))
+  const unmarked = [...present.values()].filter(other => seemsRestored(other, group) && !stored.some(({ by }) => by === other.clusterId))
   return [
     ...stored.map(claim => judged(claim, (backups.at(0)?.index ?? 0) > (claim.index ?? Infinity))),
     ...unmarked.map(other => judged({ name: replacedBy(other.clusterId), kind: 'replaced', by: other.clusterId }, outlives(group, other)))
@@ -96,14 +96,14 @@ function claimsAgainst (group: GroupFiles, present: ReadonlyMap<string, GroupFil
 }
 
 /** A group that was restored or recovered before command set 9 does not know its origin. Only the jump of its numbers shows it. */
-function seemsSuccessor ({ backups, markers }: GroupFiles, old: GroupFiles): boolean {
+function seemsRestored ({ backups, markers }: GroupFiles, old: GroupFiles): boolean {
   if (markers.has(ORIGIN) || markers.has('dismissed') || old.markers.has(ORIGIN) || old.backups.length === 0) return false
   const first = positionOf(backups[backups.length - 1])
-  return first >= LEAST_SUCCESSOR_POSITION && first > positionOf(old.backups[0])
+  return first >= LEAST_RESTORED_POSITION && first > positionOf(old.backups[0])
 }
 
 function outlives ({ backups: [last] }: GroupFiles, { backups, markers }: GroupFiles): boolean {
-  // No tolerance here: a name that is created again at once, or a group that has absorbed the successor, must not count as deleted.
+  // No tolerance here: a name that is created again at once, or a group that has absorbed the restored group, must not count as deleted.
   if (markers.has('deleted') && last.createdAt > backups[0].createdAt) return true
   return Date.parse(last.createdAt) > Date.parse(backups[backups.length - 1].createdAt) + CLOCK_TOLERANCE_MS
 }

@@ -200,7 +200,7 @@ export class WorkQueue {
 
   /**
    * Returns whether the next waiting task may start now. If not, tries again later. Tasks that start together also end together, and
-   * nothing is worked on while their successors travel. So only half of the window starts at a time.
+   * nothing is worked on while the next ones travel. So only half of the window starts at a time.
    */
   #keepsPace (): boolean {
     const { clock, window: { delayMs } } = this.init

@@ -6,7 +6,7 @@ import { keyRing } from '../key-file.js'
 import { toJson, warningLine } from '../output.js'
 import { UsageError } from '../usage-error.js'
 import type { OptionSpec, Parsed, RunContext } from '../command.js'
-import type { SetAsideGroup } from '../../node/successor/set-aside-group.js'
+import type { SetAsideGroup } from '../../node/restore/set-aside-group.js'
 
 export const setAsideOptions = {
   'set-aside': { type: 'boolean', help: 'write the data that the stopped node of --data has set aside, with its whole log' },

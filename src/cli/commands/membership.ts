@@ -25,7 +25,7 @@ const changes: Readonly<Record<string, readonly [Change, string]>> = {
     'is removed, and comes back only by "raftmesh member add" or its own joinVoter()'
   ],
   'member replace': [
-    async (client, [old = '', successor = ''], options) => { await client.replace(old, successor, options) },
+    async (client, [old = '', learner = ''], options) => { await client.replace(old, learner, options) },
     'has given its vote away'
   ]
 }

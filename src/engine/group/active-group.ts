@@ -21,7 +21,7 @@ import { MessageBatcher } from './message-batcher.js'
 import { endedError, Proposals } from './proposals.js'
 import { Reads } from './reads.js'
 import { refusalError } from './refusals.js'
-import { firstCandidate, successor } from './successor.js'
+import { firstCandidate, nextLeader } from './next-leader.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { NodeFacts } from '../../base/group-safety.js'
 import type { Log } from '../../base/log.js'
@@ -245,11 +245,11 @@ export class ActiveGroup {
 
   async transfer (to: MemberId | undefined, signal?: AbortSignal): Promise<void> {
     signal?.throwIfAborted()
-    this.#runOrThrow(core => core.transfer(to ?? this.#successor))
+    this.#runOrThrow(core => core.transfer(to ?? this.#nextLeader))
     await raceSignal(this.#transfers.wait(this.#host.clock.now() + this.#leaderWaitMs), signal)
   }
 
-  get #successor (): MemberId | undefined { return successor(this.#clusterId, this.#core.status(), this.#host.facts) }
+  get #nextLeader (): MemberId | undefined { return nextLeader(this.#clusterId, this.#core.status(), this.#host.facts) }
 
   async liveMembers (signal?: AbortSignal, skips?: (member: MemberId) => boolean): Promise<ReadonlySet<MemberId>> {
     const check = this.run(core => {
@@ -762,7 +762,7 @@ export class ActiveGroup {
   /** See `GroupHandle.close`. */
   async close (handOver: boolean, signal?: AbortSignal): Promise<void> {
     const { namespace, machine } = this.#init
-    const to = handOver && !this.#ended && this.isLeading ? this.#successor : undefined
+    const to = handOver && !this.#ended && this.isLeading ? this.#nextLeader : undefined
     if (to !== undefined) {
       try {
         await this.transfer(to, signal)

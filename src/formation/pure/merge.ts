@@ -159,7 +159,7 @@ export function afterCancel ({ accepts, ...facts }: MergeFacts, clusterId: strin
 }
 
 /** Returns the facts of a group that an operator puts in the place of `own`, which has lost its quorum. */
-export function factsOfSuccessor (own: MergeFacts | undefined, clusterId: string): MergeFacts {
+export function factsOfRecovery (own: MergeFacts | undefined, clusterId: string): MergeFacts {
   const { absorbed, replaced = [] } = own ?? noMerge
   const add = (ids: readonly string[]): string[] => [...without([...ids], clusterId), clusterId].slice(-MAX_ABSORBED)
   return { accepts: [], declines: [], absorbed: add(absorbed), replaced: add(replaced) }

@@ -11,7 +11,7 @@ import type { Connection, Libp2pEvents, Peer, PeerId } from '@libp2p/interface'
 
 /** Pauses between the direct dials of a peer that is reached through a relay. */
 export const DIRECT_DIALS = { minMs: 10_000, maxMs: 5 * 60_000 }
-/** Pauses between the checks whether a relayed connection that has a successor is idle. */
+/** Pauses between the checks whether a relayed connection that has a replacement is idle. */
 const IDLE_CHECKS = { minMs: 2_000, maxMs: 60_000 }
 /** Time from a change of a peer's addresses to a direct dial, in ms. Further changes within it cause no more dials. */
 const CHANGE_MS = 1_000
@@ -38,7 +38,7 @@ interface Relayed {
 
 /**
  * Replaces relayed connections by direct ones. It dials a relayed peer directly now and then, and closes a relayed connection that has a
- * successor once its last stream has ended. Links move their lanes by themselves. Without relayed connections, it has no timers.
+ * replacement once its last stream has ended. Links move their lanes by themselves. Without relayed connections, it has no timers.
  */
 export class DirectPaths {
   readonly #relayed = new Map<string, Relayed>()

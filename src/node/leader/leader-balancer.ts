@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { Backoff } from '../../base/async/backoff.js'
 import { pause } from '../../base/async/signals.js'
-import { successors } from '../../engine/index.js'
+import { nextLeaders } from '../../engine/index.js'
 import { BusyError, ClosedError, NotAuthorizedError } from '../../errors.js'
 import { peerOf } from '../../wire/index.js'
 import { hex } from '../../base/bytes.js'
@@ -162,12 +162,12 @@ export class LeaderBalancer implements LeaderBalancing {
     const led = engine.ledGroups()
     if (!isUneven(led.length, loads)) return true
     const groups = led.map(group => ({ group, status: group.status() }))
-    const everybody = groups.map(({ group, status }) => ({ group, successors: status.configuration.voters.map(peerOf) }))
+    const everybody = groups.map(({ group, status }) => ({ group, nextLeaders: status.configuration.voters.map(peerOf) }))
     if (planMoves(groups.length, everybody, loads).length === 0) return true
     // Nobody notices a change of leader in an idle group.
     groups.sort((a, b) => Number(b.status.quiesced) - Number(a.status.quiesced))
     const free = groups.filter(({ group }) => (this.#resting.get(group) ?? 0) <= clock.now())
-    const movable = free.map(({ group }) => ({ group, successors: this.#fitSuccessors(group).map(peerOf) }))
+    const movable = free.map(({ group }) => ({ group, nextLeaders: this.#fitNextLeaders(group).map(peerOf) }))
     const moves = planMoves(groups.length, movable, loads)
     if (moves.length > 0) log('hands over %d of the %d groups that it leads', moves.length, groups.length)
     return moves.length > 0 && await this.#carryOut(moves)
@@ -206,10 +206,10 @@ export class LeaderBalancer implements LeaderBalancing {
     const response = await this.#request(to, { leads: engine.ledGroups().length, groups: offered, chosen: [] })
     const accepted = new Set(response.groups.map(hex))
     const moved = await Promise.all(groups.filter(({ clusterId }) => accepted.has(hex(clusterId))).map(async group => {
-      const successor = this.#fitSuccessors(group).find(member => peerOf(member) === to)
-      if (successor === undefined) return false
+      const nextLeader = this.#fitNextLeaders(group).find(member => peerOf(member) === to)
+      if (nextLeader === undefined) return false
       try {
-        await group.transfer(successor)
+        await group.transfer(nextLeader)
         return true
       } catch (error) {
         this.#rest(group, FAILED_MS)
@@ -221,11 +221,11 @@ export class LeaderBalancer implements LeaderBalancing {
   }
 
   /** Returns the voters that could lead the group from now on. None while its members change. */
-  #fitSuccessors (group: GroupHandle): MemberId[] {
+  #fitNextLeaders (group: GroupHandle): MemberId[] {
     const status = group.status()
     const { termCommitted, configuration, configurationPending, transferTarget } = status
     if (!termCommitted || configurationPending || configuration.outgoing.length > 0 || transferTarget !== undefined) return []
-    return successors(group.clusterId, status, this.init.engine.facts).filter(({ isFit }) => isFit).map(({ member }) => member)
+    return nextLeaders(group.clusterId, status, this.init.engine.facts).filter(({ isFit }) => isFit).map(({ member }) => member)
   }
 }
 

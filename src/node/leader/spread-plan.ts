@@ -4,7 +4,7 @@
  */
 
 /** A group that this node leads, and the peers that could lead it instead. */
-export interface Movable<G> { readonly group: G, readonly successors: readonly string[] }
+export interface Movable<G> { readonly group: G, readonly nextLeaders: readonly string[] }
 
 /** The leadership of `group` goes to the peer `to`. */
 export interface Move<G> { readonly group: G, readonly to: string }
@@ -27,8 +27,8 @@ export function isUneven (leads: number, loads: ReadonlyMap<string, number>): bo
 export function planMoves<G> (leads: number, groups: ReadonlyArray<Movable<G>>, loads: ReadonlyMap<string, number>): Array<Move<G>> {
   /** Groups that each peer could lead. The next one to hand over is at the end. */
   const offers = new Map<string, G[]>()
-  for (const { group, successors } of groups.toReversed()) {
-    for (const peer of successors) {
+  for (const { group, nextLeaders } of groups.toReversed()) {
+    for (const peer of nextLeaders) {
       const offer = offers.get(peer)
       if (offer !== undefined) offer.push(group)
       else if (loads.has(peer)) offers.set(peer, [group])

@@ -318,10 +318,10 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     // Without a group, a repair has taken over.
     const isOver = (): boolean => this.member.isStopping || this.group === undefined
     if (isOver()) return
-    this.membership.keep(successor => { if (!isOver()) this.#run(async () => { await this.#ended(successor) }) })
+    this.membership.keep(winner => { if (!isOver()) this.#run(async () => { await this.#ended(winner) }) })
   }
 
-  async #ended (successor: Uint8Array | undefined): Promise<void> {
+  async #ended (winner: Uint8Array | undefined): Promise<void> {
     if (this.#onLeft !== undefined) {
       this.#onLeft()
       return
@@ -329,7 +329,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     const { machine } = this.options
     // A state machine of the program's own still holds the state of the old membership, and only the program can clear it.
     const comesBack = machine === undefined || machine.reset !== undefined
-    await this.#retire(comesBack ? 'joining' : 'removed', successor)
+    await this.#retire(comesBack ? 'joining' : 'removed', winner)
     if (comesBack) await this.#comeBack()
   }
 
@@ -395,21 +395,21 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
    * Closes the group after this node's membership has ended. The data is set aside, because a vote in it must not count for the next
    * incarnation.
    *
-   * `successor`: cluster id of the group that has taken over the state.
+   * `winner`: cluster id of the group that has taken over the state.
    */
-  async #retire (next: ClusterState, successor?: Uint8Array): Promise<void> {
+  async #retire (next: ClusterState, winner?: Uint8Array): Promise<void> {
     const group = this.group as GroupHandle
     const { clusterId } = group
     const { retired } = policyOf(group.status().committedConfiguration).merge ?? {}
-    await this.#closeGroup(next, successor)
+    await this.#closeGroup(next, winner)
     // Otherwise a restore could not tell which of the two groups is meant.
-    if (successor !== undefined) await this.#endBackupsOf(clusterId, retired)
-    const reason = successor === undefined ? 'removed from the group' : `merged into cluster ${hex(successor)}`
-    await this.#storage?.setAside({ reason, at: this.node.clock.wall(), rejoin: successor ?? clusterId })
+    if (winner !== undefined) await this.#endBackupsOf(clusterId, retired)
+    const reason = winner === undefined ? 'removed from the group' : `merged into cluster ${hex(winner)}`
+    await this.#storage?.setAside({ reason, at: this.node.clock.wall(), rejoin: winner ?? clusterId })
   }
 
   /** Stops serving from the group at once, and resolves when it is closed. */
-  async #closeGroup (next: ClusterState, successor?: Uint8Array): Promise<void> {
+  async #closeGroup (next: ClusterState, winner?: Uint8Array): Promise<void> {
     const { member } = this
     const closing = (this.openGroup as OpenGroup).close({ handOver: false })
     this.#phase = { name: 'retired' }
@@ -417,7 +417,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     member.follow(undefined, false)
     this.route.reset()
     // Set before the state changes, because from then on members of that group serve this node's callers.
-    if (successor !== undefined) member.groupId = successor
+    if (winner !== undefined) member.groupId = winner
     member.setState(next)
     await closing
   }

@@ -1,6 +1,6 @@
 import { backupStream } from '../../backup/backup.js'
 import { rivalryOf } from '../../backup/store/rivalry.js'
-import { signsOfLife } from '../../backup/store/succession.js'
+import { signsOfLife } from '../../backup/store/event-markers.js'
 import { hex } from '../../base/bytes.js'
 import { DiskFullError, messageOf } from '../../errors.js'
 import { KvMachine } from '../../machine/index.js'

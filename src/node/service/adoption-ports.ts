@@ -5,11 +5,11 @@ import { hex } from '../../base/bytes.js'
 import { KvMachine } from '../../machine/index.js'
 import { openDamagedStorage, openGroupStorage } from '../../storage/index.js'
 import { peerIdOf } from '../../wire/index.js'
-import { isClosedForAdoption, setClosing } from '../successor/closing.js'
-import { foundFromBackup } from '../successor/from-backup.js'
-import { foundFromCopy, lastEntry } from '../successor/from-copy.js'
-import { IncomingBackup } from '../successor/incoming-backup.js'
-import { highestRevision, readStoredGroup } from '../successor/stored-group.js'
+import { isClosedForAdoption, setClosing } from '../restore/closing.js'
+import { foundFromBackup } from '../restore/from-backup.js'
+import { foundFromCopy, lastEntry } from '../restore/from-copy.js'
+import { IncomingBackup } from '../restore/incoming-backup.js'
+import { highestRevision, readStoredGroup } from '../restore/stored-group.js'
 import { nodeRequest } from '../../protocol/requests.js'
 import type { ServiceParts } from './raft-service.js'
 import type { JoinOptions } from '../../api/api.js'
@@ -98,7 +98,7 @@ export class NodeAdoptionPorts implements AdoptionPorts {
     })
   }
 
-  async setAside (namespace: string, successor: string, options: JoinOptions): Promise<void> {
+  async setAside (namespace: string, adopted: string, options: JoinOptions): Promise<void> {
     const { clock, deletions } = this.parts().node
     await deletions?.whenErased(namespace)
     const parts = [this.#store, namespace, this.#storageOptions(options)] as const
@@ -107,8 +107,8 @@ export class NodeAdoptionPorts implements AdoptionPorts {
       return await openDamagedStorage(...parts)
     })
     try {
-      if (storage.identity === undefined || hex(storage.identity.clusterId) === successor) return
-      await storage.setAside({ reason: `the pool has adopted cluster ${successor}`, at: clock.wall() })
+      if (storage.identity === undefined || hex(storage.identity.clusterId) === adopted) return
+      await storage.setAside({ reason: `the pool has adopted cluster ${adopted}`, at: clock.wall() })
     } finally {
       await storage.close()
     }

@@ -1,7 +1,7 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import { mebibytes } from '../../base/values.js'
 import { Repeater } from '../../base/async/repeater.js'
-import { successors } from '../../engine/index.js'
+import { nextLeaders } from '../../engine/index.js'
 import { DiskFullError, messageOf, NotAuthorizedError, SHORT_OF_SPACE } from '../../errors.js'
 import { peerOf } from '../../wire/index.js'
 import { LAST_PART } from './disk-gauge.js'
@@ -153,8 +153,8 @@ export class SpaceReports {
     for (let i = 0; i < groups.length && gauge.state !== 'ok' && !signal.aborted; i += HAND_OVERS) {
       await Promise.all(groups.slice(i, i + HAND_OVERS).map(async group => {
         try {
-          const successor = this.#successorOf(group)
-          if (successor !== undefined) await group.transfer(successor, { signal })
+          const nextLeader = this.#nextLeaderOf(group)
+          if (nextLeader !== undefined) await group.transfer(nextLeader, { signal })
         } catch (error) {
           log('%s: could not hand leadership to a node with more disk space: %s', group.namespace, messageOf(error))
         }
@@ -163,11 +163,11 @@ export class SpaceReports {
     this.#isHandingOver = false
   }
 
-  #successorOf (group: GroupHandle): MemberId | undefined {
+  #nextLeaderOf (group: GroupHandle): MemberId | undefined {
     // Without a majority that has room, no other leader could do better.
     if (this.refusal(group) !== undefined && this.init.gauge.state !== 'full') return undefined
     // The facts of the engine follow a report only after a moment.
-    const ranked = successors(group.clusterId, group.status(), this.init.engine.facts)
+    const ranked = nextLeaders(group.clusterId, group.status(), this.init.engine.facts)
     return ranked.find(({ member, isFit }) => isFit && this.#helps(peerOf(member)))?.member
   }
 }

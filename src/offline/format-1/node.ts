@@ -1,6 +1,6 @@
 import { prefixRange } from '../../base/bytes.js'
 import { nodeKey } from '../../storage/index.js'
-import { storedNamespaces } from '../../node/successor/stored-groups.js'
+import { storedNamespaces } from '../../node/restore/stored-groups.js'
 import type { OrderedStore } from '../../storage/index.js'
 
 const text = new TextDecoder()

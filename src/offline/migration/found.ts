@@ -3,7 +3,7 @@ import { hex } from '../../base/bytes.js'
 import { encodeKvCommand, KvMachine, MAX_REVOKED_LEASES } from '../../machine/index.js'
 import { encodeKvSnapshot } from '../../machine/kv/store/kv-snapshot.js'
 import { openGroupStorage } from '../../storage/index.js'
-import { configurationEntry, firstConfiguration, newIdentity, POSITIONS, raiseEntry, TERMS } from '../../node/successor/successor.js'
+import { configurationEntry, firstConfiguration, newIdentity, POSITIONS, raiseEntry, TERMS } from '../../node/restore/restored-group.js'
 import type { Advance, MachineKind, Predecessor } from './types.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { Configuration, Entry, SnapshotMeta } from '../../raft/types.js'
@@ -21,7 +21,7 @@ export interface FoundOptions {
 }
 
 /** The new group while it is written. */
-interface Successor extends FoundOptions {
+interface MigratedGroup extends FoundOptions {
   readonly storage: GroupStorage
   readonly identity: GroupIdentity
   readonly configuration: Configuration
@@ -33,14 +33,14 @@ interface Successor extends FoundOptions {
  *
  * The namespace must be waiting and have no records. It stays waiting, so no node uses the records of an interrupted call.
  */
-export async function foundSuccessor (options: FoundOptions): Promise<string> {
+export async function foundMigratedGroup (options: FoundOptions): Promise<string> {
   const { store, namespace, self, old, machine, keys } = options
   const storage = await openGroupStorage(store, namespace, { migrating: true, keys: old.keyId === undefined ? undefined : keys })
   try {
     const identity = newIdentity()
     const configuration = firstConfiguration(self, identity, old.configuration?.policy, old.identity.clusterId)
-    const successor = { ...options, storage, identity, configuration, term: old.term + TERMS.jump }
-    await (machine === 'built-in' ? writeKv(successor) : writeOwn(successor))
+    const group = { ...options, storage, identity, configuration, term: old.term + TERMS.jump }
+    await (machine === 'built-in' ? writeKv(group) : writeOwn(group))
     return hex(identity.clusterId)
   } finally {
     await storage.close()
@@ -48,21 +48,21 @@ export async function foundSuccessor (options: FoundOptions): Promise<string> {
 }
 
 /** The new log has no entry of the old one, because this version would give their writes other revisions. */
-async function writeKv (successor: Successor): Promise<void> {
-  const { store, namespace, storage, configuration, term, old, advance } = successor
+async function writeKv (group: MigratedGroup): Promise<void> {
+  const { store, namespace, storage, configuration, term, old, advance } = group
   const metaAt = (index: number, time: number): SnapshotMeta => ({ index, term, time, configuration, configurationIndex: index })
   const { applied, items, log } = old.kv()
   let time = Date.now()
   const machine = new KvMachine({ store, namespace, vault: storage.vault, slot: storage.slot })
   await machine.open()
   try {
-    const prepared = await machine.prepareRestore(countedBytes(encodeKvSnapshot(items), successor), metaAt(applied, time))
+    const prepared = await machine.prepareRestore(countedBytes(encodeKvSnapshot(items), group), metaAt(applied, time))
     await store.batch(prepared.ops, { sync: true })
     await prepared.commit()
     // Newer rules would give the old commands other results.
     machine.setCommandSet(1)
 
-    for await (const entries of countedEntries(log, applied, successor)) {
+    for await (const entries of countedEntries(log, applied, group)) {
       for (const entry of entries) {
         // Later commands refer to leases and revisions by these numbers.
         machine.revision = entry.index - 1
@@ -89,27 +89,27 @@ async function writeKv (successor: Successor): Promise<void> {
   }
   const meta = metaAt(machine.appliedIndex, time)
   await storage.saveCheckpoint(meta, { keepFrom: meta.index })
-  await writeLog(successor, [], meta)
+  await writeLog(group, [], meta)
 }
 
 /** Only the program can apply its commands. So the new log continues the old one, and all of it is committed. */
-async function writeOwn (successor: Successor): Promise<void> {
-  const { storage, configuration, term, old } = successor
+async function writeOwn (group: MigratedGroup): Promise<void> {
+  const { storage, configuration, term, old } = group
   const { snapshot, log } = old.own()
   if (snapshot !== undefined) {
-    await storage.saveSnapshot(snapshot.meta, countedBytes(snapshot.source, successor, snapshot.bytes), { retain: 1 })
-    await writeLog(successor, [], snapshot.meta)
+    await storage.saveSnapshot(snapshot.meta, countedBytes(snapshot.source, group, snapshot.bytes), { retain: 1 })
+    await writeLog(group, [], snapshot.meta)
   }
   let time = Math.max(Date.now(), snapshot?.meta.time ?? 0)
-  for await (const entries of countedEntries(log, snapshot?.meta.index ?? 0, successor)) {
-    await writeLog(successor, entries)
+  for await (const entries of countedEntries(log, snapshot?.meta.index ?? 0, group)) {
+    await writeLog(group, entries)
     time = Math.max(time, entries[entries.length - 1].time)
   }
-  await writeLog(successor, [configurationEntry({ index: old.lastIndex + 1, term, time }, configuration)])
+  await writeLog(group, [configurationEntry({ index: old.lastIndex + 1, term, time }, configuration)])
 }
 
 /** Adds committed entries to the new log, or makes it begin after a snapshot. */
-async function writeLog ({ store, storage, identity, term }: Successor, entries: Entry[], snapshot?: SnapshotMeta): Promise<void> {
+async function writeLog ({ store, storage, identity, term }: MigratedGroup, entries: Entry[], snapshot?: SnapshotMeta): Promise<void> {
   const ops: StoreOp[] = []
   storage.refound(ops, identity, { snapshot, entries, hardState: { term, commit: entries.at(-1)?.index ?? snapshot?.index ?? 0 } })
   await store.batch(ops, { sync: true })
@@ -117,7 +117,7 @@ async function writeLog ({ store, storage, identity, term }: Successor, entries:
 
 /** Passes the bytes of a state on, and reports them. */
 async function * countedBytes (
-  source: AsyncIterable<Uint8Array>, { namespace, advance }: Successor, total?: number
+  source: AsyncIterable<Uint8Array>, { namespace, advance }: MigratedGroup, total?: number
 ): AsyncGenerator<Uint8Array> {
   let done = 0
   advance({ step: 'state', namespace, done, total })
@@ -130,7 +130,7 @@ async function * countedBytes (
 
 /** Passes the entries after index `base` on, and reports them. */
 async function * countedEntries (
-  log: AsyncIterable<Entry[]>, base: number, { namespace, old, advance }: Successor
+  log: AsyncIterable<Entry[]>, base: number, { namespace, old, advance }: MigratedGroup
 ): AsyncGenerator<Entry[]> {
   const total = old.lastIndex - base
   advance({ step: 'log', namespace, done: 0, total })

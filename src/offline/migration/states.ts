@@ -6,7 +6,7 @@ import { decodeNamed, encodeNamed } from '../../storage/group/records.js'
 import { Slots } from '../../storage/group/slots.js'
 import type { OrderedStore, StoreOp } from '../../storage/index.js'
 
-/** How far a namespace of format 1 is migrated on this node. `successor` is the cluster id of its new group, in hex. */
+/** How far a namespace of format 1 is migrated on this node. `successor`, a stored name, is its new cluster id in hex. */
 export type MigrationState =
   | { readonly state: 'waiting', readonly successor?: undefined }
   | { readonly state: 'kept' | 'followed', readonly successor: string }

@@ -13,6 +13,10 @@ const MOVED: ReadonlyArray<readonly [string, string]> = [
   ...['tcp-by-name', 'dht-records', 'connection-limit', 'foreign-relays', 'command-port', 'write-windows'].map(name => [`node/service/${name}`, `net/${name}`] as const),
   ...['leader-balancer', 'spread-plan', 'leader-edits'].map(name => [`node/leader/${name}`, `node/leader/${name}`] as const),
   ['node/member/requests/admission', 'node/member/requests/throttle'],
+  ['node/successor/successor', 'node/restore/restored-group'],
+  ['node/successor/', 'node/restore/'],
+  ['engine/group/successor', 'engine/group/next-leader'],
+  ['backup/store/succession', 'backup/store/event-markers'],
   ['node/leader/', 'kv-service/leader/'],
   ['node/local-kv/', 'kv-service/local/']
 ]

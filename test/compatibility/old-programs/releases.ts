@@ -65,7 +65,7 @@ const set5: Release = {
     'src/machine/kv/commands/kv-command.ts': reexport('src/machine/kv/definitions/kv-command.js'),
     'src/machine/kv/commands/kv-result.ts': reexport('src/machine/kv/definitions/kv-result.js'),
     'src/storage/index.ts': reexport('src/storage/index.js') + reexport('src/base/bytes.js', '{ prefixRange }'),
-    'src/offline/stored-group.ts': reexport('src/node/successor/stored-group.js')
+    'src/offline/stored-group.ts': reexport('src/node/restore/stored-group.js')
   },
   excluded: {
     ...excludedSinceSet5,

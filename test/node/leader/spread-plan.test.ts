@@ -4,18 +4,18 @@ import { acceptedMoves, isUneven, planMoves } from '../../../src/node/leader/spr
 
 describe('the plan of one node', () => {
   it('moves leaders to the peers with the fewest, until the difference is at most one', () => {
-    const groups = ['1', '2', '3', '4', '5', '6'].map(group => ({ group, successors: ['b', 'c'] }))
+    const groups = ['1', '2', '3', '4', '5', '6'].map(group => ({ group, nextLeaders: ['b', 'c'] }))
     const moves = planMoves(6, groups, new Map([['b', 0], ['c', 1]]))
     expect(moves).toEqual([{ group: '1', to: 'b' }, { group: '2', to: 'b' }, { group: '3', to: 'c' }])
   })
 
   it('moves nothing to a node that leads one group fewer', () => {
-    expect(planMoves(2, [{ group: '1', successors: ['b'] }], new Map([['b', 1]]))).toEqual([])
+    expect(planMoves(2, [{ group: '1', nextLeaders: ['b'] }], new Map([['b', 1]]))).toEqual([])
     expect([isUneven(2, new Map([['b', 1], ['c', 2]])), isUneven(2, new Map([['b', 1], ['c', 0]]))]).toEqual([false, true])
   })
 
   it('moves a group only to its own voters, and only to peers that are known to be alive', () => {
-    const groups = [{ group: '1', successors: ['c'] }, { group: '2', successors: ['b'] }]
+    const groups = [{ group: '1', nextLeaders: ['c'] }, { group: '2', nextLeaders: ['b'] }]
     expect(planMoves(9, groups, new Map([['b', 0]]))).toEqual([{ group: '2', to: 'b' }])
   })
 })
@@ -42,7 +42,7 @@ class World {
   round (order: readonly number[]): boolean {
     const loads = this.loads
     const plans = order.map(node => {
-      const led = this.placement.groups.map(({ voters }, group) => ({ group, successors: voters.filter(voter => voter !== node).map(String) })).filter(({ group }) => this.leaders[group] === node)
+      const led = this.placement.groups.map(({ voters }, group) => ({ group, nextLeaders: voters.filter(voter => voter !== node).map(String) })).filter(({ group }) => this.leaders[group] === node)
       return { node, moves: planMoves(led.length, led, new Map(loads.map((load, peer) => [String(peer), load]))) }
     })
     const before = this.moves

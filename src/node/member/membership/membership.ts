@@ -3,7 +3,7 @@ import {
   changeByHand, Formation, isDeletionProven, Joiner, Seniority, signJoin, Steward, takeStopNotice, UnknownSenders
 } from '../../../formation/index.js'
 import { NotAuthorizedError, UnknownNamespaceError } from '../../../errors.js'
-import { successor } from '../../../engine/index.js'
+import { nextLeader } from '../../../engine/index.js'
 import { pause } from '../../../base/async/signals.js'
 import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
 import { isOfPool } from './chosen-group.js'
@@ -107,8 +107,8 @@ export class Membership {
   #isReady = false
   /** Call it when the group has its first leader. */
   #leaveSlot: () => void = () => {}
-  #onEnded: (successor: Uint8Array | undefined) => void = () => {}
-  #successor: Uint8Array | undefined
+  #onEnded: (winner: Uint8Array | undefined) => void = () => {}
+  #winner: Uint8Array | undefined
   #isKept = false
   /** The time at which this process founded the group. Undefined if it did not. */
   #foundedAt: number | undefined
@@ -273,11 +273,11 @@ export class Membership {
 
   /**
    * Keeps this node a member. Calls `ended` once it is one no more. If another group has taken over the state of this node's group,
-   * `successor` is the cluster id of that group, which this node joins next.
+   * `winner` is the cluster id of that group, which this node joins next.
    */
-  keep (ended: (successor: Uint8Array | undefined) => void): void {
+  keep (ended: (winner: Uint8Array | undefined) => void): void {
     this.#onEnded = ended
-    this.#successor = undefined
+    this.#winner = undefined
     this.#isKept = true
     if (this.#madeMerger !== undefined) this.#leaveIfAbsorbed(this.#madeMerger)
     const own = this.#open
@@ -425,10 +425,10 @@ export class Membership {
   isStopping (member: MemberId): boolean { return this.#current?.steward?.isStopping(member) === true }
 
   /** Returns the voter that should lead after this member, unless all others stop too. This member must lead. */
-  successor (): MemberId | undefined {
+  nextLeader (): MemberId | undefined {
     const { status, health } = this.#steward(this.#open).view()
     const progress = status.progress.filter(({ member }) => health.isActive(member) && !health.isSilent(member))
-    return successor(this.#open.group.clusterId, { ...status, progress }, this.init.node.health?.facts)
+    return nextLeader(this.#open.group.clusterId, { ...status, progress }, this.init.node.health?.facts)
   }
 
   /** Returns how safe the group is. This member must lead. */
@@ -547,7 +547,7 @@ export class Membership {
 
   #leaveIfAbsorbed (merger: Merger): void {
     merger.onAbsorbed(clusterId => {
-      this.#successor = clusterId
+      this.#winner = clusterId
       this.#joiner(this.#open).leave()
     })
   }
@@ -632,7 +632,7 @@ export class Membership {
         return joined
       },
       isTrusted: peer => access.mayVouch(peer),
-      onRemoved: () => { this.#onEnded(this.#successor) },
+      onRemoved: () => { this.#onEnded(this.#winner) },
       onSettled: () => {
         own.joiner = undefined
         own.wasSettled = true

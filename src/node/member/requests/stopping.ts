@@ -14,7 +14,7 @@ type Parts = Pick<MemberParts, 'log' | 'member' | 'membership' | 'node' | 'optio
 
 /**
  * Tells the leader that this member stops, and waits until the group can go on without it. A leader then hands over, and tells its
- * successor. Gives up at the end of the node's `stopWindow`, and never rejects.
+ * next leader. Gives up at the end of the node's `stopWindow`, and never rejects.
  *
  * Close the group at once afterwards. A later leader would count this member for as long as it responds.
  */
@@ -61,14 +61,14 @@ async function tellLeader (parts: Parts, group: GroupHandle, timeoutMs: number):
   const signal = timeLimit(clock, timeoutMs)
   await membership.takeStopNotice(group.self, timeoutMs)
   if (!member.leading || group.status().term !== term) return false
-  const successor = membership.successor()
-  if (successor === undefined) return true
-  await handOver(parts, group, successor, signal)
+  const nextLeader = membership.nextLeader()
+  if (nextLeader === undefined) return true
+  await handOver(parts, group, nextLeader, signal)
   return false
 }
 
-/** Ends as soon as too few voters are left to elect the successor, as when all nodes stop. */
-async function handOver ({ node }: Parts, group: GroupHandle, successor: MemberId, signal: AbortSignal): Promise<void> {
+/** Ends as soon as too few voters are left to elect the next leader, as when all nodes stop. */
+async function handOver ({ node }: Parts, group: GroupHandle, nextLeader: MemberId, signal: AbortSignal): Promise<void> {
   const hopeless = new AbortController()
   const look = (): void => {
     if (reachesMajority(node, group)) timer = node.clock.setTimer(RETRY_MS, look)
@@ -77,7 +77,7 @@ async function handOver ({ node }: Parts, group: GroupHandle, successor: MemberI
   let timer = node.clock.setTimer(RETRY_MS, look)
   using either = new LinkedSignal([signal, hopeless.signal])
   try {
-    await group.transfer(successor, { signal: either.signal })
+    await group.transfer(nextLeader, { signal: either.signal })
   } finally {
     timer.cancel()
   }

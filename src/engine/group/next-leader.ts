@@ -3,7 +3,7 @@ import { peerOf } from '../../wire/link/member-id.js'
 import type { NodeFacts } from '../../base/group-safety.js'
 import type { MemberId, RaftStatus } from '../../raft/types.js'
 
-/** Maximum number of log entries that a fit successor may lack. The group accepts no writes until it has them. */
+/** Maximum number of log entries that a fit next leader may lack. The group accepts no writes until it has them. */
 const MAX_LAG = 256
 
 /** Chooses by the cluster id, so that the groups of one node get different leaders, and their elections are shared out. */
@@ -16,7 +16,7 @@ export function firstCandidate (clusterId: Uint8Array, { configuration: { voters
 }
 
 /** A voter that could lead after the present leader. */
-export interface Successor {
+export interface NextLeader {
   readonly member: MemberId
   /** Whether a hand-over to it is worth an election: its node has no trouble, and it has nearly all entries. */
   readonly isFit: boolean
@@ -26,7 +26,7 @@ export interface Successor {
  * Returns the other voters that answer the leader, the best first: those on nodes with the least trouble, and of them those with the
  * longest log. A stalled disk shows in the log before it is reported. Every hand-over chooses from this list.
  */
-export function successors (clusterId: Uint8Array, status: RaftStatus, nodes: NodeFacts = NO_NODE_FACTS): Successor[] {
+export function nextLeaders (clusterId: Uint8Array, status: RaftStatus, nodes: NodeFacts = NO_NODE_FACTS): NextLeader[] {
   const { id, configuration: { voters }, progress, lastIndex } = status
   const active = progress.filter(({ member, recentlyActive }) => recentlyActive && member !== id && voters.includes(member))
   const first = turnOf(clusterId, active.length)
@@ -37,8 +37,8 @@ export function successors (clusterId: Uint8Array, status: RaftStatus, nodes: No
 }
 
 /** Returns the voter that takes over from a leader that has to give up. When a whole group stops, the last member has none. */
-export function successor (clusterId: Uint8Array, status: RaftStatus, nodes?: NodeFacts): MemberId | undefined {
-  const best = successors(clusterId, status, nodes).at(0)
+export function nextLeader (clusterId: Uint8Array, status: RaftStatus, nodes?: NodeFacts): MemberId | undefined {
+  const best = nextLeaders(clusterId, status, nodes).at(0)
   return best === undefined ? undefined : status.transferTarget ?? best.member
 }
 

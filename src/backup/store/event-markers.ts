@@ -13,18 +13,18 @@ export function groupIn (groups: Groups, clusterId: string): JudgedGroup {
 }
 
 /**
- * Returns the markers that come before the first backup of a successor. A restore claims all groups in the place, because an operator has
- * preferred its data to theirs. `isRunning`: false for a file of any age, which says nothing about groups that its own did not know.
+ * Returns the markers that come before the first backup of a restored group. A restore claims all groups in the place, because an operator
+ * has preferred its data to theirs. `isRunning`: false for a file of any age, which says nothing about groups that its own did not know.
  */
-export function successionMarkers (groups: Groups, clusterId: string, origin: GroupOrigin, isRunning: boolean): Marker[] {
+export function claimMarkers (groups: Groups, clusterId: string, origin: GroupOrigin, isRunning: boolean): Marker[] {
   const { markers } = groupIn(groups, clusterId)
   if (markers.has(ORIGIN)) return []
   const known = new Map(origin.predecessors.map(({ clusterId: id, index = Infinity }) => [id, index]))
-  const successors = claimsIn(markers).map(({ by }) => by)
+  const claimants = claimsIn(markers).map(({ by }) => by)
   const isClaimed = (group: JudgedGroup): boolean => {
-    if (group.clusterId === clusterId || successors.includes(group.clusterId)) return false
+    if (group.clusterId === clusterId || claimants.includes(group.clusterId)) return false
     if (known.get(group.clusterId) === Infinity) return true
-    // The successor of a drill inherits its standing. Otherwise it would replace a production that cannot answer any more.
+    // A group that is restored from a drill inherits its standing. Otherwise it would replace a production that cannot answer any more.
     if (group.claims.some(({ by = '' }) => known.has(by))) return !isLiving(group)
     return known.has(group.clusterId) || (origin.kind === 'restore' && isRunning && group.standing !== undefined)
   }
@@ -35,7 +35,7 @@ export function successionMarkers (groups: Groups, clusterId: string, origin: Gr
   return [...claims, { clusterId, name: ORIGIN, details: origin }]
 }
 
-/** Returns the answers of a working group to the claims against it. With no other group left, there is no successor to choose. */
+/** Returns the answers of a working group to the claims against it. With no other group left, there is no restored group to choose. */
 export function signsOfLife (groups: Groups, clusterId: string): Marker[] {
   const isAlone = !groups.some(group => group.clusterId !== clusterId && isLiving(group))
   const open = groupIn(groups, clusterId).claims.filter(({ state }) => state !== 'overruled')

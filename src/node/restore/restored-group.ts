@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { hex } from '../../base/bytes.js'
 import { COMMAND_SET } from '../../base/command-set.js'
 import { InvalidArgumentError } from '../../errors.js'
-import { factsOfSuccessor } from '../../formation/index.js'
+import { factsOfRecovery } from '../../formation/index.js'
 import { encodeKvCommand } from '../../machine/index.js'
 import { encodeConfiguration, makeConfiguration, MAX_POLICY_LENGTH } from '../../raft/configuration.js'
 import { decodePolicy, emptyPolicy, encodePolicy } from '../../access/policy.js'
@@ -29,24 +29,24 @@ const EPOCH = Date.UTC(2025, 0, 1)
 const MAX_START = 4e15
 
 /**
- * Returns the value from which a successor counts on. `last` is the highest known one, and `time` is that of the last known entry.
+ * Returns the value from which a restored group counts on. `last` is the highest known one, and `time` is that of the last known entry.
  *
- * Successors of the same data know nothing of each other, and may be on different machines. They share only the time of day. So each
+ * Restored groups of the same data know nothing of each other, and may be on different machines. They share only the time of day. So each
  * begins at the value of the clock, which no earlier group can have reached. A fixed distance on top of that would add up over
- * generations, and put them ahead of the next successor of older data.
+ * generations, and put them ahead of the next restored group of older data.
  *
  * @throws InvalidArgumentError if the value is above {@link MAX_START}
  */
 export function startAbove (last: number, time: number, { perMs, jump }: Counter, now = Date.now()): number {
   const byClock = (now - EPOCH) * perMs
-  // A counter is ahead of the clock only if this clock, or that of an earlier successor, is wrong.
+  // A counter is ahead of the clock only if this clock, or that of an earlier restored group, is wrong.
   const start = byClock > last ? byClock : last + jump + Math.max(0, now - time) * perMs
   if (start <= MAX_START) return start
   throw new InvalidArgumentError(`The new group would count on from ${start}, which is too high. ` +
     `Check the clock of this machine: it shows ${new Date(now).toISOString()}`)
 }
 
-/** The first member of a successor, and what it knows of the old group. */
+/** The first member of a restored group, and what it knows of the old group. */
 export interface Founding {
   readonly store: OrderedStore
   /** Peer id of this node. */
@@ -54,7 +54,7 @@ export interface Founding {
   readonly identity: GroupIdentity
   /** Wall-clock time, in ms. */
   readonly now: number
-  /** A revision that the old group has reached elsewhere. The successor begins above it. Default 0. */
+  /** A revision that the old group has reached elsewhere. The restored group begins above it. Default 0. */
   readonly revision?: number
   /** Cluster ids of the groups of this name that a pool has ended, the most recent one last. */
   readonly ended?: readonly string[] | undefined
@@ -66,9 +66,9 @@ export function newIdentity (): GroupIdentity {
 }
 
 /**
- * Returns the first configuration of a successor: this node is its only member. The rules about who may join, read and write stay. With
- * `replaces`, the members of that group join the successor as soon as they meet it. It has this version's command set, which covers
- * everything that the state may contain.
+ * Returns the first configuration of a restored group: this node is its only member. The rules about who may join, read and write stay.
+ * With `replaces`, the members of that group join the restored group as soon as they meet it. It has this version's command set, which
+ * covers everything that the state may contain.
  */
 export function firstConfiguration (
   peer: string, { incarnation }: GroupIdentity, policy: string | undefined, replaces?: Uint8Array, origin?: GroupOrigin
@@ -82,7 +82,7 @@ export function firstConfiguration (
     ...(machine === undefined ? {} : { machine }),
     ...(removed.length === 0 ? {} : { record: { removed, learners: [], absent: {} } }),
     ...(admission === undefined ? {} : { admission }),
-    ...(replaces === undefined ? {} : { merge: factsOfSuccessor(merge, hex(replaces)) })
+    ...(replaces === undefined ? {} : { merge: factsOfRecovery(merge, hex(replaces)) })
   }
   // The data must come back also if the rules leave no room for the origin.
   const whole = encodePolicy({ ...rules, origin })

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { InvalidArgumentError } from '../../../src/errors.js'
-import { POSITIONS, startAbove, TERMS } from '../../../src/node/successor/successor.js'
+import { POSITIONS, startAbove, TERMS } from '../../../src/node/restore/restored-group.js'
 
 const BACKUP = Date.UTC(2026, 5, 1)
 

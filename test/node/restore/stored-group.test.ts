@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { encodeBundle, encodeKvCommand } from '../../../src/machine/index.js'
-import { highestAfter } from '../../../src/node/successor/stored-group.js'
+import { highestAfter } from '../../../src/node/restore/stored-group.js'
 import { kvPut } from '../../machine/support.js'
 
 describe('the highest revision after an entry', () => {
