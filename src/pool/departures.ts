@@ -6,10 +6,10 @@ import { progressOf, readShare, whyIndispensable } from './drain-progress.js'
 import { loop } from './loop.js'
 import { waitUntil } from './wait.js'
 import type { PoolAdmin } from './admin.js'
-import type { Directory, Seat } from './directory.js'
+import type { Directory, DirectoryRole } from './directory.js'
 import type { DrainProgress, NodeShare } from './drain-progress.js'
 import type { PoolPorts } from './ports.js'
-import type { DirectorySeat } from './seat.js'
+import type { DirectoryMember } from './directory-member.js'
 import type { Client } from '../api/api.js'
 import type { WhenReadyOptions } from '../api/ready-options.js'
 import type { Repeater } from '../base/async/repeater.js'
@@ -29,7 +29,7 @@ export interface DeparturesInit {
   readonly client: Client
   readonly directory: Directory
   readonly admin: PoolAdmin
-  readonly seat: DirectorySeat | undefined
+  readonly member: DirectoryMember | undefined
 }
 
 /** Takes nodes out of a pool for good. Each way out drains the node first. */
@@ -41,7 +41,7 @@ export class Departures {
     this.#undo = loop(init.ports, `the return to ${init.directory.pool}`, async signal => await this.#endStopDrain(signal))
   }
 
-  start (): void { if (this.init.seat !== undefined) this.#undo.kick() }
+  start (): void { if (this.init.member !== undefined) this.#undo.kick() }
 
   /** Has the directory forget a node that has left, so that it raises no alarm for being down. Call it after the presence has ended. */
   async stop (): Promise<void> {
@@ -77,8 +77,8 @@ export class Departures {
 
   /** Drains this node, and waits until it has no part in any group of the pool. */
   async leave (options: WhenReadyOptions): Promise<void> {
-    const { ports: { self, clock }, directory, seat } = this.init
-    if (seat === undefined) return
+    const { ports: { self, clock }, directory, member } = this.init
+    if (member === undefined) return
     let hasBegun = false
     await waitUntil(clock, async signal => {
       // An operator may cancel the drain, and it must not begin again then.
@@ -96,8 +96,8 @@ export class Departures {
    * @throws UnavailableError with what is missing
    */
   async leaveBeforeStop (onProgress: WhenReadyOptions['onProgress']): Promise<void> {
-    const { ports: { self, clock, memory, log }, admin, directory: { pool }, seat } = this.init
-    if (seat === undefined) return
+    const { ports: { self, clock, memory, log }, admin, directory: { pool }, member } = this.init
+    if (member === undefined) return
     await this.#undo.stop()
     const patience = new AbortController()
     let [fewest, progressAt, hopeAt, last] = [Infinity, clock.now(), clock.now(), 'the directory does not respond']
@@ -134,7 +134,7 @@ export class Departures {
   async beforeRemoval (peer: string, { timeoutMs, signal }: WhenReadyOptions): Promise<boolean> {
     const { ports: { self, clock }, directory } = this.init
     // The planner has taken the node's place in the directory, which says nothing about its copies.
-    if ((await directory.read<Seat>(assignmentsOf(peer), { signal }))?.value === 'client') return false
+    if ((await directory.read<DirectoryRole>(assignmentsOf(peer), { signal }))?.value === 'client') return false
     let hasLeft = false
     const look = async (limit: AbortSignal): Promise<string | undefined> => {
       const { copies, missing, isKnown, isMember } = await this.step(peer, { signal: limit })
@@ -155,12 +155,12 @@ export class Departures {
 
   /** Returns the progress of a node whose drain has begun. This node also gives up a place in the directory that the planner would keep. */
   #leaving (share: NodeShare): DrainProgress {
-    const { ports: { self }, seat } = this.init
+    const { ports: { self }, member } = this.init
     const isSelf = share.node.peer === self
     const progress = progressOf({ ...share, node: { ...share.node, draining: true, ...isSelf ? { state: 'up' } : {} } })
     if (!isSelf || progress.missing !== undefined || !share.isMember) return progress
     const why = whyIndispensable(share)
-    if (why === undefined) seat?.wish('client')
+    if (why === undefined) member?.wish('client')
     return { ...progress, missing: why ?? 'this node is leaving the directory' }
   }
 

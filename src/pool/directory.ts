@@ -23,7 +23,7 @@ export const POOL_VERSION = 2
 /** The fields in which this node records its release. */
 export const OWN_RELEASE: Release = { version: POOL_VERSION, commandSet: COMMAND_SET }
 
-/** Returns the prefix of a node's assignments: a copy of each placement that names it. The key of the prefix itself has its seat. */
+/** Returns the prefix of a node's assignments: a copy of each placement that names it. The key of the prefix itself has its role. */
 export const assignmentsOf = (peer: string): string => `at/${peer}/`
 
 /** The directory's wish for one name. The group's own log decides who its members are. */
@@ -106,7 +106,7 @@ export const compareReleases = (a: Release, b: Release): number =>
 
 export interface Settings { readonly replicas: number }
 /** How a node takes part in the directory. */
-export type Seat = 'member' | 'client'
+export type DirectoryRole = 'member' | 'client'
 
 export const without = (peers: readonly string[], others: readonly string[]): string[] => peers.filter(peer => !others.includes(peer))
 
@@ -266,4 +266,4 @@ export function findNode<T extends { peer: string, name?: string | undefined }> 
  * Returns how many members the directory keeps, even if they are draining. With fewer than three, it survives no failure. But in a pool
  * with single copies and one node that stays, a member that is going to stop would only take the majority with it.
  */
-export const leastSeats = (staying: number, replicas = 3): number => staying === 1 && replicas === 1 ? 1 : 3
+export const leastMembers = (staying: number, replicas = 3): number => staying === 1 && replicas === 1 ? 1 : 3

@@ -1,5 +1,5 @@
 import { ConflictError } from '../errors.js'
-import { assignmentsOf, Directory, findNode, leastSeats } from './directory.js'
+import { assignmentsOf, Directory, findNode, leastMembers } from './directory.js'
 import type { PoolAdmin } from './admin.js'
 import type { Client, PoolNode, PoolStatus } from '../api/api.js'
 import type { AbortOptions } from '../base/async/signals.js'
@@ -54,16 +54,16 @@ export function progressOf (share: NodeShare | undefined): DrainProgress {
   const { node: { peer, name = peer, state, draining }, status, copies, isMember, takers } = share
   if (!draining) throw new ConflictError(`Node ${name} is not draining, or somebody has cancelled its drain: do not stop that node`)
   const alarms = [...status.alarms]
-  const waitsForSeat = isMember && state === 'up' && takers >= leastSeats(takers, status.replicas)
+  const waitsToLeave = isMember && state === 'up' && takers >= leastMembers(takers, status.replicas)
   const missing = copies > 0
     ? [`copies left on ${name}: ${copies}.`, ...alarms].join(' ')
-    : waitsForSeat ? `${name} is handing over its place in the directory` : undefined
+    : waitsToLeave ? `${name} is handing over its place in the directory` : undefined
   return { missing, copies, alarms, isMember, isKnown: true }
 }
 
 /** Returns why no other node can take over from a node, if that is so. */
 export function whyIndispensable ({ status: { replicas }, copies, isMember, takers }: NodeShare): string | undefined {
-  const needed = copies > 0 ? replicas : isMember ? Math.min(replicas, leastSeats(takers, replicas)) : 0
+  const needed = copies > 0 ? replicas : isMember ? Math.min(replicas, leastMembers(takers, replicas)) : 0
   if (takers >= needed) return undefined
   return `no node can take its ${copies > 0 ? 'copies' : 'place in the directory'}. The pool needs ${needed} other ` +
     `${needed === 1 ? 'node that is' : 'nodes that are'} up, not draining and with disk space, and has ${takers}. Start another node first`

@@ -35,8 +35,8 @@ export class Guard implements PoolRights {
   #others: Role = 'none'
   #text: string | undefined
   /** The directory's group, while this node is a member of it. */
-  #seat: Cluster | undefined
-  #seatChanged = new AbortController()
+  #cluster: Cluster | undefined
+  #clusterChanged = new AbortController()
 
   constructor (private readonly init: GuardInit) {
     const { ports, memory } = init
@@ -69,9 +69,9 @@ export class Guard implements PoolRights {
   joined (cluster: Cluster): void {
     const look = (): void => {
       const isMember = ['follower', 'candidate', 'leader'].includes(cluster.state())
-      if (isMember === (this.#seat === cluster)) return
-      this.#seat = isMember ? cluster : undefined
-      this.#seatChanged.abort()
+      if (isMember === (this.#cluster === cluster)) return
+      this.#cluster = isMember ? cluster : undefined
+      this.#clusterChanged.abort()
     }
     cluster.addEventListener('state', look)
     look()
@@ -83,15 +83,15 @@ export class Guard implements PoolRights {
   }
 
   async #step (stopping: AbortSignal): Promise<number> {
-    const changed = this.#seatChanged = new AbortController()
+    const changed = this.#clusterChanged = new AbortController()
     using ended = new LinkedSignal([stopping, changed.signal])
     try {
-      return await (this.#seat === undefined ? this.#watch(ended.signal) : this.#derive(this.#seat, ended.signal))
+      return await (this.#cluster === undefined ? this.#watch(ended.signal) : this.#derive(this.#cluster, ended.signal))
     } catch (error) {
       if (changed.signal.aborted) return 0
-      // A seat refuses calls a moment before its state says that it is closed.
-      if (this.#seat === undefined || !(error instanceof ClosedError)) throw error
-      this.#seat = undefined
+      // A member refuses calls a moment before its state says that it is closed.
+      if (this.#cluster === undefined || !(error instanceof ClosedError)) throw error
+      this.#cluster = undefined
       return 0
     }
   }
@@ -105,28 +105,28 @@ export class Guard implements PoolRights {
   }
 
   /** Publishes the rules whenever the policy, the members or the nodes change. All members do, because the leader may be too old for it. */
-  async #derive (seat: Cluster, signal: AbortSignal): Promise<never> {
-    const rounds = loop(this.init.ports, `the publishing of the rules of ${this.pool}`, async limit => await this.#publish(seat, limit))
+  async #derive (cluster: Cluster, signal: AbortSignal): Promise<never> {
+    const rounds = loop(this.init.ports, `the publishing of the rules of ${this.pool}`, async limit => await this.#publish(cluster, limit))
     const kick = (): void => { rounds.kick() }
-    seat.addEventListener('members', kick)
+    cluster.addEventListener('members', kick)
     try {
-      return await follow(seat, NODES, { loaded: kick, changed: kick }, signal)
+      return await follow(cluster, NODES, { loaded: kick, changed: kick }, signal)
     } finally {
-      seat.removeEventListener('members', kick)
+      cluster.removeEventListener('members', kick)
       await rounds.stop()
     }
   }
 
-  async #publish (seat: Cluster, signal: AbortSignal): Promise<number> {
+  async #publish (cluster: Cluster, signal: AbortSignal): Promise<number> {
     // Read first: this member then has everything that the row was derived from, so it never replaces newer rules with older ones.
-    const before = await new Directory(seat).read<Rules>(RULES, { signal })
+    const before = await new Directory(cluster).read<Rules>(RULES, { signal })
     const nodes: string[] = []
-    for await (const { key } of seat.rows({ prefix: NODES, keysOnly: true, signal })) nodes.push(nameIn(key, NODES))
-    const rules = rulesOf(seat.policy(), seat.members().map(({ peer }) => peer.toString()), nodes)
+    for await (const { key } of cluster.rows({ prefix: NODES, keysOnly: true, signal })) nodes.push(nameIn(key, NODES))
+    const rules = rulesOf(cluster.policy(), cluster.members().map(({ peer }) => peer.toString()), nodes)
     this.#take(rules)
     const value = JSON.stringify(rules)
     if (value === JSON.stringify(before?.value)) return Infinity
-    const { succeeded } = await seat.txn({ compare: [unchanged(RULES, before)], then: [{ type: 'set', key: RULES, value }] }, { signal })
+    const { succeeded } = await cluster.txn({ compare: [unchanged(RULES, before)], then: [{ type: 'set', key: RULES, value }] }, { signal })
     return succeeded ? Infinity : 0
   }
 

@@ -15,10 +15,10 @@ import { NodeReport } from './node-report.js'
 import { DEFAULT_REPLICAS } from './options.js'
 import { supervise } from './supervisor.js'
 import type { CopyInit } from './copy.js'
-import type { Directory, NodeRecord, Placement, Seat, Settings, Versioned } from './directory.js'
+import type { Directory, NodeRecord, Placement, DirectoryRole, Settings, Versioned } from './directory.js'
 import type { ResolvedPoolOptions } from './options.js'
 import type { PoolMemory, PoolPorts } from './ports.js'
-import type { DirectorySeat } from './seat.js'
+import type { DirectoryMember } from './directory-member.js'
 import type { Client, TxnOperation } from '../api/api.js'
 import type { Repeater } from '../base/async/repeater.js'
 
@@ -33,7 +33,7 @@ export interface HostInit {
   readonly memory: PoolMemory
   readonly client: Client
   readonly directory: Directory
-  readonly seat: DirectorySeat
+  readonly member: DirectoryMember
   readonly options: ResolvedPoolOptions
 }
 
@@ -60,7 +60,7 @@ export class Host {
     const onEnd = (copy: Copy): void => { if (this.#copies.get(copy.name) === copy) this.#copies.delete(copy.name) }
     const onBan = (): void => { for (const copy of this.#copies.values()) copy.recheck() }
     const rights = this.#guard = new Guard({ ports, memory, client, wantsAllowList: options.directory.admission === 'allow-list', onBan })
-    init.seat.onJoin(cluster => { rights.joined(cluster) })
+    init.member.onJoin(cluster => { rights.joined(cluster) })
     this.#copyInit = { ports, memory, directory, options, rights, replicas: () => this.#replicas, onEnd }
     this.#report = new NodeReport(ports, options.repairMs)
     this.#presence = loop(ports, `the presence in ${directory.pool}`, async signal => await this.#stayPresent(signal))
@@ -197,9 +197,9 @@ export class Host {
   }
 
   async #followAssignments (signal: AbortSignal): Promise<never> {
-    const { ports: { self }, client, seat } = this.init
+    const { ports: { self }, client, member } = this.init
     const changed = (name: string, row: Versioned<unknown> | undefined): void => {
-      if (name === '') seat.wish(row?.value as Seat | undefined ?? 'member')
+      if (name === '') member.wish(row?.value as DirectoryRole | undefined ?? 'member')
       else if (row === undefined) this.#copies.get(name)?.assign(undefined)
       else this.#copyOf(name).assign(row as Versioned<Placement>)
     }

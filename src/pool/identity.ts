@@ -12,10 +12,10 @@ import type { PeerId } from '@libp2p/interface'
 const DIRECTORY = 'directory'
 /** Key of the value of the option `directory.clusterId` that has had its effect. */
 const CHOSEN = 'chosen'
-/** Key of the node's part in the directory. */
-export const SEAT = 'seat'
+/** Key of the node's role in the directory. It is stored, so it keeps its spelling. */
+export const ROLE = 'seat'
 /** A node without these keys is new to its pool. */
-export const IDENTITY_KEYS = [DIRECTORY, CHOSEN, SEAT] as const
+export const IDENTITY_KEYS = [DIRECTORY, CHOSEN, ROLE] as const
 
 /** Time between two questions to the peers while no directory is known, in ms. It doubles up to the maximum. */
 const ASK = { minMs: 100, maxMs: 5_000 }
@@ -55,13 +55,13 @@ export class DirectoryIdentity implements GroupBinding {
   /** Reads what this node knows. A newcomer asks its peers. */
   async load ({ signal }: AbortOptions): Promise<void> {
     const { memory, directories, clock } = this.ports
-    const [stored, chosen, seat] = await Promise.all(IDENTITY_KEYS.map(async key => await memory?.get(key)))
+    const [stored, chosen, role] = await Promise.all(IDENTITY_KEYS.map(async key => await memory?.get(key)))
     this.#stored = stored
     // The option may stay in a configuration for years, and must not undo a later `recover`.
     this.#chosen = this.options.clusterId === chosen ? undefined : this.options.clusterId
-    // Earlier versions stored no id, only the seat.
-    const isKnown = stored !== undefined || seat === 'member' || seat === 'client'
-    if (seat !== undefined || isKnown) {
+    // Earlier versions stored no id, only the role.
+    const isKnown = stored !== undefined || role === 'member' || role === 'client'
+    if (role !== undefined || isKnown) {
       if (await directories.isDeleted(stored)) await this.#forget()
       else if (isKnown) await this.#remember(stored)
     }
@@ -80,10 +80,10 @@ export class DirectoryIdentity implements GroupBinding {
   bind (id: string): void { if (!this.#deleted.has(id)) this.#set(id) }
 
   /**
-   * This node's seat is in this group. Only formation, a merge or an operator can have put it there, so it is the directory. Returns false
-   * if the operator has chosen another one.
+   * This node is a member of this group. Only formation, a merge or an operator can have put it there, so it is the directory. Returns
+   * false if the operator has chosen another one.
    */
-  seated (id: string): boolean {
+  joined (id: string): boolean {
     if (this.#chosen !== undefined && id !== this.id) return false
     this.bind(id)
     return true
@@ -173,7 +173,7 @@ export class DirectoryIdentity implements GroupBinding {
     if (!this.exists) directories.tell(this.#keys, undefined)
     await directories.keep()
     // The id goes last, because the next start finds the marker by it.
-    for (const key of [SEAT, DIRECTORY]) await memory?.set(key, undefined)
+    for (const key of [ROLE, DIRECTORY]) await memory?.set(key, undefined)
     this.#stored = undefined
   }
 }

@@ -9,7 +9,7 @@ import type { ResolvedBackupOptions } from '../api/backup-options.js'
 
 export const DEFAULT_REPLICAS = 3
 /** Number of nodes that are members of the directory. */
-export const SEATS = 5
+export const DIRECTORY_SIZE = 5
 const REPAIR_AFTER = { min: 1_000, max: 30 * 24 * 60 * 60_000 }
 const NAMESPACE_OPTIONS = ['quota', 'preset', 'timeouts', 'snapshots', 'limits', 'history', 'leaseReads', 'encryptionKey', 'encryptAtRest']
 
@@ -54,7 +54,7 @@ export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): Res
   const encryptionKey = resolveKeyRing(options.encryptionKey)
   const chosen = options.directory?.clusterId
   const clusterId = chosen === undefined ? undefined : checkClusterId(chosen)
-  const directory = { ...options.directory, clusterId: undefined, encryptionKey, maxVoters: SEATS }
+  const directory = { ...options.directory, clusterId: undefined, encryptionKey, maxVoters: DIRECTORY_SIZE }
   resolveJoinOptions(directory)
 
   const complete = (own: PoolNamespaceOptions): NamespaceOptions => {

@@ -14,7 +14,7 @@ import { Host } from './host.js'
 import { DirectoryIdentity } from './identity.js'
 import { checkSettings, refuseMachine, resolvePoolOptions } from './options.js'
 import { describeShortfalls, PoolReadiness } from './readiness.js'
-import { DirectorySeat } from './seat.js'
+import { DirectoryMember } from './directory-member.js'
 import { waitUntil } from './wait.js'
 import { Workers } from './workers/workers.js'
 import type { ResolvedPoolOptions } from './options.js'
@@ -47,19 +47,19 @@ export async function createPool (ports: PoolPorts, name: string, given: PoolOpt
   const options = resolvePoolOptions(given, memory !== undefined)
   given.signal?.throwIfAborted()
   const identity = new DirectoryIdentity(ports, name, options)
-  const seat = memory === undefined || !options.hosts ? undefined : new DirectorySeat(ports, memory, name, options.directory, identity)
-  identity.onDeleted = () => { seat?.restart() }
+  const member = memory === undefined || !options.hosts ? undefined : new DirectoryMember(ports, memory, name, options.directory, identity)
+  identity.onDeleted = () => { member?.restart() }
   try {
     await identity.load(given)
     identity.start()
-    await seat?.start(given)
+    await member?.start(given)
   } catch (error) {
-    await Promise.all([identity.stop(), seat?.stop()])
+    await Promise.all([identity.stop(), member?.stop()])
     // The node has found the destruction of the directory in its own log. It has the marker now, and begins as a newcomer.
     if (error instanceof NamespaceDeletedError && !hasRestarted) return await createPool(ports, name, given, true)
     throw error
   }
-  const pool = new Pool(ports, name, options, seat, identity)
+  const pool = new Pool(ports, name, options, member, identity)
   try {
     await pool.start()
   } catch (error) {
@@ -94,7 +94,7 @@ export class Pool implements PoolApi {
 
   constructor (
     ports: PoolPorts, readonly name: string, private readonly options: ResolvedPoolOptions,
-    private readonly seat: DirectorySeat | undefined, private readonly identity: DirectoryIdentity
+    private readonly member: DirectoryMember | undefined, private readonly identity: DirectoryIdentity
   ) {
     const { raft, memory, clock, random, reach, self } = ports
     const client = this.#client = raft.client(name, { encryptionKey: options.directory.encryptionKey, ...withHooks({ binding: identity }) })
@@ -104,21 +104,21 @@ export class Pool implements PoolApi {
     this.#restorer = new PoolRestorer({
       directory, clock, random, reach,
       adoption: ports.adoption,
-      caller: seat === undefined ? client : undefined,
+      caller: member === undefined ? client : undefined,
       keysOf: name => resolveKeyRing(options.optionsOf(name).join.encryptionKey),
       onAdopted: name => { this.#handles.distrust(name) }
     })
     this.#clock = clock
     this.#readiness = new PoolReadiness({ ports, client, directory, options })
-    this.departures = new Departures({ ports, client, directory, admin, seat })
+    this.departures = new Departures({ ports, client, directory, admin, member })
     this.#handles = new Handles({ ports, directory, admin, options })
     this.#workers = new Workers({ ports, directory, handles: this.#handles })
-    this.#host = seat === undefined || memory === undefined ? undefined : new Host({ ports, memory, client, directory, seat, options })
+    this.#host = member === undefined || memory === undefined ? undefined : new Host({ ports, memory, client, directory, member, options })
   }
 
   get isClosed (): boolean { return this.#stopping !== undefined }
   /** Whether this node hosts copies, and has never found the directory: it has not formed, or it refuses this node. */
-  get lacksDirectory (): boolean { return this.seat !== undefined && this.identity.id === undefined }
+  get lacksDirectory (): boolean { return this.member !== undefined && this.identity.id === undefined }
 
   /** Returns the peer ids of the pool's nodes. */
   async peers (options: AbortOptions): Promise<string[]> { return [...(await this.#directory.nodes(options)).records.keys()] }
@@ -180,7 +180,7 @@ export class Pool implements PoolApi {
 
   /** Returns what keeps this node from stopping. The pool needs nothing of a node that hosts nothing. */
   async shortfallsForStop (isUncounted: CheckOptions['isUncounted']): Promise<Shortfall[]> {
-    if (this.seat === undefined) return []
+    if (this.member === undefined) return []
     const check = async (): Promise<Shortfall[]> => await this.#readiness.check({ purpose: 'stop', isUncounted })
     return await (this.#stopChecks ??= new FreshRuns(this.#clock, STOP_CHECK_REST_MS, check)).run()
   }
@@ -218,7 +218,7 @@ export class Pool implements PoolApi {
   async stop (): Promise<void> {
     // The workers first, because their functions may use the handles and copies while they end.
     this.#stopping ??= this.#workers.close().then(async () => {
-      await Promise.all([this.#host?.stop(), this.seat?.stop(), this.#handles.close()])
+      await Promise.all([this.#host?.stop(), this.member?.stop(), this.#handles.close()])
       await this.departures.stop()
       await this.identity.stop()
       await this.#client.close()
@@ -229,7 +229,7 @@ export class Pool implements PoolApi {
   async close (): Promise<void> {
     this.#closing ??= this.stop().then(async () => {
       await this.#host?.close()
-      await this.seat?.close()
+      await this.member?.close()
     })
     await this.#closing
   }

@@ -1,6 +1,6 @@
 import type { GroupPolicy, Role } from '../api/api.js'
 
-/** Key of the row with the {@link Rules}. Nodes without a seat read it, because they may not read the directory's policy. */
+/** Key of the row with the {@link Rules}. Clients of the directory read it, because they may not read its policy. */
 export const RULES = 'pool/rules'
 
 /** The roles of peers in the namespaces of a pool. They follow from the directory's policy, its members and the pool's nodes. */

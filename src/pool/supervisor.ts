@@ -3,14 +3,14 @@ import { LinkedSignal } from '../base/async/signals.js'
 import { logInfo } from '../base/log.js'
 import { endSoon } from '../recipes/lock/ticket.js'
 import {
-  assignmentsOf, deleted, leastSeats, NODES, PLACEMENTS, PLANNED, PLANNER, PRESENCE, SETTINGS, unchanged, without
+  assignmentsOf, deleted, leastMembers, NODES, PLACEMENTS, PLANNED, PLANNER, PRESENCE, SETTINGS, unchanged, without
 } from './directory.js'
 import { follow } from './follow.js'
 import { loop } from './loop.js'
-import { SEATS } from './options.js'
+import { DIRECTORY_SIZE } from './options.js'
 import { OverdueWatch } from './overdue.js'
 import { planFor, plannedNodes } from './status.js'
-import type { Contents, Directory, NodeRecord, Placement, Presence, Seat, Settings, Versioned } from './directory.js'
+import type { Contents, Directory, NodeRecord, Placement, Presence, DirectoryRole, Settings, Versioned } from './directory.js'
 import type { Move, PlannedNode } from './planner.js'
 import type { PoolPorts } from './ports.js'
 import type { Client, Comparison, TxnOperation } from '../api/api.js'
@@ -20,7 +20,7 @@ const ROUND_MS = 200
 /** A plan is followed by a pause of this many times its duration, so that a large pool leaves its node time for other work. */
 const REST_FACTOR = 4
 /** Time between two looks at the members of the directory while no node changes, in ms. */
-const SEATS_MS = 10_000
+const MEMBERS_MS = 10_000
 
 export interface SupervisorInit {
   readonly ports: PoolPorts
@@ -54,7 +54,7 @@ class Supervisor implements Contents {
   readonly #downSince = new Map<string, number>()
   readonly #overdue: OverdueWatch
   #hasChanged = false
-  #seatsAt = -Infinity
+  #membersAt = -Infinity
   #alarms: readonly string[] = []
 
   constructor (private readonly init: SupervisorInit, private readonly fence: Comparison) {
@@ -84,7 +84,7 @@ class Supervisor implements Contents {
     for (const [prefix, table] of tables) {
       if (!key.startsWith(prefix)) continue
       const name = key.slice(prefix.length)
-      if (prefix === NODES || (prefix === PRESENCE && table.has(name) === (row === undefined))) this.#seatsAt = -Infinity
+      if (prefix === NODES || (prefix === PRESENCE && table.has(name) === (row === undefined))) this.#membersAt = -Infinity
       if (row === undefined) table.delete(name)
       // A move of this node may be ahead of the watch.
       else if (row.revision > (table.get(name)?.revision ?? 0)) table.set(name, row)
@@ -111,7 +111,7 @@ class Supervisor implements Contents {
         })
     }
     await this.#overdue.look(this, signal)
-    if (clock.now() - this.#seatsAt >= SEATS_MS) await this.#fillSeats(signal)
+    if (clock.now() - this.#membersAt >= MEMBERS_MS) await this.#fillDirectory(signal)
     return Math.max(ROUND_MS, REST_FACTOR * planMs)
   }
 
@@ -177,26 +177,27 @@ class Supervisor implements Contents {
     log('%s gets a copy on %s in place of %s (%s)', directory.namespaceOf(name), to, from ?? 'none', why)
   }
 
-  /** Keeps {@link SEATS} nodes members of the directory, in as many zones as possible. It adds before it removes. */
-  async #fillSeats (signal: AbortSignal): Promise<void> {
+  /** Keeps {@link DIRECTORY_SIZE} nodes members of the directory, in as many zones as possible. It adds before it removes. */
+  async #fillDirectory (signal: AbortSignal): Promise<void> {
     const { client, ports: { clock } } = this.init
-    this.#seatsAt = clock.now()
+    this.#membersAt = clock.now()
     const { members, configurationIndex } = await client.members({ signal })
     const votes = new Map(members.map(({ peer, voter }) => [peer.toString(), voter]))
     const nodes = plannedNodes(this)
-    const wanted = chooseSeats(nodes, votes, this.settings?.replicas)
+    const wanted = chooseMembers(nodes, votes, this.settings?.replicas)
     const missing = wanted.filter(peer => !votes.has(peer))
     const spare = missing.length > 0 || wanted.length === 0 ? [] : nodes.filter(({ peer }) => votes.has(peer) && !wanted.includes(peer))
-    const seat = (peer: string, value: Seat): TxnOperation => ({ type: 'set', key: assignmentsOf(peer), value: JSON.stringify(value) })
+    const setRole = (peer: string, role: DirectoryRole): TxnOperation =>
+      ({ type: 'set', key: assignmentsOf(peer), value: JSON.stringify(role) })
     const isDone = missing.length + spare.length === 0
     // Soon again, for the next step. And a node that is drained right after its start may still be joining.
-    if (!isDone || nodes.some(({ draining, state }) => draining && state === 'up')) this.#seatsAt = clock.now() - SEATS_MS + 1_000
+    if (!isDone || nodes.some(({ draining, state }) => draining && state === 'up')) this.#membersAt = clock.now() - MEMBERS_MS + 1_000
     if (isDone) return
     const leaver = spare.find(({ peer }) => votes.get(peer) === false) ?? spare.at(0)
-    const seats = [...wanted.map(peer => seat(peer, 'member')), ...leaver === undefined ? [] : [seat(leaver.peer, 'client')]]
+    const roles = [...wanted.map(peer => setRole(peer, 'member')), ...leaver === undefined ? [] : [setRole(leaver.peer, 'client')]]
     // A node that is up leaves by itself. One that is down and draining would keep all later nodes from leaving.
     const isGone = leaver?.state === 'lost' || (leaver?.state === 'down' && leaver.draining)
-    if (!await this.#write([], seats, signal) || !isGone) return
+    if (!await this.#write([], roles, signal) || !isGone) return
     await client.removeServer(leaver.peer, { signal, expectedIndex: configurationIndex })
   }
 
@@ -212,19 +213,19 @@ class Supervisor implements Contents {
 }
 
 /** Returns the nodes that should be members of the directory. `votes` has its present members, and whether each votes. */
-export function chooseSeats (nodes: readonly PlannedNode[], votes: ReadonlyMap<string, boolean>, replicas?: number): string[] {
+export function chooseMembers (nodes: readonly PlannedNode[], votes: ReadonlyMap<string, boolean>, replicas?: number): string[] {
   const fit = nodes.filter(({ peer, state, draining }) => !draining && (state === 'up' || (state === 'down' && votes.has(peer))))
   const chosen: PlannedNode[] = []
-  while (chosen.length < SEATS && fit.length > 0) {
+  while (chosen.length < DIRECTORY_SIZE && fit.length > 0) {
     const rank = ({ peer, zone, trouble }: PlannedNode): number => {
       const standing = votes.get(peer) === true ? 0 : votes.has(peer) ? 1 : 2
       // New names need a majority of the members with room. A stall is mostly short, and a long one ends the node's presence.
       const lack = trouble === 'full' ? 2 : trouble === 'short' || (trouble === 'stalled' && standing > 0) ? 1 : 0
-      return 3 * SEATS * lack + 3 * chosen.filter(other => zone !== undefined && other.zone === zone).length + standing
+      return 3 * DIRECTORY_SIZE * lack + 3 * chosen.filter(other => zone !== undefined && other.zone === zone).length + standing
     }
     const best = fit.reduce((a, b) => rank(b) < rank(a) ? b : a)
     chosen.push(...fit.splice(fit.indexOf(best), 1))
   }
   const needed = nodes.filter(({ peer, state, draining }) => draining && state !== 'lost' && votes.has(peer))
-  return [...chosen, ...needed.slice(0, Math.max(0, leastSeats(chosen.length, replicas) - chosen.length))].map(({ peer }) => peer)
+  return [...chosen, ...needed.slice(0, Math.max(0, leastMembers(chosen.length, replicas) - chosen.length))].map(({ peer }) => peer)
 }

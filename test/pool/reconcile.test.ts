@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { nextStep } from '../../src/pool/reconcile.js'
-import { chooseSeats } from '../../src/pool/supervisor.js'
+import { chooseMembers } from '../../src/pool/supervisor.js'
 import type { Placement } from '../../src/pool/directory.js'
 
 const peers = (names: string) => names.split('')
@@ -50,15 +50,15 @@ describe('the members of the directory', () => {
   const votes = new Map(peers('cdefg').map(peer => [peer, true]))
 
   it('stay as they are while a member is only down', () => {
-    expect(chooseSeats([...peers('abcdef').map(peer => node(peer)), node('g', { state: 'down' })], votes).sort()).toEqual(peers('cdefg'))
+    expect(chooseMembers([...peers('abcdef').map(peer => node(peer)), node('g', { state: 'down' })], votes).sort()).toEqual(peers('cdefg'))
   })
 
   it('include a draining node if the directory could not survive a failure without it', () => {
-    expect(chooseSeats([node('c'), node('d'), node('e', { draining: true })], votes)).toEqual(peers('cde'))
+    expect(chooseMembers([node('c'), node('d'), node('e', { draining: true })], votes)).toEqual(peers('cde'))
   })
 
   it('do not include lost and draining nodes, and spread over the zones', () => {
-    expect(chooseSeats([...peers('abcde').map(peer => node(peer)), node('f', { draining: true }), node('g', { state: 'lost' })], votes).sort()).toEqual(peers('abcde'))
-    expect(chooseSeats([node('a', { zone: 'far' }), ...peers('bcdefg').map(peer => node(peer, { zone: 'near' }))], votes)).toContain('a')
+    expect(chooseMembers([...peers('abcde').map(peer => node(peer)), node('f', { draining: true }), node('g', { state: 'lost' })], votes).sort()).toEqual(peers('abcde'))
+    expect(chooseMembers([node('a', { zone: 'far' }), ...peers('bcdefg').map(peer => node(peer, { zone: 'near' }))], votes)).toContain('a')
   })
 })

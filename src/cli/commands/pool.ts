@@ -129,14 +129,14 @@ const drainNode: PoolHandler = async (admin, parsed, context) => {
     output.out(json ? toJson({ node, draining: !cancel }) : `${node} ${cancel ? 'takes copies again' : 'is draining'}`)
     return 0
   }
-  const keepsSeat = await untilEmpty(admin, node, context).catch((error: unknown) => {
+  const staysMember = await untilEmpty(admin, node, context).catch((error: unknown) => {
     if (!signal.aborted) throw error
     throw new UnavailableError(`${node} is not empty yet, and its drain goes on: "raftmesh pool status" shows it, and --cancel ends it`)
   })
-  const verdict = keepsSeat
+  const verdict = staysMember
     ? `but the directory still needs it, as the pool has too few other nodes: run "raftmesh leave ${context.directory.namespace}" on it`
     : 'and may be stopped'
-  output.out(json ? toJson({ node, draining: true, copies: 0, mayStop: !keepsSeat }) : `${node} is empty, ${verdict}`)
+  output.out(json ? toJson({ node, draining: true, copies: 0, mayStop: !staysMember }) : `${node} is empty, ${verdict}`)
   return 0
 }
 

@@ -167,13 +167,13 @@ export function chooseVoters (
   { status, health, record, options }: Pick<StewardView, 'status' | 'health' | 'record' | 'options'>,
   keep: readonly MemberId[], ready: readonly MemberId[]
 ): MemberId[] {
-  const hasSeat = (member: MemberId): boolean => member === status.id || isAppointed(record, member)
-  const worth = (member: MemberId): number => member === status.id ? 4 : (health.isActive(member) ? 2 : 0) + (hasSeat(member) ? 1 : 0)
-  const first = [...keep, ...ready.filter(hasSeat)].sort((a, b) => worth(b) - worth(a) || (a < b ? -1 : 1))
-  const pool = [...first, ...ready.filter(learner => !hasSeat(learner))]
+  const mustVote = (member: MemberId): boolean => member === status.id || isAppointed(record, member)
+  const worth = (member: MemberId): number => member === status.id ? 4 : (health.isActive(member) ? 2 : 0) + (mustVote(member) ? 1 : 0)
+  const first = [...keep, ...ready.filter(mustVote)].sort((a, b) => worth(b) - worth(a) || (a < b ? -1 : 1))
+  const pool = [...first, ...ready.filter(learner => !mustVote(learner))]
   // If the group already has more voters than `maxVoters`, an operator wanted that, so the number stays.
   const useful = voterCount(pool.length, Math.max(options.maxVoters, status.configuration.voters.length))
-  return pool.slice(0, Math.max(useful, Math.min(MAX_VOTERS, first.filter(hasSeat).length))).sort()
+  return pool.slice(0, Math.max(useful, Math.min(MAX_VOTERS, first.filter(mustVote).length))).sort()
 }
 
 /** Returns the changes that make `after` the voters and remove `gone`. Other former voters stay as learners. */

@@ -17,6 +17,7 @@ const MOVED: ReadonlyArray<readonly [string, string]> = [
   ['node/successor/', 'node/restore/'],
   ['engine/group/successor', 'engine/group/next-leader'],
   ['backup/store/succession', 'backup/store/event-markers'],
+  ['pool/seat', 'pool/directory-member'],
   ['node/leader/', 'kv-service/leader/'],
   ['node/local-kv/', 'kv-service/local/']
 ]

@@ -36,7 +36,7 @@ export class AdoptionStory {
     }
     world.pass(1_000)
     // With its three founders as the only voters, the directory could lose its majority too.
-    world.whenSeated()
+    world.whenDirectoryIsFull()
     for (const node of holders.slice(1)) {
       world.lost.add(node)
       world.crash(node)

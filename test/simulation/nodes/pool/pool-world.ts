@@ -6,7 +6,7 @@ import { Violation } from '../oracle.js'
 import { World } from '../world.js'
 import { byteString } from '../../../../src/base/bytes.js'
 import { RaftMeshError } from '../../../../src/errors.js'
-import { SEATS } from '../../../../src/pool/options.js'
+import { DIRECTORY_SIZE } from '../../../../src/pool/options.js'
 import { createPool } from '../../../../src/pool/pool.js'
 import { decodeConfiguration } from '../../../../src/raft/configuration.js'
 import type { Plan } from '../plan.js'
@@ -113,10 +113,10 @@ export class PoolWorld extends World {
   }
 
   /** Waits until all seats of the directory have their votes. */
-  whenSeated (): void {
+  whenDirectoryIsFull (): void {
     this.until('the directory has all its voters', SETTLE_MS, () => this.nodes.some(node => {
       const configuration = node.hosts.get(POOL)?.group?.status().committedConfiguration
-      return configuration?.voters.length === SEATS && configuration.outgoing.length === 0
+      return configuration?.voters.length === DIRECTORY_SIZE && configuration.outgoing.length === 0
     }))
   }
 

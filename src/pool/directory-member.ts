@@ -2,10 +2,10 @@ import { NamespaceDeletedError, RaftMeshError } from '../errors.js'
 import { withHooks } from '../api/pool-hooks.js'
 import { isBookkeeping } from './bookkeeping.js'
 import { timeLimit } from '../base/async/signals.js'
-import { SEAT } from './identity.js'
+import { ROLE } from './identity.js'
 import { loop } from './loop.js'
-import { SEATS } from './options.js'
-import type { Seat } from './directory.js'
+import { DIRECTORY_SIZE } from './options.js'
+import type { DirectoryRole } from './directory.js'
 import type { DirectoryIdentity } from './identity.js'
 import type { PoolMemory, PoolPorts } from './ports.js'
 import type { Client, Cluster, JoinOptions } from '../api/api.js'
@@ -16,12 +16,12 @@ import type { Repeater } from '../base/async/repeater.js'
 const PROBE_MS = 1_000
 
 /** This node's part in the directory: a member, or only a client. The planner decides, and a new node begins as a member. */
-export class DirectorySeat {
+export class DirectoryMember {
   readonly #steps: Repeater
   #cluster: Cluster | undefined
   /** Whether {@link #cluster} is of another directory than the operator has chosen. */
   #isForeign = false
-  #wished: Seat | undefined
+  #wished: DirectoryRole | undefined
   #onJoin: ((cluster: Cluster) => void) | undefined
   #mustRestart = false
 
@@ -34,8 +34,8 @@ export class DirectorySeat {
 
   /** @throws the errors of `join` */
   async start ({ signal }: AbortOptions): Promise<void> {
-    const remembered = await this.memory.get(SEAT)
-    if (remembered === 'client' || (remembered === undefined && await this.#isFull())) await this.memory.set(SEAT, 'client')
+    const remembered = await this.memory.get(ROLE)
+    if (remembered === 'client' || (remembered === undefined && await this.#isFull())) await this.memory.set(ROLE, 'client')
     else await this.#join({ signal }, remembered ?? 'founder')
   }
 
@@ -45,8 +45,8 @@ export class DirectorySeat {
     if (this.#cluster !== undefined) listener(this.#cluster)
   }
 
-  wish (seat: Seat): void {
-    this.#wished = seat
+  wish (role: DirectoryRole): void {
+    this.#wished = role
     this.#steps.kick()
   }
 
@@ -70,7 +70,7 @@ export class DirectorySeat {
     const signal = timeLimit(clock, PROBE_MS)
     try {
       const { members } = await client.members({ signal })
-      return members.length >= SEATS && !members.some(({ peer }) => peer.toString() === self)
+      return members.length >= DIRECTORY_SIZE && !members.some(({ peer }) => peer.toString() === self)
     } catch (error) {
       if (!signal.aborted && !(error instanceof RaftMeshError)) throw error
       log('no directory %s has responded: %s', this.pool, (error as Error).message)
@@ -78,9 +78,9 @@ export class DirectorySeat {
     }
   }
 
-  async #join (how: JoinOptions, seat: string): Promise<void> {
+  async #join (how: JoinOptions, role: string): Promise<void> {
     const { ports: { raft }, identity } = this
-    await this.memory.set(SEAT, seat)
+    await this.memory.set(ROLE, role)
     const hooks = withHooks({ binding: identity, keepsVotes: true, isBookkeeping })
     const cluster = this.#cluster = await raft.join(this.pool, { ...this.options, ...how, ...hooks })
     let seen: string | undefined
@@ -88,7 +88,7 @@ export class DirectorySeat {
       const { clusterId } = cluster
       if (clusterId === undefined || clusterId === seen) return
       seen = clusterId
-      if (identity.seated(clusterId)) return
+      if (identity.joined(clusterId)) return
       this.#isForeign = true
       this.wish('member')
     }
@@ -115,7 +115,7 @@ export class DirectorySeat {
       else if (cluster.state() === 'removed') await cluster.joinVoter({ signal })
     } else if (this.#wished === 'client' && cluster !== undefined) {
       if (cluster.state() !== 'removed' && cluster.state() !== 'closed') await cluster.leave({ signal })
-      await this.memory.set(SEAT, 'client')
+      await this.memory.set(ROLE, 'client')
       await this.ports.discardData(this.pool)
       this.#cluster = undefined
     }
