@@ -6,14 +6,14 @@ import { revokeSoon } from '../../recipes/lock/ticket.js'
 import { resolveTtl } from '../../recipes/shared/lease-ttl.js'
 import { checkName } from '../../recipes/shared/names.js'
 import { loop } from '../loop.js'
-import { Shift } from './shift.js'
-import type { ShiftInit } from './shift.js'
+import { WorkerSession } from './worker-session.js'
+import type { WorkerSessionInit } from './worker-session.js'
 import type { PoolWorker, PoolWorkFunction, PoolWorkOptions } from '../../api/api.js'
 import type { Repeater } from '../../base/async/repeater.js'
 
 const GRACE_MS = 10_000
 
-export type WorkersInit = Pick<ShiftInit, 'ports' | 'directory' | 'handles'>
+export type WorkersInit = Pick<WorkerSessionInit, 'ports' | 'directory' | 'handles'>
 
 /** The workers of a pool on this node, by the names of their work. */
 export class Workers {
@@ -55,41 +55,41 @@ export class Workers {
 
 /** Takes one lease after the other, and works under each until it is lost. */
 class Worker implements PoolWorker {
-  readonly #shifts: Repeater
+  readonly #sessions: Repeater
   readonly #listeners: ReadonlyArray<() => void>
-  #shift: Shift | undefined
+  #session: WorkerSession | undefined
   #closing: Promise<void> | undefined
 
   constructor (
-    private readonly init: ShiftInit, private readonly ttl: number, endings: ReadonlyArray<AbortSignal | undefined>,
+    private readonly init: WorkerSessionInit, private readonly ttl: number, endings: ReadonlyArray<AbortSignal | undefined>,
     private readonly onClosed: () => void
   ) {
-    this.#shifts = loop(init.ports, `the work "${init.work}" in ${init.directory.pool}`, async signal => await this.#workShift(signal))
+    this.#sessions = loop(init.ports, `the work "${init.work}" in ${init.directory.pool}`, async signal => await this.#runSession(signal))
     this.#listeners = endings.filter(signal => signal !== undefined).map(signal => whenAborted(signal, () => { void this.close() }))
-    this.#shifts.kick()
+    this.#sessions.kick()
   }
 
-  names (): string[] { return this.#shift?.names ?? [] }
+  names (): string[] { return this.#session?.names ?? [] }
 
   async close (): Promise<void> {
     for (const stopListening of this.#listeners) stopListening()
-    this.#closing ??= this.#shifts.stop(new ClosedError(`The worker "${this.init.work}" is closed on this node`)).then(this.onClosed)
+    this.#closing ??= this.#sessions.stop(new ClosedError(`The worker "${this.init.work}" is closed on this node`)).then(this.onClosed)
     await this.#closing
   }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
 
-  async #workShift (signal: AbortSignal): Promise<number> {
+  async #runSession (signal: AbortSignal): Promise<number> {
     const { ports, directory, work } = this.init
     const lease = await directory.kv.lease({ ttl: this.ttl, signal })
     try {
-      this.#shift = new Shift(this.init, lease)
-      await this.#shift.run(signal)
+      this.#session = new WorkerSession(this.init, lease)
+      await this.#session.run(signal)
     } catch (error) {
       if (!lease.signal.aborted) throw error
       ports.log.error('the work "%s" stops on this node until %s responds again: %s', work, directory.pool, messageOf(lease.signal.reason))
     } finally {
-      this.#shift = undefined
+      this.#session = undefined
       await revokeSoon(ports, lease)
     }
     return 0

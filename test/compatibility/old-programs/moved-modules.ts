@@ -18,6 +18,7 @@ const MOVED: ReadonlyArray<readonly [string, string]> = [
   ['engine/group/successor', 'engine/group/next-leader'],
   ['backup/store/succession', 'backup/store/event-markers'],
   ['pool/seat', 'pool/directory-member'],
+  ['pool/workers/shift', 'pool/workers/worker-session'],
   ['node/leader/', 'kv-service/leader/'],
   ['node/local-kv/', 'kv-service/local/']
 ]

@@ -22,7 +22,7 @@ const WRITES = 64
 /** The value of an offer or a claim. The row ends with that lease. */
 interface Holder { readonly peer: string, readonly lease: number }
 
-export interface ShiftInit extends RunInit {
+export interface WorkerSessionInit extends RunInit {
   readonly ports: PoolPorts
   readonly directory: Pick<Directory, 'kv' | 'pool'>
   readonly handles: Pick<Handles, 'clientAt'>
@@ -34,7 +34,7 @@ export interface ShiftInit extends RunInit {
  * The work of one node under one lease. The offers decide which node should run a name, and the claims decide which one may. A node starts
  * only when its watch shows its own claim, and gives the claim up only after the function has ended.
  */
-export class Shift {
+export class WorkerSession {
   readonly #prefix: string
   readonly #holder: string
   readonly #placements = new Map<string, Placement>()
@@ -53,7 +53,7 @@ export class Shift {
   #unloaded = 0
   #isOver = false
 
-  constructor (private readonly init: ShiftInit, private readonly lease: Lease) {
+  constructor (private readonly init: WorkerSessionInit, private readonly lease: Lease) {
     const { ports, work, directory } = init
     this.#prefix = `${WORK}${encodeURIComponent(work)}/`
     this.#holder = JSON.stringify({ peer: ports.self, lease: lease.id } satisfies Holder)
