@@ -41,7 +41,7 @@ class Rights implements Uses {
   }
 
   /** The result shows the other tickets. A role that may write may also read. */
-  joinsLine (prefix: Uint8Array): void { this.appendsTo(prefix) }
+  joinsWaitQueue (prefix: Uint8Array): void { this.appendsTo(prefix) }
   queue (name: string): void { this.appendsTo(queueKeys(name).prefix) }
   itemId (): void {}
   value (): void {}

@@ -62,7 +62,7 @@ export class LeaseRights {
     if (isEmpty) throw access.leaseRefusal(peer, 'write', lease)
   }
 
-  /** Returns whether all keys of the leases belong to recipes: places in lines, taken items and workers. */
+  /** Returns whether all keys of the leases belong to recipes: places in wait queues, taken items and workers. */
   async holdOnlyRecipes (leases: readonly number[]): Promise<boolean> {
     for (const lease of leases) {
       const isOnly = this.#onlyRecipes.get(lease) ?? (await this.kv.leaseKeys(lease, MAX_LEASE_KEYS)).every(key => key[0] === 0)

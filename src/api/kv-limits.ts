@@ -112,7 +112,7 @@ class SizeChecks implements Uses {
     throw new TooLargeError(`The prefix has ${prefix.byteLength} bytes, at most ${most} are allowed (limits.key)`)
   }
 
-  joinsLine (prefix: Uint8Array): void {
+  joinsWaitQueue (prefix: Uint8Array): void {
     checkNotOfClock(prefix)
     checkKey(numberedKey(prefix, 0), this.limits)
   }

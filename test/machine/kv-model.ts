@@ -1,6 +1,6 @@
-import { MAX_LISTED_VALUE } from '../../src/machine/kv/rules/line.js'
+import { MAX_LISTED_VALUE } from '../../src/machine/kv/rules/wait-queue.js'
 import { byteString } from '../../src/base/bytes.js'
-import type { Compare, KvCommand, KvResult, KvRow, LineCommand, QuotaExcess, QuotaLimits, RefusalReason, TxnOp, TxnOpResult } from '../../src/machine/kv/commands/kv-types.js'
+import type { Compare, KvCommand, KvResult, KvRow, WaitQueueCommand, QuotaExcess, QuotaLimits, RefusalReason, TxnOp, TxnOpResult } from '../../src/machine/kv/commands/kv-types.js'
 
 interface State {
   rows: Map<string, KvRow>
@@ -135,7 +135,7 @@ export class KvModel {
     return lease !== undefined && this.state.leases.has(lease) ? lease : undefined
   }
 
-  #join ({ claim, ttl, prefix, value, withValues }: Extract<LineCommand, { type: 'line-join' }>): KvResult {
+  #join ({ claim, ttl, prefix, value, withValues }: Extract<WaitQueueCommand, { type: 'line-join' }>): KvResult {
     const { revision, state: { rows } } = this
     const known = this.#leaseOf(claim)
     const lease = known ?? revision

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { encodeKvCommand } from '../../src/machine/kv/definitions/kv-command.js'
-import { MAX_LISTED_VALUE } from '../../src/machine/kv/rules/line.js'
+import { MAX_LISTED_VALUE } from '../../src/machine/kv/rules/wait-queue.js'
 import { ticketKey } from './kv-model.js'
 import type { Compare, KvOp, TxnOp } from '../../src/machine/kv/commands/kv-types.js'
 import type { ModelCommand } from './kv-model.js'

@@ -200,7 +200,7 @@ export const recipes = [
       seeds: 60
     }
   ]),
-  ...inFile('src/recipes/lock/line.ts', [
+  ...inFile('src/recipes/lock/wait-queue.ts', [
     {
       name: 'one-ahead-is-none',
       bug: 'A lock is given to the next in line while it is still held',

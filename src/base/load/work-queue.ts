@@ -38,11 +38,11 @@ export interface WorkQueueInit {
   readonly lagMs?: () => number
 }
 
-/** A task in its line. `task` is undefined once it has left. */
+/** A task in its queue. `task` is undefined once it has left. */
 interface Place { task: Task | undefined, startBy: number, deadline?: Deadline }
-interface Line extends Amount { readonly caller: string, readonly places: Fifo<Place>, credit: number }
+interface CallerQueue extends Amount { readonly caller: string, readonly places: Fifo<Place>, credit: number }
 
-/** Work that each line may start in a round. */
+/** Work that each queue may start in a round. */
 const QUANTUM = 128
 /** Urgent work that may be in flight beside a full window. */
 const URGENT_WORK = 1_024
@@ -55,14 +55,14 @@ const CHECK_MS = 100
 const NOTHING: Readonly<Amount> = { work: 0, calls: 0, bytes: 0 }
 
 /**
- * Starts tasks while a {@link WorkWindow} has room. The others wait in one line for each caller, and the lines get equal shares of work
+ * Starts tasks while a {@link WorkWindow} has room. The others wait in one queue for each caller, and the queues get equal shares of work
  * (deficit round robin). A bounded lane leads past the full window, for urgent tasks and for small tasks of quiet callers. No task
  * overtakes one of its own caller.
  */
 export class WorkQueue {
   readonly window: WorkWindow
-  readonly #lines = new Map<string, Line>()
-  readonly #round = new Fifo<Line>()
+  readonly #queues = new Map<string, CallerQueue>()
+  readonly #round = new Fifo<CallerQueue>()
   readonly #waiting: Amount = { ...NOTHING }
   /** Exists while tasks wait. */
   #deadlines: Deadlines | undefined
@@ -77,9 +77,9 @@ export class WorkQueue {
   constructor (private readonly init: WorkQueueInit) { this.window = new WorkWindow(init.window) }
 
   get waiting (): Readonly<Amount> { return this.#waiting }
-  waitingOf (caller: string): Readonly<Amount> { return this.#lines.get(caller) ?? NOTHING }
+  waitingOf (caller: string): Readonly<Amount> { return this.#queues.get(caller) ?? NOTHING }
   /** Whether the next task starts at once, whatever it is. */
-  get isFree (): boolean { return this.#lines.size === 0 && this.#hasRoom }
+  get isFree (): boolean { return this.#queues.size === 0 && this.#hasRoom }
 
   /** If the task must wait, returns a function that withdraws it, or the task that has taken its place. */
   add (task: Task): (() => void) | undefined {
@@ -126,42 +126,42 @@ export class WorkQueue {
   }
 
   #enqueue (task: Task): () => void {
-    let line = this.#lines.get(task.caller)
-    if (line === undefined) {
-      line = { ...NOTHING, caller: task.caller, places: new Fifo(), credit: QUANTUM }
-      this.#lines.set(task.caller, line)
-      this.#round.push(line)
+    let queue = this.#queues.get(task.caller)
+    if (queue === undefined) {
+      queue = { ...NOTHING, caller: task.caller, places: new Fifo(), credit: QUANTUM }
+      this.#queues.set(task.caller, queue)
+      this.#round.push(queue)
     }
     if (this.#deadlines === undefined) {
       this.#deadlines = new Deadlines(this.init.clock)
       this.#checkLater()
     }
     const place: Place = { task: undefined, startBy: 0 }
-    line.places.push(place)
-    this.#occupy(line, place, task)
-    return () => { if (place.task !== undefined) this.#vacate(line, place) }
+    queue.places.push(place)
+    this.#occupy(queue, place, task)
+    return () => { if (place.task !== undefined) this.#vacate(queue, place) }
   }
 
-  #occupy (line: Line, place: Place, task: Task): void {
+  #occupy (queue: CallerQueue, place: Place, task: Task): void {
     place.task = task
     place.startBy = this.init.clock.now() + task.waitMs
     place.deadline = this.#deadlines?.add(task.waitMs, () => {
-      this.#expire(line, place)
-      this.#startUrgent(line)
+      this.#expire(queue, place)
+      this.#startUrgent(queue)
     })
-    this.#count(line, task, 1)
+    this.#count(queue, task, 1)
   }
 
-  #vacate (line: Line, place: Place): Task {
+  #vacate (queue: CallerQueue, place: Place): Task {
     const task = place.task as Task
     place.task = undefined
     place.deadline?.cancel()
-    this.#count(line, task, -1)
+    this.#count(queue, task, -1)
     return task
   }
 
-  #count (line: Line, { work, calls, bytes }: Task, sign: 1 | -1): void {
-    for (const amount of [line, this.#waiting]) {
+  #count (queue: CallerQueue, { work, calls, bytes }: Task, sign: 1 | -1): void {
+    for (const amount of [queue, this.#waiting]) {
       amount.work += sign * work
       amount.calls += sign * calls
       amount.bytes += sign * bytes
@@ -169,34 +169,34 @@ export class WorkQueue {
     this.init.counters.waitingCalls += sign * calls
   }
 
-  #expire (line: Line, place: Place): void {
-    const rest = this.#vacate(line, place).onOverdue()
-    if (rest !== undefined) this.#occupy(line, place, rest)
+  #expire (queue: CallerQueue, place: Place): void {
+    const rest = this.#vacate(queue, place).onOverdue()
+    if (rest !== undefined) this.#occupy(queue, place, rest)
   }
 
-  /** Returns the first place of a line whose task may still start. The timer of an overdue one may be late. */
-  #firstOf (line: Line): Place | undefined {
+  /** Returns the first place of a queue whose task may still start. The timer of an overdue one may be late. */
+  #firstOf (queue: CallerQueue): Place | undefined {
     const now = this.init.clock.now()
-    for (let place = line.places.first; place !== undefined; place = line.places.first) {
-      if (place.task === undefined) line.places.shift()
-      else if (now > place.startBy) this.#expire(line, place)
+    for (let place = queue.places.first; place !== undefined; place = queue.places.first) {
+      if (place.task === undefined) queue.places.shift()
+      else if (now > place.startBy) this.#expire(queue, place)
       else return place
     }
     return undefined
   }
 
-  #startUrgent (line: Line): void {
-    for (let place = this.#firstOf(line); place?.task?.isUrgent === true && this.#fitsLane(place.task); place = this.#firstOf(line)) {
-      this.#startInLane(this.#vacate(line, place))
+  #startUrgent (queue: CallerQueue): void {
+    for (let place = this.#firstOf(queue); place?.task?.isUrgent === true && this.#fitsLane(place.task); place = this.#firstOf(queue)) {
+      this.#startInLane(this.#vacate(queue, place))
     }
   }
 
-  #hurry (line: Line): void {
-    for (const place of line.places) if (place.task?.isUrgent === false) this.#expire(line, place)
-    this.#startUrgent(line)
+  #hurry (queue: CallerQueue): void {
+    for (const place of queue.places) if (place.task?.isUrgent === false) this.#expire(queue, place)
+    this.#startUrgent(queue)
   }
 
-  #fillWindow (): void { while (this.#lines.size > 0 && (this.init.isClosed() || (this.#hasRoom && this.#keepsPace()))) this.#startNext() }
+  #fillWindow (): void { while (this.#queues.size > 0 && (this.init.isClosed() || (this.#hasRoom && this.#keepsPace()))) this.#startNext() }
 
   /**
    * Returns whether the next waiting task may start now. If not, tries again later. Tasks that start together also end together, and
@@ -215,22 +215,22 @@ export class WorkQueue {
     return false
   }
 
-  /** Starts the task whose turn it is, and forgets the empty lines before it. */
+  /** Starts the task whose turn it is, and forgets the empty queues before it. */
   #startNext (): void {
-    for (let line = this.#round.first; line !== undefined; line = this.#round.first) {
-      const place = this.#firstOf(line)
-      if (place !== undefined && line.credit > 0) {
-        const task = this.#vacate(line, place)
-        line.credit -= task.work
+    for (let queue = this.#round.first; queue !== undefined; queue = this.#round.first) {
+      const place = this.#firstOf(queue)
+      if (place !== undefined && queue.credit > 0) {
+        const task = this.#vacate(queue, place)
+        queue.credit -= task.work
         this.#wave.work += task.work
         this.#startInWindow(task)
-        this.#startUrgent(line)
+        this.#startUrgent(queue)
         return
       }
       this.#round.shift()
-      line.credit += QUANTUM
-      if (place === undefined) this.#lines.delete(line.caller)
-      else this.#round.push(line)
+      queue.credit += QUANTUM
+      if (place === undefined) this.#queues.delete(queue.caller)
+      else this.#round.push(queue)
     }
     this.#deadlines?.close()
     this.#deadlines = undefined
@@ -239,7 +239,7 @@ export class WorkQueue {
   #checkLater (): void {
     this.#deadlines?.add(CHECK_MS, () => {
       this.#checkLater()
-      if (this.init.hurries?.() === true) for (const line of this.#lines.values()) this.#hurry(line)
+      if (this.init.hurries?.() === true) for (const queue of this.#queues.values()) this.#hurry(queue)
       const isStalled = this.init.clock.now() - this.#movedAt >= STALL_MS && this.init.probes?.() === true
       if (isStalled) this.#isDraining = false
       if (isStalled || this.#waiting.calls === 0) this.#startNext()

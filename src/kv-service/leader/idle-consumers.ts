@@ -39,7 +39,7 @@ interface Call {
 }
 
 /** The idle consumers of one queue. */
-interface Line {
+interface IdleQueue {
   readonly name: string
   readonly keys: QueueKeys
   readonly consumers: Set<Consumer>
@@ -60,7 +60,7 @@ export interface Noted {
  * log entry of the push. A call is only a hint: the consumer sends an ordinary take, so one that is gone gets no items.
  */
 export class IdleConsumers {
-  readonly #lines = new Map<string, Line>()
+  readonly #queues = new Map<string, IdleQueue>()
   /** Time in ms from the last call to its take. */
   responseMs = 0
   /** Time in ms that a called consumer has to send its take. If it were shorter than a round trip, each push would call all consumers. */
@@ -71,48 +71,48 @@ export class IdleConsumers {
   /** Resolves when the consumer should take, after `waitMs`, or when the signal aborts. */
   wait ({ queue, limit, after, waitMs }: Omit<Query<'items'>, 'type'>, signal?: AbortSignal): Promise<Answer<'items'>> {
     if (signal?.aborted === true) return Promise.resolve('none')
-    const line = this.#lines.get(queue) ?? this.#open(queue)
+    const idle = this.#queues.get(queue) ?? this.#open(queue)
     return new Promise(resolve => {
       const answer = (outcome: Answer<'items'>): void => {
-        line.consumers.delete(consumer)
+        idle.consumers.delete(consumer)
         timer.cancel()
         signal?.removeEventListener('abort', leave)
         resolve(outcome)
       }
       const leave = (): void => {
         answer('none')
-        this.#closeIfEmpty(line)
+        this.#closeIfEmpty(idle)
       }
       const consumer = { limit, after, answer }
       const timer = this.init.clock.setTimer(waitMs, leave)
       signal?.addEventListener('abort', leave)
-      line.consumers.add(consumer)
-      this.#serve(line)
+      idle.consumers.add(consumer)
+      this.#serve(idle)
     })
   }
 
   /** Looks at a write that is about to be appended. Returns undefined if it concerns no idle consumer. */
   note (write: PendingWrite): Noted | undefined {
-    if (this.#lines.size === 0) return undefined
-    const pushes = new Map<Line, number>()
-    const takes: Line[] = []
+    if (this.#queues.size === 0) return undefined
+    const pushes = new Map<IdleQueue, number>()
+    const takes: IdleQueue[] = []
     const tied = new Set<string>()
     for (const command of write.commands) if (!isPlainWrite(command.bytes)) this.#count(command.decoded, pushes, takes, tied)
-    const arrived = takes.flatMap(line => this.#takeArrived(line) ?? [])
+    const arrived = takes.flatMap(idle => this.#takeArrived(idle) ?? [])
     let hasCalled = false
     // A write with a take of its own probably takes what it pushes.
-    for (const [line, count] of pushes) if (!takes.includes(line) && this.#callForPushes(line, count)) hasCalled = true
+    for (const [idle, count] of pushes) if (!takes.includes(idle) && this.#callForPushes(idle, count)) hasCalled = true
     if (arrived.length > 0) return { hasCalled, onEnd: () => { for (const end of arrived) end() } }
     return hasCalled ? { hasCalled } : undefined
   }
 
   /** Ends all waits, so that the consumers ask the next leader. */
   dismiss (): void {
-    for (const line of this.#lines.values()) {
-      for (const { answer } of line.consumers) answer('none')
-      for (const { timer } of line.calls) timer?.cancel()
-      line.calls.clear()
-      this.#closeIfEmpty(line)
+    for (const idle of this.#queues.values()) {
+      for (const { answer } of idle.consumers) answer('none')
+      for (const { timer } of idle.calls) timer?.cancel()
+      idle.calls.clear()
+      this.#closeIfEmpty(idle)
     }
   }
 
@@ -121,74 +121,74 @@ export class IdleConsumers {
    *
    * @param tied - the rows of the keys and pending ids that earlier pushes of the write have
    */
-  #count (command: KvCommand, pushes: Map<Line, number>, takes: Line[], tied: Set<string>): void {
+  #count (command: KvCommand, pushes: Map<IdleQueue, number>, takes: IdleQueue[], tied: Set<string>): void {
     const pushTo = ({ queue, id, key, pendingId }: Pick<QueuePush, 'queue' | 'id'> & Ties): void => {
-      const line = this.#lines.get(queue)
-      if (line === undefined || (id !== undefined && this.#row(line, line.keys.id(id)) !== undefined)) return
-      for (const row of [pendingId && line.keys.pending(pendingId), key && line.keys.last(key)]) {
+      const idle = this.#queues.get(queue)
+      if (idle === undefined || (id !== undefined && this.#row(idle, idle.keys.id(id)) !== undefined)) return
+      for (const row of [pendingId && idle.keys.pending(pendingId), key && idle.keys.last(key)]) {
         if (row === undefined) continue
-        if (tied.has(byteString(row)) || this.#row(line, row) !== undefined) return
+        if (tied.has(byteString(row)) || this.#row(idle, row) !== undefined) return
         tied.add(byteString(row))
       }
-      pushes.set(line, (pushes.get(line) ?? 0) + 1)
+      pushes.set(idle, (pushes.get(idle) ?? 0) + 1)
     }
     if (command.type === 'session') this.#count(decodeKvCommand(command.command), pushes, takes, tied)
     else if (command.type === 'queue-push') pushTo(command)
     else if (command.type === 'txn' && command.compare.length === 0) {
       for (const op of command.then) if (op.type === 'push' && op.delay === 0 && op.at === undefined) pushTo(op)
     } else if (command.type === 'queue-take') {
-      const line = this.#lines.get(command.queue)
-      if (line !== undefined) takes.push(line)
+      const idle = this.#queues.get(command.queue)
+      if (idle !== undefined) takes.push(idle)
     }
   }
 
   /** A take does not name its call, so it counts for the oldest one. Returns a function that ends that call. */
-  #takeArrived (line: Line): (() => void) | undefined {
-    const call = [...line.calls].find(({ timer }) => timer !== undefined)
+  #takeArrived (idle: IdleQueue): (() => void) | undefined {
+    const call = [...idle.calls].find(({ timer }) => timer !== undefined)
     if (call === undefined) return undefined
     call.timer?.cancel()
     call.timer = undefined
     call.room = 0
     this.responseMs = this.init.clock.now() - call.at
     this.#allow(Math.max(2 * this.responseMs, 0.9 * this.#callMs))
-    return () => { if (line.calls.delete(call)) this.#serve(line) }
+    return () => { if (idle.calls.delete(call)) this.#serve(idle) }
   }
 
   /** Calls consumers for items that are not committed yet. Returns false if it called none. */
-  #callForPushes (line: Line, count: number): boolean {
-    const { ready, free, promised } = this.#supply(line)
+  #callForPushes (idle: IdleQueue, count: number): boolean {
+    const { ready, free, promised } = this.#supply(idle)
     // Consumers wait although items are ready, so the rate holds them back.
     if (ready > promised) return false
     let left = count
-    for (const call of line.calls) {
+    for (const call of idle.calls) {
       const absorbed = Math.min(call.room, left)
       call.room -= absorbed
       left -= absorbed
     }
-    return this.#call(line, Math.min(left, free - promised), Infinity)
+    return this.#call(idle, Math.min(left, free - promised), Infinity)
   }
 
   /** Calls as many consumers as the ready items can feed. */
-  #serve (line: Line): void {
-    if (line.consumers.size > 0) {
-      const { ready, free, promised, revision } = this.#supply(line)
-      this.#call(line, Math.min(ready, free) - promised, revision)
+  #serve (idle: IdleQueue): void {
+    if (idle.consumers.size > 0) {
+      const { ready, free, promised, revision } = this.#supply(idle)
+      this.#call(idle, Math.min(ready, free) - promised, revision)
     }
-    this.#closeIfEmpty(line)
+    this.#closeIfEmpty(idle)
   }
 
   /** Calls consumers for `count` items, but none whose last take has seen `revision`. Returns false if it called none. */
-  #call (line: Line, count: number, revision: number): boolean {
+  #call (idle: IdleQueue, count: number, revision: number): boolean {
     if (count <= 0) return false
     const { clock } = this.init
     let left = count
     // In the order of their last takes, so that a consumer keeps its place from one poll to the next.
-    for (const { limit, after, answer } of [...line.consumers].sort((a, b) => a.after - b.after)) {
+    for (const { limit, after, answer } of [...idle.consumers].sort((a, b) => a.after - b.after)) {
       if (left <= 0) break
       if (after >= revision) continue
-      const timer = clock.setTimer(this.#callMs, () => { this.#overdue(line, call) })
+      const timer = clock.setTimer(this.#callMs, () => { this.#overdue(idle, call) })
       const call: Call = { limit, at: clock.now(), room: Math.max(0, limit - left), timer }
-      line.calls.add(call)
+      idle.calls.add(call)
       left -= limit
       answer('take')
     }
@@ -196,23 +196,23 @@ export class IdleConsumers {
   }
 
   /** Calls all other consumers if items are left, because the next ones may belong to the same frozen process. */
-  #overdue (line: Line, call: Call): void {
-    line.calls.delete(call)
+  #overdue (idle: IdleQueue, call: Call): void {
+    idle.calls.delete(call)
     this.responseMs = CALL_MS
     this.#allow(2 * (this.init.clock.now() - call.at))
-    const { ready, free, revision } = this.#supply(line)
-    if (Math.min(ready, free) > 0) for (const { after, answer } of line.consumers) if (after < revision) answer('take')
-    this.#closeIfEmpty(line)
+    const { ready, free, revision } = this.#supply(idle)
+    if (Math.min(ready, free) > 0) for (const { after, answer } of idle.consumers) if (after < revision) answer('take')
+    this.#closeIfEmpty(idle)
   }
 
   #allow (ms: number): void { this.#callMs = Math.min(Math.max(ms, CALL_MS), MAX_CALL_MS) }
 
   /** `free`: the number of items that the limits allow, apart from the rate. `promised`: the number that the calls may take. */
-  #supply (line: Line): { ready: number, free: number, promised: number, revision: number } {
-    const { keys, calls } = line
-    const counters = this.#row(line, keys.counters)
+  #supply (idle: IdleQueue): { ready: number, free: number, promised: number, revision: number } {
+    const { keys, calls } = idle
+    const counters = this.#row(idle, keys.counters)
     const { ready, taken } = decodeCounters(counters?.value)
-    const { paused, concurrency } = decodeLimits(this.#row(line, keys.limits)?.value)
+    const { paused, concurrency } = decodeLimits(this.#row(idle, keys.limits)?.value)
     let promised = 0
     for (const { limit } of calls) promised += limit
     const free = paused === 1 ? 0 : concurrency === 0 ? Infinity : concurrency - taken
@@ -220,39 +220,39 @@ export class IdleConsumers {
   }
 
   /** Most reads have no caller that could get an error. So the consumers are declined, and meet the error when they watch the queue. */
-  #row (line: Line, key: Uint8Array): KvRow | undefined {
+  #row (idle: IdleQueue, key: Uint8Array): KvRow | undefined {
     try {
       return this.init.state.rowNow(key)
     } catch (error) {
-      this.init.log.error('cannot read queue %s for its idle consumers: %s', line.name, messageOf(error))
-      for (const { answer } of line.consumers) answer('declined')
-      this.#closeIfEmpty(line)
+      this.init.log.error('cannot read queue %s for its idle consumers: %s', idle.name, messageOf(error))
+      for (const { answer } of idle.consumers) answer('declined')
+      this.#closeIfEmpty(idle)
       return undefined
     }
   }
 
-  #open (name: string): Line {
-    const line: Line = { name, keys: queueKeys(name), consumers: new Set(), calls: new Set() }
-    this.#lines.set(name, line)
-    this.#watch(line)
-    return line
+  #open (name: string): IdleQueue {
+    const idle: IdleQueue = { name, keys: queueKeys(name), consumers: new Set(), calls: new Set() }
+    this.#queues.set(name, idle)
+    this.#watch(idle)
+    return idle
   }
 
   /** Everything that frees items rewrites the counters. */
-  #watch (line: Line): void {
-    const change = line.change = this.init.feed.wait(toSpan({ key: line.keys.counters }))
+  #watch (idle: IdleQueue): void {
+    const change = idle.change = this.init.feed.wait(toSpan({ key: idle.keys.counters }))
     void change.changed.then(() => {
       change.end()
-      if (line.change !== change) return
-      this.#watch(line)
-      this.#serve(line)
+      if (idle.change !== change) return
+      this.#watch(idle)
+      this.#serve(idle)
     })
   }
 
-  #closeIfEmpty (line: Line): void {
-    if (line.consumers.size + line.calls.size > 0 || line.change === undefined) return
-    line.change.end()
-    line.change = undefined
-    this.#lines.delete(line.name)
+  #closeIfEmpty (idle: IdleQueue): void {
+    if (idle.consumers.size + idle.calls.size > 0 || idle.change === undefined) return
+    idle.change.end()
+    idle.change = undefined
+    this.#queues.delete(idle.name)
   }
 }

@@ -103,7 +103,7 @@ export class ConnectionWatch {
     const before = bytesReceived(connection)
     const responded = new AbortController()
     const probing = probe(connection, signal).then(() => { responded.abort() })
-    // On a slow line, the probe may wait behind megabytes. Any data from the peer is as good as the response.
+    // On a slow network, the probe may wait behind megabytes. Any data from the peer is as good as the response.
     const staysSilent = async (): Promise<boolean> => {
       await untilSettled(clock, PROBE_MS, probing)
       // After a pause of this process, timers fire before the sockets are read.

@@ -1,7 +1,7 @@
 import { ConflictError } from '../../errors.js'
 import { checkInteger, checkOptions } from '../../base/arguments.js'
 import { equalBytes } from '../../base/bytes.js'
-import { Line } from './line.js'
+import { WaitQueue } from './wait-queue.js'
 import { ownPrefix } from '../shared/names.js'
 import { giveUpOnError } from './ticket.js'
 import { retryTransient } from '../shared/waiting.js'
@@ -16,8 +16,8 @@ export const MAX_COUNT = 1_000
 const ROUND = /^round (\d+)$/
 
 /**
- * Makes `count` participants start together and finish together. Each participant takes a ticket for a line. The last of the first `count`
- * waiting participants starts a round, by writing it into all their tickets in one transaction. Others wait for the next round. A
+ * Makes `count` participants start together and finish together. Each participant takes a ticket for a wait queue. The last of the first
+ * `count` waiting participants starts a round, by writing it into all their tickets in one transaction. Others wait for the next round. A
  * participant that dies loses its ticket when its lease ends.
  */
 export interface DoubleBarrier {
@@ -34,28 +34,28 @@ export interface DoubleBarrier {
 
 /** Creates a handle for one participant. */
 export function doubleBarrier (context: RecipeContext, name: string, count: number): DoubleBarrier {
-  return new LineDoubleBarrier(context, name, checkInteger(count, 1, MAX_COUNT, 'count'))
+  return new TicketDoubleBarrier(context, name, checkInteger(count, 1, MAX_COUNT, 'count'))
 }
 
-class LineDoubleBarrier implements DoubleBarrier {
-  readonly #line: Line
+class TicketDoubleBarrier implements DoubleBarrier {
+  readonly #queue: WaitQueue
   #entering = false
   #entered: { readonly ticket: Ticket, readonly round: Uint8Array } | undefined
 
   constructor (private readonly context: RecipeContext, readonly name: string, readonly count: number) {
-    this.#line = new Line(context, `The double barrier "${String(name)}"`, ownPrefix('barrier/all', name))
+    this.#queue = new WaitQueue(context, `The double barrier "${String(name)}"`, ownPrefix('barrier/all', name))
   }
 
   async enter (options: LeaseOptions = {}): Promise<AbortSignal> {
     checkOptions(options, ['ttl', 'signal'], 'the options of enter')
     if (this.#entering) {
       throw new ConflictError(
-        `${this.#line.what} was already entered with this object: leave first, or create another object for a second participant`
+        `${this.#queue.what} was already entered with this object: leave first, or create another object for a second participant`
       )
     }
     this.#entering = true
     try {
-      const ticket = await this.#line.join(new TextEncoder().encode(String(this.count)), options)
+      const ticket = await this.#queue.join(new TextEncoder().encode(String(this.count)), options)
       const round = await giveUpOnError(ticket, options.signal, async () => await this.#waitForRound(ticket, options.signal))
       this.#entered = { ticket, round }
       return ticket.signal
@@ -67,7 +67,7 @@ class LineDoubleBarrier implements DoubleBarrier {
 
   async leave (options: AbortOptions = {}): Promise<void> {
     checkOptions(options, ['signal'], 'the options of leave')
-    if (this.#entered === undefined) throw new ConflictError(`${this.#line.what} was not entered: call enter first`)
+    if (this.#entered === undefined) throw new ConflictError(`${this.#queue.what} was not entered: call enter first`)
     const { ticket, round } = this.#entered
     const signal = options.signal ?? this.context.signal
     await retryTransient(this.context, signal, async () => { await ticket.leave({ signal }) })
@@ -83,7 +83,7 @@ class LineDoubleBarrier implements DoubleBarrier {
     // The waiting tickets ahead only become fewer. So one that is not the last of its group never will be, and needs only its own row.
     for (let count = this.count; ;) {
       const { own, tickets, revision } = await retryTransient(this.context, signal, async () => {
-        const view = await this.#line.readAhead(ticket, { count, where: isWaiting }, { signal })
+        const view = await this.#queue.readAhead(ticket, { count, where: isWaiting }, { signal })
         if (!isWaiting(view.own) || count === 0) return view
         // The first participant determines the count.
         this.#checkCounts(view.tickets)
@@ -94,7 +94,7 @@ class LineDoubleBarrier implements DoubleBarrier {
       if (!isWaiting(own)) return own.value
       if (tickets.length < count - 1) count = 0
       const ahead = count === 0 ? [] : tickets.slice(-count)
-      await this.#line.waitForChange([own, ...ahead].map(({ key }) => key), revision, signal)
+      await this.#queue.waitForChange([own, ...ahead].map(({ key }) => key), revision, signal)
     }
   }
 
@@ -106,9 +106,9 @@ class LineDoubleBarrier implements DoubleBarrier {
     const last = Number(ROUND.exec(new TextDecoder().decode(round))?.[1] ?? Number.MAX_SAFE_INTEGER)
     for (let reverse = true; ; reverse = !reverse) {
       const { tickets, revision } = await retryTransient(this.context, signal,
-        async () => await this.#line.find(last, ({ value }) => equalBytes(value, round), reverse, { signal }))
+        async () => await this.#queue.find(last, ({ value }) => equalBytes(value, round), reverse, { signal }))
       if (tickets.length === 0) return
-      await this.#line.waitForChange([tickets[0].key], revision, signal)
+      await this.#queue.waitForChange([tickets[0].key], revision, signal)
     }
   }
 
@@ -125,7 +125,7 @@ class LineDoubleBarrier implements DoubleBarrier {
     for (const { value } of ahead) {
       const theirs = Number(new TextDecoder().decode(value))
       if (theirs !== this.count) {
-        throw new ConflictError(`${this.#line.what} waits for ${theirs} participants, not ${this.count}: all must pass the same count`)
+        throw new ConflictError(`${this.#queue.what} waits for ${theirs} participants, not ${this.count}: all must pass the same count`)
       }
     }
   }

@@ -3,7 +3,7 @@ import { LockLostError } from '../../errors.js'
 import { checkOptions, toBytes, warnOfIgnored } from '../../base/arguments.js'
 import { byteString, copyOf, equalBytes } from '../../base/bytes.js'
 import { ClosableIterator } from '../shared/closable-iterator.js'
-import { Line } from './line.js'
+import { WaitQueue } from './wait-queue.js'
 import { ownPrefix } from '../shared/names.js'
 import { HeldTicket } from './ticket.js'
 import { takeTurn } from './turns.js'
@@ -39,21 +39,21 @@ export interface Election {
 }
 
 export function election (context: RecipeContext, name: string): Election {
-  const line = new Line(context, `The leadership of "${String(name)}"`, ownPrefix('election', name), true)
+  const queue = new WaitQueue(context, `The leadership of "${String(name)}"`, ownPrefix('election', name), true)
   return {
     name,
     async campaign (value, options = {}) {
       checkOptions(options, ['ttl', 'signal', 'wait'], 'the options of a campaign')
       const bytes = toBytes(value, 'The value of a leader')
-      return new HeldLeadership(context, name, await takeTurn(context, line, { value: bytes, permits: 1 }, options))
+      return new HeldLeadership(context, name, await takeTurn(context, queue, { value: bytes, permits: 1 }, options))
     },
     async leader (options = {}) {
-      const first = await line.first(options)
+      const first = await queue.first(options)
       return leaderOf(first === undefined ? [] : [first])
     },
     observe (options = {}) {
       checkOptions(options, ['signal'], 'the options of observe')
-      return new ClosableIterator(left => observe(context, line, [options.signal, left]))
+      return new ClosableIterator(left => observe(context, queue, [options.signal, left]))
     }
   }
 }
@@ -110,7 +110,7 @@ class HeldLeadership extends HeldTicket implements Leadership {
 
 /** See {@link Election.observe}. */
 async function * observe (
-  context: RecipeContext, line: Line, until: ReadonlyArray<AbortSignal | undefined>
+  context: RecipeContext, queue: WaitQueue, until: ReadonlyArray<AbortSignal | undefined>
 ): AsyncGenerator<Leader | undefined, void, undefined> {
   using linked = new LinkedSignal([context.signal, ...until])
   const { signal } = linked
@@ -121,12 +121,12 @@ async function * observe (
     return !isSame
   }
   for (;;) {
-    const { tickets, revision } = await retryTransient(context, signal, async () => await line.read({ signal }))
+    const { tickets, revision } = await retryTransient(context, signal, async () => await queue.read({ signal }))
     const candidates = new Map(tickets.map(row => [byteString(row.key), row]))
     const now = leaderOf(tickets)
     if (isNews(now)) yield copyOfLeader(now)
     try {
-      await using watch = await context.kv.watch({ prefix: line.prefix, revision: revision + 1, signal })
+      await using watch = await context.kv.watch({ prefix: queue.prefix, revision: revision + 1, signal })
       for (;;) {
         for (const events of byRevision(await watch.nextBatch())) {
           for (const { key, row } of events) {

@@ -5,7 +5,7 @@ import { NewerCommand } from '../shared/newer-command.js'
 import { isTransient } from '../shared/waiting.js'
 import { endSoon } from './ticket.js'
 import type { RaftMeshError } from '../../errors.js'
-import type { LineView } from './ticket.js'
+import type { WaitQueueView } from './ticket.js'
 import type { Lease, LeaseOptions, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -17,7 +17,7 @@ const RETRY = { minMs: 20, maxMs: 1_000 }
 /** How long the group refuses a delayed copy of a join that was cancelled. A later copy leaves a ticket, which ends after its ttl. */
 export const CANCELLED_MS = 60_000
 
-const lineJoin = new NewerCommand()
+const joinCommand = new NewerCommand()
 
 export interface EntryRequest { readonly prefix: Uint8Array, readonly value: Uint8Array, readonly withValues: boolean }
 
@@ -26,7 +26,7 @@ export interface NewTicket {
   readonly lease: Lease
   readonly own: Row
   /** The tickets ahead of it. Undefined if there were too many for the response. */
-  readonly ahead: LineView | undefined
+  readonly ahead: WaitQueueView | undefined
 }
 
 /**
@@ -35,10 +35,10 @@ export interface NewTicket {
  * All attempts carry the same random claim, by which the group recognizes a repetition for as long as the lease lives. If a response was
  * lost, a copy may still be on its way when the ticket ends. So such a ticket ends with a cancellation, which keeps the claim for a while.
  */
-export async function enterLine (context: RecipeContext, request: EntryRequest, options: LeaseOptions): Promise<NewTicket | undefined> {
+export async function enterQueue (context: RecipeContext, request: EntryRequest, options: LeaseOptions): Promise<NewTicket | undefined> {
   const { kv } = context
   const ttl = resolveTtl(options.ttl)
-  if (lineJoin.isRefused(context)) return undefined
+  if (joinCommand.isRefused(context)) return undefined
   const join = new Join(context, request, ttl)
   try {
     return await join.run(options.signal)
@@ -46,7 +46,7 @@ export async function enterLine (context: RecipeContext, request: EntryRequest, 
     if (join.mayHaveTicket) await endSoon(context, `a ticket of ${kv.namespace}`, join.cancel())
     options.signal?.throwIfAborted()
     if (!(error instanceof MembershipError)) throw error
-    lineJoin.noteRefusal(context)
+    joinCommand.noteRefusal(context)
     return undefined
   }
 }
@@ -97,7 +97,7 @@ class Join {
     }
   }
 
-  /** Once an attempt may have been applied, goes on for at least a ttl, because its ticket would block the line for as long. */
+  /** Once an attempt may have been applied, goes on for at least a ttl, because its ticket would block the wait queue for as long. */
   async #send (signal: AbortSignal | undefined): Promise<{ answer: KvAnswer, sentAt: number, isDoubtful: boolean }> {
     const { context: { clock, random, log, run, self = '' }, ttl } = this
     let sentAt: number

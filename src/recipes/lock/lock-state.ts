@@ -25,7 +25,7 @@ async function aboutLease (client: Reader, lease: number, signal: AbortSignal): 
     const { holder, remaining } = await client.leases.timeToLive(lease, { signal })
     return { by: holder, remaining: Math.floor(remaining) }
   } catch (error) {
-    // The lease has ended since the line was read, or has other keys that the caller may not read.
+    // The lease has ended since the wait queue was read, or has other keys that the caller may not read.
     if (error instanceof LeaseNotFoundError || error instanceof NotAuthorizedError) return {}
     throw error
   }

@@ -1,6 +1,6 @@
 import { ConflictError } from '../../errors.js'
 import { checkInteger, checkOptions } from '../../base/arguments.js'
-import { Line } from './line.js'
+import { WaitQueue } from './wait-queue.js'
 import { ownPrefix } from '../shared/names.js'
 import { HeldTicket } from './ticket.js'
 import { takeIfFree, takeTurn } from './turns.js'
@@ -17,7 +17,7 @@ export const MAX_PERMITS = 10_000
  * theirs.
  */
 export interface Permit extends Held {
-  /** Releases the permit to the next in line. Does nothing if the permit is already lost. */
+  /** Releases the permit to the next waiter. Does nothing if the permit is already lost. */
   release: (options?: AbortOptions) => Promise<void>
 }
 
@@ -32,25 +32,25 @@ export interface Semaphore {
 }
 
 /**
- * Creates a semaphore. Each ticket in the line contains the number of permits, and nobody may join behind a ticket with another number. So
- * all current users agree on it, and an unused semaphore leaves no data. To change the number, all users must release first.
+ * Creates a semaphore. Each ticket in the wait queue contains the number of permits, and nobody may join behind a ticket with another
+ * number. So all current users agree on it, and an unused semaphore leaves no data. To change the number, all users must release first.
  */
 export function semaphore (context: RecipeContext, name: string, permits: number): Semaphore {
   const what = `The semaphore "${String(name)}"`
   const prefix = ownPrefix('sem', name)
   const value = new TextEncoder().encode(String(checkInteger(permits, 1, MAX_PERMITS, 'permits')))
   const turn: TurnRequest = { value, permits, check: others => { checkSameNumber(what, permits, others) } }
-  const line = new Line(context, what, prefix)
+  const queue = new WaitQueue(context, what, prefix)
   return {
     name,
     permits,
     async acquire (options = {}) {
       checkOptions(options, ['ttl', 'signal', 'wait'], 'the options of a permit')
-      return new HeldTicket(context, name, await takeTurn(context, line, turn, options))
+      return new HeldTicket(context, name, await takeTurn(context, queue, turn, options))
     },
     async tryAcquire (options = {}) {
       checkOptions(options, ['ttl', 'signal'], 'the options of a permit')
-      const ticket = await takeIfFree(line, turn, options)
+      const ticket = await takeIfFree(queue, turn, options)
       return ticket === undefined ? undefined : new HeldTicket(context, name, ticket)
     }
   }

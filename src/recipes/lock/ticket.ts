@@ -29,10 +29,10 @@ export interface Held extends AsyncDisposable {
   fence: () => Comparison
 }
 
-/** The tickets in a line, in the order of their arrival, as of a revision. */
-export interface LineView { readonly tickets: readonly Row[], readonly revision: number }
+/** The tickets in a wait queue, in the order of their arrival, as of a revision. */
+export interface WaitQueueView { readonly tickets: readonly Row[], readonly revision: number }
 
-/** A participant's position in a line: a key and the lease that it is deleted with. */
+/** A participant's position in a wait queue: a key and the lease that it is deleted with. */
 export class Ticket implements HeldPlace {
   isSection = false
   /** Lazy, because most locks are released before anybody looks at their signal. */
@@ -118,7 +118,7 @@ export function failureReason (error: unknown, caller: AbortSignal | undefined, 
     return new LockLostError(`${what}: the place in the line is lost, because its lease has ended`, { cause: error })
   }
   if (!held.aborted) return error
-  // After a LockLostError a program joins the line again, which cannot succeed in this case.
+  // After a LockLostError a program joins the wait queue again, which cannot succeed in this case.
   for (let cause: unknown = held.reason; isError(cause); cause = cause.cause) if (cause instanceof ForeignClusterError) return cause
   // A lost ticket has the words for a holder, and the end of its lease as the cause.
   const cause: unknown = held.reason instanceof LockLostError ? held.reason.cause : held.reason

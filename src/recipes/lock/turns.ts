@@ -2,7 +2,7 @@ import { UnavailableError } from '../../errors.js'
 import { giveUpOnError } from './ticket.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { checkWait } from '../../base/arguments.js'
-import type { Line, TurnRule } from './line.js'
+import type { WaitQueue, TurnRule } from './wait-queue.js'
 import type { Ticket } from './ticket.js'
 import type { LeaseOptions } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -16,22 +16,22 @@ export interface TurnOptions extends LeaseOptions {
   wait?: Duration | undefined
 }
 
-/** Minimum time to join the line and read it. Even a caller with a short `wait` must be able to get a free lock. */
+/** Minimum time to join the wait queue and read it. Even a caller with a short `wait` must be able to get a free lock. */
 const JOIN_TIMEOUT_MS = 10_000
 
 /** `wait` is over because others were ahead. Tells this case apart from a group that could not be reached. */
 export class WaitOverError extends UnavailableError { static override readonly name: string = 'UnavailableError' }
 
-/** The rule of a line, and the value for the ticket. */
+/** The rule of a wait queue, and the value for the ticket. */
 export interface TurnRequest extends TurnRule { readonly value: Uint8Array }
 
-/** Joins the line and waits until it is this participant's turn. If the caller gives up, by `signal` or `wait`, the ticket is given up. */
+/** Joins the wait queue and waits for this participant's turn. If the caller gives up, by `signal` or `wait`, the ticket is given up. */
 export async function takeTurn (
-  { clock, whyUnserved }: RecipeContext, line: Line, turn: TurnRequest, { wait: given, ttl, signal }: TurnOptions
+  { clock, whyUnserved }: RecipeContext, queue: WaitQueue, turn: TurnRequest, { wait: given, ttl, signal }: TurnOptions
 ): Promise<Ticket> {
   const wait = given === undefined ? undefined : checkWait(given, 'wait')
   signal?.throwIfAborted()
-  const { what } = line
+  const { what } = queue
   const { value, permits, check } = turn
   const limited = (ms: number, late: () => Error): LinkedSignal | undefined => {
     if (wait === undefined || !Number.isFinite(wait)) return undefined
@@ -46,25 +46,25 @@ export async function takeTurn (
     return new UnavailableError(why === '' ? problem : `${problem}. ${why}`)
   })
   const joining = joinLimit?.signal ?? signal
-  const place = await line.enter(value, check !== undefined, { ttl, signal: joining })
+  const place = await queue.enter(value, check !== undefined, { ttl, signal: joining })
   const { ticket } = place
-  const ahead = await giveUpOnError(ticket, joining, async () => await line.ahead(place, turn, joining))
+  const ahead = await giveUpOnError(ticket, joining, async () => await queue.ahead(place, turn, joining))
   if (ahead.tickets.length < permits) return ticket
 
   using waitLimit = limited(wait ?? 0, () => new WaitOverError(`${what} was not free within ${wait} ms: others hold it or wait for it`))
   const waiting = waitLimit?.signal ?? signal
-  await giveUpOnError(ticket, waiting, async () => { await line.waitForTurn(ticket, ahead, turn, waiting) })
+  await giveUpOnError(ticket, waiting, async () => { await queue.waitForTurn(ticket, ahead, turn, waiting) })
   return ticket
 }
 
 /** Like `takeTurn`, but returns undefined if it is not this participant's turn at once. */
-export async function takeIfFree (line: Line, turn: TurnRequest, { ttl, signal }: LeaseOptions): Promise<Ticket | undefined> {
+export async function takeIfFree (queue: WaitQueue, turn: TurnRequest, { ttl, signal }: LeaseOptions): Promise<Ticket | undefined> {
   signal?.throwIfAborted()
   // Reading costs no log entry, and most refused attempts end here.
-  if (!await line.hasRoom(turn, { signal })) return undefined
-  const place = await line.enter(turn.value, turn.check !== undefined, { ttl, signal })
+  if (!await queue.hasRoom(turn, { signal })) return undefined
+  const place = await queue.enter(turn.value, turn.check !== undefined, { ttl, signal })
   const { ticket } = place
-  const ahead = await giveUpOnError(ticket, signal, async () => await line.ahead(place, turn, signal))
+  const ahead = await giveUpOnError(ticket, signal, async () => await queue.ahead(place, turn, signal))
   if (ahead.tickets.length < turn.permits) return ticket
   await ticket.giveUp()
   return undefined

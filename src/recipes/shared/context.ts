@@ -1,7 +1,7 @@
 import type { Grant, KeepOptions } from './late-grant.js'
 import type { KeyValue, Lease, Watch, WatchOptions, WriteOptions } from '../key-value.js'
 import type { Clock } from '../../base/async/clock.js'
-import type { KvAnswer, LineCommand, QueueCommand } from '../../machine/kv/commands/kv-types.js'
+import type { KvAnswer, WaitQueueCommand, QueueCommand } from '../../machine/kv/commands/kv-types.js'
 import type { Log } from '../../base/log.js'
 import type { RenewedLease } from './renewals.js'
 import type { RunningWork } from './running-work.js'
@@ -23,7 +23,7 @@ export type ItemsOutcome = 'take' | 'none' | 'declined'
 export interface RecipeContext {
   readonly kv: KeyValue
   /** Proposes a command for which `kv` has no method. If the group refuses it, throws the error that stands for the reason. */
-  readonly run: (command: LineCommand | QueueCommand, options?: CommandOptions) => Promise<KvAnswer>
+  readonly run: (command: WaitQueueCommand | QueueCommand, options?: CommandOptions) => Promise<KvAnswer>
   /**
    * `publish` and `subscribe` for topics of recipes. Such a topic is an `ownPrefix`, so the access rights for the recipe's keys apply to
    * it, and it never collides with a program's own topic.

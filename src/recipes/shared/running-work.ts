@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events'
 
-/** A place in the line of a lock, a semaphore, an election or a barrier. */
+/** A place in the wait queue of a lock, a semaphore, an election or a barrier. */
 export interface HeldPlace {
   /** Whether the program works under it, and is expected to release it soon. */
   readonly isSection: boolean

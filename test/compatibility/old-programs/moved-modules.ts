@@ -19,6 +19,8 @@ const MOVED: ReadonlyArray<readonly [string, string]> = [
   ['backup/store/succession', 'backup/store/event-markers'],
   ['pool/seat', 'pool/directory-member'],
   ['pool/workers/shift', 'pool/workers/worker-session'],
+  ['recipes/lock/line', 'recipes/lock/wait-queue'],
+  ['machine/kv/rules/line', 'machine/kv/rules/wait-queue'],
   ['node/leader/', 'kv-service/leader/'],
   ['node/local-kv/', 'kv-service/local/']
 ]

@@ -132,7 +132,7 @@ export type KvCommand = KvOp
    * leader creates this command, because a client could name any owner.
    */
   | { readonly type: 'owned', readonly owner: string, readonly command: Uint8Array }
-  | LineCommand
+  | WaitQueueCommand
   | QuotaCommand
   | QueueCommand
 
@@ -166,8 +166,8 @@ export type QuotaCommand =
   /** Counts up to `limit` of the rows that are older than the quota. Only the leader creates this command. */
   | { readonly type: 'quota-count', readonly limit: number }
 
-/** A command of a waiting line, the basis of locks. `claim`: 16 random bytes that name one ticket. See rules/line.ts. */
-export type LineCommand =
+/** A command of a wait queue ("line" in types and errors). `claim`: 16 random bytes that name one ticket. See rules/wait-queue.ts. */
+export type WaitQueueCommand =
   /**
    * Grants a lease for `ttl` milliseconds, and attaches a ticket to it: the key `prefix` and the lease's id, with `value`. If a lease has
    * this claim already, it changes nothing. The result is that of a transaction with gets: the ticket, then those ahead of it. `succeeded`

@@ -47,7 +47,7 @@ export interface Uses {
   /** Creates a key that is `prefix` and the place of the operation in the history. */
   appendsTo: (prefix: Uint8Array) => void
   /** Creates a ticket under `prefix`, and reads the others. */
-  joinsLine: (prefix: Uint8Array) => void
+  joinsWaitQueue: (prefix: Uint8Array) => void
   queue: (name: string) => void
   itemId: (id: Uint8Array) => void
   value: (value: Uint8Array) => void

@@ -3,7 +3,7 @@ import { CLAIM_BYTES, MAX_OWNER_BYTES, MAX_REVOKED_LEASES, MAX_TIME } from '../c
 import { readLimits, writeLimits } from '../commands/quota-codec.js'
 import { readLease, writeClaim } from '../commands/txn-codec.js'
 import { grant } from '../rules/leases.js'
-import { cancelTicket, joinLine } from '../rules/line.js'
+import { cancelTicket, joinWaitQueue } from '../rules/wait-queue.js'
 import { countForQuota, setQuota } from '../rules/quota.js'
 import { revoke } from '../rules/revoke.js'
 import { raiseFloor } from '../rules/sequence-floor.js'
@@ -12,17 +12,17 @@ import { written } from '../rules/write-row.js'
 import { endingLoad, noLeases, ONE_ITEM } from './definition.js'
 import { importsState, SMALL_BYTES } from './key-commands.js'
 import type { Input } from '../commands/kv-bytes.js'
-import type { CommandContext, CommandOf, KvCommand, KvResult, LineCommand, QuotaCommand, View } from '../commands/kv-types.js'
+import type { CommandContext, CommandOf, KvCommand, KvResult, WaitQueueCommand, QuotaCommand, View } from '../commands/kv-types.js'
 import type { CommandDefinition, Uses } from './definition.js'
 
-type Type = 'grant' | 'revoke' | 'tick' | 'date-tick' | 'compact' | 'raise' | 'require' | (LineCommand | QuotaCommand)['type']
+type Type = 'grant' | 'revoke' | 'tick' | 'date-tick' | 'compact' | 'raise' | 'require' | (WaitQueueCommand | QuotaCommand)['type']
 
 /** The facts of a command that stores none of a program's data. */
 const UPKEEP = { needsTime: false, takesSpace: false, obeysQuota: false, grantsLease: false, leases: noLeases }
 
 export function advancesClock (uses: Uses): void { uses.leader('advance the clock', 'advance the clock: send the command without a time') }
 
-/** The commands of leases, waiting lines, the clock, the history and the quota. */
+/** The commands of leases, wait queues, the clock, the history and the quota. */
 export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandOf<T>, KvCommand> } = {
   grant: {
     ...UPKEEP, set: 1, grantsLease: true, checksFirst: true, load: ONE_ITEM,
@@ -45,19 +45,19 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
   'line-join': {
     ...UPKEEP, set: NEEDED_SETS.kvCommands, takesSpace: ({ value }) => value.length > SMALL_BYTES, obeysQuota: true, grantsLease: true,
     load: ONE_ITEM,
-    uses: (uses, { prefix, value }) => { uses.joinsLine(prefix); uses.value(value) },
+    uses: (uses, { prefix, value }) => { uses.joinsWaitQueue(prefix); uses.value(value) },
     write: (out, { claim, ttl, withValues, peer, prefix, value }) => {
       return writeClaim(out.byte(64).byte(0), claim).number(ttl).flag(withValues).text(peer).bytes(prefix).raw(value)
     },
-    read: { 64: readLineCommand },
-    run: joinLine
+    read: { 64: readWaitQueueCommand },
+    run: joinWaitQueue
   },
   'line-cancel': {
     ...UPKEEP, set: NEEDED_SETS.kvCommands, grantsLease: true, load: endingLoad(1),
     // Only the peer that has joined knows the claim.
     uses: uses => { uses.writer('leave a line') },
     write: (out, { claim, ttl }) => writeClaim(out.byte(64).byte(1), claim).number(ttl),
-    read: { 64: readLineCommand },
+    read: { 64: readWaitQueueCommand },
     run: cancelTicket
   },
   tick: {
@@ -121,8 +121,8 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
 
 const readLeases = (input: Input): number[] => input.list(1, () => readLease(input), MAX_REVOKED_LEASES)
 
-/** The two commands of lines share a tag. The next byte is 0 for a join, and 1 for a cancel. */
-function readLineCommand (input: Input): LineCommand {
+/** The two commands of wait queues share a tag. The next byte is 0 for a join, and 1 for a cancel. */
+function readWaitQueueCommand (input: Input): WaitQueueCommand {
   const kind = input.byte()
   if (kind > 1) throw input.fail(`command ${kind} of a line is unknown`)
   const [claim, ttl] = [input.raw(CLAIM_BYTES), input.number()]

@@ -1,17 +1,17 @@
 import { ConflictError, LockLostError } from '../../errors.js'
 import { byteString, equalBytes, keyAfter } from '../../base/bytes.js'
 import { numberedKey } from '../shared/names.js'
-import { enterLine } from './entry.js'
+import { enterQueue } from './entry.js'
 import { Ticket, failureReason, revokeSoon } from './ticket.js'
 import { retryTransient, watchUntil } from '../shared/waiting.js'
 import { LinkedSignal, whenAborted } from '../../base/async/signals.js'
-import type { LineView } from './ticket.js'
+import type { WaitQueueView } from './ticket.js'
 import type { KeyRange, LeaseOptions, Page, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 /** A new ticket, and those ahead of it if they are known without a read. */
-export interface PlaceInLine { readonly ticket: Ticket, readonly ahead: LineView | undefined }
+export interface Position { readonly ticket: Ticket, readonly ahead: WaitQueueView | undefined }
 
 /** How many participants may hold at a time, and an optional check of other tickets, which throws if they do not match this one. */
 export interface TurnRule { readonly permits: number, readonly check?: (others: readonly Row[]) => void }
@@ -29,17 +29,17 @@ const FEW_BETWEEN = 64
 const windowOf = (permits: number): number => 2 * permits + 1
 
 /**
- * A waiting line, the basis of locks, semaphores, elections and double barriers. Each participant creates a key under `prefix`, with a
- * lease of its own. The line is ordered by the create revisions of these keys. The log gives later writes higher revisions, so nobody can
+ * A wait queue, the basis of locks, semaphores, elections and double barriers. Each participant creates a key under `prefix`, with a
+ * lease of its own. The queue is ordered by the create revisions of these keys. The log gives later writes higher revisions, so nobody can
  * get ahead of an existing ticket. Once nobody is ahead of a participant, it stays first for as long as its lease lives.
  *
  * A key ends with the id of its lease, which is the revision of the grant. So no ticket ahead has a key above one's own create revision,
- * and the nearest keys below one's own are mostly those of the nearest tickets. A participant therefore reads only a part of a long line.
+ * and the nearest keys below one's own are mostly those of the nearest tickets. A participant therefore reads only a part of a long queue.
  *
  * A ticket costs one small key, which is deleted with its lease. A group has at most 100,000 leases.
  */
-export class Line {
-  /** @param what - names the line in messages, for example `The lock "backup"` */
+export class WaitQueue {
+  /** @param what - names the wait queue in messages, for example `The lock "backup"` */
   constructor (private readonly context: RecipeContext, readonly what: string, readonly prefix: Uint8Array, readonly isRole = false) {}
 
   get #isClosed (): boolean {
@@ -47,10 +47,10 @@ export class Line {
     return work !== undefined && (work.isClosed || (this.isRole && work.hasResigned))
   }
 
-  /** Takes a ticket at the end of the line, with one log entry if the group can. `withValues`: those ahead are needed with their values. */
-  async enter (value: Uint8Array, withValues: boolean, options: LeaseOptions): Promise<PlaceInLine> {
+  /** Takes a ticket at the end of the queue, with one log entry if the group can. `withValues`: also reads the values of those ahead. */
+  async enter (value: Uint8Array, withValues: boolean, options: LeaseOptions): Promise<Position> {
     if (this.#isClosed) await this.#waitForStop(options.signal)
-    const entry = await enterLine(this.context, { prefix: this.prefix, value, withValues }, options)
+    const entry = await enterQueue(this.context, { prefix: this.prefix, value, withValues }, options)
     if (entry === undefined) return { ticket: await this.join(value, options), ahead: undefined }
     const { lease, own, ahead } = entry
     return { ticket: new Ticket(this.context, this.what, lease, own.key, own.createRevision, this.isRole), ahead }
@@ -73,7 +73,7 @@ export class Line {
     }
   }
 
-  /** Rejects when the handle closes. A ticket that is taken at the end of a shutdown would block the line until its ttl is over. */
+  /** Rejects when the handle closes. A ticket that is taken at the end of a shutdown would block the wait queue until its ttl is over. */
   async #waitForStop (signal: AbortSignal | undefined): Promise<void> {
     using ended = new LinkedSignal([signal, this.context.signal])
     await new Promise((_resolve, reject) => { whenAborted(ended.signal, () => { reject(ended.signal.reason) }) })
@@ -101,10 +101,10 @@ export class Line {
   }
 
   /**
-   * Reads all tickets. A long line is read in pages, each at its own revision, and `revision` is that of the first page. So participants
+   * Reads all tickets. A long queue is read in pages, each at its own revision, and `revision` is that of the first page. So participants
    * that leave during the read may or may not be included, but everyone who is there all the time is.
    */
-  async read (options: AbortOptions): Promise<LineView> {
+  async read (options: AbortOptions): Promise<WaitQueueView> {
     const tickets: Row[] = []
     let revision: number | undefined
     for await (const page of this.#pages({ prefix: this.prefix }, false, MAX_PAGE, options)) {
@@ -114,7 +114,7 @@ export class Line {
     return { tickets: tickets.sort(byArrival), revision: revision as number }
   }
 
-  /** Returns the first ticket of the line. */
+  /** Returns the first ticket of the wait queue. */
   async first (options: AbortOptions): Promise<Row | undefined> {
     let first: Row | undefined
     for await (const { rows } of this.#pages({ prefix: this.prefix }, false, FIRST_PAGE, options)) {
@@ -127,7 +127,7 @@ export class Line {
   }
 
   /** Returns a ticket that was created up to the revision `token` and that `where` accepts. The view is empty if there is none. */
-  async find (token: number, where: (ticket: Row) => boolean, reverse: boolean, options: AbortOptions): Promise<LineView> {
+  async find (token: number, where: (ticket: Row) => boolean, reverse: boolean, options: AbortOptions): Promise<WaitQueueView> {
     let revision: number | undefined
     for await (const page of this.#pages({ from: this.prefix, to: this.#endOf(token) }, reverse, FIRST_PAGE, options)) {
       revision ??= page.revision
@@ -144,8 +144,8 @@ export class Line {
     return rows.length < permits
   }
 
-  /** Returns the tickets ahead of a place, the nearest one last. In a long line these are only the nearest, but more than `permits`. */
-  async ahead ({ ticket, ahead: known }: PlaceInLine, { permits, check }: TurnRule, caller: AbortSignal | undefined): Promise<LineView> {
+  /** Returns the tickets ahead of a place, the nearest one last. In a long queue these are only the nearest, but more than `permits`. */
+  async ahead ({ ticket, ahead: known }: Position, { permits, check }: TurnRule, caller: AbortSignal | undefined): Promise<WaitQueueView> {
     const count = windowOf(permits)
     const { tickets, revision } = known ?? await this.#readWindow(ticket, count, caller)
     check?.(tickets)
@@ -159,7 +159,7 @@ export class Line {
    *
    * @throws LockLostError if the ticket is gone
    */
-  async readAhead (ticket: Ticket, { count, where }: Wanted, options: AbortOptions): Promise<LineView & { readonly own: Row }> {
+  async readAhead (ticket: Ticket, { count, where }: Wanted, options: AbortOptions): Promise<WaitQueueView & { readonly own: Row }> {
     const { key, token, lease } = ticket
     const [afterOwn, end] = [keyAfter(key), this.#endOf(token)]
     const isFar = token - lease.id > FEW_BETWEEN
@@ -188,7 +188,7 @@ export class Line {
     await watchUntil(this.context, rangeOf(keys), revision, signal, batch => batch.some(({ key }) => names.has(byteString(key))))
   }
 
-  async #readWindow (ticket: Ticket, count: number, caller: AbortSignal | undefined): Promise<LineView> {
+  async #readWindow (ticket: Ticket, count: number, caller: AbortSignal | undefined): Promise<WaitQueueView> {
     using linked = new LinkedSignal([caller, ticket.signal])
     const { signal } = linked
     return await retryTransient(this.context, signal, async () => await this.readAhead(ticket, { count }, { signal }))
@@ -211,10 +211,10 @@ export class Line {
   /**
    * Waits until fewer than `permits` of the tickets `ahead` are left. Rejects when the signal aborts or the place is lost.
    *
-   * Far back in the line, a participant watches only the nearest tickets, and reads again when `permits` + 1 of them are left. So a release
-   * wakes a few waiters and not all, and the first of them needs no read. For a lock, that is one key: the ticket two places ahead.
+   * Far back in the queue, a participant watches only the nearest tickets, and reads again when `permits` + 1 of them are left. So a
+   * release wakes a few waiters and not all, and the first of them needs no read. For a lock, that is one key: the ticket two places ahead.
    */
-  async waitForTurn (ticket: Ticket, ahead: LineView, rule: TurnRule, caller: AbortSignal | undefined): Promise<void> {
+  async waitForTurn (ticket: Ticket, ahead: WaitQueueView, rule: TurnRule, caller: AbortSignal | undefined): Promise<void> {
     using linked = new LinkedSignal([caller, ticket.signal])
     const { signal } = linked
     const { permits } = rule
@@ -235,7 +235,7 @@ export class Line {
    * Follows the tickets ahead and this one in one watch, because its lease may be revoked without its knowing. Returns true once fewer than
    * `below` of those ahead are left, and false after a gap in the history.
    */
-  async #follow (ticket: Ticket, { tickets, revision }: LineView, below: number, signal: AbortSignal): Promise<boolean> {
+  async #follow (ticket: Ticket, { tickets, revision }: WaitQueueView, below: number, signal: AbortSignal): Promise<boolean> {
     const staying = new Set(tickets.map(({ key }) => byteString(key)))
     return await watchUntil(this.context, rangeOf([ticket.key, ...tickets.map(({ key }) => key)]), revision, signal, batch => {
       for (const { type, key } of batch) {

@@ -15,11 +15,11 @@ const NOTHING = new Uint8Array(0)
 const ticketKey = (prefix: Uint8Array, lease: number): Uint8Array => concat(prefix, u64(lease))
 
 /** Runs a join. The caller undoes the changes of one that is refused. */
-export function joinLine (view: View, command: CommandOf<'line-join'>, context: CommandContext): KvResult {
+export function joinWaitQueue (view: View, command: CommandOf<'line-join'>, context: CommandContext): KvResult {
   const { prefix, ttl, value, peer } = command
   const claim = hex(command.claim)
   // Read before any change, because the command starts again if the range is not in memory. One more tells whether the list is complete.
-  const line = view.rows({ from: prefix, to: prefixEnd(prefix), limit: MAX_LISTED_TICKETS + 1, withoutValues: true })
+  const tickets = view.rows({ from: prefix, to: prefixEnd(prefix), limit: MAX_LISTED_TICKETS + 1, withoutValues: true })
   const known = view.leaseOfClaim(claim)
   const lease = known ?? context.revision
   const key = ticketKey(prefix, lease)
@@ -31,13 +31,13 @@ export function joinLine (view: View, command: CommandOf<'line-join'>, context: 
   }
   const own = view.rowMetadata(key)
   if (own?.lease !== lease || own.createRevision !== lease) return { ok: false, reason: 'not-held' }
-  const ahead = line.slice(0, MAX_LISTED_TICKETS).filter(row => row.createRevision < lease)
+  const ahead = tickets.slice(0, MAX_LISTED_TICKETS).filter(row => row.createRevision < lease)
   const listed = command.withValues ? withShortValues(view, ahead) : ahead.map(row => listedRow(row, row.key, NOTHING))
   return {
     ok: true,
     type: 'txn',
     revision: context.revision,
-    succeeded: line.length <= MAX_LISTED_TICKETS && listed.length === ahead.length,
+    succeeded: tickets.length <= MAX_LISTED_TICKETS && listed.length === ahead.length,
     results: [listedRow(own, key, NOTHING), ...listed].map(row => ({ type: 'get', row }))
   }
 }
