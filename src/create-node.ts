@@ -5,7 +5,7 @@ import { systemClock } from './base/async/clock.js'
 import { isBytes } from './base/realms.js'
 import { InvalidArgumentError, isError, MembershipError, UnavailableError } from './errors.js'
 import { checkBoolean, checkOptions } from './base/arguments.js'
-import { checkBackupPlace, resolveBackupOptions } from './api/backup-options.js'
+import { checkBackupTarget, resolveBackupOptions } from './api/backup-options.js'
 import { checkAddresses } from './api/address.js'
 import { loadNodeKey, openNodeStore } from './storage/index.js'
 import { signedAddressesFirst } from './libp2p/address-order.js'
@@ -269,7 +269,7 @@ export class InProcessNode extends NodeBase implements RaftNode {
     }
     // A pool joins its first namespace with this option much later.
     const { backups } = options ?? {}
-    if (backups !== undefined && this.store !== undefined) checkBackupPlace(resolveBackupOptions(backups), this.store.dataDir)
+    if (backups !== undefined && this.store !== undefined) checkBackupTarget(resolveBackupOptions(backups), this.store.dataDir)
     const closed = this.#pools.get(name)
     this.#pools.set(name, undefined)
     try {

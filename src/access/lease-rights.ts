@@ -16,7 +16,7 @@ export type LeaseAccess = Pick<Access, 'checkLeaseKeys' | 'holdsAll' | 'isReserv
  * - A lease with keys needs the right to write all of them.
  * - A token's lease without keys is reserved for that token, members and admins.
  * - The owner may give up a lease that holds only keys of recipes, even without any role. Otherwise a waiter whose role was taken away
- *   would keep its place, and block the lock for a whole ttl.
+ *   would keep its position, and block the lock for a whole ttl.
  *
  * Use one object for all commands of a request. It remembers what it has found out about each lease, because a short request can name a
  * lease with many keys thousands of times.
@@ -62,7 +62,7 @@ export class LeaseRights {
     if (isEmpty) throw access.leaseRefusal(peer, 'write', lease)
   }
 
-  /** Returns whether all keys of the leases belong to recipes: places in wait queues, taken items and workers. */
+  /** Returns whether all keys of the leases belong to recipes: tickets, taken items and workers. */
   async holdOnlyRecipes (leases: readonly number[]): Promise<boolean> {
     for (const lease of leases) {
       const isOnly = this.#onlyRecipes.get(lease) ?? (await this.kv.leaseKeys(lease, MAX_LEASE_KEYS)).every(key => key[0] === 0)

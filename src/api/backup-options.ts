@@ -60,7 +60,7 @@ export function resolveBackupOptions (options: BackupOptions & { [IN_POOL]?: InP
 }
 
 /** @throws InvalidArgumentError if the backups would be lost together with the data that they are for */
-export function checkBackupPlace ({ to }: Pick<ResolvedBackupOptions, 'to'>, dataDir: string): void {
+export function checkBackupTarget ({ to }: Pick<ResolvedBackupOptions, 'to'>, dataDir: string): void {
   if (!`${to}${sep}`.startsWith(`${resolve(dataDir)}${sep}`)) return
   throw new InvalidArgumentError(`backups.to is ${to}, within the data directory, and would be lost with it: choose another place`)
 }

@@ -71,7 +71,7 @@ export interface PoolAdoptOptions extends AbortOptions {
 }
 
 export interface PoolRestoreOptions extends PoolAdoptOptions {
-  /** A backup file, as a path or a stream. Or the place of stored backups: a directory or `s3://bucket/prefix`. */
+  /** A backup file, as a path or a stream. Or a backup target: a directory or `s3://bucket/prefix`. */
   from: string | AsyncIterable<Uint8Array>
   /** Chooses a stored backup by its `path`, or by the beginning of its file name, such as `20261226`. Default: the newest. */
   backup?: string | undefined
@@ -82,7 +82,7 @@ export interface PoolRestoreOptions extends PoolAdoptOptions {
 }
 
 export interface PoolRestoreAllOptions extends PoolAdoptOptions, Pick<PoolRestoreOptions, 'replace'> {
-  /** The place of the stored backups: a directory or `s3://bucket/prefix`. */
+  /** The backup target: a directory or `s3://bucket/prefix`. */
   from: string
   /** Restores only these names, also if they were deleted. Default: all that were not deleted. */
   names?: readonly string[] | undefined

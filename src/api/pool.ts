@@ -238,7 +238,7 @@ export interface Pool extends AsyncDisposable, PoolRestoreOperations {
    */
   drain: (node: PeerId | string, options?: PoolDrainOptions) => Promise<void>
   /**
-   * Waits until the drain of a node has ended: other nodes have its copies, and its place in the directory if enough others are up. In a
+   * Waits until the drain of a node has ended: other nodes have its copies, and replace it in the directory if enough others are up. In a
    * smaller pool, ask `safeToStop` on the node. It also resolves if the pool does not know the node any more.
    *
    * @param node - its peer id or its name

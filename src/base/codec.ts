@@ -161,7 +161,7 @@ export function readU64 (bytes: Uint8Array, offset: number): number {
  * Returns a value with a checksum: format, CRC-32 over `context` and body, body.
  *
  * LevelDB has checksums of its own, but classic-level cannot make it verify them on every read. They also don't notice a valid value under
- * the wrong key. So `context` names the place where the value belongs.
+ * the wrong key. So `context` says where the value belongs.
  *
  * Write the result to the store soon, see {@link allocateShared}.
  */

@@ -4,7 +4,7 @@ import { faultTolerance } from '../raft/quorum.js'
 export interface WeakPath {
   readonly ends: readonly [string, string]
   readonly relay?: string | undefined
-  /** Other relays at which both ends have a place. One of them takes over when `relay` dies. */
+  /** Other relays at which both ends have a reservation. One of them takes over when `relay` dies. */
   readonly spares?: readonly string[] | undefined
 }
 

@@ -50,7 +50,7 @@ export class JsonSource {
   /** Number of the current line. After {@link peek}, it is the line of the next token. */
   get line (): number { return this.#line }
 
-  /** Runs `step`, which calls the other methods. If the text ends too early, waits for more and runs `step` again from the same place. */
+  /** Runs `step`, which calls the other methods. If the text ends too early, waits for more and repeats `step` from the same position. */
   async read<T> (step: () => T): Promise<T> {
     while (true) {
       const [at, line] = [this.#at, this.#line]

@@ -6,7 +6,7 @@ const CONTENT_NONCE_BYTES = 16
 /** Bytes that sealing adds to a text. */
 export const TAG_BYTES = 16
 
-/** Sealed bytes cannot be opened: they were sealed with another key or for another place, or were changed since. */
+/** Sealed bytes cannot be opened: they were sealed with another key or other associated data, or were changed since. */
 export class SealError extends Error {
   override readonly name = 'SealError'
 }
@@ -19,7 +19,7 @@ export interface SealedBox { readonly nonce: Uint8Array, readonly box: Uint8Arra
  *
  * A counter alone would not be safe if a snapshot of a running virtual machine is resumed twice: both copies continue with the same key and
  * the same counter. Random bytes don't help, because OpenSSL keeps the state of its generator in the process, so both copies would get the
- * same ones. With this nonce, two copies can use a nonce twice only for the same text at the same place. That reveals only that the two
+ * same ones. With this nonce, two copies can use a nonce twice only for the same text at the same position. That reveals only that the two
  * texts are equal.
  */
 export class Sealer {
@@ -28,14 +28,14 @@ export class Sealer {
 
   seal (plain: Uint8Array, associated: Uint8Array): SealedBox {
     // Without the length, different inputs could give the same bytes.
-    const place = new Uint8Array(12 + associated.length)
-    const view = new DataView(place.buffer)
+    const prefix = new Uint8Array(12 + associated.length)
+    const view = new DataView(prefix.buffer)
     const counter = this.#next++
     view.setUint32(0, Math.floor(counter / 0x1_0000_0000))
     view.setUint32(4, counter >>> 0)
     view.setUint32(8, associated.length)
-    place.set(associated, 12)
-    const nonce = new Uint8Array(createHmac('sha256', this.nonceKey).update(place).update(plain).digest().subarray(0, CONTENT_NONCE_BYTES))
+    prefix.set(associated, 12)
+    const nonce = new Uint8Array(createHmac('sha256', this.nonceKey).update(prefix).update(plain).digest().subarray(0, CONTENT_NONCE_BYTES))
     return { nonce, box: sealWith(this.key, nonce, plain, associated) }
   }
 }

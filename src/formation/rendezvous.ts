@@ -103,7 +103,7 @@ export interface Seeker {
  * of its own.
  */
 export class Rendezvous {
-  readonly #places = new Set<RendezvousPlace>()
+  readonly #registrations = new Set<Registration>()
   /** Tasks that wait for their turn, the next one first. */
   readonly #urgent = new Set<Task>()
   readonly #eager = new Set<Task>()
@@ -117,12 +117,12 @@ export class Rendezvous {
   #timer: Timer | undefined
   #turnover: Timer | undefined
   /** The namespaces whose founding waits for a search. */
-  readonly #confirming = new Set<RendezvousPlace>()
+  readonly #confirming = new Set<Registration>()
   readonly #stopping = new AbortController()
   readonly #onTurnover = (): void => {
     this.#turnover ??= this.init.clock.setTimer(TURNOVER_PAUSE_MS, () => {
       this.#turnover = undefined
-      for (const place of this.#places) place.renew()
+      for (const registration of this.#registrations) registration.renew()
     })
   }
 
@@ -135,7 +135,7 @@ export class Rendezvous {
       hurry: task => { this.#hurry(task) },
       relax: task => { this.#hurried.delete(task) },
       isUrgent: task => this.#hurried.has(task),
-      left: place => { this.#places.delete(place) },
+      left: registration => { this.#registrations.delete(registration) },
       confirming: this.#confirming,
       ...init
     }
@@ -149,20 +149,20 @@ export class Rendezvous {
     this.#stopping.abort(new Error('the node is stopping'))
     this.#timer?.cancel()
     this.#turnover?.cancel()
-    for (const place of [...this.#places]) place.close()
+    for (const registration of [...this.#registrations]) registration.close()
   }
 
   /** Announces this node for a namespace, and starts to search. */
-  enter (seeker: Seeker): RendezvousPlace {
-    const place = new RendezvousPlace(seeker, this.#surroundings)
-    this.#places.add(place)
-    return place
+  enter (seeker: Seeker): Registration {
+    const registration = new Registration(seeker, this.#surroundings)
+    this.#registrations.add(registration)
+    return registration
   }
 
   /** One query of any namespace shows that the mesh is small, so a thousand namespaces need not make two thousand. */
   #confirmByWholeMesh (): void {
     const peers = this.#confirming.size === 0 ? undefined : this.init.routing.wholeMesh()
-    if (peers !== undefined) for (const place of this.#confirming) place.confirmWith(peers)
+    if (peers !== undefined) for (const registration of this.#confirming) registration.confirmWith(peers)
   }
 
   #hurry (task: Task): void {
@@ -174,7 +174,7 @@ export class Rendezvous {
   }
 
   #add (task: Task): void {
-    const queue = this.#hurried.has(task) ? this.#urgent : task.place.isSettled ? this.#settled : this.#eager
+    const queue = this.#hurried.has(task) ? this.#urgent : task.registration.isSettled ? this.#settled : this.#eager
     if (queue.has(task)) return
     // The namespace may have got or lost its leader while the task was waiting.
     for (const other of [this.#urgent, this.#eager, this.#settled]) other.delete(task)
@@ -208,14 +208,14 @@ export class Rendezvous {
     if (this.#tokens >= 1) {
       for (const task of this.#urgent) {
         this.#urgent.delete(task)
-        if (task.place.isClosed) continue
+        if (task.registration.isClosed) continue
         this.#tokens--
         return task
       }
       for (const task of this.#eager) {
         this.#eager.delete(task)
-        if (task.place.isClosed) continue
-        if (task.place.isSettled) {
+        if (task.registration.isClosed) continue
+        if (task.registration.isSettled) {
           this.#settled.add(task)
           continue
         }
@@ -226,7 +226,7 @@ export class Rendezvous {
     if (now - this.#settledAt < SETTLED_SPACING_MS) return undefined
     for (const task of this.#settled) {
       this.#settled.delete(task)
-      if (task.place.isClosed) continue
+      if (task.registration.isClosed) continue
       this.#settledAt = now
       return task
     }
@@ -252,15 +252,15 @@ interface Surroundings extends RendezvousInit {
   readonly hurry: (task: Task) => void
   readonly relax: (task: Task) => void
   readonly isUrgent: (task: Task) => boolean
-  readonly left: (place: RendezvousPlace) => void
-  readonly confirming: Set<RendezvousPlace>
+  readonly left: (registration: Registration) => void
+  readonly confirming: Set<Registration>
 }
 
 /** A founder's wait for a search. `limit` runs from the start of its first query, because the turn of that may come much later. */
 interface Confirmation { readonly result: Deferred<string | undefined>, readonly limitMs: number, limit?: Deadline }
 
 /** One namespace in the {@link Rendezvous}. */
-export class RendezvousPlace {
+export class Registration {
   readonly #announcing: Task
   readonly #searching: Task
   #isSettled = false
@@ -290,7 +290,7 @@ export class RendezvousPlace {
       if (this.#isSettled) this.#headStart = around.deadlines.add(SETTLED_START_MS * (0.5 + around.random()), begin)
       else begin()
     })
-    // Other nodes may have rotated their keys already, so announce and search at the new place too.
+    // Other nodes may have rotated their keys already, so announce and search under the new digest too.
     this.#stopWatching = seeker.keys?.onChange(() => { this.renew() })
   }
 
@@ -443,13 +443,13 @@ class Task {
 
   /** `query` never rejects. It resolves with the pause before the next run, in ms. */
   constructor (
-    readonly place: RendezvousPlace, private readonly around: Surroundings,
+    readonly registration: Registration, private readonly around: Surroundings,
     private readonly query: (signal: AbortSignal) => Promise<number>
   ) {}
 
   /** Runs the query as soon as the limits allow. If it is running, it runs once more afterwards. */
   start (): void {
-    if (this.place.isClosed) return
+    if (this.registration.isClosed) return
     if (this.#state === 'running') {
       this.#again = true
       return
@@ -473,7 +473,7 @@ class Task {
     const pause = await this.query(ending.signal)
     this.#running = undefined
     this.#state = 'waiting'
-    if (this.place.isClosed || stopping.aborted) return
+    if (this.registration.isClosed || stopping.aborted) return
     if (this.#again) {
       this.#again = false
       this.start()

@@ -125,9 +125,9 @@ export function percentDecode (text: string): Uint8Array {
 }
 
 /** The positions of the parameters in a path, by their names. `isRest`: the parameter also has all later segments. */
-export type Places = ReadonlyMap<string, { readonly segment: number, readonly isRest: boolean }>
+export type ParamPositions = ReadonlyMap<string, { readonly segment: number, readonly isRest: boolean }>
 
-export function placesIn (template: string): Places {
+export function positionsIn (template: string): ParamPositions {
   return new Map(template.split('/').flatMap((part, segment) => {
     const [, name, rest] = /^\{(\w+)(\*?)\}$/.exec(part) ?? []
     return name === undefined ? [] : [[name, { segment, isRest: rest === '*' }]]
@@ -139,7 +139,7 @@ const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 /** The parameters in the path of a request. */
 export class PathParams {
   /** @param path - path of the request, still percent-encoded */
-  constructor (private readonly places: Places, private readonly path: string, private readonly encoding?: 'base64url') {}
+  constructor (private readonly positions: ParamPositions, private readonly path: string, private readonly encoding?: 'base64url') {}
 
   /** Returns a parameter as text. Throws InvalidArgumentError if it is not valid UTF-8. */
   text (name: string): string {
@@ -170,15 +170,15 @@ export class PathParams {
   }
 
   #encoded (name: string): string {
-    const place = this.places.get(name)
-    if (place === undefined) return ''
+    const position = this.positions.get(name)
+    if (position === undefined) return ''
     const { path } = this
     let start = 0
-    for (let i = 0; i < place.segment; i++) {
+    for (let i = 0; i < position.segment; i++) {
       start = path.indexOf('/', start) + 1
       if (start === 0) return ''
     }
-    const end = place.isRest ? -1 : path.indexOf('/', start)
+    const end = position.isRest ? -1 : path.indexOf('/', start)
     return end === -1 ? path.slice(start) : path.slice(start, end)
   }
 }

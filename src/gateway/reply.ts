@@ -16,7 +16,7 @@ export function json (value: unknown, status = 200, headers: ReplyHeaders = {}):
 
 export const noContent = (): Reply => new Reply(204)
 
-/** Drops the body of a reply. An event stream that nobody reads would keep its place until it counts as stalled. */
+/** Drops the body of a reply. An event stream that nobody reads would keep its slot until it counts as stalled. */
 export function discard ({ body }: Reply): void { if (body instanceof ReadableStream) void body.cancel() }
 
 export function toResponse ({ status, headers, body }: Reply): Response {

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 import { InvalidArgumentError } from '../errors.js'
-import { hasNames, pathEncodingQuery, PathParams, percentDecode, placesIn } from './endpoint.js'
-import type { Endpoint, Places } from './endpoint.js'
+import { hasNames, pathEncodingQuery, PathParams, percentDecode, positionsIn } from './endpoint.js'
+import type { Endpoint, ParamPositions } from './endpoint.js'
 
 interface ParsedQuery {
   /** The parameter `ns`. */
@@ -18,16 +18,16 @@ const MAX_QUERY_LENGTH = 300
 /** Checks and decodes the URLs of one path of an endpoint. Most requests repeat a few queries, so it remembers those. */
 export class UrlParser {
   readonly #queries = new Map<string, ParsedQuery>()
-  readonly #places: Places
+  readonly #positions: ParamPositions
 
   /** @param path - such as `/v1/queues/{name}` */
-  constructor (private readonly endpoint: Endpoint, private readonly path: string) { this.#places = placesIn(path) }
+  constructor (private readonly endpoint: Endpoint, private readonly path: string) { this.#positions = positionsIn(path) }
 
   /** @throws InvalidArgumentError or ZodError for a wrong parameter */
   parse (text: string): Pick<ParsedQuery, 'ns' | 'query'> & { params: PathParams } {
     const url = new URL(text)
     const { ns, query, pathEncoding } = this.#queries.get(url.search) ?? this.#parseQuery(url)
-    return { ns, query, params: new PathParams(this.#places, url.pathname, pathEncoding) }
+    return { ns, query, params: new PathParams(this.#positions, url.pathname, pathEncoding) }
   }
 
   #parseQuery (url: URL): ParsedQuery {

@@ -201,7 +201,7 @@ export class SharedWaits {
     this.#resending ??= this.init.clock.setTimer(REFUSED.pauseMs, () => {
       this.#resending = undefined
       const resent = firstOf(this.#refused, REFUSED.count)
-      // A quiet wait never ends, so the oldest ones give up their places. They get them back if there is room for both.
+      // A quiet wait never ends, so the oldest ones give up their slots. They get them back if there is room for both.
       const yielding = firstOf(this.#set?.sent.values() ?? [], resent.length)
       for (const wait of [...resent, ...yielding]) {
         this.#withdraw(wait)

@@ -24,7 +24,7 @@ const OPTIONS = Symbol('raftmesh options')
 const SHUTDOWN_HOOKS = Symbol('raftmesh shutdown hooks')
 const IMPORT_ID = Symbol('raftmesh import')
 
-/** A module of its own, because the workers need another place in the order of hooks than the node. */
+/** A module of its own, because the workers need another position in the order of hooks than the node. */
 class RaftmeshWorkersModule {}
 
 /**

@@ -13,7 +13,7 @@ export interface OpenBackupsOptions extends BackupStoreOptions {
   readonly encryptionKey?: JoinOptions['encryptionKey']
 }
 
-/** The backups in a directory or an S3 bucket. Each call throws BackupStoreError if it cannot use that place. */
+/** The backups in a directory or an S3 bucket. Each call throws BackupStoreError if it cannot use that target. */
 export interface Backups {
   /** The directory or URL, without settings and credentials. */
   readonly location: string

@@ -133,7 +133,7 @@ export class Departures {
    */
   async beforeRemoval (peer: string, { timeoutMs, signal }: WhenReadyOptions): Promise<boolean> {
     const { ports: { self, clock }, directory } = this.init
-    // The planner has taken the node's place in the directory, which says nothing about its copies.
+    // The planner has made the node a client of the directory, which says nothing about its copies.
     if ((await directory.read<DirectoryRole>(assignmentsOf(peer), { signal }))?.value === 'client') return false
     let hasLeft = false
     const look = async (limit: AbortSignal): Promise<string | undefined> => {
@@ -153,7 +153,7 @@ export class Departures {
     return await readShare(this.init.admin, this.init.client, node, options)
   }
 
-  /** Returns the progress of a node whose drain has begun. This node also gives up a place in the directory that the planner would keep. */
+  /** Returns the progress of a node whose drain has begun. This node also leaves the directory, even if the planner would keep it. */
   #leaving (share: NodeShare): DrainProgress {
     const { ports: { self }, member } = this.init
     const isSelf = share.node.peer === self

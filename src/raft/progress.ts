@@ -98,7 +98,7 @@ export class Progress {
   }
 
   /**
-   * Looks for the place where the logs match. `first`: index of the first entry that the leader's log still has.
+   * Looks for the position where the logs match. `first`: index of the first entry that the leader's log still has.
    *
    * The member may have more entries than `match` says, because this leader does not know what earlier leaders sent. So the leader begins
    * at `first`, and only a refusal there proves that the member needs a snapshot. Otherwise the member would refuse a snapshot that it does

@@ -12,7 +12,7 @@ const NO_DATA = new Uint8Array(0)
 const HINT_TRIES = 4
 
 /**
- * Enters a later term. This is the only place that changes the term. It also resets the vote, and invalidates pending
+ * Enters a later term. This is the only function that changes the term. It also resets the vote, and invalidates pending
  * storage acknowledgements.
  */
 function enterTerm (s: RaftState, term: number): void {

@@ -118,7 +118,7 @@ function unanswered (id: number, cause: unknown): UnknownOutcomeError {
 
 /**
  * Opens a session of commands for a namespace whose state machine is an `ExactlyOnce`. It needs no closing: the group forgets
- * the session that was silent for longest when a new one needs its place.
+ * the session that was silent for longest when a new one needs its slot.
  */
 export async function openCommandSession (
   group: CommandTarget, { signal, clock = systemClock }: AbortOptions & { clock?: Clock | undefined } = {}

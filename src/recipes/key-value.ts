@@ -109,7 +109,7 @@ export interface Page {
   readonly next: Uint8Array | undefined
 }
 
-/** Result of a write. `revision` is its place in the order of all writes. A write that has changed nothing returns the last revision. */
+/** Result of a write. `revision` is its position in the order of all writes. A write that has changed nothing returns the last revision. */
 export interface Written { readonly revision: number }
 export interface Deleted extends Written { readonly deleted: number }
 

@@ -242,7 +242,7 @@ export interface GroupStorage {
   /** Whether this membership has got neither a log entry nor a snapshot. */
   readonly isEmpty: boolean
   /**
-   * Ends a membership that is empty, and keeps nothing of it, so that it takes no place from data that was set aside. If the membership
+   * Ends a membership that is empty, and keeps nothing of it, so that it takes no slot from data that was set aside. If the membership
    * before it was in the group `rejoin`, and its data is kept, that one goes on. Otherwise a new one begins in that group.
    *
    * This closes the storage: open it again.

@@ -17,7 +17,7 @@ export interface NamespaceService {
 
 /** Decides which namespaces of a node have protocols of their own: the first ones, as many as `limit` and identify allow. */
 export class AdvertisedNamespaces {
-  /** Namespaces that wait for a place, in the order in which they were added. */
+  /** Namespaces that wait for a slot, in the order in which they were added. */
   readonly #waiting = new Set<string>()
   readonly #advertised = new Set<string>()
   #bytes = 0
@@ -30,7 +30,7 @@ export class AdvertisedNamespaces {
     await this.#fill()
   }
 
-  /** Removes a namespace, and gives its place to the next one. */
+  /** Removes a namespace, and gives its slot to the next one. */
   async remove (namespace: string): Promise<void> {
     this.#waiting.delete(namespace)
     if (this.#advertised.delete(namespace)) {

@@ -7,7 +7,7 @@ import { Rendezvous, rendezvousCids } from '../../src/formation/rendezvous.js'
 import { generateEncryptionKey, KeyRing } from '../../src/crypto/index.js'
 import { ManualClock, quiet } from './clock.js'
 import { generator } from './world.js'
-import type { RendezvousPlace, Routing } from '../../src/formation/rendezvous.js'
+import type { Registration, Routing } from '../../src/formation/rendezvous.js'
 import type { Logger, PeerId } from '@libp2p/interface'
 
 async function peerId (): Promise<PeerId> { return peerIdFromPrivateKey(await generateKeyPair('Ed25519')) }
@@ -80,7 +80,7 @@ afterEach(() => {
 })
 
 /** Adds a namespace, and waits until it may use the DHT. */
-const enter = async (namespace = '/raft/test', keys?: KeyRing): Promise<RendezvousPlace> => {
+const enter = async (namespace = '/raft/test', keys?: KeyRing): Promise<Registration> => {
   const place = rendezvous.enter({ namespace, keys, headStartMs: 1_000, onFound: peer => { found.push(peer) }, onContact: peer => { found.push(`contact ${peer}`) } })
   await clock.advance(1_000)
   return place
@@ -210,7 +210,7 @@ describe('one namespace', () => {
 
 describe('a founder', () => {
   /** Returns the outcomes of its wait: empty while it lasts. */
-  function confirm (place: RendezvousPlace, limitMs = 60_000): Array<string | undefined> {
+  function confirm (place: Registration, limitMs = 60_000): Array<string | undefined> {
     const outcomes: Array<string | undefined> = []
     void place.confirm(limitMs).then(outcome => outcomes.push(outcome))
     return outcomes

@@ -9,7 +9,7 @@ import type { TargetFile } from './target.js'
 /** A stored backup, with the standing of its group. */
 export interface ListedBackup extends StoredBackup {
   readonly standing: BackupStanding
-  /** For a rival: a few words that tell its group from the others, if the place knows any. */
+  /** For a rival: a few words that tell its group from the others, if the target knows any. */
   readonly history?: string | undefined
 }
 
@@ -67,7 +67,7 @@ export function listingOf (namespace: string, files: readonly GroupFiles[]): Nam
 /** Returns the name by which a person chooses a backup. */
 export const nameOf = ({ path }: Pick<StoredBackup, 'path'>): string => path.slice(path.lastIndexOf('/') + 1)
 
-/** Returns whether an error is about one backup or its key, and not about the place. */
+/** Returns whether an error is about one backup or its key, and not about the target. */
 export const isUnusable = (error: unknown): error is Error => error instanceof BackupError || error instanceof EncryptionKeyError
 
 /** Adds to the error of a damaged backup where that is, and which of `all` came before it. Returns other errors as they are. */

@@ -1,4 +1,4 @@
-/** Returns the markers that each event adds to a place. They are written in order, and a crash between two never favours a wrong group. */
+/** Returns the markers that each event adds to a target. They are written in order, and a crash between two never favours a wrong group. */
 import { claimsIn, ORIGIN, overrulingOf, replacedBy, signOf, unusedName } from './markers.js'
 import { hasClaim, isLiving } from './standing.js'
 import type { Marker } from './markers.js'
@@ -13,7 +13,7 @@ export function groupIn (groups: Groups, clusterId: string): JudgedGroup {
 }
 
 /**
- * Returns the markers that come before the first backup of a restored group. A restore claims all groups in the place, because an operator
+ * Returns the markers that come before the first backup of a restored group. A restore claims all groups in the target, because an operator
  * has preferred its data to theirs. `isRunning`: false for a file of any age, which says nothing about groups that its own did not know.
  */
 export function claimMarkers (groups: Groups, clusterId: string, origin: GroupOrigin, isRunning: boolean): Marker[] {

@@ -43,7 +43,7 @@ export function unusedName (kind: 'deleted' | 'dismissed', markers: ReadonlySet<
   }
 }
 
-/** Returns the claims among a group's markers. Places that were copied into one may have a claim twice, and the higher index counts. */
+/** Returns the claims among a group's markers. Targets that were copied into one may have a claim twice, and the higher index counts. */
 export function claimsIn (markers: ReadonlySet<string>): Claim[] {
   const claims = new Map<string, Claim>()
   for (const marker of markers) {

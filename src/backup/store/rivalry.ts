@@ -40,20 +40,20 @@ export function historyOf (group: JudgedGroup): string {
   return [beginning, contested && `alive after ${event}`].filter(part => part !== undefined).join(', ')
 }
 
-export interface RivalryPlace {
+export interface RivalryTarget {
   readonly namespace: string
-  /** The place, as `--from` takes it. */
+  /** The target, as `--from` takes it. */
   readonly from: string
   readonly isInPool: boolean
 }
 
 /** Returns why a restore would not take the backups of a running group, and what to do. Undefined if it would, or if there are none. */
-export function rivalryOf (groups: readonly JudgedGroup[], clusterId: string, place: RivalryPlace): string | undefined {
+export function rivalryOf (groups: readonly JudgedGroup[], clusterId: string, target: RivalryTarget): string | undefined {
   const own = groupIn(groups, clusterId)
   if (own.standing === undefined || own.standing === 'current') return undefined
-  const { namespace, isInPool } = place
+  const { namespace, isInPool } = target
   const [pool, name] = [namespace.slice(0, namespace.lastIndexOf('/')), namespace.slice(namespace.lastIndexOf('/') + 1)]
-  const from = `--from ${/^[\w/:.@-]+$/.test(place.from) ? place.from : `'${place.from}'`}`
+  const from = `--from ${/^[\w/:.@-]+$/.test(target.from) ? target.from : `'${target.from}'`}`
   const choose = `"raftmesh backup choose ${from} --namespace ${namespace} --cluster ${short(own)}"`
   if (hasClaim(own, 'dismissed', 'holds')) {
     return `A restore of ${namespace} passes over this group, because an operator has chosen another one. ` +

@@ -17,7 +17,7 @@ export interface Task extends Readonly<Amount> {
   readonly waitMs: number
   /** Starts the work. It must not throw, and must call `end` once. `isServed`: the work was done, so its latency has a meaning. */
   readonly start: (end: (isServed: boolean) => void) => void
-  /** Called in place of `start` after `waitMs`. May return a task that goes on waiting in its place. */
+  /** Called in place of `start` after `waitMs`. May return a task that goes on waiting in its slot. */
   readonly onOverdue: () => Task | undefined
 }
 
@@ -39,8 +39,8 @@ export interface WorkQueueInit {
 }
 
 /** A task in its queue. `task` is undefined once it has left. */
-interface Place { task: Task | undefined, startBy: number, deadline?: Deadline }
-interface CallerQueue extends Amount { readonly caller: string, readonly places: Fifo<Place>, credit: number }
+interface Slot { task: Task | undefined, startBy: number, deadline?: Deadline }
+interface CallerQueue extends Amount { readonly caller: string, readonly slots: Fifo<Slot>, credit: number }
 
 /** Work that each queue may start in a round. */
 const QUANTUM = 128
@@ -81,7 +81,7 @@ export class WorkQueue {
   /** Whether the next task starts at once, whatever it is. */
   get isFree (): boolean { return this.#queues.size === 0 && this.#hasRoom }
 
-  /** If the task must wait, returns a function that withdraws it, or the task that has taken its place. */
+  /** If the task must wait, returns a function that withdraws it, or the task that has replaced it. */
   add (task: Task): (() => void) | undefined {
     if (this.isFree) this.#startInWindow(task)
     else if (this.waitingOf(task.caller).calls === 0 && this.#fitsLane(task)) this.#startInLane(task)
@@ -128,7 +128,7 @@ export class WorkQueue {
   #enqueue (task: Task): () => void {
     let queue = this.#queues.get(task.caller)
     if (queue === undefined) {
-      queue = { ...NOTHING, caller: task.caller, places: new Fifo(), credit: QUANTUM }
+      queue = { ...NOTHING, caller: task.caller, slots: new Fifo(), credit: QUANTUM }
       this.#queues.set(task.caller, queue)
       this.#round.push(queue)
     }
@@ -136,26 +136,26 @@ export class WorkQueue {
       this.#deadlines = new Deadlines(this.init.clock)
       this.#checkLater()
     }
-    const place: Place = { task: undefined, startBy: 0 }
-    queue.places.push(place)
-    this.#occupy(queue, place, task)
-    return () => { if (place.task !== undefined) this.#vacate(queue, place) }
+    const slot: Slot = { task: undefined, startBy: 0 }
+    queue.slots.push(slot)
+    this.#occupy(queue, slot, task)
+    return () => { if (slot.task !== undefined) this.#vacate(queue, slot) }
   }
 
-  #occupy (queue: CallerQueue, place: Place, task: Task): void {
-    place.task = task
-    place.startBy = this.init.clock.now() + task.waitMs
-    place.deadline = this.#deadlines?.add(task.waitMs, () => {
-      this.#expire(queue, place)
+  #occupy (queue: CallerQueue, slot: Slot, task: Task): void {
+    slot.task = task
+    slot.startBy = this.init.clock.now() + task.waitMs
+    slot.deadline = this.#deadlines?.add(task.waitMs, () => {
+      this.#expire(queue, slot)
       this.#startUrgent(queue)
     })
     this.#count(queue, task, 1)
   }
 
-  #vacate (queue: CallerQueue, place: Place): Task {
-    const task = place.task as Task
-    place.task = undefined
-    place.deadline?.cancel()
+  #vacate (queue: CallerQueue, slot: Slot): Task {
+    const task = slot.task as Task
+    slot.task = undefined
+    slot.deadline?.cancel()
     this.#count(queue, task, -1)
     return task
   }
@@ -169,30 +169,30 @@ export class WorkQueue {
     this.init.counters.waitingCalls += sign * calls
   }
 
-  #expire (queue: CallerQueue, place: Place): void {
-    const rest = this.#vacate(queue, place).onOverdue()
-    if (rest !== undefined) this.#occupy(queue, place, rest)
+  #expire (queue: CallerQueue, slot: Slot): void {
+    const rest = this.#vacate(queue, slot).onOverdue()
+    if (rest !== undefined) this.#occupy(queue, slot, rest)
   }
 
-  /** Returns the first place of a queue whose task may still start. The timer of an overdue one may be late. */
-  #firstOf (queue: CallerQueue): Place | undefined {
+  /** Returns the first slot of a queue whose task may still start. The timer of an overdue one may be late. */
+  #firstOf (queue: CallerQueue): Slot | undefined {
     const now = this.init.clock.now()
-    for (let place = queue.places.first; place !== undefined; place = queue.places.first) {
-      if (place.task === undefined) queue.places.shift()
-      else if (now > place.startBy) this.#expire(queue, place)
-      else return place
+    for (let slot = queue.slots.first; slot !== undefined; slot = queue.slots.first) {
+      if (slot.task === undefined) queue.slots.shift()
+      else if (now > slot.startBy) this.#expire(queue, slot)
+      else return slot
     }
     return undefined
   }
 
   #startUrgent (queue: CallerQueue): void {
-    for (let place = this.#firstOf(queue); place?.task?.isUrgent === true && this.#fitsLane(place.task); place = this.#firstOf(queue)) {
-      this.#startInLane(this.#vacate(queue, place))
+    for (let slot = this.#firstOf(queue); slot?.task?.isUrgent === true && this.#fitsLane(slot.task); slot = this.#firstOf(queue)) {
+      this.#startInLane(this.#vacate(queue, slot))
     }
   }
 
   #hurry (queue: CallerQueue): void {
-    for (const place of queue.places) if (place.task?.isUrgent === false) this.#expire(queue, place)
+    for (const slot of queue.slots) if (slot.task?.isUrgent === false) this.#expire(queue, slot)
     this.#startUrgent(queue)
   }
 
@@ -218,9 +218,9 @@ export class WorkQueue {
   /** Starts the task whose turn it is, and forgets the empty queues before it. */
   #startNext (): void {
     for (let queue = this.#round.first; queue !== undefined; queue = this.#round.first) {
-      const place = this.#firstOf(queue)
-      if (place !== undefined && queue.credit > 0) {
-        const task = this.#vacate(queue, place)
+      const slot = this.#firstOf(queue)
+      if (slot !== undefined && queue.credit > 0) {
+        const task = this.#vacate(queue, slot)
         queue.credit -= task.work
         this.#wave.work += task.work
         this.#startInWindow(task)
@@ -229,7 +229,7 @@ export class WorkQueue {
       }
       this.#round.shift()
       queue.credit += QUANTUM
-      if (place === undefined) this.#queues.delete(queue.caller)
+      if (slot === undefined) this.#queues.delete(queue.caller)
       else this.#round.push(queue)
     }
     this.#deadlines?.close()

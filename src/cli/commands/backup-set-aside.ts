@@ -1,6 +1,6 @@
 import { checkNamespace } from '../../api/validate.js'
 import { systemClock } from '../../base/async/clock.js'
-import { PROGRESS_MS, writeBackupFile } from '../backup-place.js'
+import { PROGRESS_MS, writeBackupFile } from '../backup-target.js'
 import { dataDirOf } from '../data-dir.js'
 import { keyRing } from '../key-file.js'
 import { toJson, warningLine } from '../output.js'

@@ -1,5 +1,5 @@
 import { rivalryOf } from '../../backup/store/rivalry.js'
-import { asOf, backupProgress, backupStoreOf, fileOrPlace, writeBackupFile } from '../backup-place.js'
+import { asOf, backupProgress, backupStoreOf, fileOrTarget, writeBackupFile } from '../backup-target.js'
 import { keyRing } from '../key-file.js'
 import { isStandardOutput } from '../new-file.js'
 import { toJson, warningLine } from '../output.js'
@@ -29,7 +29,7 @@ const storeBackup = (store: BackupStore): Handler => async (client, parsed, { si
 }
 
 async function runBackup (parsed: Parsed, context: RunContext): Promise<number> {
-  const file = fileOrPlace(parsed, parsed.positionals.at(1), 'to', [])
+  const file = fileOrTarget(parsed, parsed.positionals.at(1), 'to', [])
   if (file !== undefined && isStandardOutput(file) && process.stdout.isTTY) {
     throw new UsageError('A backup is no text: send standard output to a file or a program, or name a FILE', parsed.command)
   }

@@ -179,7 +179,7 @@ export const retryItem: RecipeHandler = async (client, { positionals: [, name = 
   return redriven === 1 ? 0 : 1
 }
 
-/** Returns dead letters to their places in the queue. */
+/** Returns dead letters to their positions in the queue. */
 export const redriveItems: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
   const redriven = await client.queue(name).deadLetters.redrive({ limit: parsed.number('limit'), signal })
   output.out(json ? toJson({ redriven }) : `${redriven} dead letter${redriven === 1 ? '' : 's'} redriven`)

@@ -1,5 +1,5 @@
 import { checkNamespace } from '../../api/validate.js'
-import { backupChoice, backupFilter, backupProgress, backupStoreOf, fileOrPlace, noBackup, readBackupFile } from '../backup-place.js'
+import { backupChoice, backupFilter, backupProgress, backupStoreOf, fileOrTarget, noBackup, readBackupFile } from '../backup-target.js'
 import { dataDirOf } from '../data-dir.js'
 import { keyRing } from '../key-file.js'
 import { printLines, toJson, warningLine } from '../output.js'
@@ -12,7 +12,7 @@ type Restore = (source: AsyncIterable<Uint8Array>) => Promise<Restored>
 
 async function runRestore (parsed: Parsed, context: RunContext): Promise<number> {
   const { signal, output } = context
-  const file = fileOrPlace(parsed, parsed.positionals.at(0), 'from', ['source', 'cluster', 'backup'])
+  const file = fileOrTarget(parsed, parsed.positionals.at(0), 'from', ['source', 'cluster', 'backup'])
   const dataDir = await dataDirOf(parsed)
   const namespace = parsed.text('namespace')
   if (namespace === undefined) throw new UsageError('restore needs --namespace with the name of the new namespace', 'restore')

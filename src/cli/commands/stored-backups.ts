@@ -1,6 +1,6 @@
 import { isUnusable, nameOf } from '../../backup/store/catalog.js'
 import { isReplacedUnheard, rivalOn, SHORT_ID } from '../../backup/store/rivalry.js'
-import { backupChoice, backupFilter, backupProgress, backupStoreOf, fileOrPlace, noBackup, readBackupFile } from '../backup-place.js'
+import { backupChoice, backupFilter, backupProgress, backupStoreOf, fileOrTarget, noBackup, readBackupFile } from '../backup-target.js'
 import { keyRing } from '../key-file.js'
 import { errorText, printLines, table, toJson, warningLine } from '../output.js'
 import { keyFile, reach } from '../shared-options.js'
@@ -43,7 +43,7 @@ async function runList (parsed: Parsed, { signal, output }: RunContext): Promise
 }
 
 async function runVerify (parsed: Parsed, context: RunContext): Promise<number> {
-  const file = fileOrPlace(parsed, parsed.positionals.at(0), 'from', ['namespace', 'pool', 'cluster', 'backup'])
+  const file = fileOrTarget(parsed, parsed.positionals.at(0), 'from', ['namespace', 'pool', 'cluster', 'backup'])
   if (file !== undefined) return await verifyFile(file, parsed, context)
   const { signal, output } = context
   const json = parsed.flag('json')

@@ -24,7 +24,7 @@ import type { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
 /** A new member gets the log, and does not wait, if snapshots of other namespaces have been in its way for this many ms. */
 const LONG_SNAPSHOT_MS = 1_000
 
-/** How long a leader keeps its place during a burst. The others would need as long to replace it, by their timers or its silent links. */
+/** How long a leader keeps its role during a burst. The others would need as long to replace it, by their timers or its silent links. */
 const BLOCKED = { timeouts: 2, ms: 2_500 }
 
 /**

@@ -126,7 +126,7 @@ export class Proposals {
       if (batch.length === 0) break
       const proposed = core.propose(commands, wallMs)
       if (proposed.ok) {
-        appended += this.#place(batch, proposed.index - commands.length + 1, proposed.term)
+        appended += this.#recordIndexes(batch, proposed.index - commands.length + 1, proposed.term)
         unapplied += bytes
       } else {
         for (const proposal of batch) proposal.fail(refusalError(this.#namespace, proposed.reason, proposed.detail, core.leader))
@@ -224,7 +224,7 @@ export class Proposals {
       `The queue of ${this.#namespace} is full, with ${this.#queue.length} writes and ${this.#queuedBytes} bytes: try again after a pause`)
   }
 
-  #place (batch: readonly Proposal[], first: number, term: number): number {
+  #recordIndexes (batch: readonly Proposal[], first: number, term: number): number {
     let next = first
     for (const proposal of batch) {
       this.#append(proposal, next, next + proposal.commands.length - 1, term)

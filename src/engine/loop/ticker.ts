@@ -55,15 +55,15 @@ export class Ticker<T extends Tickable> {
    */
   #plan (slot: Slot<T>, now: number): void {
     if (slot.due <= now) slot.due += (Math.floor((now - slot.due) / slot.everyMs) + 1) * slot.everyMs
-    const place = Math.ceil(slot.due / this.#grainMs)
-    const there = this.#grid.get(place)
-    if (there === undefined) this.#grid.set(place, [slot])
+    const cell = Math.ceil(slot.due / this.#grainMs)
+    const there = this.#grid.get(cell)
+    if (there === undefined) this.#grid.set(cell, [slot])
     else there.push(slot)
   }
 
   #arm (): void {
     let next = Infinity
-    for (const place of this.#grid.keys()) next = Math.min(next, place)
+    for (const cell of this.#grid.keys()) next = Math.min(next, cell)
     if (next === Infinity || this.#slots.size === 0) return
     const at = next * this.#grainMs
     if (this.#timer !== undefined && this.#timerAt <= at) return
@@ -76,9 +76,9 @@ export class Ticker<T extends Tickable> {
     this.#timer = undefined
     this.#timerAt = Infinity
     const now = this.#clock.now()
-    const places = [...this.#grid.keys()].filter(place => place * this.#grainMs <= now).sort((a, b) => a - b)
-    const due = places.flatMap(place => this.#grid.get(place) ?? [])
-    for (const place of places) this.#grid.delete(place)
+    const cells = [...this.#grid.keys()].filter(cell => cell * this.#grainMs <= now).sort((a, b) => a - b)
+    const due = cells.flatMap(cell => this.#grid.get(cell) ?? [])
+    for (const cell of cells) this.#grid.delete(cell)
     for (const slot of due) {
       if (this.#slots.get(slot.item) !== slot) continue
       this.#plan(slot, now)

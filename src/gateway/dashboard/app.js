@@ -28,7 +28,7 @@ const app = {
   mesh: undefined,
   /** The selected namespace. */
   group: undefined,
-  /** Peer ids of all nodes, sorted, so that each keeps its place and colour. */
+  /** Peer ids of all nodes, sorted, so that each keeps its position and colour. */
   peers: [],
   /** Names of the pools that the user may see. */
   pools: [],

@@ -24,10 +24,10 @@ const refresh = refreshing(REFRESH_MS, load)
 
 const nameOf = ({ by, lease }) => by === undefined ? `lease ${lease}` : by.startsWith('token:') ? by : shortPeer(by)
 
-function drawContender (contender, place) {
+function drawContender (contender, position) {
   const { by, token, remaining } = contender
   return el('tr', { 'data-key': token },
-    el('td', null, el('span', { class: place === 0 ? 'pill good' : 'pill' }, ['holds', 'next'][place] ?? `#${place}`)),
+    el('td', null, el('span', { class: position === 0 ? 'pill good' : 'pill' }, ['holds', 'next'][position] ?? `#${position}`)),
     el('td', { class: 'who', title: by }, nameOf(contender)),
     el('td', null, String(token)),
     el('td', null, remaining === undefined ? '–' : duration(remaining)))

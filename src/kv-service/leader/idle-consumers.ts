@@ -182,7 +182,7 @@ export class IdleConsumers {
     if (count <= 0) return false
     const { clock } = this.init
     let left = count
-    // In the order of their last takes, so that a consumer keeps its place from one poll to the next.
+    // In the order of their last takes, so that a consumer keeps its position from one poll to the next.
     for (const { limit, after, answer } of [...idle.consumers].sort((a, b) => a.after - b.after)) {
       if (left <= 0) break
       if (after >= revision) continue

@@ -38,7 +38,7 @@ export class QueueMonitor {
   /** A queue that is not in `#activities` was not active after this time of day. */
   #knownSince: number
   readonly #startedAt: number
-  /** The monitored queues, with their backlogs if those are up to date. A queue keeps its place until it is deleted. */
+  /** The monitored queues, with their backlogs if those are up to date. A queue keeps its slot until it is deleted. */
   readonly #backlogs = new Map<string, Backlog | undefined>()
   #mustList = true
   readonly #limits = new Map<string, KnownLimits>()
@@ -87,7 +87,7 @@ export class QueueMonitor {
 
   async #list (changed: ReadonlySet<string>): Promise<void> {
     const names = await listNames({ scan: async range => await this.state.rows(range) }, 'queue', { limit: MAX_MONITORED })
-    // A queue that has changed meanwhile has its place already, or was deleted.
+    // A queue that has changed meanwhile has its slot already, or was deleted.
     for (const name of names) if (!changed.has(name) && !this.#backlogs.has(name)) this.#markStale(name)
     this.#mustList = names.length === MAX_MONITORED && this.#backlogs.size < MAX_MONITORED
   }
@@ -124,7 +124,7 @@ export class QueueMonitor {
     if (change.isDeleted) {
       this.#activities.delete(name)
       this.#limits.delete(name)
-      // Another queue may get its place.
+      // Another queue may get its slot.
       if (this.#backlogs.delete(name) && this.#backlogs.size === MAX_MONITORED - 1) this.#mustList = true
       return
     }

@@ -8,12 +8,12 @@ import type { KeySpan } from '../../machine/types.js'
 /** Number of searches that go through all changes. For more, it is faster to sort the keys. */
 const FEW = 8
 
-interface Placed { readonly key: string, readonly place: number, readonly revision: number, readonly event: KvEvent }
+interface IndexedEvent { readonly key: string, readonly position: number, readonly revision: number, readonly event: KvEvent }
 
 /** Finds the changes of many spans in one page of the history. */
 export class ChangeIndex {
   #searches = 0
-  #sorted: { readonly keys: string[], readonly events: Placed[] } | undefined
+  #sorted: { readonly keys: string[], readonly events: IndexedEvent[] } | undefined
 
   constructor (private readonly changes: readonly KvChange[]) {}
 
@@ -32,15 +32,15 @@ export class ChangeIndex {
     const { keys, events } = this.#sorted ??= sortByKey(this.changes)
     const end = span.to === undefined ? keys.length : lowerBound(keys, byteString(span.to))
     const matching = events.slice(lowerBound(keys, byteString(span.from)), end).filter(({ revision }) => revision >= from)
-    for (const { revision, event } of matching.sort((a, b) => a.place - b.place)) add(revision, event)
+    for (const { revision, event } of matching.sort((a, b) => a.position - b.position)) add(revision, event)
     return found
   }
 }
 
-function sortByKey (changes: readonly KvChange[]): { keys: string[], events: Placed[] } {
-  const all: Placed[] = []
+function sortByKey (changes: readonly KvChange[]): { keys: string[], events: IndexedEvent[] } {
+  const all: IndexedEvent[] = []
   for (const { revision, events } of changes) {
-    for (const event of events) all.push({ key: byteString(keyOf(event)), place: all.length, revision, event })
+    for (const event of events) all.push({ key: byteString(keyOf(event)), position: all.length, revision, event })
   }
   all.sort((a, b) => a.key < b.key ? -1 : a.key > b.key ? 1 : 0)
   return { keys: all.map(({ key }) => key), events: all }

@@ -279,7 +279,7 @@ export class MemberQueries {
 
   /**
    * Limits the queries of each peer that wait here. A forwarded query counts for its caller and not for the member that forwarded it, or
-   * one caller could take all places of that member. This node's own program has no limit.
+   * one caller could take all slots of that member. This node's own program has no limit.
    */
   async #polled<T> ({ type }: { readonly type: QueryType }, sender: QuerySender | undefined, run: () => Promise<T>): Promise<T> {
     return sender === undefined ? await run() : await within(this.init.node.polls, sender, run, type === 'pollWaits' ? SET_POLL_FACTOR : 1)

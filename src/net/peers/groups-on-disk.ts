@@ -5,7 +5,7 @@ import type { Log } from '../../base/log.js'
 import type { OrderedStore, StoreOp } from '../../storage/index.js'
 
 /** Keys in the node's store: this, then the namespace. The value has its rendezvous digests, in hex and joined by commas. */
-const PREFIX = 'places'
+const PREFIX = 'places' // The stored name for digests.
 const keyOf = (namespace: string): Uint8Array => nodeKey(PREFIX + namespace)
 
 /**

@@ -71,10 +71,10 @@ export class KnownGroups {
   }
 
   /** Returns the report of the group at one of these digests, if this node knows one. */
-  reportAt (places: readonly Uint8Array[]): Uint8Array | undefined {
+  reportAt (digests: readonly Uint8Array[]): Uint8Array | undefined {
     for (const reports of this.#reports.values()) {
-      for (const place of places) {
-        const report = reports[hex(place)] as string | undefined
+      for (const digest of digests) {
+        const report = reports[hex(digest)] as string | undefined
         if (report !== undefined) return fromString(report, 'base16')
       }
     }

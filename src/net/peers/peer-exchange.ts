@@ -5,7 +5,7 @@ import { Staggerer } from '../../base/async/staggerer.js'
 import { isError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { rendezvousDigests } from '../../formation/index.js'
 import { nodeRequest } from '../../protocol/requests.js'
-import { COMMAND_PROTOCOL, MAX_PLACES, peerIdOf } from '../../wire/index.js'
+import { COMMAND_PROTOCOL, MAX_DIGESTS, peerIdOf } from '../../wire/index.js'
 import { peerIdOrNone } from './addresses.js'
 import { decodeReport, encodeReport, MAX_REPORT_BYTES } from './group-report.js'
 import { GroupsOnDisk } from './groups-on-disk.js'
@@ -21,7 +21,7 @@ import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Absence, WitnessedPeer } from '../../formation/index.js'
 import type { EncryptionKey, KeyRing } from '../../crypto/index.js'
 import type { OrderedStore } from '../../storage/index.js'
-import type { Meet, Met, PeerInfo, Place, Request } from '../../wire/index.js'
+import type { Meet, Met, PeerInfo, Place as DigestInfo, Request } from '../../wire/index.js'
 import type { Log } from '../../base/log.js'
 import type { Connection, PeerId } from '@libp2p/interface'
 
@@ -196,10 +196,10 @@ export class PeerExchange {
   }
 
   async #tellLeft (peer: string, keys: readonly RendezvousKey[]): Promise<void> {
-    for (let i = 0; i < keys.length; i += MAX_PLACES) {
-      const places = keys.slice(i, i + MAX_PLACES).filter(key => !this.#stands.has(key)).map(digestOf)
+    for (let i = 0; i < keys.length; i += MAX_DIGESTS) {
+      const stopHosting = { places: keys.slice(i, i + MAX_DIGESTS).filter(key => !this.#stands.has(key)).map(digestOf) }
       const options = { timeoutMs: TIMEOUT_MS, signal: this.#stopping.signal }
-      if (places.length > 0) await this.init.port.request(peerIdOf(peer), nodeRequest(TIMEOUT_MS, { stopHosting: { places } }), options)
+      if (stopHosting.places.length > 0) await this.init.port.request(peerIdOf(peer), nodeRequest(TIMEOUT_MS, { stopHosting }), options)
     }
   }
 
@@ -280,7 +280,7 @@ export class PeerExchange {
     // Copied, so that the rest of the frame can be freed. The peers that receive the record check its signature.
     const visit = { record: meet.record.slice(0, MAX_RECORD_BYTES), at: this.init.clock.now() }
     const peers = new Map<string, { readonly position: number, readonly info: PeerInfo }>()
-    const places = meet.places.map((digest, i): Place => {
+    const infos = meet.places.map((digest, i): DigestInfo => {
       if (digest.length !== DIGEST_BYTES) return { peers: [] }
       const key = rendezvousKeyOf(digest)
       const report = meet.reports.at(i)?.subarray(0, MAX_REPORT_BYTES)
@@ -299,20 +299,20 @@ export class PeerExchange {
         ...(stand === undefined ? {} : { report: this.#report(stand) })
       }
     })
-    const closed = meet.places.filter((_, i) => places[i].report === undefined)
+    const closed = meet.places.filter((_, i) => infos[i].report === undefined)
     const dormant = this.known.reportAt(meet.places) !== undefined || await this.onDisk.has(namespace, closed)
-    return { peers: [...peers.values()].map(({ info }) => info), places, dormant }
+    return { peers: [...peers.values()].map(({ info }) => info), places: infos, dormant }
   }
 
-  /** A peer has closed the namespaces at these places. */
-  stoppedHosting (from: string, places: readonly Uint8Array[]): void {
-    for (const digest of places) this.#table.forget(rendezvousKeyOf(digest), from)
+  /** A peer has closed the namespaces with these digests. */
+  stoppedHosting (from: string, digests: readonly Uint8Array[]): void {
+    for (const digest of digests) this.#table.forget(rendezvousKeyOf(digest), from)
   }
 
-  /** Names the peers that have looked for these places, to a client. It records nothing, or founders would wait for that client. */
-  hostsAt (from: string, places: readonly Uint8Array[]): PeerInfo[] {
+  /** Names the peers that have looked for these digests, to a client. It records nothing, or founders would wait for that client. */
+  hostsAt (from: string, digests: readonly Uint8Array[]): PeerInfo[] {
     const now = this.init.clock.now()
-    const visitors = places.flatMap(digest => this.#table.at(rendezvousKeyOf(digest))).filter(({ peer }) => peer !== from)
+    const visitors = digests.flatMap(digest => this.#table.at(rendezvousKeyOf(digest))).filter(({ peer }) => peer !== from)
     const infos = visitors.map(({ peer, record, at }) => [peer, { peer, record, ageMs: Math.round(now - at), member: false }] as const)
     return [...new Map(infos).values()].slice(0, MAX_PEERS_EXCHANGED)
   }
@@ -394,12 +394,12 @@ export class PeerExchange {
     const meet = { ...await this.#meetAt(stands), ...(askBack ? { askBack } : {}) }
     const met = await this.#ask(peer, meet, '', { timeoutMs: TIMEOUT_MS, signal: this.#stopping.signal })
     if (met === undefined) return
-    const places = met.places.slice(0, stands.length)
+    const infos = met.places.slice(0, stands.length)
     const isHere = (i: number): boolean => this.#presences.has(stands[i].presence)
     // Before anything asynchronous, so that a newer report of the peer is not processed first.
-    for (const [i, { report }] of places.entries()) if (isHere(i)) this.#heard(stands[i], peer, report)
+    for (const [i, { report }] of infos.entries()) if (isHere(i)) this.#heard(stands[i], peer, report)
     const named = await this.#learn(met.peers)
-    for (const [i, { peers }] of places.entries()) {
+    for (const [i, { peers }] of infos.entries()) {
       if (!isHere(i)) continue
       const { presence } = stands[i]
       for (const position of peers) if (named[position] !== undefined) presence.onNamed(named[position].peer, named[position].isNews)
@@ -481,7 +481,7 @@ function take (untold: Set<Presence>): Presence[] {
   let digests = 0
   for (const presence of untold) {
     digests += presence.keys?.keys.length ?? 1
-    if (digests > MAX_PLACES && batch.length > 0) break
+    if (digests > MAX_DIGESTS && batch.length > 0) break
     untold.delete(presence)
     batch.push(presence)
   }

@@ -1,5 +1,5 @@
 import { pause } from '../../base/async/signals.js'
-import { MAX_PLACES } from '../../wire/index.js'
+import { MAX_DIGESTS } from '../../wire/index.js'
 import type { RendezvousKey } from './rendezvous-table.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { Log } from '../../base/log.js'
@@ -59,7 +59,7 @@ export class PresenceChecks {
   async #run (peer: string, checks: Checks): Promise<void> {
     const { ask, onLeft, isConnected, clock, log, signal } = this.init
     while (checks.waiting.size > 0 && isConnected(peer)) {
-      const keys = [...checks.waiting].slice(0, MAX_PLACES)
+      const keys = [...checks.waiting].slice(0, MAX_DIGESTS)
       for (const key of keys) checks.waiting.delete(key)
       checks.asked = new Set(keys)
       const askedAt = clock.now()

@@ -41,8 +41,8 @@ interface Running {
 /** The libp2p service that lets a node use relays, and be one. */
 export class RelayService implements Startable {
   readonly [Symbol.toStringTag] = '@raftmesh/relays'
-  /** Called when {@link places} has changed. */
-  onPlaces: (() => void) | undefined
+  /** Called when {@link reservedRelays} has changed. */
+  onReservations: (() => void) | undefined
   /** Called when a relay or a bootstrap node has not responded to a probe in time. */
   onSilent: ((peer: PeerId) => void) | undefined
   readonly #moreKeys = new Set<KeyRing | undefined>()
@@ -58,7 +58,7 @@ export class RelayService implements Startable {
     const { signal } = stopping
     setMaxListeners(0, signal)
     const context: RelayContext = { components, clock: systemClock, log, signal, keys: this.#keys, warnOnce: this.#warnOnce }
-    const watch = new ConnectionWatch(context, peer => { this.onSilent?.(peer) }, () => { this.onPlaces?.() })
+    const watch = new ConnectionWatch(context, peer => { this.onSilent?.(peer) }, () => { this.onReservations?.() })
     const running: Running = this.#running = { stopping, watch }
     const connections = new RelayConnections(context, watch, new KeyProver(context, relay?.keys))
     if (transportManager.getTransports().some(transport => transport[Symbol.toStringTag] === STOCK_TRANSPORT)) {
@@ -70,7 +70,7 @@ export class RelayService implements Startable {
       running.transport = new CircuitTransport(context, connections)
       transportManager.add(running.transport)
       if (isDialed && relay === undefined) {
-        const onChange = (): void => { this.onPlaces?.() }
+        const onChange = (): void => { this.onReservations?.() }
         running.reservations = new Reservations(context, connections, running.transport, { isBootstrap, onChange })
       }
     }
@@ -92,10 +92,10 @@ export class RelayService implements Startable {
   /** The addresses of this node at its relays. */
   get addresses (): readonly Multiaddr[] { return this.#running?.reservations?.addresses ?? [] }
 
-  /** Peer ids of the relays that respond, and have a place for this node. Undefined if this service makes no reservations. */
-  get places (): readonly string[] | undefined {
+  /** Peer ids of the relays that respond, and have a reservation for this node. Undefined if this service makes no reservations. */
+  get reservedRelays (): readonly string[] | undefined {
     const running = this.#running
-    return running?.reservations?.places.filter(relay => !running.watch.isSilent(relay))
+    return running?.reservations?.reservedRelays.filter(relay => !running.watch.isSilent(relay))
   }
 
   /** Undefined unless this node is a relay. */

@@ -48,7 +48,7 @@ interface Relay {
 }
 
 interface ReservationsOwner {
-  /** Called when this node has gained or lost a place. */
+  /** Called when this node has gained or lost a reservation. */
   readonly onChange: () => void
   readonly isBootstrap: (peer: string) => boolean
 }
@@ -73,8 +73,8 @@ export class Reservations {
   /** The addresses of this node at its relays. */
   get addresses (): readonly Multiaddr[] { return this.#addresses }
 
-  /** Peer ids of the relays at which this node has a place now. The addresses also name those that are away. */
-  get places (): string[] { return [...this.#relays].flatMap(([peer, { held }]) => held === undefined ? [] : [peer]).sort() }
+  /** Peer ids of the relays at which this node has a reservation now. The addresses also name those that are away. */
+  get reservedRelays (): string[] { return [...this.#relays].flatMap(([peer, { held }]) => held === undefined ? [] : [peer]).sort() }
 
   /** Asks the relays again that have refused this node. */
   onKeys (): void { for (const relay of this.#relays.values()) if (relay.isRefusing) relay.repeater.kick() }
@@ -108,7 +108,7 @@ export class Reservations {
     const { components, clock, log } = this.context
     if (peer.equals(components.peerId) || this.#useless.has(peer.toString())) return
     if (this.#relays.size >= MAX_KNOWN) {
-      // A relay that has connected replaces one that never worked. Otherwise, a record with false relays could use up all places.
+      // A relay that has connected replaces one that never worked. Otherwise, a record with false relays could use up all reservations.
       const unused = dialAt.length > 0 ? [] : [...this.#relays.values()].filter(relay => relay.held === undefined)
       const spare = unused.find(relay => relay.published.length === 0 && !this.#isBootstrap(relay)) ??
         (this.#isBootstrap({ peer }) ? unused.find(relay => !this.#isBootstrap(relay)) : undefined)
@@ -127,7 +127,7 @@ export class Reservations {
     const { components, clock, log } = this.context
     const isLong = relay.held === undefined && clock.now() - relay.since > LOST_MS
     if (isLong) this.#publish(relay, [])
-    if (!this.#hasPlaceFor(relay)) return relay.published.length > 0 ? RETRY.maxMs : Infinity
+    if (!this.#mayReserveAt(relay)) return relay.published.length > 0 ? RETRY.maxMs : Infinity
     try {
       const renewMs = await this.#reserve(relay, signal)
       if (renewMs !== undefined) return renewMs
@@ -174,7 +174,7 @@ export class Reservations {
       this.#forget(relay)
       return undefined
     }
-    if (connection.status !== 'open' || !this.#hasPlaceFor(relay)) return undefined
+    if (connection.status !== 'open' || !this.#mayReserveAt(relay)) return undefined
     if (relay.held === undefined) log('reserved a place at the relay %p', peer)
     const addresses = relayAddresses(connection, reservation.addrs)
     Object.assign(relay, { held: connection, failures: 0, dialAt: [...addresses] })
@@ -193,8 +193,8 @@ export class Reservations {
 
   #isBootstrap ({ peer }: Pick<Relay, 'peer'>): boolean { return this.owner.isBootstrap(peer.toString()) }
 
-  /** A bootstrap node takes the place of another relay. Otherwise, any three peers that claim to be relays could cut this node off. */
-  #hasPlaceFor (relay: Relay): boolean {
+  /** A bootstrap node replaces another relay. Otherwise, any three peers that claim to be relays could cut this node off. */
+  #mayReserveAt (relay: Relay): boolean {
     const rivals = this.#isBootstrap(relay) ? this.#held.filter(other => this.#isBootstrap(other)) : this.#held
     return relay.held !== undefined || rivals.length < WANTED
   }

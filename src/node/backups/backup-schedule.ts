@@ -4,7 +4,7 @@ import { Repeater } from '../../base/async/repeater.js'
 import { messageOf } from '../../errors.js'
 import { peerOf } from '../../wire/index.js'
 import { contains, hashOf, isNewer } from './backup-record.js'
-import { PlaceAlarms } from './place-alarms.js'
+import { TargetAlarms } from './target-alarms.js'
 import type { BackupRecord, BackupReport, DatedRecord, StateVersion } from './backup-record.js'
 import type { BackupStats } from '../../api/api.js'
 import type { BackupOutcome, ScheduledBackups } from '../../api/backup-options.js'
@@ -42,7 +42,7 @@ export interface BackupMaker {
   readonly prune: (signal: AbortSignal) => Promise<void>
   /** `isThorough`: the file is also read and checked. */
   readonly exists: (file: Pick<BackupRecord, 'path' | 'bytes'>, signal: AbortSignal, isThorough?: boolean) => Promise<boolean>
-  /** Answers the claims against the group in its place. Resolves with the reason if a restore would not take its backups. */
+  /** Answers the claims against the group in its target. Resolves with the reason if a restore would not take its backups. */
   readonly checkStanding?: (signal: AbortSignal) => Promise<string | undefined>
   readonly load: () => Promise<DatedRecord | undefined>
   readonly save: (record: DatedRecord) => Promise<void>
@@ -77,7 +77,7 @@ export interface BackupScheduleInit {
  */
 export class BackupSchedule implements ScheduledBackups {
   readonly #turns: Repeater
-  readonly #alarms: PlaceAlarms
+  readonly #alarms: TargetAlarms
   readonly #peer: string
   #startTimer: Timer | undefined
   #record: DatedRecord | undefined
@@ -103,7 +103,7 @@ export class BackupSchedule implements ScheduledBackups {
     const { clock, random, log, self } = init
     this.#peer = peerOf(self)
     this.#startedAt = clock.now()
-    this.#alarms = new PlaceAlarms(clock)
+    this.#alarms = new TargetAlarms(clock)
     this.#turns = new Repeater(clock, async ({ signal }) => await this.#turn(signal), error => {
       log.error('the schedule of backups has failed, and is tried again: %e', error)
     }, WAIT_MS)

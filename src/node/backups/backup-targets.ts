@@ -26,15 +26,15 @@ export interface BackupTargetsInit {
   readonly random: () => number
   readonly log: Log
   readonly warn: (message: string, kind: 'backup' | 'rival') => void
-  /** Opens the place that the option `backups.to` names. */
-  readonly openPlace: (to: string) => BackupStore
+  /** Opens the target that the option `backups.to` names. */
+  readonly openTarget: (to: string) => BackupStore
 }
 
 export interface BackupTarget { readonly store: BackupStore, readonly queue: TargetQueue }
 
 interface Marker { readonly to: string, readonly namespace: string, readonly clusterId: string, readonly retiredInto?: string | undefined }
 
-/** The places where a node keeps scheduled backups. It also delivers the markers of deleted groups, across restarts. */
+/** The targets in which a node keeps scheduled backups. It also delivers the markers of deleted groups, across restarts. */
 export class BackupTargets {
   readonly #targets = new Map<string, BackupTarget>()
   readonly #markers = new Map<string, Marker>()
@@ -71,7 +71,7 @@ export class BackupTargets {
   get (to: string): BackupTarget {
     const known = this.#targets.get(to)
     if (known !== undefined) return known
-    const store = this.init.openPlace(to)
+    const store = this.init.openTarget(to)
     const target = { store, queue: new TargetQueue(this.init.clock, store.location) }
     this.#targets.set(to, target)
     return target

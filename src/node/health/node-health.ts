@@ -18,7 +18,7 @@ export interface NodeHealthInit extends Pick<HealthReportsInit, 'clock' | 'log' 
   }
   /** Returns the node that carries the connections to a peer. Undefined if one of them is direct. */
   readonly relayTo?: (peer: string) => string | undefined
-  /** Returns the relays at which this node has a place. */
+  /** Returns the relays at which this node has a reservation. */
   readonly ownRelays?: () => readonly string[]
   /** Returns the nodes that are below their reserve of disk space, this one included. */
   readonly shortages?: () => NodeFacts['shortages'] | undefined
@@ -204,7 +204,7 @@ export class NodeHealth implements EngineObserver {
     const stalled: string[] = []
     const byPair = new Map<string, WeakPath>()
     const reports = new Map([[self, this.#own], ...this.#reports.all])
-    const placesOf = (peer: string): string[] => reports.get(peer)?.relays.slice(0, MAX_RELAYS) ?? []
+    const reservedBy = (peer: string): string[] => reports.get(peer)?.relays.slice(0, MAX_RELAYS) ?? []
     const misses = (from: string, to: string): boolean => {
       return reports.get(from)?.paths.slice(0, MAX_PATHS).some(({ peer, relay }) => peer === to && relay === undefined) === true
     }
@@ -215,7 +215,7 @@ export class NodeHealth implements EngineObserver {
         // A node that is down or has just returned is no news, unless it reports the same. Each group sees for itself which members this
         // node does not reach.
         if (relay === undefined && (ends.includes(self) || !(ends.every(runs) || misses(peer, from)))) continue
-        const spares = relay === undefined ? [] : placesOf(from).filter(other => other !== relay && placesOf(peer).includes(other))
+        const spares = relay === undefined ? [] : reservedBy(from).filter(other => other !== relay && reservedBy(peer).includes(other))
         if (relay === undefined || !byPair.has(ends.join())) byPair.set(ends.join(), { ends, relay, spares })
       }
     }

@@ -73,8 +73,8 @@ export interface NodeNetwork extends Pick<NodeContext, 'port' | 'addresses' | 'k
   closeLinks: () => Promise<void>
 }
 
-/** The store and disk of a node, and its access to places for backups. */
-export interface NodeStorage extends Pick<BackupTargetsInit, 'openPlace'> {
+/** The store and disk of a node, and its access to backup targets. */
+export interface NodeStorage extends Pick<BackupTargetsInit, 'openTarget'> {
   readonly store: OrderedStore
   readonly disk: DataDisk
 }

@@ -25,35 +25,35 @@ const graceIsOver = (graceMs: number): Error => new ClosedError(`The node shuts 
  * Returns the number of handlers that still run.
  */
 export async function endBackgroundWork (work: RunningWork, graceMs: number): Promise<number> {
-  const sections = new Set(work.places.filter(({ isSection }) => isSection))
-  const isIdle = (): boolean => work.workers + work.handlers === 0 && !work.places.some(place => sections.has(place))
+  const sections = new Set(work.positions.filter(({ isSection }) => isSection))
+  const isIdle = (): boolean => work.workers + work.handlers === 0 && !work.positions.some(position => sections.has(position))
   work.stopTaking()
   if (!await until(isIdle, graceMs)) work.abortHandlers(graceIsOver(graceMs))
   work.hasResigned = true
-  for (const place of work.places) if (place.isRole || sections.has(place)) place.warn()
+  for (const position of work.positions) if (position.isRole || sections.has(position)) position.warn()
   await until(isIdle, WIND_DOWN_MS)
   if (work.handlers > 0) {
     // A handler may obey only the signal of its lock, and nothing tells that lock from those of requests.
-    for (const place of work.places) place.warn()
+    for (const position of work.positions) position.warn()
     await until(isIdle, WIND_DOWN_MS)
   }
   // A lock stays until `endWork`, because a request that has not ended may work under it.
-  if (work.handlers === 0) await Promise.all(work.places.filter(({ isRole }) => isRole).map(async place => { await place.giveUp() }))
+  if (work.handlers === 0) await Promise.all(work.positions.filter(({ isRole }) => isRole).map(async held => { await held.giveUp() }))
   return work.handlers
 }
 
 /** Ends the handlers and locks of a process. Never rejects. */
 export async function endWork (work: RunningWork, graceMs: number): Promise<Drained> {
-  const isIdle = (): boolean => work.workers + work.handlers === 0 && !work.places.some(({ isSection }) => isSection)
+  const isIdle = (): boolean => work.workers + work.handlers === 0 && !work.positions.some(({ isSection }) => isSection)
   work.stopTaking()
   const finished = await until(isIdle, graceMs)
   work.isClosed = true
   work.abortHandlers(graceIsOver(graceMs))
-  for (const place of work.places) place.warn()
+  for (const position of work.positions) position.warn()
   await until(isIdle, WIND_DOWN_MS)
   // A handler that ignores its signal may still work under any of the locks. They end after their ttl, as after a crash.
   const abandoned = work.handlers
-  if (abandoned === 0) await Promise.all(work.places.map(async place => { await place.giveUp() }))
+  if (abandoned === 0) await Promise.all(work.positions.map(async held => { await held.giveUp() }))
   return { finished, abandoned }
 }
 

@@ -32,8 +32,8 @@ export interface Libp2pNetworkInit extends
   readonly hostedKeys: (namespace: string) => KeyRing | undefined
   /** Carries out a request with the rights of its sender. */
   readonly serve: (request: Omit<Request, 'id'>, sender: RequestSender) => Promise<Omit<Response, 'id'>>
-  /** Returns the relays at which this node has a place. Undefined on a node without the relay service. */
-  readonly relayPlaces: () => readonly string[] | undefined
+  /** Returns the relays at which this node has a reservation. Undefined on a node without the relay service. */
+  readonly reservedRelays: () => readonly string[] | undefined
 }
 
 /** The network of a node on libp2p. */
@@ -125,7 +125,7 @@ export class Libp2pNetwork implements NodeNetwork {
     return carryingRelay(this.init.components.connectionManager.getConnections(peerIdOf(peer)))
   }
 
-  readonly ownRelays = (): readonly string[] => this.init.relayPlaces() ?? relaysOf(this.init.components.addressManager.getAddresses())
+  readonly ownRelays = (): readonly string[] => this.init.reservedRelays() ?? relaysOf(this.init.components.addressManager.getAddresses())
 
   async listen (): Promise<void> {
     await this.links.start()

@@ -41,7 +41,7 @@ import { NamespaceHost } from '../member/namespace-host.js'
 import { hasAnyGroup } from '../restore/stored-groups.js'
 import { signOwnJoin } from '../../net/peers/own-join.js'
 import { hasMetPeers } from '../../net/peers/unknown-node.js'
-import { checkBackupPlace } from '../../api/backup-options.js'
+import { checkBackupTarget } from '../../api/backup-options.js'
 import { checkPeer, resolveClientOptions, resolveInit, resolveJoinOptions, SPACE_OVERRIDES } from '../../api/options.js'
 import { checkNamespace } from '../../api/validate.js'
 import { isTokenName } from '../../access/policy.js'
@@ -73,7 +73,7 @@ const STOP_MS = 30_000
 /** Events after which a link may have another path, or this node other relays. */
 const CONNECTION_EVENTS = ['connection:open', 'connection:close', 'self:peer:update'] as const
 
-type Relays = Pick<RelayService, 'isRelay' | 'onKeys' | 'onPlaces' | 'onSilent' | 'places' | 'stats'>
+type Relays = Pick<RelayService, 'isRelay' | 'onKeys' | 'onReservations' | 'onSilent' | 'reservedRelays' | 'stats'>
 
 /** The inner parts of a running service. */
 export interface ServiceParts { readonly node: NodeContext, readonly hosts: ReadonlyMap<string, NamespaceHost> }
@@ -131,7 +131,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     this.#init = resolveInit(init)
     this.#log = components.logger.forComponent('raft')
     if (relays !== undefined) {
-      relays.onPlaces = this.#onConnection
+      relays.onReservations = this.#onConnection
       relays.onSilent = relay => { this.running?.network.directPaths.bypass(relay) }
     }
     const patches = libp2pPatches(this.#init.patchLibp2p)
@@ -217,13 +217,13 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     const shared = { components, limits, entryPoints, clock: systemClock, random: Math.random, deadlines: new Deadlines(systemClock) }
     const network = new Libp2pNetwork({
       ...shared, advertise, keys, hostedKeys, serve: handle, warn: logger.warn, ownDht: this.ownDht,
-      relayPlaces: () => this.relays?.places,
+      reservedRelays: () => this.relays?.reservedRelays,
       namespaces: () => this.#hosts.size,
       isNeeded: peer => node.exchange.sharesNamespace(peer.toString()) || [...this.#clients].some(client => client.uses(peer))
     })
     const assembled = new AssembledNode({
       ...shared, network, logger, pools, isOperator, balanceLeaders,
-      storage: store && { store: store.store, disk: dataDisk(store, init.diskReserve, init[SPACE_OVERRIDES]), openPlace: openBackupStore },
+      storage: store && { store: store.store, disk: dataDisk(store, init.diskReserve, init[SPACE_OVERRIDES]), openTarget: openBackupStore },
       name: logger.name,
       warn: logger.warn,
       work: this.#work,
@@ -327,7 +327,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       throw new InvalidArgumentError('This node has no dataDir, so it can host no namespace: ' +
         `give raft() or createNode() one, or use client('${namespace}')`)
     }
-    if (resolved.backups !== undefined) checkBackupPlace(resolved.backups, store.dataDir)
+    if (resolved.backups !== undefined) checkBackupTarget(resolved.backups, store.dataDir)
     if (this.#hosts.has(namespace)) {
       throw new InvalidArgumentError(`This node hosts ${namespace} already: ` +
         'use the Cluster of the first join, or close it before joining again')
@@ -335,7 +335,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     const host: NamespaceHost = new NamespaceHost(namespace, resolved, node, () => {
       this.#hosts.delete(namespace)
       if (host.member.isDeleted) this.#deleted.add(namespace)
-      // Another namespace may get the place of this one among the protocols. libp2p stores that on disk, which fails if the disk is full.
+      // Another namespace may get the slot of this one among the protocols. libp2p stores that on disk, which fails if the disk is full.
       advertised.remove(namespace).catch((error: Error) => {
         this.#log.error('%s is closed, but the list of protocols could not be updated: %e', namespace, error)
       })

@@ -15,8 +15,8 @@ const NEW_FORMAT: StoreOp = { type: 'put', key: nodeKey('format'), value: utf8By
 const ALL_KEYS = { gte: Uint8Array.of(0), lt: Uint8Array.of(0xff) }
 
 /**
- * Returns the place of the old data. It is inside the data directory, because that may be a mounted volume, which cannot be renamed and has
- * no lasting place beside it.
+ * Returns the path of the old data. It is inside the data directory, because that may be a mounted volume, which cannot be renamed and has
+ * no lasting storage beside it.
  */
 export const oldDirectoryOf = (dataDir: string): string => join(dataDir, 'format-1')
 

@@ -33,7 +33,7 @@ export interface RestorerInit extends AdopterInit {
 /** The caller's choices for a name that has a group already. */
 interface Wish {
   readonly origin: PoolBackupOrigin
-  /** Whether the place has no other backup of that group. */
+  /** Whether the target has no other backup of that group. */
   readonly isOnly?: boolean
   readonly replace: boolean
   readonly call: 'one' | 'named' | 'all'

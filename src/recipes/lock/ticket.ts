@@ -4,7 +4,7 @@ import { copyOf } from '../../base/bytes.js'
 import { untilSettled } from '../../base/async/signals.js'
 import type { Comparison, Lease, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
-import type { HeldPlace } from '../shared/running-work.js'
+import type { HeldPosition } from '../shared/running-work.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 /** How long to wait for the response when a lease is revoked. Without a response, the lease ends after its ttl. */
@@ -33,7 +33,7 @@ export interface Held extends AsyncDisposable {
 export interface WaitQueueView { readonly tickets: readonly Row[], readonly revision: number }
 
 /** A participant's position in a wait queue: a key and the lease that it is deleted with. */
-export class Ticket implements HeldPlace {
+export class Ticket implements HeldPosition {
   isSection = false
   /** Lazy, because most locks are released before anybody looks at their signal. */
   readonly #ended = new LazyAbortController()

@@ -46,9 +46,9 @@ export async function takeTurn (
     return new UnavailableError(why === '' ? problem : `${problem}. ${why}`)
   })
   const joining = joinLimit?.signal ?? signal
-  const place = await queue.enter(value, check !== undefined, { ttl, signal: joining })
-  const { ticket } = place
-  const ahead = await giveUpOnError(ticket, joining, async () => await queue.ahead(place, turn, joining))
+  const position = await queue.enter(value, check !== undefined, { ttl, signal: joining })
+  const { ticket } = position
+  const ahead = await giveUpOnError(ticket, joining, async () => await queue.ahead(position, turn, joining))
   if (ahead.tickets.length < permits) return ticket
 
   using waitLimit = limited(wait ?? 0, () => new WaitOverError(`${what} was not free within ${wait} ms: others hold it or wait for it`))
@@ -62,9 +62,9 @@ export async function takeIfFree (queue: WaitQueue, turn: TurnRequest, { ttl, si
   signal?.throwIfAborted()
   // Reading costs no log entry, and most refused attempts end here.
   if (!await queue.hasRoom(turn, { signal })) return undefined
-  const place = await queue.enter(turn.value, turn.check !== undefined, { ttl, signal })
-  const { ticket } = place
-  const ahead = await giveUpOnError(ticket, signal, async () => await queue.ahead(place, turn, signal))
+  const position = await queue.enter(turn.value, turn.check !== undefined, { ttl, signal })
+  const { ticket } = position
+  const ahead = await giveUpOnError(ticket, signal, async () => await queue.ahead(position, turn, signal))
   if (ahead.tickets.length < turn.permits) return ticket
   await ticket.giveUp()
   return undefined

@@ -144,7 +144,7 @@ export class WaitQueue {
     return rows.length < permits
   }
 
-  /** Returns the tickets ahead of a place, the nearest one last. In a long queue these are only the nearest, but more than `permits`. */
+  /** Returns the tickets ahead of a position, the nearest one last. In a long queue these are only the nearest, but more than `permits`. */
   async ahead ({ ticket, ahead: known }: Position, { permits, check }: TurnRule, caller: AbortSignal | undefined): Promise<WaitQueueView> {
     const count = windowOf(permits)
     const { tickets, revision } = known ?? await this.#readWindow(ticket, count, caller)
@@ -209,10 +209,10 @@ export class WaitQueue {
   #endOf (token: number): Uint8Array { return keyAfter(numberedKey(this.prefix, token)) }
 
   /**
-   * Waits until fewer than `permits` of the tickets `ahead` are left. Rejects when the signal aborts or the place is lost.
+   * Waits until fewer than `permits` of the tickets `ahead` are left. Rejects when the signal aborts or the position is lost.
    *
    * Far back in the queue, a participant watches only the nearest tickets, and reads again when `permits` + 1 of them are left. So a
-   * release wakes a few waiters and not all, and the first of them needs no read. For a lock, that is one key: the ticket two places ahead.
+   * release wakes a few waiters and not all, and the first of them needs no read. For a lock, that is one key: the second ticket ahead.
    */
   async waitForTurn (ticket: Ticket, ahead: WaitQueueView, rule: TurnRule, caller: AbortSignal | undefined): Promise<void> {
     using linked = new LinkedSignal([caller, ticket.signal])

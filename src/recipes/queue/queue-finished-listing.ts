@@ -38,10 +38,10 @@ export async function listFinished (
 async function listNewest (context: RecipeContext, keys: QueueKeys, options: ListFinishedOptions): Promise<QueueItemStatus[]> {
   const [{ kv }, { signal }, limit] = [context, options, checkPageLimit(options.limit)]
   const before = checkInteger(options.before ?? Number.MAX_SAFE_INTEGER, 0, Number.MAX_SAFE_INTEGER, 'before')
-  // A scan below the first place would step over the tombstones of all pruned items.
+  // A scan below the first position would step over the tombstones of all pruned items.
   const { first } = decodeFinishedCounters(await kv.get(keys.finishedCounters, { signal }))
   if (before <= first) return []
-  const span = { from: keys.place(first), to: keys.place(before), reverse: true, signal }
+  const span = { from: keys.position(first), to: keys.position(before), reverse: true, signal }
   const items: QueueItemStatus[] = []
   let after: Uint8Array | undefined
   let bytes = 0
@@ -49,7 +49,7 @@ async function listNewest (context: RecipeContext, keys: QueueKeys, options: Lis
     const page = await kv.scan({ ...span, after, limit: Math.min(READS, limit - items.length) })
     const found = await Promise.all(page.rows.map(async ({ key, value }) => {
       const { row } = await kv.read(keys.finished(decodeSequence(value) ?? 0), { signal })
-      // An erased item leaves its place behind.
+      // An erased item leaves its position behind.
       if (row === undefined) return []
       bytes += row.value.length
       return [{ ...await readFinished(context, keys, row, signal), place: sequenceOf(key) }]

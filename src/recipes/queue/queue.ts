@@ -93,7 +93,7 @@ export interface PurgeOptions extends WriteOptions {
  */
 export interface DeadLetters {
   list: (options?: PeekOptions) => Promise<QueueEntry[]>
-  /** Returns the first `limit` dead letters, or all, to their places in the queue and resets their attempts. Resolves with their number. */
+  /** Returns the first `limit` dead letters, or all, to their old positions and resets their attempts. Resolves with their number. */
   redrive: (options?: { limit?: number | undefined } & WriteOptions) => Promise<number>
   /** Like `redrive`, for the dead letters with these sequences. Resolves with the number of those that existed. */
   retry: (sequences: readonly number[], options?: WriteOptions) => Promise<number>
@@ -124,7 +124,7 @@ export interface TakenItems {
    * without a write, and the newest such value is written when its turn has come.
    */
   progress: (token: number, sequence: number, progress: unknown, options?: WriteOptions) => Promise<void>
-  /** Returns the items to their places in the queue. `untried`: this attempt does not count. */
+  /** Returns the items to their positions in the queue. `untried`: this attempt does not count. */
   release: (token: number, sequences: readonly number[], options?: { untried?: boolean | undefined } & WriteOptions) => Promise<number>
   /** Like `release` for one item, and the item keeps the error. */
   fail: (token: number, sequence: number, error: unknown, options?: FailOptions & WriteOptions) => Promise<void>

@@ -33,7 +33,7 @@ export function storeDirectory (dataDir: string): string {
 export async function prepareStoreDirectory (dataDir: string): Promise<string> {
   try {
     const isUnused = (await readdir(dataDir)).every(isVolumeEntry)
-    if (isUnused) await makePrivatePlace(dataDir)
+    if (isUnused) await makePrivateDataDir(dataDir)
     const path = storeDirectory(dataDir)
     if (await wasOpenedByFsGroup(path)) await chmod(path, PRIVATE_MODE)
     return path
@@ -42,7 +42,7 @@ export async function prepareStoreDirectory (dataDir: string): Promise<string> {
   }
 }
 
-async function makePrivatePlace (dataDir: string): Promise<void> {
+async function makePrivateDataDir (dataDir: string): Promise<void> {
   try {
     await chmod(dataDir, PRIVATE_MODE)
   } catch (error) {

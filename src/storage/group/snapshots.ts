@@ -188,7 +188,7 @@ export class Snapshots {
     const key = this.#keys.manifest(manifest.meta.index, manifest.id)
     ops.push(this.#vault.put(key, encodeManifest(key, manifest)))
     ops.push({ type: 'del', key: this.#keys.staged })
-    const dropped = this.#complete.filter((old, place) => place >= this.#options.retain - 1 || old.meta.index === manifest.meta.index)
+    const dropped = this.#complete.filter((old, position) => position >= this.#options.retain - 1 || old.meta.index === manifest.meta.index)
     for (const old of dropped) {
       ops.push({ type: 'del', key: this.#keys.manifest(old.meta.index, old.id) })
       for (let seq = 0; seq < old.chunks; seq++) ops.push({ type: 'del', key: this.#keys.chunk(old.id, seq) })
@@ -352,8 +352,8 @@ export class Snapshots {
    * chunks would be damage.
    */
   async #prune (retain: number): Promise<void> {
-    const dropped = this.#complete.filter((manifest, place, all) => !this.#held.has(manifest.id) &&
-      (place >= retain || all.findIndex(({ meta }) => meta.index === manifest.meta.index) < place))
+    const dropped = this.#complete.filter((manifest, position, all) => !this.#held.has(manifest.id) &&
+      (position >= retain || all.findIndex(({ meta }) => meta.index === manifest.meta.index) < position))
     if (dropped.length === 0) return
     this.#complete = this.#complete.filter(manifest => !dropped.includes(manifest))
     await this.#store.batch(dropped.map(({ meta, id }) => ({ type: 'del', key: this.#keys.manifest(meta.index, id) })), { sync: true })

@@ -73,12 +73,12 @@ async function takeSamples (level: SampledLevel, step: number, { random, signal 
   const samples: Sample[] = []
   let next = random() * step
   for (const { number, size } of level.tables) {
-    const places: number[] = []
-    for (; next < size; next += step) places.push(next / size)
+    const points: number[] = []
+    for (; next < size; next += step) points.push(next / size)
     next -= size
-    if (places.length === 0) continue
+    if (points.length === 0) continue
     signal.throwIfAborted()
-    for await (const { key, value, count } of sampleTable(join(level.directory, fileName(number, 'ldb')), places)) {
+    for await (const { key, value, count } of sampleTable(join(level.directory, fileName(number, 'ldb')), points)) {
       if (level.isDamaged({ gte: key, lt: keyAfter(key) })) continue
       const current = value === undefined ? undefined : level.get(key)
       const isGarbage = value === undefined || current === undefined || !equalBytes(value, current)

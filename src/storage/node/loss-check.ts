@@ -1,5 +1,5 @@
 import { readdir } from 'node:fs/promises'
-import { DirectoryPlace } from '../directory/directory-place.js'
+import { RememberedDirectory } from '../directory/remembered-directory.js'
 import type { DirectoryLock } from '../directory/directory-lock.js'
 import type { Journal } from './journal/journal.js'
 import type { LevelOrderedStore } from './level-store.js'
@@ -13,16 +13,16 @@ const LEVEL_FILES = { 'file CURRENT': /^CURRENT$/, 'file MANIFEST': /^MANIFEST-\
 /** Finds out whether the files of an open store still exist. No write would notice, because a deleted file works while it is open. */
 export class LossCheck {
   private constructor (
-    private readonly path: string, private readonly place: DirectoryPlace, private readonly journal: Journal,
+    private readonly path: string, private readonly directory: RememberedDirectory, private readonly journal: Journal,
     private readonly level: LevelOrderedStore, private readonly lock: DirectoryLock
   ) {}
 
   static async begin (path: string, journal: Journal, level: LevelOrderedStore, lock: DirectoryLock): Promise<LossCheck> {
-    return new LossCheck(path, await DirectoryPlace.of(path), journal, level, lock)
+    return new LossCheck(path, await RememberedDirectory.of(path), journal, level, lock)
   }
 
   async run (): Promise<DirectoryState> {
-    const where = await this.place.look()
+    const where = await this.directory.look()
     if (await this.lock.isDeleted()) return { is: 'lost', what: 'was deleted' }
     if (where === 'replaced') return { is: 'lost', what: 'was replaced by another directory' }
     if (where === 'unmounted') return { is: 'lost', what: 'is on another file system now, as after an unmount' }

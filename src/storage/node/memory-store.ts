@@ -29,21 +29,21 @@ class Rows {
   clone (): Rows { return new Rows([...this.keys], new Map(this.byKey)) }
 
   /** Returns the position of the first key at or after `key`. */
-  place (key: string): number { return lowerBound(this.keys, key) }
+  position (key: string): number { return lowerBound(this.keys, key) }
 
   set (key: string, row: Row | undefined): void {
     const known = this.byKey.has(key)
     if (row !== undefined) {
-      if (!known) this.keys.splice(this.place(key), 0, key)
+      if (!known) this.keys.splice(this.position(key), 0, key)
       this.byKey.set(key, row)
     } else if (known) {
-      this.keys.splice(this.place(key), 1)
+      this.keys.splice(this.position(key), 1)
       this.byKey.delete(key)
     }
   }
 
   slice ({ gte, lt, reverse, limit }: RangeOptions): Row[] {
-    const keys = this.keys.slice(this.place(byteString(gte)), this.place(byteString(lt)))
+    const keys = this.keys.slice(this.position(byteString(gte)), this.position(byteString(lt)))
     if (reverse === true) keys.reverse()
     return keys.slice(0, limit ?? keys.length).map(key => this.byKey.get(key) as Row)
   }

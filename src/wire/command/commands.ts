@@ -25,8 +25,8 @@ const MAX_KEEP_ALIVE_LEASES = 1_024
 /** Maximum number of waits that one request adds to a set, and that it cancels. */
 export const MAX_WAITS = 512
 
-/** Maximum number of places in one request. A namespace has one for each of its encryption keys. */
-export const MAX_PLACES = 1_024
+/** Maximum number of digests in the field `places` of a request. A namespace has one for each of its encryption keys. */
+export const MAX_DIGESTS = 1_024
 
 /** Maximum number of groups in one request to take over their leadership. */
 const MAX_HANDED_GROUPS = 1_024
@@ -41,9 +41,9 @@ const limits = {
     getMany: { keys: MAX_READ_KEYS },
     keepAlive: { leases: MAX_KEEP_ALIVE_LEASES },
     updateWaits: { add: MAX_WAITS, cancel: MAX_WAITS },
-    meet: { places: MAX_PLACES, reports: MAX_PLACES },
-    findHosts: { places: MAX_PLACES },
-    stopHosting: { places: MAX_PLACES },
+    meet: { places: MAX_DIGESTS, reports: MAX_DIGESTS },
+    findHosts: { places: MAX_DIGESTS },
+    stopHosting: { places: MAX_DIGESTS },
     leaderLoad: { groups: MAX_HANDED_GROUPS, chosen: MAX_HANDED_GROUPS }
   },
   responses$: {
@@ -59,15 +59,15 @@ const limits = {
     memberList: { members: 4_096, members$: { addresses: 256 } },
     peerList: { peers: 4_096 },
     hosts: { peers: 4_096 },
-    met: { peers: 4_096, places: MAX_PLACES, places$: { peers: 64 } },
+    met: { peers: 4_096, places: MAX_DIGESTS, places$: { peers: 64 } },
     leaderLoad: { groups: MAX_HANDED_GROUPS, chosen: MAX_HANDED_GROUPS }
   }
 }
 
 /**
- * The lists in a frame by field number, for {@link checkLists}. 1: requests, with changes of members, places, groups and keys. 2:
- * responses, with refused commands, rows, members, peers, changes of rows, leases, keys of a lease, published messages, places, groups and
- * values. Both have waits in field 150, and places or peers in fields 160 and 161. 5: sealed boxes and refusals.
+ * The lists in a frame by field number, for {@link checkLists}. 1: requests, with changes of members, digests, groups and keys. 2:
+ * responses, with refused commands, rows, members, peers, changes of rows, leases, keys of a lease, published messages, digests, groups and
+ * values. Both have waits in field 150, and digests or peers in fields 160 and 161. 5: sealed boxes and refusals.
  */
 export const COMMAND_LISTS: Lists = {
   1: { 16: { 1: {} }, 35: { 1: {}, 4: {} }, 39: { 2: {}, 3: {} }, 40: { 1: {} }, 150: { 4: {} }, 160: { 1: {} }, 161: { 1: {} } },

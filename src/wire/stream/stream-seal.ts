@@ -24,9 +24,9 @@ export interface StreamSealInit {
 export interface Box { readonly keyId: Uint8Array, readonly sequence: number, readonly sealed: Uint8Array }
 
 interface Counter { next: number }
-interface DirectionKey { readonly key: Uint8Array, readonly counter: Counter, readonly place: Uint8Array, readonly associated: Uint8Array }
+interface DerivedKey { readonly key: Uint8Array, readonly counter: Counter, readonly context: Uint8Array, readonly associated: Uint8Array }
 
-const NO_PLACE = new Uint8Array(0)
+const NO_CONTEXT = new Uint8Array(0)
 
 /**
  * Seals and opens the data of all namespaces on one stream. The keys are derived from the namespace's key, the salts and peer ids
@@ -48,16 +48,16 @@ export class StreamSeal {
     this.#in = opens ? back : there
   }
 
-  /** Seals `text`. `place` is other data, such as a cluster id, that is sent unencrypted with the box but must not be changed. */
-  seal (namespace: string, key: EncryptionKey, text: Uint8Array, place: Uint8Array = NO_PLACE): Box {
-    const { key: derived, counter, associated } = this.#out.of(namespace, key, place)
+  /** Seals `text`. `context` is other data, such as a cluster id, that is sent unencrypted with the box but must not be changed. */
+  seal (namespace: string, key: EncryptionKey, text: Uint8Array, context: Uint8Array = NO_CONTEXT): Box {
+    const { key: derived, counter, associated } = this.#out.of(namespace, key, context)
     const sequence = counter.next++
     return { keyId: key.idBytes, sequence, sealed: sealAt(derived, sequence, text, associated) }
   }
 
   /** Opens a box. Throws {@link BrokenSealError} if it is broken, repeated or out of order. The stream must then be closed. */
-  open (namespace: string, key: EncryptionKey, box: Box, place: Uint8Array = NO_PLACE): Uint8Array {
-    const { key: derived, counter, associated } = this.#in.of(namespace, key, place)
+  open (namespace: string, key: EncryptionKey, box: Box, context: Uint8Array = NO_CONTEXT): Uint8Array {
+    const { key: derived, counter, associated } = this.#in.of(namespace, key, context)
     if (box.sequence < counter.next) {
       throw new BrokenSealError(
         `sealed box ${box.sequence} of ${namespace} arrived after box ${counter.next - 1}: it is repeated or out of order`)
@@ -78,7 +78,7 @@ export class StreamSeal {
 /** The keys and nonce counters for one direction of a stream. */
 class Direction {
   /** Derived keys. They are freed together with the key from which they are derived, when a key ring drops it. */
-  readonly #derived = new WeakMap<EncryptionKey, Map<string, DirectionKey>>()
+  readonly #derived = new WeakMap<EncryptionKey, Map<string, DerivedKey>>()
   /**
    * Nonce counters by namespace and key id. They are kept until the stream ends. Otherwise, a key that is dropped and added again would
    * start at 0 again and use a nonce twice.
@@ -87,26 +87,26 @@ class Direction {
 
   constructor (private readonly init: StreamSealInit, private readonly salt: Uint8Array, private readonly name: string) {}
 
-  of (namespace: string, key: EncryptionKey, place: Uint8Array): DirectionKey {
+  of (namespace: string, key: EncryptionKey, context: Uint8Array): DerivedKey {
     let byNamespace = this.#derived.get(key)
     if (byNamespace === undefined) this.#derived.set(key, byNamespace = new Map())
     const known = byNamespace.get(namespace)
-    if (known !== undefined && Buffer.compare(known.place, place) === 0) return known
-    const made = this.#derive(namespace, key, place)
+    if (known !== undefined && Buffer.compare(known.context, context) === 0) return known
+    const made = this.#derive(namespace, key, context)
     byNamespace.set(namespace, made)
     return made
   }
 
-  #derive (namespace: string, key: EncryptionKey, place: Uint8Array): DirectionKey {
+  #derive (namespace: string, key: EncryptionKey, context: Uint8Array): DerivedKey {
     const { use, opener, acceptor } = this.init
     const name = `${key.id} ${namespace}`
     let counter = this.#counters.get(name)
     if (counter === undefined) this.#counters.set(name, counter = { next: 0 })
     return {
       counter,
-      place: place.slice(),
+      context: context.slice(),
       key: key.derive(use, this.salt, [namespace, opener, acceptor, this.name]),
-      associated: encodeFields([use, this.name, namespace, key.idBytes, place])
+      associated: encodeFields([use, this.name, namespace, key.idBytes, context])
     }
   }
 }

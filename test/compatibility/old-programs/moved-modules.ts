@@ -21,6 +21,9 @@ const MOVED: ReadonlyArray<readonly [string, string]> = [
   ['pool/workers/shift', 'pool/workers/worker-session'],
   ['recipes/lock/line', 'recipes/lock/wait-queue'],
   ['machine/kv/rules/line', 'machine/kv/rules/wait-queue'],
+  ['cli/backup-place', 'cli/backup-target'],
+  ['node/backups/place-alarms', 'node/backups/target-alarms'],
+  ['storage/directory/directory-place', 'storage/directory/remembered-directory'],
   ['node/leader/', 'kv-service/leader/'],
   ['node/local-kv/', 'kv-service/local/']
 ]

@@ -33,7 +33,7 @@ function hiddenNode (): { reservations: Reservations, meet: (relay: PeerId) => P
   const meet = async (peerId: PeerId): Promise<Connection> => {
     const connection = world.connect(peerId, '/ip4/127.0.0.1/tcp/1', { id: peerId.toString(), direction: 'outbound', newStream })
     world.events.safeDispatchEvent('peer:identify', { detail: { peerId, protocols: [HOP_PROTOCOL] } })
-    await expect.poll(() => reservations.places, { interval: 2 }).toContain(peerId.toString())
+    await expect.poll(() => reservations.reservedRelays, { interval: 2 }).toContain(peerId.toString())
     return connection
   }
   return { reservations, meet }
@@ -43,7 +43,7 @@ it('a bootstrap node that is a relay gets a place although three other relays ca
   const { reservations, meet } = hiddenNode()
   for (let i = 0; i < 3; i++) await meet(await newPeer())
   await meet(bootstrap)
-  expect([reservations.places.length, reservations.addresses.length]).toEqual([3, 3])
+  expect([reservations.reservedRelays.length, reservations.addresses.length]).toEqual([3, 3])
   expect(reservations.addresses.join()).toContain(bootstrap.toString())
 })
 

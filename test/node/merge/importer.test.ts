@@ -96,11 +96,11 @@ describe('the import of the ids of queues', () => {
     await importState(winner.ports(loser), 'keep-both')
     const keys = queueKeys('a')
     expect(await winner.machine.get(keys.keep)).toEqual(await loser.machine.get(keys.keep))
-    for (const key of [keys.finished(1), keys.place(0)]) expect(await winner.machine.get(key)).toBeUndefined()
+    for (const key of [keys.finished(1), keys.position(0)]) expect(await winner.machine.get(key)).toBeUndefined()
     expect(text(await winner.machine.get(Buffer.concat([quarantinePrefix(SOURCE), keys.finished(1)])))).toContain('done')
     await push(winner, 'a', 'later')
     await finish(winner, 'a')
-    expect(await winner.machine.get(keys.place(0))).toBeDefined()
+    expect(await winner.machine.get(keys.position(0))).toBeDefined()
   })
 
   it('takes the setting keep if this group has none, and puts it into quarantine without command set 7', async () => {

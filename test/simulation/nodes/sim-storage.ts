@@ -37,7 +37,7 @@ export function simulatedStorage (world: World, node: SimNode): NodeStorage {
       measure: async () => node.freeBytes === undefined ? undefined : { freeBytes: node.freeBytes, totalBytes: 2 * FREE.ok },
       directoryBytes: async () => 0
     },
-    openPlace: to => new BackupStore(simulatedTarget(world.backupFiles, to, async () => { await life.sleep(WRITE_MS) }))
+    openTarget: to => new BackupStore(simulatedTarget(world.backupFiles, to, async () => { await life.sleep(WRITE_MS) }))
   }
 }
 

@@ -208,18 +208,18 @@ export type QueueCommand =
   | {
     readonly type: 'queue-progress', readonly queue: string, readonly lease: number, readonly sequence: number, readonly value: Uint8Array
   }
-  /** Deletes the first finished items whose places in the order of finishing are below `to`, and counts them. */
+  /** Deletes the first finished items whose positions in the order of finishing are below `to`, and counts them. */
   | { readonly type: 'queue-prune', readonly queue: string, readonly to: number }
   /** Deletes one finished item with its result. */
   | { readonly type: 'queue-erase', readonly queue: string, readonly sequence: number }
   /**
-   * Returns items to their places in the queue, for the next consumer. `untried`: nobody has received them, so this attempt does not count.
+   * Returns items to their old positions, for the next consumer. `untried`: nobody has received them, so this attempt does not count.
    */
   | {
     readonly type: 'queue-release', readonly queue: string, readonly lease: number, readonly items: readonly number[],
     readonly untried?: boolean
   }
-  /** Returns up to `limit` dead items to their places in the queue, the first ones first. Returns at least one if there is any. */
+  /** Returns up to `limit` dead items to their positions in the queue, the first ones first. Returns at least one if there is any. */
   | { readonly type: 'queue-redrive', readonly queue: string, readonly limit: number }
   /** Deletes dead items. */
   | { readonly type: 'queue-discard', readonly queue: string, readonly items: readonly number[] }
@@ -244,7 +244,7 @@ export type QueueCommand =
   | { readonly type: 'queue-delete', readonly queue: string, readonly to: number }
   /** Deletes items that are ready or delayed, and forgets their ids. */
   | { readonly type: 'queue-remove', readonly queue: string, readonly items: readonly number[] }
-  /** Returns dead items to their places. */
+  /** Returns dead items to their positions. */
   | { readonly type: 'queue-retry', readonly queue: string, readonly items: readonly number[] }
 
 /** Why a result was not stored: its size, the quota, a short disk, or a value that cannot be encoded. */
@@ -430,7 +430,7 @@ export interface CommandContext {
   readonly owner?: string
   /** Undefined unless the leader has stamped the command: see `needsTime`. */
   readonly stamp?: Stamp
-  /** The group's command set at this place in the log. Default: the newest. */
+  /** The group's command set at this position in the log. Default: the newest. */
   readonly commandSet?: number
 }
 

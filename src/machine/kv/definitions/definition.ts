@@ -44,7 +44,7 @@ export interface Uses {
   writes: (key: Uint8Array) => void
   readsRange: (span: KeySpan) => void
   deletesRange: (span: KeySpan) => void
-  /** Creates a key that is `prefix` and the place of the operation in the history. */
+  /** Creates a key that is `prefix` and the position of the operation in the history. */
   appendsTo: (prefix: Uint8Array) => void
   /** Creates a ticket under `prefix`, and reads the others. */
   joinsWaitQueue: (prefix: Uint8Array) => void

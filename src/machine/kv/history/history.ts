@@ -68,12 +68,12 @@ export class History {
 
   /** Replaces a chunk by some that have all values themselves. */
   replace (chunk: HistoryChunk, complete: readonly HistoryChunk[]): void {
-    const place = this.#chunks.indexOf(chunk)
-    if (place === -1) {
+    const position = this.#chunks.indexOf(chunk)
+    if (position === -1) {
       // A write has deleted the chunk meanwhile. Its replacements are compacted too, so the next write deletes them.
       this.#chunks.unshift(...complete)
     } else {
-      this.#chunks.splice(place, 1, ...complete)
+      this.#chunks.splice(position, 1, ...complete)
       this.#bytes -= chunk.bytes
     }
     this.#bytes += bytesOf(complete)

@@ -74,7 +74,7 @@ export interface CommandEffects {
  */
 const FEW_CELLS = 256
 
-/** The last write of a cell that has kept its old place in the map: the size of the map then, and the number of the write. */
+/** The last write of a cell that has kept its old position in the map: the size of the map then, and the number of the write. */
 interface Rewrite { readonly size: number, readonly number: number }
 
 /** The state as one command sees it: the state before it, and its own changes so far. */

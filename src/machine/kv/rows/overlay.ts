@@ -41,7 +41,7 @@ export class Overlay {
   /** Most cells are small rows. These are packed, and the map has their offset in `#rows`. */
   readonly #cells = new LazyMap<string, Cell | number>()
   readonly #rows = new Arena()
-  /** Offsets of packed rows that were forgotten. New rows take their places, so the items that pass through a queue need no more room. */
+  /** Offsets of packed rows that were forgotten. New rows reuse them, so the items that pass through a queue need no more room. */
   #vacated: number[] | undefined
   /** The names of the cells in order. It exists only after a range was read. */
   #names: SortedNames | undefined

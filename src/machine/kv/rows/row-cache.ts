@@ -6,7 +6,7 @@ import type { KvRow } from '../commands/kv-types.js'
 const HALF_ROWS = 16_384
 /** Size at which a half is full, in bytes. With its last row, it stays below 4 MiB. */
 const HALF_BYTES = 4 * 1024 * 1024 - 2 * MAX_PACKED_VALUE
-/** Estimated bytes of a row's name and its place in a Map. */
+/** Estimated bytes of a row's name and its entry in a Map. */
 const ROW_OVERHEAD = 80
 /** The offset of a row that the store does not have. */
 const ABSENT = -1

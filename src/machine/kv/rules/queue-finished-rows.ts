@@ -9,14 +9,14 @@ import type { StoredKeep } from '../commands/queue-options.js'
 
 /** Encodes the rows of a queue for finished items and for progress. See queue-rows.ts. */
 
-/** All items with a place below `until` had finished at `time` of the group's clock. */
+/** All items with a position below `until` had finished at `time` of the group's clock. */
 export interface AgeMark { readonly until: number, readonly time: number }
 
-/** The counters of finished items and of progress. Finished items have the places from `first` to `next`, without gaps. */
+/** The counters of finished items and of progress. Finished items have the positions from `first` to `next`, without gaps. */
 export interface FinishedCounters {
   first: number
   next: number
-  /** Number of those places whose items were erased. */
+  /** Number of those positions whose items were erased. */
   erased: number
   /** Number of items with a progress. If it is 0, no command has to look for one. */
   progress: number
@@ -54,8 +54,8 @@ export function encodeFinishedCounters ({ first, next, erased, progress, wake, m
 export function decodeFinishedCounters (value: Uint8Array | undefined): FinishedCounters {
   return decodeRow(value, input => {
     const first = upTo(input)
-    const places = upTo(input, QUEUE_KEEP.options.count.max * 2)
-    const [next, erased, progress, wake] = [first + places, Math.min(places, upTo(input)), upTo(input), upTo(input)]
+    const positions = upTo(input, QUEUE_KEEP.options.count.max * 2)
+    const [next, erased, progress, wake] = [first + positions, Math.min(positions, upTo(input)), upTo(input), upTo(input)]
     return { first, next, erased, progress, wake, marks: input.list(2, () => ({ until: upTo(input), time: upTo(input) })) }
   }) ?? { first: 0, next: 0, erased: 0, progress: 0, wake: 0, marks: [] }
 }

@@ -59,7 +59,7 @@ export class FinishedItems {
     return this.#loaded ??= decodeFinishedCounters(view.row(keys.finishedCounters)?.value)
   }
 
-  /** The first place that `keep.count` allows. Items with a lower place must be pruned. */
+  /** The first position that `keep.count` allows. Items with a lower position must be pruned. */
   get #firstByCount (): number {
     const { count } = this.#keep
     return this.#counters.next - (count > 0 ? count : this.areKept ? QUEUE_KEEP.options.count.max : 0)
@@ -82,17 +82,17 @@ export class FinishedItems {
     sequence: number, taken: KvRow, { worker, result, itemKey }: Omit<StoredFinished, 'time' | 'item'>, timeline: Uint8Array | undefined
   ): void {
     const { view, keys, context } = this.rows
-    const place = this.#counters.next++
+    const position = this.#counters.next++
     const { bytes: freed, keys: freedKeys } = this.#prune(this.#firstByCount, 1)
     const finished = { time: context.time ?? 0, worker, result: this.#fitting(result, taken.value.length, freed), item: taken.value }
     const before = this.#size(keys.finishedCounters)
     this.rows.write(keys.finished(sequence), encodeFinished({ ...finished, itemKey }))
-    this.rows.write(keys.place(place), u64(sequence))
+    this.rows.write(keys.position(position), u64(sequence))
     if (timeline !== undefined) this.rows.write(keys.finishedTimeline(sequence), timeline)
     this.timelineBytes += timeline?.length ?? 0
     this.#save()
     if (view.excused === undefined) return
-    const added = [...this.#keysOf(sequence), keys.place(place), keys.finishedCounters].reduce((sum, key) => sum + this.#size(key), 0)
+    const added = [...this.#keysOf(sequence), keys.position(position), keys.finishedCounters].reduce((sum, key) => sum + this.#size(key), 0)
     view.excused.bytes += Math.max(0, added - before - freed - this.#size(taken.key))
     const addedKeys = 1 + (timeline === undefined ? 0 : keysOfRowAt(view, keys.finishedTimeline(sequence)))
     view.excused.keys += Math.max(0, addedKeys - freedKeys) + Number(before === 0)
@@ -116,15 +116,15 @@ export class FinishedItems {
     this.#save()
   }
 
-  /** Deletes the first finished items with a place below `to`. The purge goes on if `next` of the result is below `to`. */
+  /** Deletes the first finished items with a position below `to`. The purge goes on if `next` of the result is below `to`. */
   purge (to: number): KvResult {
-    const { count, places } = this.#prune(to, MAX_PURGED_ITEMS)
-    if (places > 0) this.#save()
-    const next = places < MAX_PURGED_ITEMS ? to : this.#counters.first
+    const { count, positions } = this.#prune(to, MAX_PURGED_ITEMS)
+    if (positions > 0) this.#save()
+    const next = positions < MAX_PURGED_ITEMS ? to : this.#counters.first
     return { ok: true, type: 'purged', revision: this.rows.context.revision, count, next }
   }
 
-  /** Deletes one finished item. Its place stays until it is pruned, because places have no gaps. */
+  /** Deletes one finished item. Its position stays until it is pruned, because positions have no gaps. */
   erase (sequence: number): KvResult {
     const { view, context } = this.rows
     const [count] = this.#keysOf(sequence).map(key => Number(deleteKey(view, key)))
@@ -135,14 +135,14 @@ export class FinishedItems {
     return { ok: true, type: 'counted', revision: context.revision, count }
   }
 
-  /** Runs a step of the queue's deletion, and returns the number of places that it has deleted. After the last step, that is 0. */
+  /** Runs a step of the queue's deletion, and returns the number of positions that it has deleted. After the last step, that is 0. */
   dissolve (): number {
     if (!this.rows.extras.isFollowed) return 0
     // Stop keeping items first. Otherwise consumers could add finished items forever, and the deletion would never end.
     this.#setKeep(QUEUE_KEEP.defaults)
-    const { places } = this.#prune(Infinity, MAX_PURGED_ITEMS)
+    const { positions } = this.#prune(Infinity, MAX_PURGED_ITEMS)
     this.#save()
-    return places
+    return positions
   }
 
   /** Handles the queue's entry for pruning. Returns the bytes that count for the limit of the tick. */
@@ -152,9 +152,9 @@ export class FinishedItems {
     counters.wake = 0
     if (this.#nextMark <= now) counters.marks = [...counters.marks.slice(0, 2 * AGE_STEPS), { until: counters.next, time: now }]
     const expired = age === 0 ? [] : counters.marks.filter(({ time }) => time + age < now)
-    const { places } = this.#prune(Math.max(this.#firstByCount, expired.at(-1)?.until ?? 0), MAX_PRUNED_ITEMS)
+    const { positions } = this.#prune(Math.max(this.#firstByCount, expired.at(-1)?.until ?? 0), MAX_PRUNED_ITEMS)
     this.#save()
-    return places * PRUNED_BYTES
+    return positions * PRUNED_BYTES
   }
 
   /** The time at which the next age mark is due. Infinity if no item needs one. */
@@ -177,18 +177,18 @@ export class FinishedItems {
   }
 
   /**
-   * Deletes up to `limit` places below `to`, with their `count` items. It reads single rows, as a tick must. `keys` and `bytes` are what
+   * Deletes up to `limit` positions below `to`, with their `count` items. It reads single rows, as a tick must. `keys` and `bytes` are what
    * it frees of the quota, if there is one.
    */
-  #prune (to: number, limit: number): { places: number, count: number, keys: number, bytes: number } {
+  #prune (to: number, limit: number): { positions: number, count: number, keys: number, bytes: number } {
     const [{ view, keys }, counters] = [this.rows, this.#counters]
-    const places = Math.max(0, Math.min(limit, Math.min(to, counters.next) - counters.first))
+    const positions = Math.max(0, Math.min(limit, Math.min(to, counters.next) - counters.first))
     let [count, freedKeys, bytes] = [0, 0, 0]
-    for (const end = counters.first + places; counters.first < end; counters.first++) {
-      const row = view.row(keys.place(counters.first))
+    for (const end = counters.first + positions; counters.first < end; counters.first++) {
+      const row = view.row(keys.position(counters.first))
       const sequence = row === undefined ? undefined : decodeSequence(row.value)
-      bytes += this.#size(keys.place(counters.first))
-      freedKeys += Number(deleteKey(view, keys.place(counters.first)))
+      bytes += this.#size(keys.position(counters.first))
+      freedKeys += Number(deleteKey(view, keys.position(counters.first)))
       if (sequence === undefined) continue
       count += Number(view.rowMetadata(keys.finished(sequence)) !== undefined)
       for (const key of this.#keysOf(sequence)) {
@@ -196,9 +196,9 @@ export class FinishedItems {
         if (deleteKey(view, key)) freedKeys += keysOfRowAt(view, key)
       }
     }
-    counters.erased = Math.max(0, counters.erased - (places - count))
+    counters.erased = Math.max(0, counters.erased - (positions - count))
     counters.marks = counters.marks.filter(({ until }) => until > counters.first && until <= counters.next)
-    return { places, count, keys: freedKeys, bytes }
+    return { positions, count, keys: freedKeys, bytes }
   }
 
   /** Returns the key of a finished item, and from set 10 on that of its timeline. */
@@ -221,7 +221,7 @@ export class FinishedItems {
       if (wake > 0) schedule(view, { ...entry, due: wake }, context)
       counters.wake = wake
     }
-    // The places go on while items are kept, so that a purge which is under way deletes no later ones.
+    // The positions go on while items are kept, so that a purge which is under way deletes no later ones.
     extras.isFollowed = this.areKept || counters.first < counters.next || counters.progress > 0
     if (extras.isFollowed) this.rows.write(keys.finishedCounters, encodeFinishedCounters(counters))
     else deleteKey(view, keys.finishedCounters)

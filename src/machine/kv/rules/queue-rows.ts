@@ -31,7 +31,7 @@ import type { ItemTable } from '../commands/queue-codec.js'
  *   k             the setting `keep`; if missing, no items are kept
  *   g             counters of finished items and of progress
  *   f<sequence>   a finished item with its result
- *   e<place>      the sequence of a finished item, so that items can be pruned in the order of their ends
+ *   e<position>   the sequence of a finished item, so that items can be pruned in the order of their ends
  *   y<sequence>   the progress of a taken item
  *
  * Only a push with a key or a pending id creates these (see queue-links.ts):
@@ -68,7 +68,7 @@ export interface QueueKeys {
   readonly keep: Uint8Array
   readonly finishedCounters: Uint8Array
   readonly finished: (sequence: number) => Uint8Array
-  readonly place: (place: number) => Uint8Array
+  readonly position: (position: number) => Uint8Array
   readonly progress: (sequence: number) => Uint8Array
   readonly priority: (priority: number, sequence: number) => Uint8Array
   /** Returns the prefix of the keys of a table's items. */
@@ -138,7 +138,7 @@ const NOTHING = new Uint8Array(0)
 const SLASH = 0x2f
 const NO_KEY = new Uint8Array(0)
 const tags = {
-  keep: 0x6b, finishedCounters: 0x67, finished: 0x66, place: 0x65, progress: 0x79,
+  keep: 0x6b, finishedCounters: 0x67, finished: 0x66, position: 0x65, progress: 0x79,
   link: 0x6e, last: 0x7a, pending: 0x75, linkCounts: 0x71, ambiguous: 0x61,
   counters: 0x63, settings: 0x73, ready: 0x72, taken: 0x74, dead: 0x64, id: 0x69, order: 0x6f, limits: 0x6c, extras: 0x78, delayed: 0x77,
   notes: 0x6d, priority: 0x70, holder: 0x68, timeline: 0x6a, finishedTimeline: 0x76
@@ -219,7 +219,7 @@ function keysUnder (prefix: Uint8Array): QueueKeys {
     keep: under(tags.keep, NOTHING),
     finishedCounters: under(tags.finishedCounters, NOTHING),
     finished: sequence => numbered(tags.finished, sequence),
-    place: place => numbered(tags.place, place),
+    position: position => numbered(tags.position, position),
     progress: sequence => numbered(tags.progress, sequence),
     priority: (priority, sequence) => under(tags.priority, concat(Uint8Array.of(priority), u64(sequence))),
     items: table => under(tags[table], NOTHING),

@@ -122,7 +122,7 @@ export class QueueState {
   }
 
   /**
-   * Returns an item to its place among the ready ones.
+   * Returns an item to its position among the ready ones.
    *
    * An item that `wasDelayed` may be far below the head, and a scan from there would step over the tombstones of all items in between. So
    * it goes into the index of priority 0, and the head stays. While that index has items, it gets all that are below the head.

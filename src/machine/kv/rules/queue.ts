@@ -156,8 +156,8 @@ export const isItemId = (id: Uint8Array): boolean => id.length >= 1 && id.length
  * The rules of a queue, while one command runs. If it is refused, the caller undoes its changes.
  *
  * Items wait in the order of their pushes. A consumer takes an item under a lease. It acks the item when the work is done, or releases it.
- * If it does neither before the lease ends, the item returns to its place. So every item is processed at least once, and never held by two
- * consumers. A command changes a limited number of items, each of them a few rows.
+ * If it does neither before the lease ends, the item returns to its position. So every item is processed at least once, and never held by
+ * two consumers. A command changes a limited number of items, each of them a few rows.
  */
 export class Queue extends QueueState {
   push (item: NewItem): KvResult {
@@ -259,7 +259,7 @@ export class Queue extends QueueState {
     return row.value.length
   }
 
-  /** Returns dead items to their places, but not more than one command may rewrite: {@link MAX_TAKE_BYTES}, and at least one. */
+  /** Returns dead items to their positions, but not more than one command may rewrite: {@link MAX_TAKE_BYTES}, and at least one. */
   redrive (dead: Iterable<Found>): KvResult {
     let [count, bytes] = [0, 0]
     for (const { sequence, row } of dead) {

@@ -44,7 +44,7 @@ export function * txnSteps (view: View, txn: TxnCommand, context: CommandContext
   if (ops.length > FEW_OPS) new QueueOperations(view, context).load(ops)
   for (const op of ops) {
     if (pausesBefore(results.length, ops.length)) yield
-    run.place = results.length
+    run.position = results.length
     const result = ruleOf(op).run(run, op)
     if (typeof result === 'string') return { ok: false, reason: result }
     results.push(result)
@@ -100,7 +100,7 @@ const NO_VALUE = new Uint8Array(0)
 /** The rules of the operations that share a limit or a state within one transaction. */
 export class TxnRun {
   /** Position of the running operation in its list. */
-  place = 0
+  position = 0
   /** An operation may have moved a key's expiry to this revision, also in a command without a stamp. A later put must remove it. */
   hasKeptExpiry = false
   #queues: QueueOperations | undefined
@@ -120,7 +120,7 @@ export class TxnRun {
   }
 
   append ({ prefix, value, lease }: OpOf<'append'>): OutcomeOf<'append'> {
-    const key = concat(prefix, u64(this.context.revision), Uint8Array.of(this.place >>> 8, this.place & 0xff))
+    const key = concat(prefix, u64(this.context.revision), Uint8Array.of(this.position >>> 8, this.position & 0xff))
     return putKey(this.view, { key, value, lease }, this.context) ?? { type: 'append', key }
   }
 

@@ -200,14 +200,14 @@ class ItemOrder {
   #last: string | undefined
 
   add (item: KvItem): void {
-    const place = placeOf(item)
-    if (this.#last !== undefined && place <= this.#last) throw malformed(`item ${this.count} is out of order`)
+    const sortKey = sortKeyOf(item)
+    if (this.#last !== undefined && sortKey <= this.#last) throw malformed(`item ${this.count} is out of order`)
     if ((this.#last === undefined) !== (item.type === 'head')) throw malformed('its head is missing, or not the first item')
     // A node keeps all leases in memory.
     if (item.type === 'record' && item.table === 'lease' && ++this.#leases > MAX_LEASES) {
       throw malformed(`it has more than ${MAX_LEASES} leases`)
     }
-    this.#last = place
+    this.#last = sortKey
     this.count++
   }
 }
@@ -275,7 +275,7 @@ function readItem (input: Reader): KvItem {
 }
 
 /** Returns a string that orders items as they must be in a snapshot. */
-function placeOf (item: KvItem): string {
+function sortKeyOf (item: KvItem): string {
   switch (item.type) {
     case 'head': return '0'
     case 'row': return `1${byteString(item.row.key)}`

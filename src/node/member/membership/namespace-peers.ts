@@ -18,7 +18,7 @@ import type { Presence } from '../../../net/peers/peer-exchange.js'
 import type { RequestAction } from '../../../protocol/leader-call.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { KeyRing } from '../../../crypto/index.js'
-import type { MembersReport, RendezvousPlace } from '../../../formation/index.js'
+import type { MembersReport, Registration } from '../../../formation/index.js'
 import type { PeerInfo, Response } from '../../../wire/index.js'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
@@ -42,7 +42,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
   readonly candidates: Candidates
   readonly otherGroups: OtherGroups
   readonly #booked: BookedMembers | undefined
-  #place: RendezvousPlace | undefined
+  #registration: Registration | undefined
   #stopWatching: (() => void) | undefined
   #isSettled = false
 
@@ -58,7 +58,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
     node.exchange.enter(this)
     this.#stopWatching = keys?.onChange(() => { node.exchange.changed(this) })
     if (!useDht) return
-    this.#place = node.rendezvous.enter({
+    this.#registration = node.rendezvous.enter({
       namespace: this.namespace,
       keys,
       // Much shorter than the time after which a node may found a group without the others.
@@ -70,7 +70,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
 
   /** See `FormationPorts.search`. */
   readonly search = async (limitMs: number): Promise<void> => {
-    const problem = await this.#place?.confirm(limitMs)
+    const problem = await this.#registration?.confirm(limitMs)
     if (problem === undefined) return
     this.init.node.warn(`The search for ${this.namespace} in the DHT has not worked for ${limitMs / 1_000} s (${problem}). This node ` +
       'goes on without it, and may found a second group if there is one elsewhere: check that the nodes can dial each other', 'dht')
@@ -81,7 +81,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
     this.otherGroups.close()
     this.init.node.exchange.leave(this)
     this.init.node.names.leave(this)
-    this.#place?.close()
+    this.#registration?.close()
     this.#booked?.leave()
   }
 
@@ -122,7 +122,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
   setSettled (settled: boolean): void {
     if (settled === this.#isSettled) return
     this.#isSettled = settled
-    this.#place?.setSettled(settled)
+    this.#registration?.setSettled(settled)
     if (settled) this.candidates.dropUnnamed()
     else for (const peer of this.init.node.exchange.peers()) if (!this.candidates.has(peer)) this.onContact(peer)
   }

@@ -33,7 +33,7 @@ export interface ThrottleInit {
 export interface ThrottleRequest {
   /** Peer id or token of the caller. Default: the program of this node. */
   readonly origin?: string | undefined
-  /** Longest wait for a place in the log, in ms. */
+  /** Longest wait for room in the log, in ms. */
   readonly waitMs: number
 }
 
@@ -81,7 +81,7 @@ export class Throttle {
     })
   }
 
-  /** Returns how long an applied write keeps its place and its caller waiting, in ms. Urgent and quiet writes go on meanwhile. */
+  /** Returns how long an applied write keeps its slot and its caller waiting, in ms. Urgent and quiet writes go on meanwhile. */
   #pauseAfter ({ commands }: PendingWrite, work: number): number {
     const ms = bulkPauseMs(this.group.lastApplyLagMs)
     if (ms > 0 && work >= BULK_WORK && this.init.clock.now() - this.#cronAt < RECENT_CRON_MS) return ms

@@ -53,14 +53,14 @@ export async function checkTable (file: string, table: Table, withRows: boolean)
   }
 }
 
-/** An entry of a table file. `value`: undefined if it deletes its key. `count`: number of places that lie in it. */
+/** An entry of a table file. `value`: undefined if it deletes its key. `count`: number of points that lie in it. */
 export interface SampledEntry { readonly key: Uint8Array, readonly value: Uint8Array | undefined, readonly count: number }
 
 /**
- * Returns the entries at some places of a table file. A place is a part of the file's size, from 0 to 1, and they must be in order. It
+ * Returns the entries at some points of a table file. A point is a part of the file's size, from 0 to 1, and they must be in order. It
  * returns nothing of a file that LevelDB has deleted, or of a damaged block: the scrub takes care of those.
  */
-export async function * sampleTable (file: string, places: readonly number[]): AsyncGenerator<SampledEntry> {
+export async function * sampleTable (file: string, points: readonly number[]): AsyncGenerator<SampledEntry> {
   const handle = await open(file, 'r').catch((error: NodeJS.ErrnoException) => { if (error.code !== 'ENOENT') throw error })
   if (handle === undefined) return
   try {
@@ -69,7 +69,7 @@ export async function * sampleTable (file: string, places: readonly number[]): A
     const blocks = [...handlesIn(await checkStructure(withinFile(read, size), size))].map(([, block]) => block)
     const end = blocks.reduce((sum, block) => sum + block.size, 0)
     for (const block of blocks) {
-      const own = places.map(place => (place * end - block.offset) / block.size).filter(part => part >= 0 && part < 1)
+      const own = points.map(point => (point * end - block.offset) / block.size).filter(part => part >= 0 && part < 1)
       if (own.length === 0) continue
       const bytes = await read(block)
       if (isIntact(bytes)) yield * sampleBlock(bytes, own)
@@ -81,13 +81,13 @@ export async function * sampleTable (file: string, places: readonly number[]): A
   }
 }
 
-function * sampleBlock (block: Buffer, places: readonly number[]): Generator<SampledEntry> {
+function * sampleBlock (block: Buffer, points: readonly number[]): Generator<SampledEntry> {
   const entries = [...entriesIn(block)]
   const total = entries.reduce((sum, [key, value]) => sum + key.length + value.length, 0)
   let from = 0
   for (const [stored, value] of entries) {
     const to = from + stored.length + value.length
-    const count = places.filter(place => place * total >= from && place * total < to).length
+    const count = points.filter(point => point * total >= from && point * total < to).length
     const key = userKey(stored)
     if (count > 0) yield { key, value: stored[key.length] === DELETION ? undefined : value, count }
     from = to

@@ -7,12 +7,12 @@ const ALARMED_MS = 60_000
 const CALM_MS = 24 * 60 * 60_000
 const MAX_MESSAGE = 2_000
 
-type Findings = Pick<BackupReport, 'rivalry' | 'placeFault'>
+type Findings = Pick<BackupReport, 'rivalry' | 'placeFault'> // `placeFault` is the wire's name for a fault of the target
 
 const isAlarming = ({ rivalry, placeFault }: Findings): boolean => (rivalry ?? placeFault) !== undefined
 
-/** The troubles that a group has although its backups succeed, as one member knows them. Members may have different places. */
-export class PlaceAlarms {
+/** The troubles that a group has although its backups succeed, as one member knows them. Members may have different targets. */
+export class TargetAlarms {
   /** Why this member's last attempt to delete old backups has failed. */
   unpruned: string | undefined
   /** Why this member could not look for its last backup. */

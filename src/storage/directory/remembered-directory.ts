@@ -8,16 +8,16 @@ export type Whereabouts = 'same' | 'gone' | 'replaced' | 'unmounted'
 type Permission = NodeJS.ProcessPermission | undefined
 
 /** Remembers which directory a path has led to. That directory must stay open, or a new one could get its inode number. */
-export class DirectoryPlace {
+export class RememberedDirectory {
   /** @param found - the directory and all its parents, from the inside out */
   private constructor (private readonly found: ReadonlyArray<{ readonly path: string, readonly stats: BigIntStats | undefined }>) {}
 
-  static async of (path: string): Promise<DirectoryPlace> {
+  static async of (path: string): Promise<RememberedDirectory> {
     const paths = [path]
     for (let inner = path; dirname(inner) !== inner; inner = dirname(inner)) paths.push(dirname(inner))
     // Node's permission model may hide the parents.
     const visible = paths.filter((each, depth) => depth === 0 || (process.permission as Permission)?.has('fs.read', each) !== false)
-    return new DirectoryPlace(await Promise.all(visible.map(async path => ({ path, stats: await statIfExists(path) }))))
+    return new RememberedDirectory(await Promise.all(visible.map(async path => ({ path, stats: await statIfExists(path) }))))
   }
 
   async look (): Promise<Whereabouts> {

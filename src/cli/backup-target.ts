@@ -14,23 +14,23 @@ import type { Output } from './output.js'
 /** Time between two lines of progress. */
 export const PROGRESS_MS = 2_000
 
-/** The options that name a place of backups, and choose among those of a namespace. */
+/** The options that name a backup target, and choose among those of a namespace. */
 export const backupChoice = {
   from: { type: 'string', value: 'PLACE', help: 'directory or s3://bucket/prefix that has the backups' },
   cluster: { type: 'string', value: 'ID', help: 'with --from: only backups of the group with this cluster id, or its beginning' },
   backup: { type: 'string', value: 'NAME', help: 'with --from: only the backup with this name, or its beginning' }
 } as const satisfies Record<string, OptionSpec>
 
-/** Opens the place that an option names. */
+/** Opens the target that an option names. */
 export async function backupStoreOf (parsed: Parsed, option: 'from' | 'to'): Promise<BackupStore> {
-  const place = parsed.text(option)
+  const target = parsed.text(option)
   const { command } = parsed
-  if (place === undefined) throw new UsageError(`${command} needs --${option} with a directory or s3://bucket/prefix`, command)
-  return (await import('../backup/store/index.js')).openBackupStore(place)
+  if (target === undefined) throw new UsageError(`${command} needs --${option} with a directory or s3://bucket/prefix`, command)
+  return (await import('../backup/store/index.js')).openBackupStore(target)
 }
 
-/** Returns the argument FILE, or undefined if the option names a place. `others` are the options that need a place. */
-export function fileOrPlace (parsed: Parsed, file: string | undefined, option: 'from' | 'to', others: string[]): string | undefined {
+/** Returns the argument FILE, or undefined if the option names a target. `others` are the options that need a target. */
+export function fileOrTarget (parsed: Parsed, file: string | undefined, option: 'from' | 'to', others: string[]): string | undefined {
   const { command } = parsed
   if ((file === undefined) === (parsed.text(option) === undefined)) {
     throw new UsageError(`${command} needs either a FILE or --${option} PLACE`, command)

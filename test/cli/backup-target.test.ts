@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { systemClock } from '../../src/base/async/clock.js'
-import { backupProgress } from '../../src/cli/backup-place.js'
+import { backupProgress } from '../../src/cli/backup-target.js'
 
 it.each([
   [false, '/raft/app: reading, 2,000 of 9,000 bytes'],
