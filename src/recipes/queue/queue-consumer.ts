@@ -3,7 +3,7 @@ import { InvalidArgumentError } from '../../errors.js'
 import { checkDuration, checkInteger, checkNumber, checkOptions } from '../../base/arguments.js'
 import { MAX_QUEUE_DELAY } from '../../machine/kv/commands/queue-codec.js'
 import { checkWorker } from './queue-failures.js'
-import { Handling, MAX_BACKOFF_MS } from './queue-handling.js'
+import { ConsumerHandling, MAX_BACKOFF_MS } from './queue-handling.js'
 import { checkVisibility } from './queue-item.js'
 import { checkDelay } from './queue-operations.js'
 import { GIVE_BACK_MS, Taker } from './queue-taker.js'
@@ -83,7 +83,8 @@ async function takeAndHandle (queue: Source, context: RecipeContext, handler: Ha
   const taker = new Taker(context, queue.name)
   const giveBack = async (items: readonly QueueItem[]): Promise<void> => { await taker.giveBack(items) }
   const { encodeResult, validate } = queue
-  const work = new Work(new Handling({ ...checked, queue: queue.name, context, handler, encodeResult, validate, giveBack, ending: signal }))
+  const init = { ...checked, queue: queue.name, context, handler, encodeResult, validate, giveBack, ending: signal }
+  const work = new ConsumerItems(new ConsumerHandling(init))
   const { visibility, worker } = checked
   const pop = async (limit: number): Promise<TakenItem[]> =>
     await retryTransient(context, signal, async () => await taker.pop({ limit, visibility, worker, wait: Infinity }, signal))
@@ -127,13 +128,13 @@ function isSuspect (item: QueueItem, maxAttempts: number): boolean {
 }
 
 /** The items that a consumer holds. */
-class Work {
+class ConsumerItems {
   /** Number of items that count towards `concurrency`. An item whose acknowledgement is on its way does not. */
   handlers = 0
   readonly #held = new Set<Promise<void>>()
   #wake: (() => void) | undefined
 
-  constructor (private readonly handling: Handling) {}
+  constructor (private readonly handling: ConsumerHandling) {}
 
   start (item: TakenItem): void {
     let counts = true

@@ -4,7 +4,7 @@ import { LockLostError, MembershipError, messageOf, RaftMeshError } from '../../
 import { FinalError } from './queue-failures.js'
 import { lossOf, TakenItem } from './queue-item.js'
 import { toResult } from './queue-results.js'
-import { Rounds } from './queue-rounds.js'
+import { ConsumerRounds } from './queue-rounds.js'
 import { logFailure } from '../../base/log.js'
 import { isTransient, retryTransient } from '../shared/waiting.js'
 import { LinkedSignal, pause, untilSettled } from '../../base/async/signals.js'
@@ -44,10 +44,10 @@ export interface HandlingInit {
 }
 
 /** Runs the handler of a consumer for single items, and reports each outcome to the group. */
-export class Handling {
-  readonly #rounds: Rounds
+export class ConsumerHandling {
+  readonly #rounds: ConsumerRounds
 
-  constructor (private readonly init: HandlingInit) { this.#rounds = new Rounds(init.context.clock) }
+  constructor (private readonly init: HandlingInit) { this.#rounds = new ConsumerRounds(init.context.clock) }
 
   /**
    * Handles one item. Never rejects, because nobody would notice before the last handler has ended. Calls `onDone` when the handler has

@@ -7,7 +7,7 @@ interface Done { readonly item: TakenItem, readonly onSent: () => void, readonly
  * Gathers the items whose handlers succeed in one turn of the event loop, so that their acknowledgements and the next take share a log
  * entry. A round ends early when no handler is running. It then leaves together with the other writes of this turn, such as pushes.
  */
-export class Rounds {
+export class ConsumerRounds {
   #running = 0
   #done: Done[] = []
   #end: Timer | undefined

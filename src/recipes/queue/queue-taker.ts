@@ -8,7 +8,7 @@ import { readFailure } from './queue-failures.js'
 import { TakenItem, VisibilityLease } from './queue-item.js'
 import { idText } from './queue-listing.js'
 import { attemptMsAfter, sendTake } from './queue-requests.js'
-import { Waiting } from './queue-waiting.js'
+import { ConsumerWaiting } from './queue-waiting.js'
 import { startOfLease } from '../shared/late-grant.js'
 import { retryTransient } from '../shared/waiting.js'
 import { LinkedSignal, untilSettled } from '../../base/async/signals.js'
@@ -29,11 +29,11 @@ export interface Wanted extends Pick<TakeRequest, 'limit' | 'visibility' | 'work
 export class Taker {
   readonly #keys: QueueKeys
   readonly #givingBack = new Set<Promise<void>>()
-  readonly #waiting: Waiting
+  readonly #waiting: ConsumerWaiting
 
   constructor (private readonly context: RecipeContext, private readonly queue: string) {
     this.#keys = queueKeys(queue)
-    this.#waiting = new Waiting(context, queue)
+    this.#waiting = new ConsumerWaiting(context, queue)
   }
 
   /** Returns no items if none is ready within `wait`. Rejects at once if the signal aborts: see {@link untilGivenBack}. */

@@ -20,7 +20,7 @@ const leaderCalls = new NewerCommand()
 const watchers = new WaitTurns(8)
 
 /** Waits until an item of one queue is probably ready: until the leader calls this consumer, or a watch shows such an item. */
-export class Waiting {
+export class ConsumerWaiting {
   readonly #counters: Uint8Array
   /** Number of times in a row that other consumers were faster. */
   #missedTakes = 0
