@@ -180,7 +180,7 @@ export class BackupStore {
       return Math.min(Date.now() - Date.parse(createdAt), Math.min(targetNow, Date.now()) - (modified.get(path) ?? 0))
     }
     const justAdded = [...this.#added.keys()].findLast(path => modified.has(path))
-    // A backup has the state of its group until the next one. So its age counts from then, however long the group has rested.
+    // A backup has the state of its group until the next one. So it expires when the next one is older than `age`.
     let expired = backups.filter((_, position) => !isKept(retention, position, position === 0 ? 0 : ageOf(backups[position - 1])))
     if (expired.length > 0) {
       const good = await this.#firstGood(backups, { keys, signal, onProgress: onActivity })

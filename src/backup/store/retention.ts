@@ -5,7 +5,7 @@ import type { Duration } from '../../base/values.js'
 
 /**
  * The backups of a group to keep: a number of them, an age such as `30d`, or both. With both, a backup stays if either rule keeps it. The
- * newest good backup always stays. The age of a backup counts from the next one, so `30d` keeps the state of 30 days ago.
+ * newest good backup always stays. `30d` keeps the backups of the last 30 days and the one before them, which has the state of 30 days ago.
  */
 export type BackupKeep = number | string | { readonly count?: number | undefined, readonly age?: Duration | undefined }
 
