@@ -35,6 +35,30 @@ const pure = {
   ]
 }
 
+/**
+ * Indentation, quotes and spacing. There is no formatter, because the mutants are patches of the text.
+ * @type {import('oxlint').OxlintOverride['rules']}
+ */
+const layout = {
+  'eslint-js/comma-spacing': 'error',
+  'eslint-js/eol-last': 'error',
+  // Chains of calls and of conditions are indented as they read best.
+  'eslint-js/indent': ['error', 2, {
+    SwitchCase: 1, MemberExpression: 'off', ignoredNodes: ['TemplateLiteral *', 'ConditionalExpression', 'ConditionalExpression *']
+  }],
+  'eslint-js/key-spacing': 'error',
+  'eslint-js/keyword-spacing': 'error',
+  'eslint-js/no-multi-spaces': ['error', { ignoreEOLComments: true }],
+  'eslint-js/no-multiple-empty-lines': ['error', { max: 1, maxEOF: 0 }],
+  'eslint-js/no-trailing-spaces': 'error',
+  'eslint-js/object-curly-spacing': ['error', 'always'],
+  // Vitest writes inline snapshots as template literals.
+  'eslint-js/quotes': ['error', 'single', { avoidEscape: true, allowTemplateLiterals: true }],
+  'eslint-js/semi': ['error', 'never'],
+  'eslint-js/space-before-function-paren': 'error',
+  'eslint-js/space-infix-ops': 'error'
+}
+
 export default defineConfig({
   ignorePatterns: ['api/**', 'dist/**', '**/pb/*.ts', 'coverage/**'],
   options: { typeAware: true, reportUnusedDisableDirectives: 'error' },
@@ -43,6 +67,7 @@ export default defineConfig({
   jsPlugins: [{ name: 'eslint-js', specifier: 'oxlint-plugin-eslint' }, './scripts/lint-imports.js'],
   categories: { correctness: 'off' },
   rules: {
+    ...layout,
     'eqeqeq': 'error',
     'eslint-js/max-len': ['error', { code: 200 }],
     'no-array-constructor': 'error',

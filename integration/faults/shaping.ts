@@ -19,7 +19,7 @@ export function sumOf (troubles: Iterable<Trouble>): Sum {
 
 /** Returns commands for `tc -batch` that change a device from one state to another. Deleting a missing rule would fail. */
 export function shaping (tools: Tools, device: string, before: Sum, after: Sum): string[] {
-  if (tools.netem) return change(`qdisc`, `dev ${device} root`, netem(before), netem(after))
+  if (tools.netem) return change('qdisc', `dev ${device} root`, netem(before), netem(after))
   return [
     ...change('qdisc', `dev ${device} root`, bucket(before), bucket(after)),
     ...change('filter', `dev ${device} egress pref 1`, filter(before), filter(after))

@@ -219,7 +219,6 @@ describe('members', () => {
   })
 })
 
-
 describe('an access token', () => {
   it('is valid at all members, and ends its streams there when it is revoked', async () => {
     const { token, id } = await http.json('/v1/tokens', { method: 'POST', body: { label: 'ci' } }) as { token: string, id: string }

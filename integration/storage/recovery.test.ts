@@ -59,7 +59,6 @@ async function until (cluster: Cluster, holds: () => boolean): Promise<void> {
   })
 }
 
-
 describe('a backup', () => {
   it('taken under load and restored elsewhere equals the source as of its revision', async () => {
     const node = await start('source')

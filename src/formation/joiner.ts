@@ -310,4 +310,3 @@ function leaderNamedBy (error: unknown): string | undefined {
   const leader = isError(error) ? (error as { leader?: unknown }).leader : undefined
   return typeof leader === 'string' ? leader : undefined
 }
-

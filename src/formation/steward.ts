@@ -125,7 +125,6 @@ export class Steward implements AsyncDisposable {
     return new Set([...members].filter(member => stalled?.has(peerOf(member)) !== true))
   }
 
-
   /** Returns whether a member has told this leader that it stops. */
   isStopping (member: MemberId): boolean { return this.#term?.health.isStopping(member) === true }
 

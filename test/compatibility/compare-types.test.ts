@@ -64,7 +64,7 @@ const CHANGES: readonly Change[] = [
   ['a new field of a result', 'Written { ', 'Written { term: number, ', []],
   ['a new field and a new argument for a callback', '(command: Command)', '(command: Command & { time: number }, last: boolean)', []],
   ['a new state', "'leader' | 'follower'", "'leader' | 'follower' | 'damaged'", []],
-  ['a new kind of operation', "Operation = ", "Operation = { type: 'touch' } | ", []],
+  ['a new kind of operation', 'Operation = ', "Operation = { type: 'touch' } | ", []],
   ['a widened parameter', 'namespace: string', 'namespace: string | URL', []],
   ['a parameter of a new, wider type', 'Uint8Array, options?: Options', 'Uint8Array, options?: Options & { delay?: number }', []],
   ['a result where there was none', 'Operation[]) => void', 'Operation[]) => Written', []]

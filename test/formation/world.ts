@@ -399,4 +399,3 @@ export class World {
   #lost (a: string, b: string): boolean { return !this.#reachable(a, b) || this.random() < (this.options.loss ?? 0) }
   #latency (): number { return this.#between(this.options.latency ?? [1, 30]) }
 }
-

@@ -1,6 +1,6 @@
 import type { Configuration, MemberChange, Message, Proposed, RaftOptions } from '../../src/raft/types.js'
 import { formatConfiguration, formatEntry, formatMessage, formatProgress } from './format.js'
-import type { GoldenGroup} from './group.js';
+import type { GoldenGroup } from './group.js'
 import { GoldenNode } from './group.js'
 import { expectOptions, parseCommand, ScriptError } from './script.js'
 import type { Command } from './script.js'

@@ -13,7 +13,7 @@ export const election = [
     {
       name: 'second-vote',
       bug: 'A voter votes for every candidate of a term',
-      find: "const free = s.vote === m.from || (s.vote === undefined && s.termLeader === undefined)",
+      find: 'const free = s.vote === m.from || (s.vote === undefined && s.termLeader === undefined)',
       replace: 'const free = true',
       caughtBy: 'core',
       seeds: 400

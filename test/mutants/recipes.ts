@@ -304,7 +304,7 @@ export const recipes = [
       bug: 'A cron handler is called before its start is committed',
       find: 'const begun = await this.#begin(lease.signal)\n    if (begun === undefined) return\n    const error = await this.#call(begun)\n',
       replace: "const beginning = this.#begin(lease.signal)\n    const error = await this.#call({ run: this.init.claim, definition: { data: '' } as Definition })\n" +
-        "    const begun = await beginning\n    if (begun === undefined) return\n",
+        '    const begun = await beginning\n    if (begun === undefined) return\n',
       caughtBy: 'nodes',
       seeds: 60
     }

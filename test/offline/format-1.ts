@@ -44,10 +44,12 @@ export const [APP, SECRET, LIST] = ['/raft/app', '/raft/secret', '/raft/list']
 
 export const latin1 = (bytes: Uint8Array | undefined): string | undefined => bytes === undefined ? undefined : Buffer.from(bytes).toString('latin1')
 
-/** Gives each test of the file a temporary directory for copies of the fixtures. */
-export function useFixtures (): {
+interface Fixtures {
   path: (name: string) => string, copy: (fixture: Fixture) => Promise<string>, report: (fixture: Fixture) => Promise<MigrationReport>
-} {
+}
+
+/** Gives each test of the file a temporary directory for copies of the fixtures. */
+export function useFixtures (): Fixtures {
   let directory = ''
   let copies = 0
   beforeEach(async () => { directory = await mkdtemp(join(tmpdir(), 'raftmesh-migrate-')) })

@@ -1,4 +1,4 @@
-import type { LinkNode} from '../../wire/wire-link-nodes.js';
+import type { LinkNode } from '../../wire/wire-link-nodes.js'
 import { clusterId, linkNode, linked } from '../../wire/wire-link-nodes.js'
 import { Inbox, introduce, wireNode } from '../../wire/wire-nodes.js'
 import { afterEach, describe, expect, it } from 'vitest'

@@ -167,4 +167,3 @@ function revoteByHand (
   }
   return { after }
 }
-

@@ -163,7 +163,7 @@ export class NodeStore implements AsyncDisposable {
     if (bound !== undefined) {
       throw new StoreIdentityError(
         `The data directory ${this.dataDir} belongs to peer ${bound}, and this node is ${peerId}: ` +
-        `start with that peer's key, or choose another directory`)
+        "start with that peer's key, or choose another directory")
     }
     await this.store.batch([{ type: 'put', key: PEER_KEY, value: new TextEncoder().encode(peerId) }], { sync: true })
   }

@@ -69,4 +69,3 @@ export function openCommands (
   if (seal === undefined) throw new MalformedFrameError('the peer sent a sealed box, but no salt in its hello')
   return { frame: seal.open(box, key), envelope: { namespace, ring, keyId } }
 }
-

@@ -122,7 +122,7 @@ describe('sending snapshots', () => {
   const manifest = { meta: { index: 7 } } as unknown as SnapshotManifest
 
   class FakeSending implements SendingGroup {
-  stopIfDamaged () {}
+    stopIfDamaged () {}
     readonly namespace = '/raft/a'
     readonly clusterId = new Uint8Array(32)
     readonly self = 'a.1'
