@@ -9,7 +9,7 @@ export type { EntryPoint } from './pure/entries.js'
 export type { WitnessedPeer } from './pure/witnesses.js'
 export { GREETING_MS } from './pure/timings.js'
 export {
-  afterCancel, factsAfterImport, factsAfterOutliving, factsAfterYielding, factsOfSuccessor, nextMergeFacts, nextStep, noMerge, prove,
+  afterCancel, factsAfterImport, factsAfterOutliving, factsAfterYielding, factsOfRecovery, nextMergeFacts, nextStep, noMerge, prove,
   WILLINGNESS
 } from './pure/merge.js'
 export type { GroupFacts, MergeFacts, Proven, Step, Willingness, Witness } from './pure/merge.js'
@@ -20,7 +20,7 @@ export type { Span, Uptime } from './pure/uptime.js'
 export { clusterIdOf } from './pure/proposal.js'
 export { Candidates } from './candidates.js'
 export { Rendezvous, rendezvousCids, rendezvousDigests } from './rendezvous.js'
-export type { RendezvousPlace, Routing } from './rendezvous.js'
+export type { Registration, Routing } from './rendezvous.js'
 export { Joiner } from './joiner.js'
 export type { JoinerPorts } from './joiner.js'
 export type { MembersReport } from './request-members.js'

@@ -8,7 +8,7 @@ import { KeyRing } from '../../src/crypto/index.js'
 import { KvMachine } from '../../src/machine/index.js'
 import { migrationReport } from '../../src/offline/migrate.js'
 import { openDatabase } from '../../src/offline/migration/database.js'
-import { openStoredGroup, storedEntries } from '../../src/node/successor/stored-group.js'
+import { openStoredGroup, storedEntries } from '../../src/node/restore/stored-group.js'
 import { decodePolicy } from '../../src/access/policy.js'
 import { openNodeStore } from '../../src/storage/index.js'
 import type { MigrationReport } from '../../src/offline/migrate.js'
@@ -44,10 +44,12 @@ export const [APP, SECRET, LIST] = ['/raft/app', '/raft/secret', '/raft/list']
 
 export const latin1 = (bytes: Uint8Array | undefined): string | undefined => bytes === undefined ? undefined : Buffer.from(bytes).toString('latin1')
 
-/** Gives each test of the file a temporary directory for copies of the fixtures. */
-export function useFixtures (): {
+interface Fixtures {
   path: (name: string) => string, copy: (fixture: Fixture) => Promise<string>, report: (fixture: Fixture) => Promise<MigrationReport>
-} {
+}
+
+/** Gives each test of the file a temporary directory for copies of the fixtures. */
+export function useFixtures (): Fixtures {
   let directory = ''
   let copies = 0
   beforeEach(async () => { directory = await mkdtemp(join(tmpdir(), 'raftmesh-migrate-')) })

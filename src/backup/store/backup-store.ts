@@ -9,7 +9,7 @@ import { folderOf, groupPrefixOf, newPathOf, parsePath, prefixOf } from './layou
 import { manualMarkerOf } from './markers.js'
 import { isKept, resolveKeep } from './retention.js'
 import { hasCode } from './s3-client.js'
-import { decisionMarkers, deletionMarkers, groupIn, pruningMarkers, signsOfLife, successionMarkers } from './succession.js'
+import { decisionMarkers, deletionMarkers, groupIn, pruningMarkers, signsOfLife, claimMarkers } from './event-markers.js'
 import { missingFile } from './target.js'
 import { matchingName, verifyBackup } from './verify.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -83,7 +83,7 @@ export class BackupStore {
       const isRunning = !isManual || (calledAt <= createdAt && createdAt <= new Date().toISOString())
       if (isManual || origin !== undefined) {
         const groups = await this.groupsIfAllowed(namespace, { signal, onActivity })
-        const claims = origin === undefined ? [] : successionMarkers(groups, clusterId, origin, isRunning)
+        const claims = origin === undefined ? [] : claimMarkers(groups, clusterId, origin, isRunning)
         await this.#mark(namespace, [...claims, ...isManual && isRunning ? signsOfLife(groups, clusterId) : []], { signal, onActivity })
       }
       let bytes = 0
@@ -180,7 +180,7 @@ export class BackupStore {
       return Math.min(Date.now() - Date.parse(createdAt), Math.min(targetNow, Date.now()) - (modified.get(path) ?? 0))
     }
     const justAdded = [...this.#added.keys()].findLast(path => modified.has(path))
-    // A backup has the state of its group until the next one. So its age counts from then, however long the group has rested.
+    // A backup has the state of its group until the next one. So it expires when the next one is older than `age`.
     let expired = backups.filter((_, position) => !isKept(retention, position, position === 0 ? 0 : ageOf(backups[position - 1])))
     if (expired.length > 0) {
       const good = await this.#firstGood(backups, { keys, signal, onProgress: onActivity })

@@ -14,9 +14,9 @@ export interface Claim {
   readonly name: string
   /** `dismissed`: an operator has chosen another group. */
   readonly kind: 'deleted' | 'replaced' | 'dismissed'
-  /** For `replaced`: cluster id of the successor. */
+  /** For `replaced`: cluster id of the group that has replaced it. */
   readonly by?: string | undefined
-  /** For `replaced`: the last log index of the group that the successor knew. Infinity if a pool has ended the group. */
+  /** For `replaced`: the last log index of the group that the restored group knew. Infinity if a pool has ended the group. */
   readonly index?: number | undefined
 }
 
@@ -43,7 +43,7 @@ export function unusedName (kind: 'deleted' | 'dismissed', markers: ReadonlySet<
   }
 }
 
-/** Returns the claims among a group's markers. Places that were copied into one may have a claim twice, and the higher index counts. */
+/** Returns the claims among a group's markers. Targets that were copied into one may have a claim twice, and the higher index counts. */
 export function claimsIn (markers: ReadonlySet<string>): Claim[] {
   const claims = new Map<string, Claim>()
   for (const marker of markers) {

@@ -20,7 +20,7 @@ import { Scrubs } from '../context/scrubs.js'
 import { ProcessPauses } from '../context/process-pauses.js'
 import { StopWindow } from '../context/stop-window.js'
 import { NodeSpace } from '../space/node-space.js'
-import { storedNamespaces } from '../successor/stored-groups.js'
+import { storedNamespaces } from '../restore/stored-groups.js'
 import { closeNamespaces } from './close-namespaces.js'
 import type { Closable } from './close-namespaces.js'
 import type { WarningKind } from './process-warnings.js'
@@ -73,8 +73,8 @@ export interface NodeNetwork extends Pick<NodeContext, 'port' | 'addresses' | 'k
   closeLinks: () => Promise<void>
 }
 
-/** The store and disk of a node, and its access to places for backups. */
-export interface NodeStorage extends Pick<BackupTargetsInit, 'openPlace'> {
+/** The store and disk of a node, and its access to backup targets. */
+export interface NodeStorage extends Pick<BackupTargetsInit, 'openTarget'> {
   readonly store: OrderedStore
   readonly disk: DataDisk
 }

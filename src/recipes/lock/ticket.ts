@@ -4,7 +4,7 @@ import { copyOf } from '../../base/bytes.js'
 import { untilSettled } from '../../base/async/signals.js'
 import type { Comparison, Lease, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
-import type { HeldPlace } from '../shared/running-work.js'
+import type { HeldPosition } from '../shared/running-work.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 /** How long to wait for the response when a lease is revoked. Without a response, the lease ends after its ttl. */
@@ -29,11 +29,11 @@ export interface Held extends AsyncDisposable {
   fence: () => Comparison
 }
 
-/** The tickets in a line, in the order of their arrival, as of a revision. */
-export interface LineView { readonly tickets: readonly Row[], readonly revision: number }
+/** The tickets in a wait queue, in the order of their arrival, as of a revision. */
+export interface WaitQueueView { readonly tickets: readonly Row[], readonly revision: number }
 
-/** A participant's position in a line: a key and the lease that it is deleted with. */
-export class Ticket implements HeldPlace {
+/** A participant's position in a wait queue: a key and the lease that it is deleted with. */
+export class Ticket implements HeldPosition {
   isSection = false
   /** Lazy, because most locks are released before anybody looks at their signal. */
   readonly #ended = new LazyAbortController()
@@ -118,7 +118,7 @@ export function failureReason (error: unknown, caller: AbortSignal | undefined, 
     return new LockLostError(`${what}: the place in the line is lost, because its lease has ended`, { cause: error })
   }
   if (!held.aborted) return error
-  // After a LockLostError a program joins the line again, which cannot succeed in this case.
+  // After a LockLostError a program joins the wait queue again, which cannot succeed in this case.
   for (let cause: unknown = held.reason; isError(cause); cause = cause.cause) if (cause instanceof ForeignClusterError) return cause
   // A lost ticket has the words for a holder, and the end of its lease as the cause.
   const cause: unknown = held.reason instanceof LockLostError ? held.reason.cause : held.reason

@@ -12,6 +12,18 @@ const MOVED: ReadonlyArray<readonly [string, string]> = [
   ['node/service/bootstrap-', 'net/bootstrap/bootstrap-'],
   ...['tcp-by-name', 'dht-records', 'connection-limit', 'foreign-relays', 'command-port', 'write-windows'].map(name => [`node/service/${name}`, `net/${name}`] as const),
   ...['leader-balancer', 'spread-plan', 'leader-edits'].map(name => [`node/leader/${name}`, `node/leader/${name}`] as const),
+  ['node/member/requests/admission', 'node/member/requests/throttle'],
+  ['node/successor/successor', 'node/restore/restored-group'],
+  ['node/successor/', 'node/restore/'],
+  ['engine/group/successor', 'engine/group/next-leader'],
+  ['backup/store/succession', 'backup/store/event-markers'],
+  ['pool/seat', 'pool/directory-member'],
+  ['pool/workers/shift', 'pool/workers/worker-session'],
+  ['recipes/lock/line', 'recipes/lock/wait-queue'],
+  ['machine/kv/rules/line', 'machine/kv/rules/wait-queue'],
+  ['cli/backup-place', 'cli/backup-target'],
+  ['node/backups/place-alarms', 'node/backups/target-alarms'],
+  ['storage/directory/directory-place', 'storage/directory/remembered-directory'],
   ['node/leader/', 'kv-service/leader/'],
   ['node/local-kv/', 'kv-service/local/']
 ]

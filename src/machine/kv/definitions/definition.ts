@@ -44,10 +44,10 @@ export interface Uses {
   writes: (key: Uint8Array) => void
   readsRange: (span: KeySpan) => void
   deletesRange: (span: KeySpan) => void
-  /** Creates a key that is `prefix` and the place of the operation in the history. */
+  /** Creates a key that is `prefix` and the position of the operation in the history. */
   appendsTo: (prefix: Uint8Array) => void
   /** Creates a ticket under `prefix`, and reads the others. */
-  joinsLine: (prefix: Uint8Array) => void
+  joinsWaitQueue: (prefix: Uint8Array) => void
   queue: (name: string) => void
   itemId: (id: Uint8Array) => void
   value: (value: Uint8Array) => void
