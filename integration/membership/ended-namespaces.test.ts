@@ -1,10 +1,17 @@
 import { execFile } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import { promisify } from 'node:util'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { defer } from '../../src/base/async/deferred.js'
+import { ClosedError } from '../../src/errors.js'
+import { MemberOperations } from '../../src/node/member/requests/member-operations.js'
 import { programPath } from '../../test/support/program.js'
+import { ALONE, Nodes, WAIT } from '../kinds/kinds.js'
+import type { Cluster, RaftNode } from '../../src/index.js'
 
 /** The fields that may keep the name of a namespace after its end, each for a reason. */
 const MAY_KEEP = [
@@ -27,3 +34,50 @@ it('a node keeps nothing of a namespace that was closed, left, destroyed, droppe
   expect(names.filter(path => !MAY_KEEP.some(field => field.test(path)))).toEqual([])
   expect(names).toContainEqual(expect.stringContaining('#deleted'))
 }, 180_000)
+
+const NS = '/raft/first'
+const KEYED = { encryptionKey: randomBytes(32).toString('base64') }
+
+async function pair (nodes: Nodes): Promise<{ second: RaftNode, leader: Cluster, learner: Cluster }> {
+  const [first, second] = [await nodes.add('createNode', 'a'), await nodes.add('createNode', 'b')] as RaftNode[]
+  const leader = await first.join(NS, { ...ALONE, ...KEYED })
+  const learner = await second.join(NS, { ...KEYED, role: 'learner' })
+  await learner.ready()
+  return { second, leader, learner }
+}
+
+it('a join with the cluster id of another namespace is refused, and changes neither of them', async () => {
+  await using nodes = await Nodes.create()
+  const { second, leader, learner } = await pair(nodes)
+  await expect(second.join('/raft/second', { ...KEYED, clusterId: leader.clusterId })).rejects.toThrow(`is the group of ${NS}`)
+  await leader.set('key', 'value')
+  await expect.poll(async () => await learner.getText('key', { consistency: 'stale' }), WAIT).toBe('value')
+  expect((await second.join('/raft/second', ALONE)).clusterId).not.toBe(leader.clusterId)
+})
+
+it('a forced leave that a close overtakes fails, and leaves the next handle alone', async () => {
+  await using nodes = await Nodes.create()
+  const { second, leader, learner } = await pair(nodes)
+  const answer = defer<number>()
+  vi.spyOn(MemberOperations.prototype, 'changeMembers').mockImplementationOnce(async () => await answer.promise)
+  const leaving = learner.leave({ force: true })
+  await learner.close()
+  const again = await second.join(NS, KEYED)
+  answer.reject(new Error('no answer'))
+  await expect(leaving).rejects.toThrow('no answer')
+  await leader.set('key', 'value')
+  await expect.poll(async () => await again.getText('key', { consistency: 'stale' }), WAIT).toBe('value')
+  expect(learner.state()).toBe('closed')
+})
+
+it('a close ends a backup that has just begun, and counts no message as one with a wrong key', async () => {
+  await using nodes = await Nodes.create()
+  const { second, leader, learner } = await pair(nodes)
+  const backup = expect(buffer(learner.backup())).rejects.toThrow(ClosedError)
+  await learner.close()
+  await backup
+  const { framesIn } = second.raft.stats().links
+  await leader.set('key', 'value')
+  await expect.poll(() => second.raft.stats().links.framesIn, WAIT).toBeGreaterThan(framesIn)
+  expect(second.raft.stats().links.sealRefused).toBe(0)
+})

@@ -178,6 +178,8 @@ describe('a new member', () => {
     const other = await leader.node.open('/raft/b', ['a'], { hosted: machine })
     await world.until(() => machine.appliedIndex > 1)
     await world.settle(other.handle.propose(Array.from({ length: MANY }, () => encodeKvCommand({ type: 'put', key: command('key'), value: randomBytes(8) }))))
+    // The wait for a build would count as time of the transfers.
+    await world.settle(other.handle.snapshot())
     const [held, receivers] = [defer(), new Set<string>()]
     world.wire.onChunk = async (_chunk, to) => {
       receivers.add(to)

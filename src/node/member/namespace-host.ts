@@ -255,7 +255,8 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   }
 
   async #loadPreloaded (store: OrderedStore, options: AbortOptions): Promise<GroupStorage> {
-    const { clock, newId } = this.node
+    const [{ clock, keyRings, newId }, { clusterId }] = [this.node, this.options]
+    if (clusterId !== undefined) keyRings?.checkFree(Buffer.from(clusterId, 'hex'), this.namespace)
     const stored = await this.#openStorage(store)
     this.#storage = stored
     options.signal?.throwIfAborted()
@@ -381,13 +382,18 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       await requestRemoval(this, removed, options)
     } catch (error) {
       // The removal may have been committed although the response was lost.
-      if (!isOut && !options.force) {
+      if (!isOut && (!options.force || this.member.isStopping)) {
         this.#onLeft = undefined
         throw error
       }
       this.log('leaves although the group did not confirm it: %s', (error as Error).message)
     }
-    if (this.group !== undefined) await this.#retire('removed')
+    // After a close, the storage may belong to the next handle. That one finds out by itself that it was removed.
+    if (this.group !== undefined && !this.member.isStopping) {
+      const retiring = this.#retire('removed')
+      this.#running = Promise.allSettled([this.#running, retiring]).then(() => {})
+      await retiring
+    }
     await this.close()
   }
 

@@ -1,3 +1,5 @@
+import { hex } from '../../base/bytes.js'
+import { InvalidArgumentError } from '../../errors.js'
 import type { KeyRing } from '../../crypto/index.js'
 
 /** A group on this node. Its messages are sealed if it has `keys`. */
@@ -14,9 +16,17 @@ export class GroupKeyRings {
 
   /** `clusterId` is kept, and must not be changed. */
   open (clusterId: Uint8Array, { namespace, keys }: { namespace: string, keys?: KeyRing }): void {
+    this.checkFree(clusterId, namespace)
     this.close(clusterId)
     this.#groups.set(nameOf(clusterId), { clusterId, namespace, keys })
     if (keys !== undefined) this.#sealedCount++
+  }
+
+  /** @throws InvalidArgumentError if another namespace has this cluster id */
+  checkFree (clusterId: Uint8Array, namespace: string): void {
+    const owner = this.hosted(clusterId)?.namespace ?? namespace
+    if (owner === namespace) return
+    throw new InvalidArgumentError(`Cluster ${hex(clusterId)} is the group of ${owner} on this node: give ${namespace} its own clusterId`)
   }
 
   close (clusterId: Uint8Array): void {

@@ -360,7 +360,7 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
 
   /** Counts and logs a dropped box. The lane stays open, because other groups use it too. */
   #dropped (peer: string, { reason, text }: DroppedBox): void {
-    this.#counters.sealRefused++
+    if (reason !== 'unknown group') this.#counters.sealRefused++
     if (text !== undefined) this.#warn(`${reason} ${peer}`, text)
   }
 

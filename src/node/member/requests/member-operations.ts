@@ -303,6 +303,7 @@ export class MemberOperations {
     const { member, route, node: { clock, random } } = this.init
     const startedAt = clock.now()
     const attempt = async (remainingMs: number): Promise<number> => {
+      member.checkOpen()
       this.#checkMember(options.elsewhere)
       route.check()
       const group = member.group ?? await member.whenGroup(remainingMs, options.signal)
