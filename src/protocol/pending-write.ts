@@ -3,7 +3,7 @@ import { InvalidArgumentError, isError } from '../errors.js'
 import { decodeBundle, encodeBundle, isBundle } from '../machine/kv/commands/bundle.js'
 import { decodeKvCommand } from '../machine/kv/definitions/kv-command.js'
 import { resultsIn, unreadableResult } from './kv-results.js'
-import { bothRefused, errorOf, partition, partitionInTurns } from './refused-items.js'
+import { bothRefused, partition, partitionInTurns } from './refused-items.js'
 import type { TimeSlice } from '../base/async/time-slice.js'
 import type { KvCommand } from '../machine/index.js'
 import type { Proposed } from './proposed.js'
@@ -51,25 +51,15 @@ export class PendingWrite {
     return new PendingWrite(commands, true, NONE)
   }
 
-  /** Gives each of the writes that were joined what it would have got alone: its results, and its refusals at its own positions. */
-  static split (writes: readonly PendingWrite[], { index, result, refused = NONE }: Proposed): Array<Proposed | Error> {
-    const outcomes: Array<Uint8Array | RefusedItem> = resultsIn(result)
-    for (const item of refused) outcomes.splice(item.position, 0, item)
+  /** Gives each of the writes that were joined its own results, from those of their log entry. */
+  static split (writes: readonly PendingWrite[], { index, result }: Proposed): Proposed[] {
+    const results = resultsIn(result)
     const count = writes.reduce((sum, { commands }) => sum + commands.length, 0)
-    if (outcomes.length !== count) throw unreadableResult(`${outcomes.length} results for ${count} commands`)
+    if (results.length !== count) throw unreadableResult(`${results.length} results for ${count} commands`)
     let next = 0
     return writes.map(write => {
-      if (!write.isBundle) {
-        const outcome = outcomes[next++]
-        return isBytes(outcome) ? { index, result: outcome } : errorOf(outcome)
-      }
-      const own = outcomes.slice(next, next + write.commands.length)
-      next += own.length
-      return write.settle({
-        index,
-        result: encodeBundle(own.filter(outcome => isBytes(outcome))),
-        refused: own.flatMap((outcome, position) => isBytes(outcome) ? [] : [{ position, failure: outcome.failure }])
-      })
+      if (!write.isBundle) return { index, result: results[next++] }
+      return write.settle({ index, result: encodeBundle(results.slice(next, next += write.commands.length)), refused: [] })
     })
   }
 

@@ -56,14 +56,13 @@ import type { RequestOptions } from '../../protocol/leader-call.js'
 import type { Answer, Query, QueryType } from '../../protocol/queries.js'
 import type { NodePresence } from '../../recipes/cron/scheduler.js'
 import type { SnapshotReader } from '../../backup/backup.js'
-import type { AtRest, SetAside } from '../../storage/index.js'
+import type { SetAside } from '../../storage/index.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { PeerId } from '@libp2p/interface'
 import type { EventHandler, TypedEventEmitter } from 'main-event'
 
 /** The member behind the handle: its parts, its storage and the end of its life. */
 export interface ClusterHost extends MemberParts {
-  readonly atRest: AtRest | undefined
   readonly setAside: readonly SetAside[] | undefined
   readonly openGroup: OpenGroup | undefined
   /** Number of repairs since `join`. */

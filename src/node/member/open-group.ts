@@ -25,6 +25,7 @@ import type { GroupStorage, OrderedStore, StoreOp } from '../../storage/index.js
 import type { BackupSchedule } from '../backups/backup-schedule.js'
 import type { MachineKindGuard } from './machine-kind.js'
 import type { MemberParts } from './requests/member-parts.js'
+import type { RoundPacerInit } from './requests/round-pacer.js'
 
 /** Number of election timeouts for which the first founder stands for election by itself. Later, Raft's own timeouts are enough. */
 const HURRY_TIMEOUTS = 5
@@ -173,18 +174,14 @@ export class OpenGroup {
   }
 
   get entries (): SharedEntries {
-    const { member: { namespace }, node: { clock, engine }, options: { limits }, kv } = this.host
+    const { member: { namespace }, options: { limits }, kv } = this.host
     return this.#entries ??= new SharedEntries(this.group, {
-      namespace, clock, nextTurn: engine?.nextTurn ?? clock, maxBytes: limits.uncommitted,
-      stamp: write => kv.stamp(write),
-      consumers: () => kv.consumers
+      namespace, ...this.#pace, maxBytes: limits.uncommitted, stamp: write => kv.stamp(write), consumers: () => kv.consumers
     })
   }
 
-  get reads (): SharedReads {
-    const { clock, engine } = this.host.node
-    return this.#reads ??= new SharedReads(this.group, { clock, nextTurn: engine?.nextTurn ?? clock })
-  }
+  get reads (): SharedReads { return this.#reads ??= new SharedReads(this.group, this.#pace) }
+  get #pace (): RoundPacerInit { return { clock: this.host.node.clock, nextTurn: (this.host.node.engine as Engine).nextTurn } }
 
   /** Returns undefined once the work has stopped. */
   openBackups (): BackupSchedule | undefined { return this.#isWorking ? this.backups ??= scheduleBackups(this.host, this) : undefined }

@@ -31,10 +31,10 @@ const SNAPSHOT_MS = 30 * 60_000
 /** Maximum compressed size of a snapshot that is kept in memory because the disk has no room for it. */
 const MEMORY_BYTES = 256 * 1024 * 1024
 
-interface OpenGroup { readonly group: GroupHandle, readonly machine: KvMachine | MachineAdapter, readonly storage: GroupStorage }
+interface BackedUpGroup { readonly group: GroupHandle, readonly machine: KvMachine | MachineAdapter, readonly storage: GroupStorage }
 
 /** Starts the schedule of backups for a member's open group. */
-export function scheduleBackups (parts: MemberParts, open: OpenGroup): BackupSchedule {
+export function scheduleBackups (parts: MemberParts, open: BackedUpGroup): BackupSchedule {
   const { node: { clock, random, backups: targets }, options, member, membership, log } = parts
   const { group } = open
   return new BackupSchedule({
@@ -53,14 +53,14 @@ export function scheduleBackups (parts: MemberParts, open: OpenGroup): BackupSch
   })
 }
 
-function versionOf ({ group, machine }: OpenGroup): StateVersion {
+function versionOf ({ group, machine }: BackedUpGroup): StateVersion {
   const { policy = '' } = group.status().committedConfiguration
   const index = machine.appliedIndex
   if (!(machine instanceof KvMachine)) return { index, changedIndex: machine.changedIndex, settings: hashOf(policy) }
   return { index, revision: machine.revision, settings: hashOf(policy, quotaStatus(machine.quota).limits) }
 }
 
-function makerOf (parts: MemberParts, open: OpenGroup, options: ResolvedBackupOptions, targets: BackupTargets): BackupMaker {
+function makerOf (parts: MemberParts, open: BackedUpGroup, options: ResolvedBackupOptions, targets: BackupTargets): BackupMaker {
   const { node, member: { namespace }, operations, options: { keys, requestMs } } = parts
   const { to, everyMs, keep, pool } = options
   const clusterId = hex(open.group.clusterId)
@@ -136,7 +136,7 @@ function makerOf (parts: MemberParts, open: OpenGroup, options: ResolvedBackupOp
 }
 
 async function takeSnapshot (
-  { snapshots, node }: MemberParts, { group, machine }: OpenGroup, signal: AbortSignal
+  { snapshots, node }: MemberParts, { group, machine }: BackedUpGroup, signal: AbortSignal
 ): Promise<SnapshotReader> {
   try {
     return await snapshots.take({ timeoutMs: SNAPSHOT_MS, signal })

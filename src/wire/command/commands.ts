@@ -230,9 +230,7 @@ function refusedBytes (refused: readonly Refused[]): number {
   return refused.reduce((sum, { failure }) => sum + (failure === undefined ? 0 : failureBytes(failure)), 0)
 }
 
-function failureBytes ({ name, message, leader = '', missing = '', advice }: Failure): number {
-  return textBytes(name, message, leader, missing, ...advice === undefined ? [] : [advice.program, advice.cli, advice.http])
-}
+function failureBytes ({ name, message, leader = '', missing = '' }: Failure): number { return textBytes(name, message, leader, missing) }
 
 /** Size of the key, the value and the numbers of a row. */
 function rowBytes ({ key, value }: Row): number { return key.byteLength + value.byteLength + 2 * ELEMENT_BYTES }

@@ -49,16 +49,15 @@ export class SharedEntries {
     this.#consumers = consumers
     const pacer = this.#pacer = new RoundPacer({ clock, nextTurn })
     const paced = { setImmediate: (start: () => void): void => { pacer.whenFree(start, this.#expectsTake) } }
-    const appendAs = async (write: PendingWrite, waitMs: number | undefined, callers: number): Promise<Proposed> => {
-      return write.settle(await pacer.during(append(group, stamp(write), waitMs), callers))
-    }
     this.#bundles = new Gatherer({
       clock: paced,
       maxCalls: MAX_BUNDLE_COMMANDS,
       maxBytes: Math.min(MAX_SHARED_BYTES, maxBytes),
-      sendBatch: async (writes, waitMs) => writes.length === 1
-        ? [await appendAs(writes[0], waitMs, 1)]
-        : PendingWrite.split(writes, await appendAs(PendingWrite.join(writes), waitMs, writes.length)),
+      sendBatch: async (writes, waitMs) => {
+        const all = writes.length === 1 ? writes[0] : PendingWrite.join(writes)
+        const done = await pacer.during(append(group, stamp(all), waitMs), writes.length)
+        return writes.length === 1 ? [writes[0].settle(done)] : PendingWrite.split(writes, done)
+      },
       givenUp: (_write, reason) => givenUpError(`a write in ${namespace}`, reason)
     })
   }

@@ -1820,7 +1820,6 @@ export interface Failure {
   message: string
   leader?: string
   missing?: string
-  advice?: Advice
   isBlank?: boolean
 }
 
@@ -1852,11 +1851,6 @@ export namespace Failure {
         if (obj.missing != null) {
           w.uint32(34)
           w.string(obj.missing)
-        }
-
-        if (obj.advice != null) {
-          w.uint32(42)
-          Advice.codec().encode(obj.advice, w)
         }
 
         if (obj.isBlank != null) {
@@ -1895,12 +1889,6 @@ export namespace Failure {
               obj.missing = reader.string()
               break
             }
-            case 5: {
-              obj.advice = Advice.codec().decode(reader, reader.uint32(), {
-                limits: opts.limits?.advice
-              })
-              break
-            }
             case 6: {
               obj.isBlank = reader.bool()
               break
@@ -1925,88 +1913,6 @@ export namespace Failure {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Failure>): Failure {
     return decodeMessage(buf, Failure.codec(), opts)
-  }
-}
-
-export interface Advice {
-  program: string
-  cli: string
-  http: string
-}
-
-export namespace Advice {
-  let _codec: Codec<Advice>
-
-  export const codec = (): Codec<Advice> => {
-    if (_codec == null) {
-      _codec = message<Advice>((obj, w, opts = {}) => {
-        if (opts.lengthDelimited !== false) {
-          w.fork()
-        }
-
-        if ((obj.program != null && obj.program !== '')) {
-          w.uint32(10)
-          w.string(obj.program)
-        }
-
-        if ((obj.cli != null && obj.cli !== '')) {
-          w.uint32(18)
-          w.string(obj.cli)
-        }
-
-        if ((obj.http != null && obj.http !== '')) {
-          w.uint32(26)
-          w.string(obj.http)
-        }
-
-        if (opts.lengthDelimited !== false) {
-          w.ldelim()
-        }
-      }, (reader, length, opts = {}) => {
-        const obj: any = {
-          program: '',
-          cli: '',
-          http: ''
-        }
-
-        const end = length == null ? reader.len : reader.pos + length
-
-        while (reader.pos < end) {
-          const tag = reader.uint32()
-
-          switch (tag >>> 3) {
-            case 1: {
-              obj.program = reader.string()
-              break
-            }
-            case 2: {
-              obj.cli = reader.string()
-              break
-            }
-            case 3: {
-              obj.http = reader.string()
-              break
-            }
-            default: {
-              reader.skipType(tag & 7)
-              break
-            }
-          }
-        }
-
-        return obj
-      })
-    }
-
-    return _codec
-  }
-
-  export function encode (obj: Partial<Advice>): Uint8Array {
-    return encodeMessage(obj, Advice.codec())
-  }
-
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Advice>): Advice {
-    return decodeMessage(buf, Advice.codec(), opts)
   }
 }
 
