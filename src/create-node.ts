@@ -31,6 +31,7 @@ import { resolveRelay } from './api/relay.js'
 import { RaftService } from './node/service/raft-service.js'
 import { repeatedIdentify } from './libp2p/repeated-identify.js'
 import { checkDiskReserve, resolvePatchLibp2p, SPACE_OVERRIDES } from './api/options.js'
+import { printAs } from './base/print-as.js'
 import type {
   BootstrapStatus, Client, ClientOptions, Cluster, CreateNodeOptions, JoinOptions, Pool as PoolApi, PoolOptions, RaftNode
 } from './api/api.js'
@@ -205,6 +206,8 @@ function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
 
 /** A node in the process of its application. */
 export class InProcessNode extends NodeBase implements RaftNode {
+  static { printAs(this, 'RaftNode', ['peerId']) }
+
   readonly #dialer: BootstrapDialer
   readonly #logger: NodeLogger
   readonly #servers = new Set<HttpServer>()

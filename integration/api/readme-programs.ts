@@ -56,6 +56,15 @@ export async function killPrograms (): Promise<void> {
   }))
 }
 
+/** Runs the program of the README in a directory that has raftmesh installed, and ends it with Ctrl-C. */
+export async function checkReadme (directory: string): Promise<void> {
+  await writeFile(join(directory, 'app.mjs'), firstProgram(await readme()))
+  const { child, exit, until } = start(directory, 'node app.mjs')
+  await until(/shipping order 17/)
+  child.kill('SIGINT')
+  expect(await exit).toEqual([0, null])
+}
+
 /** Runs the quick start in a directory that has raftmesh installed, and checks what its page says about it. */
 export async function checkQuickStart (directory: string, kind: Kind = 'createNode'): Promise<void> {
   const section = await readFile(new URL('../../docs/guide/quick-start.md', import.meta.url), 'utf8')

@@ -34,6 +34,7 @@ import { checkExpectedIndex } from '../api/validate.js'
 import { mayBeStale, queryNames, withoutStaleness } from '../protocol/queries.js'
 import { copyResponseBytes, freeWhenWritten } from '../wire/index.js'
 import { checkSignal, warnOfIgnored } from '../base/arguments.js'
+import { printAs } from '../base/print-as.js'
 import type {
   ChangeOptions, Client as ClientApi, ClusterStats, GroupPolicy, LeaveOptions, ReadyOptions, RemoteMembers, Session,
   ReadOptions, SessionOptions, Verification, VerifyOptions, VoteResult
@@ -68,6 +69,8 @@ const SNAPSHOT_MS = 5 * 60_000
 
 /** A handle on a namespace for a process that is not a member: see {@link ClientApi}. */
 export class Client extends AdminHandle implements ClientApi {
+  static { printAs(this, 'Client', ['namespace', 'closed']) }
+
   readonly namespace: string
   protected readonly context: HandleContext
   readonly #requests: ClientRequests

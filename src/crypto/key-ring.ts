@@ -60,6 +60,7 @@ export class KeyRing {
 
   constructor (init: Secret | KeyRingInit) {
     const { keys, current } = typeof init === 'string' || isBytes(init) ? { keys: [init], current: undefined } : init
+    if (keys?.[Symbol.iterator] === undefined) throw new EncryptionKeyError('A key ring needs a key, or { keys }: make one with `raftmesh keygen`')
     for (const secret of keys) this.#add(secret)
     const [first] = this.#keys.values()
     if (first === undefined) throw new EncryptionKeyError('A key ring needs at least one key: make one with `raftmesh keygen`')
@@ -160,7 +161,8 @@ function decodeBase64 (text: string): Uint8Array {
   const bytes = Buffer.alloc(Buffer.byteLength(digits, 'base64url'), digits, 'base64url')
   // Node ignores the bits after the last whole byte.
   if (bytes.toString('base64url') !== digits) {
-    throw new EncryptionKeyError('The encryption key does not end as base64 text does: check that it was copied completely')
+    throw new EncryptionKeyError('The encryption key does not end as base64 text does: check that it was copied completely, ' +
+      'or make one with `raftmesh keygen`')
   }
   return copyOf(bytes)
 }

@@ -4,6 +4,7 @@ import { LazyAbortController } from '../base/async/lazy-abort-controller.js'
 import { whenAborted } from '../base/async/signals.js'
 import { startOfLease } from '../recipes/shared/late-grant.js'
 import { resolveTtl } from '../recipes/shared/lease-ttl.js'
+import { printAs } from '../base/print-as.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 import type { Grant, KeepOptions } from '../recipes/shared/late-grant.js'
 import type { Renewals } from '../recipes/shared/renewals.js'
@@ -63,6 +64,8 @@ async function retryHarmless<T> (signal: AbortSignal | undefined, run: () => Pro
  * should send the lease's revision along, as a fencing token. The timers here do not keep the process running.
  */
 export class HeldLease implements Lease {
+  static { printAs(this, 'Lease', ['id', 'ttl']) }
+
   readonly id: number
   readonly ttl: number
   /** Lazy, because most leases of locks end before anybody looks at their signal. */

@@ -3,6 +3,7 @@ import { SessionExpiredError } from '../errors.js'
 import { checkOptions } from '../base/arguments.js'
 import { KvHandle } from './handle.js'
 import { SessionWrites } from './session-writes.js'
+import { printAs } from '../base/print-as.js'
 import type { AskOptions, HandleContext } from './handle.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { Lease } from '../recipes/key-value.js'
@@ -29,6 +30,8 @@ export async function openSession (init: SessionInit, options: SessionOptions = 
 
 /** A handle whose writes happen exactly once; see {@link SessionWrites}. It reads through the handle that opened it. */
 class Session extends KvHandle implements SessionApi {
+  static { printAs(this, 'Session', ['namespace']) }
+
   readonly namespace: string
   readonly id: number
   protected readonly context: HandleContext

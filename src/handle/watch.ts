@@ -3,6 +3,7 @@ import { CompactedError } from '../errors.js'
 import { isTransient } from '../recipes/shared/waiting.js'
 import { laterPosition } from '../protocol/queries.js'
 import { PolledEvents } from './polled-events.js'
+import { printAs } from '../base/print-as.js'
 import type { Answer, WatchPosition } from '../protocol/queries.js'
 import type { Clock } from '../base/async/clock.js'
 import type { KvChange } from '../machine/kv/commands/kv-types.js'
@@ -37,6 +38,8 @@ export interface WatchInit {
  * It keeps the changes of one response, or of one revision if that is larger. Only complete revisions are `ready`.
  */
 export class KvWatch extends PolledEvents<WatchEvent> implements Watch {
+  static { printAs(this, 'Watch', []) }
+
   #position: WatchPosition
   /** Events of the revision at `position`. The next response has the rest of it. */
   #begun: WatchEvent[] = []

@@ -17,6 +17,7 @@ import { describeShortfalls, PoolReadiness } from './readiness.js'
 import { DirectoryMember } from './directory-member.js'
 import { waitUntil } from './wait.js'
 import { Workers } from './workers/workers.js'
+import { printAs } from '../base/print-as.js'
 import type { ResolvedPoolOptions } from './options.js'
 import type { PoolPorts } from './ports.js'
 import type { CheckOptions, Shortfall } from './readiness.js'
@@ -76,6 +77,8 @@ export async function whyNotReadyOn (pool: PoolApi, node: string, options: Abort
 
 /** A pool on one node: see {@link PoolApi}. */
 export class Pool implements PoolApi {
+  static { printAs(this, 'Pool', ['name']) }
+
   /** All parts use this client, also on a member, because the planner may change which nodes are members. */
   readonly #client: Client
   readonly #directory: Directory

@@ -1,4 +1,5 @@
 import { PipedHandle } from './piped-handle.js'
+import { printAs } from '../base/print-as.js'
 import type { ClientReport } from './protocol.js'
 import type { Client } from '../api/api.js'
 import type { AskOptions } from '../handle/handle.js'
@@ -6,6 +7,8 @@ import type { PeerId } from '@libp2p/interface'
 
 /** The handle of a client that runs in the child. */
 export class PipedClient extends PipedHandle<Client, ClientReport> implements Client {
+  static { printAs(this, 'Client', ['namespace', 'closed']) }
+
   readonly addLearner = this.forward('addLearner')
   readonly addVoter = this.forward('addVoter')
   readonly apply = this.forward('apply')

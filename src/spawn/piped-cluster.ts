@@ -4,6 +4,7 @@ import { copyData } from '../base/realms.js'
 import { INTERNALS } from '../node/context/internals.js'
 import { UNTIL_SILENT } from './calls.js'
 import { PipedHandle } from './piped-handle.js'
+import { printAs } from '../base/print-as.js'
 import type { HandleState, PipedHandleInit } from './piped-handle.js'
 import type { ClusterReport } from './protocol.js'
 import type { Cluster, ClusterEvents, ClusterState, ClusterStats, GroupPolicy, Member, NodeStats, QuotaStatus } from '../api/api.js'
@@ -20,6 +21,8 @@ export interface PipedClusterInit extends PipedHandleInit, Pick<Cluster, 'isEncr
 
 /** The handle of a member that runs in the child. Methods that return at once answer from the last report. */
 export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements Cluster, WithInternals<MemberInternals> {
+  static { printAs(this, 'Cluster', ['namespace', 'state']) }
+
   readonly isEncrypted: boolean
   readonly #events = new GuardedEmitter<ClusterEvents>(this.context.log)
 

@@ -21,6 +21,7 @@ import { PipedCluster } from './piped-cluster.js'
 import { HandleState } from './piped-handle.js'
 import { REPORT_MS } from './protocol.js'
 import { without } from './values.js'
+import { printAs } from '../base/print-as.js'
 import type { Child } from './child.js'
 import type { MemberSide } from './member-side.js'
 import type { PipedHandleInit } from './piped-handle.js'
@@ -51,6 +52,8 @@ interface Entry {
 
 /** A node in a child process. It is its own `raft`. */
 export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft, WithInternals<NodeInternals> {
+  static { printAs(this, 'SpawnedNode', ['peerId', 'pid']) }
+
   peerId!: PeerId
   failure: Error | undefined
   readonly #calls: Calls<MemberSide>

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { checkQuickStart, firstProgram, killPrograms, readme, start } from '../../api/readme-programs.js'
+import { checkQuickStart, checkReadme, killPrograms, start } from '../../api/readme-programs.js'
 import { copyWorkingTree, runInProject as run } from '../../support/projects.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
@@ -77,8 +77,7 @@ describe.each(['git', 'tarball'] as const)('an install from %s into an empty fol
   })
 
   it('runs the first example of the README as printed', async () => {
-    await writeFile(join(app, 'app.mjs'), firstProgram(await readme()))
-    expect(await run(app, process.execPath, 'app.mjs')).toContain('hello')
+    await checkReadme(app)
   }, 120_000)
 
   it('runs the quick start', async () => { await checkQuickStart(app) }, 120_000)

@@ -34,6 +34,7 @@ import { damageIn } from '../../storage/index.js'
 import { CronScheduler } from '../../recipes/cron/scheduler.js'
 import { checkReady } from '../../api/ready-options.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
+import { printAs } from '../../base/print-as.js'
 import type { BackupSchedule } from '../backups/backup-schedule.js'
 import type { LeaveOptions as CheckedLeaveOptions } from './requests/leaving.js'
 import type { MemberParts } from './requests/member-parts.js'
@@ -84,6 +85,8 @@ const EVENTS = Object.keys({
 
 /** A member's handle on a namespace; see {@link ClusterApi}. */
 export class Cluster extends AdminHandle implements ClusterApi, WithInternals<MemberInternals> {
+  static { printAs(this, 'Cluster', ['namespace', 'state']) }
+
   readonly namespace: string
   protected readonly pollMs = MEMBER_POLL_MS
   readonly #member: MemberState

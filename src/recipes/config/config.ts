@@ -5,6 +5,7 @@ import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { configKeys, decodeStored, encodeStored, versionOf, isMetadata } from './config-rows.js'
 import { checkName } from '../shared/names.js'
 import { scanPages } from '../shared/follow-rows.js'
+import { printAs } from '../../base/print-as.js'
 import type { ConfigKeys, ConfigMetadata } from './config-rows.js'
 import type { Changes, ReadOptions, Row, TxnOperation, Value, Watch, WatchEvent, WriteOptions } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -81,6 +82,8 @@ interface Change { readonly key: string, readonly stored: Uint8Array, readonly c
  * version is current. So nobody overwrites a value that they have not seen.
  */
 export class Config {
+  static { printAs(this, 'Config', []) }
+
   readonly project: string
   readonly #context: RecipeContext
   readonly #keys: ConfigKeys

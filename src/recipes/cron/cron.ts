@@ -10,6 +10,7 @@ import {
   encodeRecord, jobKey, jobsPrefix, parseKey, progressKey, progressPrefix, runKey, runsPrefix, seen, viewRun, workersPrefix
 } from './rows.js'
 import { Worker } from './worker.js'
+import { printAs } from '../../base/print-as.js'
 import type { Definition, JobProgress } from './types.js'
 import type { RunRecord, Seen } from './rows.js'
 import type {
@@ -33,6 +34,8 @@ interface Known { readonly job: Seen<Definition>, readonly progress: Seen<JobPro
  * Reads and changes the rows of jobs, and starts workers. See {@link CronApi}. The scheduler on the leader's node decides what is run when.
  */
 export class Cron implements CronApi {
+  static { printAs(this, 'Cron', []) }
+
   constructor (
     private readonly context: RecipeContext, private readonly group: { commandSet: (options: AbortOptions) => Promise<number> }
   ) {}

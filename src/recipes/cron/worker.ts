@@ -7,6 +7,7 @@ import { Attempt } from './attempt.js'
 import { encodeRecord, parseKey, runsPrefix, seen, workerKey } from './rows.js'
 import { LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
 import { counted } from '../shared/running-work.js'
+import { printAs } from '../../base/print-as.js'
 import type { RunRecord, Seen } from './rows.js'
 import type { Lease, LeaseOptions, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -28,6 +29,8 @@ const RESTART_MS = 1_000
  * all current runs are aborted. When they have ended, the worker registers again with a new lease.
  */
 export class Worker implements Subscription {
+  static { printAs(this, 'CronWorker', []) }
+
   readonly closed: Promise<void>
   readonly #closing = new AbortController()
   readonly #aborting: LinkedSignal

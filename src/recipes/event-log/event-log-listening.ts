@@ -1,3 +1,4 @@
+import { printAs } from '../../base/print-as.js'
 import type { LiveSubscription } from '../key-value.js'
 
 /** An appended event. All members have the events in the same order. Indexes rise from event to event, with gaps. */
@@ -13,6 +14,8 @@ interface Offer { readonly message: LogMessage, readonly take: () => void }
 
 /** Yields appended and emitted events as they come. Buffers at most one event of each kind. */
 export class Listening implements AsyncIterableIterator<LogMessage> {
+  static { printAs(this, 'Listening', []) }
+
   readonly #emitted: LiveSubscription
   readonly #messages: AsyncGenerator<LogMessage, void, undefined>
   readonly #left = new AbortController()

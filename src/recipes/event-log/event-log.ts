@@ -6,6 +6,7 @@ import { Listening } from './event-log-listening.js'
 import { checkName } from '../shared/names.js'
 import { handleWatchError, retryTransient } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
+import { printAs } from '../../base/print-as.js'
 import type { EventLogKeys } from './event-log-rows.js'
 import type { Comparison, ReadOptions, Row, TxnOperation, Value, WriteOptions } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -46,6 +47,8 @@ const PART = 10
  * without gaps or duplicates. **Emitted** events go through the leader to everyone who listens at that moment. They are not stored.
  */
 export class EventLog {
+  static { printAs(this, 'EventLog', ['name']) }
+
   readonly name: string
   readonly #context: RecipeContext
   readonly #keys: EventLogKeys

@@ -6,6 +6,7 @@ import { ownPrefix } from '../shared/names.js'
 import { giveUpOnError } from './ticket.js'
 import { retryTransient } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
+import { printAs } from '../../base/print-as.js'
 import type { Ticket } from './ticket.js'
 import type { LeaseOptions, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -38,6 +39,8 @@ export function doubleBarrier (context: RecipeContext, name: string, count: numb
 }
 
 class TicketDoubleBarrier implements DoubleBarrier {
+  static { printAs(this, 'DoubleBarrier', ['name']) }
+
   readonly #queue: WaitQueue
   #entering = false
   #entered: { readonly ticket: Ticket, readonly round: Uint8Array } | undefined

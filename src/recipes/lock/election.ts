@@ -9,6 +9,7 @@ import { HeldTicket } from './ticket.js'
 import { takeTurn } from './turns.js'
 import { handleWatchError, retryTransient } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
+import { printAs } from '../../base/print-as.js'
 import type { Held, Ticket } from './ticket.js'
 import type { TurnOptions } from './turns.js'
 import type { Row, Value, WatchEvent } from '../key-value.js'
@@ -59,6 +60,8 @@ export function election (context: RecipeContext, name: string): Election {
 }
 
 class HeldLeadership extends HeldTicket implements Leadership {
+  static { printAs(this, 'Leadership', ['token']) }
+
   /** Revision of the last write to our key. Nobody else writes it. */
   #written: number
   #proclaiming: Promise<unknown> = Promise.resolve()

@@ -2,6 +2,7 @@ import { ForeignClusterError, isError, LeaseNotFoundError, LockLostError, messag
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { copyOf } from '../../base/bytes.js'
 import { untilSettled } from '../../base/async/signals.js'
+import { printAs } from '../../base/print-as.js'
 import type { Comparison, Lease, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { HeldPosition } from '../shared/running-work.js'
@@ -26,7 +27,7 @@ export interface Held extends AsyncDisposable {
    * Returns a comparison for `txn` in the same namespace. It holds only while this holder really holds, even if the holder's clock is
    * wrong.
    */
-  fence: () => Comparison
+  fence: () => Comparison & { value?: undefined }
 }
 
 /** The tickets in a wait queue, in the order of their arrival, as of a revision. */
@@ -64,7 +65,7 @@ export class Ticket implements HeldPosition {
     this.#ended.throwIfAborted()
   }
 
-  fence (): Comparison { return { key: copyOf(this.key), createRevision: this.token } }
+  fence (): ReturnType<Held['fence']> { return { key: copyOf(this.key), createRevision: this.token } }
 
   /**
    * Gives up the ticket. Rejects if the group cannot be reached. The lease is no longer kept alive, so the ticket then ends after its ttl.
@@ -139,6 +140,8 @@ export async function endSoon ({ clock, log }: Pick<RecipeContext, 'clock' | 'lo
 
 /** A ticket whose turn has come. */
 export class HeldTicket implements Held {
+  static { printAs(this, 'Lock', ['token']) }
+
   constructor (private readonly context: RecipeContext, readonly name: string, protected readonly ticket: Ticket) {
     ticket.isSection = true
   }
@@ -154,7 +157,7 @@ export class HeldTicket implements Held {
   get key (): Uint8Array { return copyOf(this.ticket.key) }
   get token (): number { return this.ticket.token }
   get signal (): AbortSignal { return this.ticket.signal }
-  fence (): Comparison { return this.ticket.fence() }
+  fence (): ReturnType<Held['fence']> { return this.ticket.fence() }
 
   async release (options?: AbortOptions): Promise<void> { await this.ticket.leave(options) }
 

@@ -24,6 +24,7 @@ import { keepChanges, runAck, toAckResult, toProgress, warnIfSeconds } from './q
 import { Taker } from './queue-taker.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { inSteps } from '../shared/steps.js'
+import { printAs } from '../../base/print-as.js'
 import type { Tally } from '../shared/steps.js'
 import type { KvAnswer, QueueCommand } from '../../machine/kv/commands/kv-types.js'
 import type { OptionTable } from '../../machine/kv/commands/queue-options.js'
@@ -139,6 +140,8 @@ const ABORTED_POP_MS = 1_000
  * acknowledgement does not come in time, the next consumer gets the item. So each item is handled at least once, and never has two holders.
  */
 export class Queue {
+  static { printAs(this, 'Queue', ['name']) }
+
   readonly name: string
   readonly deadLetters: DeadLetters
   readonly taken: TakenItems

@@ -1,0 +1,14 @@
+import { inspect } from 'node:util'
+
+/**
+ * Makes `console.log` show the instances of a class as a name and a few properties. A property that is a method is called. The default
+ * would show the inner parts of the node, with tokens and secrets.
+ */
+export function printAs<T extends object> (type: { readonly prototype: T }, name: string, properties: ReadonlyArray<keyof T>): void {
+  Object.defineProperty(type.prototype, inspect.custom, {
+    value (this: T, _depth: number, options: object): string {
+      const read = (value: unknown): unknown => typeof value === 'function' ? value.call(this) : value
+      return `${name} ${inspect(Object.fromEntries(properties.map(key => [key, read(this[key])])), options)}`
+    }
+  })
+}
