@@ -34,6 +34,11 @@ export class JobState {
    * was only disconnected, it cannot start them either, because a worker starts a run only while it holds the claim.
    */
   readonly #absent = new Map<number, number>()
+  /**
+   * Leases of the workers that registered before this scheduler started, and have not renewed their lease since. A connection says nothing
+   * about them, because a node that has crashed comes back with the same peer id.
+   */
+  readonly #unconfirmed = new Set<number>()
   readonly #outcomes = { done: 0, failed: 0, lost: 0 }
   /** The first known start of each unfinished run, by its tick. Its row loses that time with each retry. */
   readonly #startedAt = new Map<number, number>()
@@ -49,7 +54,7 @@ export class JobState {
     const [{ revision, record: { schedule } }, { from, spent }] = [job, progress.record]
     if (this.#ticks?.revision !== revision || this.#ticks.from !== from) this.#ticks = { revision, from, ticks: ticksOf(schedule, from) }
     const ticks = ticksOutside(this.#ticks.ticks, spent)
-    return { job, progress, runs, workers: this.#absent.size === 0 ? this.workers : this.#present(), ticks }
+    return { job, progress, runs, workers: this.#absent.size === 0 ? this.workers : this.#present(), ticks, doubts: this.#doubts() }
   }
 
   /** Returns undefined if the job does not exist. */
@@ -78,7 +83,10 @@ export class JobState {
     if (startedAt !== undefined && endedAt !== undefined) this.#lastRunMs = Math.max(0, endedAt - startedAt)
   }
 
-  get isAnyoneAbsent (): boolean { return this.#absent.size > 0 }
+  /** Whether any worker is absent or unconfirmed. */
+  get awaitsRenewal (): boolean { return this.#absent.size > 0 || this.#unconfirmed.size > 0 }
+
+  markAllUnconfirmed (): void { for (const lease of this.workers.keys()) this.#unconfirmed.add(lease) }
 
   /** Marks the workers of a node as absent. Returns whether there are any. */
   markAbsent (peer: string, now: number): boolean {
@@ -89,13 +97,29 @@ export class JobState {
 
   /**
    * Marks a worker as present again, because its lease was renewed by a request that arrived at the time `at`. A request that arrived
-   * before the loss proves nothing. Returns whether the worker was absent.
+   * before the loss proves nothing. Returns whether the worker was absent or unconfirmed.
    */
-  markPresent (lease: number, at: number): boolean { return (this.#absent.get(lease) ?? Infinity) < at && this.#absent.delete(lease) }
+  markPresent (lease: number, at: number): boolean {
+    const wasUnconfirmed = this.#unconfirmed.delete(lease)
+    return ((this.#absent.get(lease) ?? Infinity) < at && this.#absent.delete(lease)) || wasUnconfirmed
+  }
 
   putWorker (lease: number, worker: Seen<WorkerRecord> | undefined): void {
-    if (worker === undefined) this.#absent.delete(lease)
+    if (worker === undefined) {
+      this.#absent.delete(lease)
+      this.#unconfirmed.delete(lease)
+    }
     set(this.workers, lease, worker)
+  }
+
+  /** An unconfirmed worker is more doubtful if its node has registered another one since, as it does after a restart. */
+  #doubts (): Map<number, number> {
+    const doubts = new Map<number, number>()
+    if (this.#unconfirmed.size === 0) return doubts
+    const oldestFirst = [...this.workers].sort(([, a], [, b]) => a.revision - b.revision)
+    const newest = new Map(oldestFirst.map(([lease, { record }]) => [record.peer, lease]))
+    for (const lease of this.#unconfirmed) doubts.set(lease, newest.get(this.workers.get(lease)?.record.peer) === lease ? 1 : 2)
+    return doubts
   }
 
   #present (): Map<number, Seen<WorkerRecord>> {

@@ -23,6 +23,8 @@ export interface JobView {
   readonly progress: Seen<JobProgress>
   readonly runs: ReadonlyMap<number, SeenRun>
   readonly workers: ReadonlyMap<number, Seen<WorkerRecord>>
+  /** How doubtful it is that a worker is alive, by its lease. Default: 0. A run that has not started goes to the least doubtful worker. */
+  readonly doubts?: ReadonlyMap<number, number>
 }
 
 /** The time at which a plan is made, and a source of randomness. */
@@ -85,14 +87,15 @@ class Draft {
 
   /**
    * Takes runs away from workers that are gone. A worker that is closing finishes its current runs, but loses those that it has not
-   * started. So does every worker if the job has changed since the claim.
+   * started. So does every worker if the job has changed since the claim, and a doubtful worker if a less doubtful one is free.
    */
   releaseLostRuns (): void {
     for (const [tick, run] of this.#runs) {
       if ((run.state !== 'claimed' && run.state !== 'running') || run.worker === undefined) continue
       const worker = this.#workers.get(run.worker)
       if (worker === undefined) this.#gone.add(run.worker)
-      else if (run.state === 'running' || (worker.record.concurrency > 0 && run.job === this.view.job.revision)) continue
+      else if (run.state === 'running') continue
+      else if (worker.record.concurrency > 0 && run.job === this.view.job.revision && !this.#hasSurerWorker(run.worker)) continue
       this.#changed.set(tick, this.#released(run))
     }
   }
@@ -215,14 +218,28 @@ class Draft {
     return seenAt + backoffMs(before - 1, { minMs: backoff, maxMs: maxBackoff }) - this.moment.now
   }
 
-  #leastBusyWorker (): number | undefined {
+  #doubtOf (lease: number): number { return this.view.doubts?.get(lease) ?? 0 }
+
+  #hasSurerWorker (lease: number): boolean {
+    const doubt = this.#doubtOf(lease)
+    return doubt > 0 && this.#freeWorkers().some(other => this.#doubtOf(other.lease) < doubt)
+  }
+
+  #freeWorkers (): Array<{ lease: number, slots: number }> {
     const busy = new Map<number, number>()
     for (const [, { state, worker }] of this.#runs) {
       if (worker !== undefined && (state === 'claimed' || state === 'running')) busy.set(worker, (busy.get(worker) ?? 0) + 1)
     }
-    const free = [...this.#workers].map(([lease, { record }]) => ({ lease, slots: record.concurrency - (busy.get(lease) ?? 0) }))
+    return [...this.#workers].map(([lease, { record }]) => ({ lease, slots: record.concurrency - (busy.get(lease) ?? 0) }))
+      .filter(({ slots }) => slots > 0)
+  }
+
+  #leastBusyWorker (): number | undefined {
+    const all = this.#freeWorkers()
+    const leastDoubt = Math.min(...all.map(({ lease }) => this.#doubtOf(lease)))
+    const free = all.filter(({ lease }) => this.#doubtOf(lease) === leastDoubt)
     const most = Math.max(0, ...free.map(({ slots }) => slots))
-    const best = most === 0 ? [] : free.filter(({ slots }) => slots === most).sort((a, b) => a.lease - b.lease)
+    const best = free.filter(({ slots }) => slots === most).sort((a, b) => a.lease - b.lease)
     return best[Math.floor(this.moment.random() * best.length)]?.lease
   }
 

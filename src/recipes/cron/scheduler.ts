@@ -51,8 +51,8 @@ interface StepState {
 export class CronScheduler {
   readonly #jobs = new JobStates()
   readonly #steps = new WeakMap<JobState, StepState>()
-  /** Saves the search for absent workers at each keep-alive. There are nearly never any. */
-  #isAnyoneAbsent = false
+  /** Saves the search for absent and unconfirmed workers at each keep-alive. There are nearly never any. */
+  #awaitsRenewal = false
   #running: AbortController | undefined
   #ended: Promise<void> = Promise.resolve()
 
@@ -99,15 +99,15 @@ export class CronScheduler {
 
   /** Call this when leases were renewed by a request that arrived at the time `at` (monotonic ms). Their workers are alive. */
   onLeasesRenewed (leases: readonly number[], at: number): void {
-    if (!this.#isAnyoneAbsent || this.#running === undefined) return
+    if (!this.#awaitsRenewal || this.#running === undefined) return
     const entries = [...this.#jobs.entries.values()]
     void this.#stepAll(entries.filter(state => leases.filter(lease => state.markPresent(lease, at)).length > 0), this.#running.signal)
-    this.#isAnyoneAbsent = entries.some(({ isAnyoneAbsent }) => isAnyoneAbsent)
+    this.#awaitsRenewal = entries.some(({ awaitsRenewal }) => awaitsRenewal)
   }
 
   #markAbsent (peer: string, now: number): JobState[] {
     const left = [...this.#jobs.entries.values()].filter(state => state.markAbsent(peer, now))
-    this.#isAnyoneAbsent ||= left.length > 0
+    this.#awaitsRenewal ||= left.length > 0
     return left
   }
 
@@ -154,6 +154,8 @@ export class CronScheduler {
 
   #noteAbsent (): void {
     const workers = [...this.#jobs.entries.values()].flatMap(state => [...state.workers.values()])
+    for (const state of this.#jobs.entries.values()) state.markAllUnconfirmed()
+    this.#awaitsRenewal ||= workers.length > 0
     const peers = new Set(workers.flatMap(({ record: { peer } }) => peer ?? []))
     for (const peer of peers) if (!this.presence.isPresent(peer)) this.#markAbsent(peer, this.context.clock.now())
   }

@@ -85,6 +85,53 @@ describe('a worker whose node has disconnected', () => {
   })
 })
 
+describe('a worker from before the start of the scheduler', () => {
+  /** Returns a new process with the peer id of an earlier one. */
+  async function restart (dead: SimClient): Promise<void> {
+    const client = world.client()
+    Object.assign(client['context'], { self: nodeOf(dead) })
+    await world.run(world.work(client, 'j', undefined, { ttl: TTL }))
+  }
+
+  it.each(['before', 'after'])('loses its claim to its restarted node, which subscribes %s the scheduler starts', async when => {
+    await add()
+    const dead = await claimed()
+    dead.process.kill()
+    await world.run(scheduler.stop())
+    if (when === 'before') await restart(dead)
+    scheduler.start()
+    await world.advance(200)
+    if (when === 'after') await restart(dead)
+    await world.advance(10_000)
+    expect(steps()).toEqual([2, 4, 6, 8, 10, 12])
+    expect((await world.run(leader.cron.get('j')))?.skips).toEqual([])
+  })
+
+  it('keeps a run that it has started', async () => {
+    await add()
+    const dead = await work(async () => { await takes(dead, TTL) })
+    await world.until(() => world.calls.length === 1)
+    dead.process.kill()
+    await world.run(scheduler.stop())
+    scheduler.start()
+    await restart(dead)
+    await world.advance(10_000)
+    expect(await states()).toEqual(['running'])
+    expect(steps()).toEqual([2])
+  })
+
+  it('gets runs without a keep-alive while the newer workers are busy', async () => {
+    await add({ overlap: 'allow' })
+    await work()
+    await world.run(scheduler.stop())
+    scheduler.start()
+    await world.advance(200)
+    const busy = await work(async () => { await takes(busy, TTL) })
+    await world.advance(6_500)
+    expect(steps()).toEqual([2, 4, 6])
+  })
+})
+
 describe('a worker that was only disconnected', () => {
   it('does not start a run that it has lost, and gets new runs after its next keep-alive', async () => {
     await add()
