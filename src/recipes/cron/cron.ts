@@ -40,8 +40,8 @@ export class Cron implements CronApi {
   async add (job: RemovableOptions<NewJob>, options: AddOptions = {}): Promise<Job> {
     checkOptions(options, ['ifExists', 'signal'], 'the options of add')
     const { ifExists, signal } = options
-    if (ifExists !== undefined && ifExists !== 'update' && ifExists !== 'keep') {
-      throw new InvalidArgumentError(`ifExists must be "update" or "keep", got ${String(ifExists)}`)
+    if (ifExists !== undefined && ifExists !== 'replace' && ifExists !== 'update' && ifExists !== 'keep') {
+      throw new InvalidArgumentError(`ifExists must be "replace", "update" or "keep", got ${String(ifExists)}`)
     }
     const own = withOwnBytes(job)
     const { name, ...given } = own
@@ -50,8 +50,10 @@ export class Cron implements CronApi {
       if (added !== undefined) return added
       if (ifExists === undefined) throw new ConflictError(`There is a job "${name}" already: pass ifExists, update it, or remove it first`)
       try {
-        return await this.#change(name, { signal },
-          (definition, now) => ifExists === 'keep' ? definition : changedDefinition(definition, given, now))
+        return await this.#change(name, { signal }, (definition, now) => {
+          if (ifExists === 'replace') return newDefinition(own, now)
+          return ifExists === 'keep' ? definition : changedDefinition(definition, given, now)
+        })
       } catch (error) {
         if (!(error instanceof NotFoundError)) throw error
         // The job was removed in between. The second time, its rows are there but make no sense.

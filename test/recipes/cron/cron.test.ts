@@ -60,7 +60,7 @@ describe('jobs', () => {
     await world.run(cron.pause('j'))
     expect(await world.run(cron.add(job({ missed: 'all' }), { ifExists: 'keep' }))).toMatchObject({ missed: 'skip', version: 2 })
     expect(await world.run(cron.add(job({ missed: 'all' }), { ifExists: 'update' }))).toMatchObject({ missed: 'all', grace: 5_000, paused: true, version: 3 })
-    await expect(world.run(cron.add(job(), { ifExists: 'replace' as 'keep' }))).rejects.toThrow(/"update" or "keep"/)
+    await expect(world.run(cron.add(job(), { ifExists: 'overwrite' as 'keep' }))).rejects.toThrow(/"update" or "keep"/)
   })
 
   it('are added even if they are removed between the two steps of add', async () => {
