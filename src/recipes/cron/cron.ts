@@ -54,7 +54,8 @@ export class Cron implements CronApi {
       if (ifExists === undefined) throw new ConflictError(`There is a job "${name}" already: pass ifExists, update it, or remove it first`)
       try {
         return await this.#change(name, { signal }, (definition, now) => {
-          if (ifExists === 'replace') return newDefinition(own, now)
+          // A deploy must not end an operator's pause.
+          if (ifExists === 'replace') return newDefinition({ ...own, paused: own.paused ?? definition.paused }, now)
           return ifExists === 'keep' ? definition : changedDefinition(definition, given, now)
         })
       } catch (error) {

@@ -193,7 +193,7 @@ export interface UpdateOptions extends AbortOptions {
 export interface AddOptions extends AbortOptions {
   /**
    * Changes the behaviour if there is a job of that name. `replace`: makes it exactly the given job, so options that are not given get
-   * their defaults, and a paused job resumes. Its history stays. `update`: changes it as {@link CronApi.update} does, so options that are
+   * their defaults. Only its history and a pause stay. `update`: changes it as {@link CronApi.update} does, so options that are
    * not given stay, and a paused job stays paused. `keep`: leaves it as it is. All return the job as it then is, and write nothing if
    * nothing differs. Default: ConflictError.
    */

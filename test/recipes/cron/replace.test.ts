@@ -12,10 +12,11 @@ afterEach(() => { world.close() })
 const add = async (given: NewJob, ifExists: AddOptions['ifExists']): Promise<Job> => await world.run(world.client().cron.add(given, { ifExists }))
 
 describe('ifExists', () => {
-  it('"replace" gives the options that are left out their defaults', async () => {
+  it('"replace" gives the options that are left out their defaults, but keeps a pause', async () => {
     const fresh = await add({ ...plain, name: 'fresh' }, 'replace')
     await add(full, 'replace')
-    expect(await add(plain, 'replace')).toEqual({ ...fresh, name: 'j', version: 2, decidedUpTo: expect.any(Date) })
+    expect(await add(plain, 'replace')).toMatchObject({ paused: true, version: 2 })
+    expect(await add({ ...plain, paused: false }, 'replace')).toEqual({ ...fresh, name: 'j', version: 3, decidedUpTo: expect.any(Date) })
   })
 
   it('"replace" changes nothing if nothing differs', async () => {
