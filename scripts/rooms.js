@@ -31,7 +31,7 @@ export const layers = {
   'api': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes'] },
   'pool': { uses: ['raft', 'crypto', 'backup', 'recipes', 'api'], rooms: ['.', 'restore', 'workers', 'pool.ts'] },
   'protocol': { uses: ['raft', 'crypto', 'wire', 'machine', 'engine', 'formation', 'recipes', 'api'] },
-  'access': { uses: ['raft', 'wire', 'machine', 'formation', 'api', 'protocol'] },
+  'access': { uses: ['raft', 'wire', 'machine', 'formation', 'recipes', 'api', 'protocol'] },
   'net': { uses: ['crypto', 'libp2p', 'storage', 'wire', 'formation', 'api', 'protocol'], rooms: ['peers', 'dht', 'relay/pb', 'relay', 'bootstrap', '.'] },
   'handle': { uses: ['wire', 'machine', 'recipes', 'api', 'protocol', 'access'], rooms: ['kv-operations.ts', 'json', '.'] },
   'kv-service': { uses: ['raft', 'wire', 'machine', 'engine', 'recipes', 'api', 'protocol', 'access', 'net', 'handle'], rooms: ['leader', 'local'] },

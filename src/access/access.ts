@@ -4,6 +4,7 @@ import { LogLimit } from '../wire/index.js'
 import { allMembers, peerPart } from '../protocol/group-view.js'
 import { atLeast, bestRole, decodePolicy, emptyPolicy, EVERYBODY, isToken, leastRoleWithin, roleAt } from './policy.js'
 import { NO_RIGHTS, PooledPolicy } from './pooled-policy.js'
+import { recipeOf, scopeAdvice } from './scopes.js'
 import { expiryOf, principalOf } from './tokens.js'
 import { showKey } from '../api/validate.js'
 import type { AdmissionFunction } from '../api/api.js'
@@ -30,6 +31,8 @@ const LOG_MS = 60_000
 const MAX_LOGGED = 256
 /** The prefix of all keys. */
 const ALL = new Uint8Array(0)
+/** The end of the refusal of a request that names no key, such as the one for the lease of a lock. */
+const ANY_SCOPE = '. Any scope allows this, such as the queue or the lock that the caller uses'
 
 /**
  * Decides what each peer may do, according to the group's present policy. It checks every request, so a right that is withdrawn ends at
@@ -151,7 +154,7 @@ export class Access {
   }
 
   checkAnyRead (peer: string, what: string): void {
-    if (!this.isMember(peer)) this.#need(peer, 'read', this.#best(peer), what, ALL)
+    if (!this.isMember(peer)) this.#need(peer, 'read', this.#best(peer), what, ALL, ANY_SCOPE)
   }
 
   /**
@@ -160,21 +163,22 @@ export class Access {
    *
    * @throws NotAuthorizedError
    */
-  check (peer: string, needs: Iterable<RequiredRight>): void {
+  check (peer: string, needs: readonly RequiredRight[]): void {
     if (this.isMember(peer)) return
     for (const need of needs) {
       if ('key' in need) {
         const { role, key } = need
         const has = this.#at(peer, key)
         // Formatting the key for the error costs more than the rest of the check.
-        if (!atLeast(has, role)) this.#need(peer, role, has, `${role} ${recipeFor(peer, key) ?? showKey(key)}`, key)
+        if (atLeast(has, role)) continue
+        this.#need(peer, role, has, `${role} ${recipeFor(peer, key) ?? showKey(key)}`, key, this.#advice(peer, needs))
       } else if ('span' in need) {
         const { role, span } = need
         const has = this.#within(peer, span)
         if (atLeast(has, role)) continue
         const what = recipeFor(peer, span.from) ?? `all keys of the range from ${showKey(span.from)}`
-        this.#need(peer, role, has, `${role} ${what}`, span.from)
-      } else if ('some' in need) this.#need(peer, need.role, this.#best(peer), need.some, ALL)
+        this.#need(peer, role, has, `${role} ${what}`, span.from, this.#advice(peer, needs))
+      } else if ('some' in need) this.#need(peer, need.role, this.#best(peer), need.some, ALL, ANY_SCOPE)
       else this.checkAdmin(peer, need.what)
     }
   }
@@ -289,12 +293,20 @@ export class Access {
    */
   #default (peer: string): Role { return isToken(peer) || (this.isAllowList && !this.isAuthorized(peer)) ? 'none' : 'write' }
 
-  #need (peer: string, wanted: Role, has: Role, what: string, key: Uint8Array): void {
+  /** Names the scopes of all rights that a request lacks, so that the caller does not find them one refusal at a time. */
+  #advice (peer: string, needs: readonly RequiredRight[]): string {
+    return scopeAdvice(needs.flatMap((need): Array<Uint8Array | KeySpan> => {
+      if ('key' in need) return atLeast(this.#at(peer, need.key), need.role) ? [] : [need.key]
+      return 'span' in need && !atLeast(this.#within(peer, need.span), need.role) ? [need.span] : []
+    }))
+  }
+
+  #need (peer: string, wanted: Role, has: Role, what: string, key: Uint8Array, advice = ''): void {
     if (atLeast(has, wanted)) return
     this.#checkPolicyKnown()
     if (isToken(peer)) {
       throw this.#refusal(peer, wanted, `This token may not ${what} in ${this.ports.namespace}: this needs the role ${wanted}, ` +
-        `and the token has ${has}. Use a token with more rights`)
+        `and the token has ${has}. Use a token with more rights${advice}`)
     }
     const { namespace, options: { poolRights } } = this.ports
     if (poolRights !== undefined && !atLeast(poolRights.roleOf(peer), wanted)) {
@@ -303,7 +315,7 @@ export class Access {
     }
     const where = key.byteLength === 0 ? '' : ', with { prefix } for some keys only'
     const message = `Peer ${peer} may not ${what} in ${this.ports.namespace}: this needs the role ${wanted}, and it has ${has}. ` +
-      `A member must call cluster.setRole('${peer}', '${wanted}')${where}`
+      `A member must call cluster.setRole('${peer}', '${wanted}')${where}${advice}`
     throw this.#refusal(peer, wanted, message)
   }
 
@@ -327,11 +339,9 @@ async function isAdmitted (
   }
 }
 
-/** Names the recipe that a key belongs to, if the caller is a token: its roles name recipes, where those of a peer name prefixes. */
+/** Names the recipe that a key belongs to, if the caller is a token. The refusal of a peer names the key, and the recipe at its end. */
 function recipeFor (peer: string, key: Uint8Array): string | undefined {
-  if (!isToken(peer)) return undefined
-  const text = new TextDecoder().decode(key)
-  if (text.startsWith('\0cron/')) return 'the cron jobs'
-  const [, kind, name] = /^\0(queue)\/([^\0]+)\/\0/.exec(text) ?? /^\0(lock|log|config)\/([^\0]+)\0/.exec(text) ?? []
-  return kind === undefined ? undefined : `the ${kind} ${JSON.stringify(name)}`
+  const recipe = isToken(peer) ? recipeOf(key) : undefined
+  if (recipe === undefined) return undefined
+  return recipe.name === undefined ? 'the cron jobs' : `the ${recipe.kind} ${JSON.stringify(recipe.name)}`
 }

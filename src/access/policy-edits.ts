@@ -1,6 +1,6 @@
 import { fromString } from 'uint8arrays/from-string'
 import { InvalidArgumentError, MembershipError, UnavailableError } from '../errors.js'
-import { checkOneOf, checkOptions, toBytes } from '../base/arguments.js'
+import { checkOneOf, checkOptions } from '../base/arguments.js'
 import { PolicyOp } from '../wire/index.js'
 import { checkClusterId, checkPeer } from '../api/options.js'
 import { allMembers, peerPart } from '../protocol/group-view.js'
@@ -8,6 +8,7 @@ import { afterCancel, emptyRecord, isRemoved, recordRemoval, recordReturn } from
 import {
   authorize, checkPolicy, deauthorize, decodePolicy, emptyPolicy, encodePolicy, EVERYBODY, isRole, isTokenName, setRole
 } from './policy.js'
+import { MAX_PREFIX, prefixOfScope, SCOPES } from './scopes.js'
 import type { GroupPolicy, Role, RoleOptions } from '../api/api.js'
 import type { Policy } from './policy.js'
 import type { Configuration, MemberChange, MemberId } from '../raft/types.js'
@@ -16,7 +17,6 @@ import type { ChangePolicy } from '../wire/index.js'
 /** One change of the policy, as it is sent to the leader. */
 export type PolicyEdit = Omit<ChangePolicy, 'expectedIndex'>
 
-const MAX_PREFIX = 512
 const NO_PREFIX = new Uint8Array(0)
 
 export function authorizeEdit (peer: unknown): PolicyEdit {
@@ -28,13 +28,13 @@ export function deauthorizeEdit (peer: unknown): PolicyEdit {
 }
 
 export function roleEdit (peer: unknown, role: unknown, options: RoleOptions | undefined): PolicyEdit {
-  checkOptions(options, ['signal', 'expectedIndex', 'prefix'], 'the options of setRole')
+  checkOptions(options, ['signal', 'expectedIndex', ...SCOPES], 'the options of setRole')
   const wanted = checkOneOf<Role | 'default'>(role, ['none', 'read', 'write', 'admin', 'default'], 'default', 'role')
   if (role === undefined) throw new InvalidArgumentError('role is missing: "default" deletes a rule')
   const edit = {
     op: PolicyOp.SET_ROLE,
     peer: peer === EVERYBODY ? EVERYBODY : checkPrincipal(peer, 'peer'),
-    prefix: toBytes(options?.prefix ?? '', 'prefix'),
+    prefix: prefixOfScope(options ?? {}, wanted),
     role: wanted === 'default' ? '' : wanted
   }
   checkEdit(edit)

@@ -45,6 +45,8 @@ export const REWORDINGS: readonly Rewording[] = [
   [/In its directory (\S+), a member must call cluster\.setRole\('([^']*)', '(\w+)'\)/g,
     'An administrator must run "raftmesh role $1 $2 $3"'],
   [/with \{ prefix \} for some keys only/g, 'with --prefix for some keys only'],
+  [/(?<=allows this is |allow this are | and )\{ (prefix|queue|lock|log|config): ("(?:[^"\\]|\\["\\])*") \}/g, '--$1 $2', '{ "$1": $2 }'],
+  [/(?<=allows this is |allow this are | and )\{ cron: true \}/g, '--cron', '{ "cron": true }'],
   [/members\(\) lists those that are/g, '"raftmesh members" lists those that are', 'GET /v1/members lists those that are'],
   [/see "member ls" or members\(\)/g, 'see "raftmesh members"', 'see GET /v1/members'],
   [/"raftmesh member add" or addVoter\(\), or call joinVoter\(\) on the node itself/g, '"raftmesh member add"', 'PUT /v1/members/{peer}'],

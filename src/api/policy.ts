@@ -27,9 +27,20 @@ export interface GroupPolicy {
   readonly removed?: readonly string[] | undefined
 }
 
+/** A role has at most one scope: `prefix`, `queue`, `lock`, `log`, `config` or `cron`. Access tokens have the same scopes. */
 export interface RoleOptions extends ChangeOptions {
   /** Sets the role only for keys with this prefix. Default: all keys. */
   prefix?: Key | undefined
+  /** Sets the role only for the queue with this name. */
+  queue?: string | undefined
+  /** Sets the role only for the lock with this name. */
+  lock?: string | undefined
+  /** Sets the role only for the event log with this name. */
+  log?: string | undefined
+  /** Sets the role only for this project of the configuration. */
+  config?: string | undefined
+  /** Sets the role only for the cron jobs, all of them. */
+  cron?: true | undefined
 }
 
 /**
@@ -57,6 +68,7 @@ export interface PolicyOperations {
    * ```ts
    * await cluster.setRole('*', 'read')
    * await cluster.setRole(peer, 'write', { prefix: 'jobs/' })
+   * await cluster.setRole(peer, 'write', { queue: 'mail' })
    * ```
    */
   setRole: (peer: PeerId | string, role: Role | 'default', options?: RoleOptions) => Promise<void>

@@ -1,6 +1,7 @@
 import { NotAuthorizedError } from '../errors.js'
 import { toBytes } from '../base/arguments.js'
 import { atLeast, roleAt } from '../access/policy.js'
+import { scopeAdvice } from '../access/scopes.js'
 import { HttpError } from './http-errors.js'
 import type { NamespaceCall } from './endpoint.js'
 
@@ -22,7 +23,7 @@ export function checkMayWrite (
   const has = roleAt({ authorized: [], roles }, caller.principal, toBytes(key, 'key'), 'none')
   if (atLeast(has, 'write')) return
   throw new NotAuthorizedError(`This token may not ${what} in ${cluster.namespace}: this needs the role write, and the token has ${has}. ` +
-    'Use a token with more rights')
+    `Use a token with more rights${scopeAdvice([toBytes(key, 'key')])}`)
 }
 
 /**

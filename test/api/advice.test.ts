@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
+import { scopeAdvice } from '../../src/access/scopes.js'
 import { fitAdvice, REWORDINGS } from '../../src/api/advice.js'
 import { errorLines } from '../../src/cli/output.js'
 import { resolveJoinOptions } from '../../src/api/options.js'
@@ -61,7 +62,9 @@ describe('advice', () => {
   })
 
   it('has no phrase that the sources lack', () => {
-    const texts = filesIn('src/').flatMap(textsOf).join('\n')
+    // The scopes in a refusal are put together at run time.
+    const scopes = scopeAdvice(['a', '\0cron/'].map(key => Buffer.from(key)))
+    const texts = [...filesIn('src/').flatMap(textsOf), scopes].join('\n')
     expect(REWORDINGS.filter(([phrase]) => texts.search(phrase) === -1)).toEqual([])
   })
 

@@ -4,6 +4,8 @@ import { withClient } from '../with-client.js'
 import type { Command, Handler } from '../command.js'
 import type { Role } from '../../api/api.js'
 
+const NAMED_SCOPES = ['queue', 'lock', 'log', 'config'] as const
+
 const showPolicy: Handler = async (client, _parsed, { signal, output, json }) => {
   const { admission, authorized, roles, removed = [] } = await client.policy({ signal })
   const plain = roles.map(({ peer, prefix, role }) => ({ peer, prefix: Buffer.from(prefix).toString(), role }))
@@ -32,10 +34,14 @@ const deauthorizePeer: Handler = async (client, { positionals: [, peer = ''] }, 
 }
 
 export const setRole: Handler = async (client, { positionals: [, peer = '', role = ''], ...parsed }, { signal, output, json }) => {
-  const prefix = parsed.text('prefix')
-  await client.setRole(peer, role as Role | 'default', { signal, ...(prefix === undefined ? {} : { prefix }) })
+  const named = NAMED_SCOPES.flatMap(kind => parsed.text(kind) === undefined ? [] : [[kind, parsed.text(kind)] as const])
+  const [prefix, cron] = [parsed.text('prefix'), parsed.flag('cron')]
+  const scope = { ...Object.fromEntries(named), ...(cron ? { cron } : {}), ...(prefix === undefined ? {} : { prefix }) }
+  await client.setRole(peer, role as Role | 'default', { signal, ...scope })
   const keys = prefix === undefined ? '' : ` for keys that start with ${prefix}`
-  output.out(json ? toJson({ peer, role, prefix: prefix ?? '' }) : `${peer} has the role ${role}${keys}`)
+  const recipe = cron ? ' for the cron jobs' : named.map(([kind, name]) => ` for the ${kind} ${JSON.stringify(name)}`).join('')
+  const result = { peer, role, ...(recipe === '' ? { prefix: '' } : {}), ...scope }
+  output.out(json ? toJson(result) : `${peer} has the role ${role}${keys}${recipe}`)
   return 0
 }
 
@@ -61,7 +67,16 @@ export const policyCommands = {
   role: {
     positionals: ['NS', 'PEER', 'ROLE'],
     summary: 'set what a peer may do as a client: none, read, write, admin, or default. The peer "*" stands for all others',
-    options: { prefix: { type: 'string', value: 'PREFIX', help: 'only for keys that start with this' }, ...rights, ...reach },
+    options: {
+      prefix: { type: 'string', value: 'PREFIX', help: 'only for keys that start with this' },
+      queue: { type: 'string', value: 'NAME', help: 'only for this queue' },
+      lock: { type: 'string', value: 'NAME', help: 'only for this lock' },
+      log: { type: 'string', value: 'NAME', help: 'only for this event log' },
+      config: { type: 'string', value: 'PROJECT', help: 'only for this project of the configuration' },
+      cron: { type: 'boolean', help: 'only for the cron jobs' },
+      ...rights,
+      ...reach
+    },
     run: withClient(setRole)
   }
 } as const satisfies Record<string, Command>

@@ -4,8 +4,6 @@ import { namespaceEndpoint } from '../endpoint.js'
 import { toBytesFields } from '../schemas.js'
 import { createToken, describeToken, principalOfId } from '../tokens.js'
 import { isToken } from '../../access/policy.js'
-import { queueKeys } from '../../machine/kv/rules/queue-rows.js'
-import { checkName, ownPrefix } from '../../recipes/shared/names.js'
 import { roleEdit } from '../../access/policy-edits.js'
 import { json, noContent } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
@@ -27,15 +25,6 @@ const grant = z.strictObject({
   .refine(({ role, ...scopes }) => role !== 'admin' || Object.keys(scopes).length === 0, 'An admin is one for the whole namespace')
 
 const info = z.object({ id: z.string().describe('Names the token without giving it away'), label: z.string(), expiresAt: z.iso.datetime() })
-
-/** Recipes keep their state under keys of their own, so a role for a recipe is one for those keys. */
-function prefixOf ({ prefix = '', queue, lock, log, config, cron }: z.output<typeof grant>): string | Uint8Array {
-  if (queue !== undefined) return queueKeys(checkName(queue, 'The name of a queue')).prefix
-  if (lock !== undefined) return ownPrefix('lock', lock)
-  if (log !== undefined) return ownPrefix('log', log)
-  if (config !== undefined) return ownPrefix('config', config)
-  return cron === true ? '\0cron/' : prefix
-}
 
 const tokensOf = ({ roles }: GroupPolicy): string[] => [...new Set(roles.map(({ peer }) => peer).filter(isToken))]
 
@@ -67,10 +56,9 @@ export const tokenEndpoints: readonly Endpoint[] = [
         if (describeToken(old).expiresAt.getTime() < now) await client.deauthorize(old, { signal })
       }
       const { principal, token, ...created } = createToken(label, new Date(now + days * DAY_MS))
-      const rules = roles.map(given => ({ role: given.role, prefix: prefixOf(given) }))
       // All are checked first, so that a wrong role leaves no part of the token in the policy.
-      for (const { role, prefix } of rules) roleEdit(principal, role, { prefix })
-      for (const { role, prefix } of rules) await client.setRole(principal, role, { prefix, signal })
+      for (const { role, ...scope } of roles) roleEdit(principal, role, scope)
+      for (const { role, ...scope } of roles) await client.setRole(principal, role, { ...scope, signal })
       await catchUp(call)
       return json({ ...created, token }, 201)
     }

@@ -1,0 +1,51 @@
+import { expect, it } from 'vitest'
+import { Access } from '../../src/access/access.js'
+import { roleEdit } from '../../src/access/policy-edits.js'
+import { emptyPolicy, encodePolicy, setRole } from '../../src/access/policy.js'
+import { scopeAdvice } from '../../src/access/scopes.js'
+import { fitAdvice } from '../../src/api/advice.js'
+import { InvalidArgumentError } from '../../src/errors.js'
+import { toSpan } from '../../src/protocol/spans.js'
+import { ManualClock } from '../formation/clock.js'
+import type { RoleOptions } from '../../src/api/api.js'
+
+const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
+
+it.each<[RoleOptions, string, string, string]>([
+  [{ queue: 'mail' }, '\0queue/mail/\0', '{ queue: "mail" }', '--queue "mail"'],
+  [{ lock: 'a' }, '\0lock/a\0', '{ lock: "a" }', '--lock "a"'],
+  [{ log: 'a' }, '\0log/a\0', '{ log: "a" }', '--log "a"'],
+  [{ config: 'a' }, '\0config/a\0', '{ config: "a" }', '--config "a"'],
+  [{ cron: true }, '\0cron/', '{ cron: true }', '--cron'],
+  [{ prefix: 'jobs/' }, 'jobs/', '{ prefix: "jobs/" }', '--prefix "jobs/"']
+])('the scope %j is stored as a prefix, and named for its keys', (scope, prefix, shown, flag) => {
+  expect([...roleEdit('*', 'write', scope).prefix]).toEqual([...bytes(prefix)])
+  const advice = scopeAdvice([toSpan({ prefix: bytes(prefix) })])
+  expect(advice).toBe(`. The smallest scope that allows this is ${shown}`)
+  expect(fitAdvice(advice, 'cli')).toBe(`. The smallest scope that allows this is ${flag}`)
+})
+
+it.each([{ queue: 'a', lock: 'b' }, { queue: 'a', prefix: '' }, { queue: '' }, { lock: undefined }, { cron: false }])('%o is no scope', scope => {
+  expect(() => roleEdit('*', 'write', scope as RoleOptions)).toThrow(InvalidArgumentError)
+})
+
+it('an admin has no recipe as its scope, but may still have a prefix', () => {
+  expect(() => roleEdit('*', 'admin', { queue: 'a' })).toThrow('whole namespace')
+  expect(roleEdit('*', 'admin', { prefix: 'a' }).role).toBe('admin')
+  expect(roleEdit('*', 'read', { prefix: undefined }).prefix).toHaveLength(0)
+})
+
+it('a range gets the prefix that covers it, and none if it has none', () => {
+  expect(scopeAdvice([{ from: bytes('jobs/a'), to: bytes('jobs/x') }])).toContain('{ prefix: "jobs/" }')
+  expect(scopeAdvice([bytes('\0sem/a\0ticket')])).toContain('{ prefix: "\\u0000sem/a\\u0000" }')
+  expect(scopeAdvice([{ from: bytes('a'), to: bytes('x') }])).toBe('')
+  expect(scopeAdvice([{ from: bytes('a') }])).toBe('')
+})
+
+it('a refusal names every scope that is missing, and no other', () => {
+  const access = new Access({ namespace: '/raft/t', self: 'self', options: { admission: 'allow-list' }, clock: new ManualClock(), log: () => {} })
+  const policy = encodePolicy(setRole(emptyPolicy, 'guest', bytes('b'), 'write'))
+  access.update({ voters: ['self.1'], outgoing: [], learners: [], learnersNext: [], policy })
+  expect(() => { access.check('guest', ['a', 'b', '\0lock/c\0x'].map(key => ({ role: 'write', key: bytes(key) }))) })
+    .toThrow(/some keys only\. The smallest scopes that allow this are \{ prefix: "a" \} and \{ lock: "c" \}$/)
+})
