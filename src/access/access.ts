@@ -63,6 +63,12 @@ export class Access {
     return this.#policy === undefined || this.#policy.admission === 'allow-list' || this.ports.options.admission === 'allow-list'
   }
 
+  /** Whether every peer that can be a client may also join. A key does not prevent that, because clients have it too. */
+  get admitsAll (): boolean {
+    const { admission, poolRights } = this.ports.options
+    return !this.isAllowList && typeof admission !== 'function' && poolRights === undefined
+  }
+
   update (configuration: Configuration): void {
     this.#members = new Set(allMembers(configuration).map(peerPart))
     if (configuration.policy === this.#text) return

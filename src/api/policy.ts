@@ -63,6 +63,9 @@ export interface PolicyOperations {
    * Sets what a peer may do as a client. `default` deletes the rule. The peer `*` stands for every peer without a rule of its own. The name
    * of an access token (`token:…`, see docs/guide/http.md) may stand in place of a peer id.
    *
+   * Roles do not limit members. Without an allow-list or an admission function, the peer can join, and then read and write everything. So
+   * a limited role in such a group causes the warning `RAFTMESH_ROLE_BYPASS`.
+   *
    * @example
    *
    * ```ts

@@ -424,10 +424,11 @@ export class Client extends AdminHandle implements ClientApi {
     throw new InvalidArgumentError(`A client from clientFor() asks only its own node, not ${chosen.toString()}: leave out the option peer`)
   }
 
-  protected async changePolicy (what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<void> {
+  protected async changePolicy (what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<boolean> {
     const expectedIndex = checkExpectedIndex(options)
     const action = { changePolicy: { ...edit, ...(expectedIndex === undefined ? {} : { expectedIndex }) } }
-    await this.#administer(what, action, readIndex, { signal: options?.signal, write: true })
+    const read: Read<boolean> = (response, peer) => requireField(response.index, 'an index', peer, true).admitsAll === true
+    return await this.#administer(what, action, read, { signal: options?.signal, write: true })
   }
 
   /**

@@ -1,4 +1,5 @@
 import { authorizeEdit, cancelMergeEdit, deauthorizeEdit, roleEdit } from '../access/policy-edits.js'
+import { warnOfBypass } from '../access/role-warning.js'
 import { KvHandle } from './handle.js'
 import type { PolicyEdit } from '../access/policy-edits.js'
 import type { ChangeOptions, Role, RoleOptions, VoteResult } from '../api/api.js'
@@ -10,8 +11,8 @@ type Arguments<K extends keyof MemberChanges> = Parameters<MemberChanges[K]>
 /** The methods that change the members and the policy, which a member's handle and a client offer alike. */
 export abstract class AdminHandle extends KvHandle {
   protected abstract memberChanges (): MemberChanges
-  /** `what`: the name of the method, for errors. */
-  protected abstract changePolicy (what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<void>
+  /** Returns whether every client is known to be able to join the group. `what`: the name of the method, for errors. */
+  protected abstract changePolicy (what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<boolean>
 
   async addVoter (...change: Arguments<'addVoter'>): Promise<VoteResult> { return await this.memberChanges().addVoter(...change) }
   async addLearner (...change: Arguments<'addLearner'>): Promise<void> { await this.memberChanges().addLearner(...change) }
@@ -30,7 +31,8 @@ export abstract class AdminHandle extends KvHandle {
 
   async setRole (peer: PeerId | string, role: Role | 'default', options?: RoleOptions): Promise<void> {
     const { signal, expectedIndex } = options ?? {}
-    await this.changePolicy('setRole', roleEdit(peer, role, options), { signal, expectedIndex })
+    const edit = roleEdit(peer, role, options)
+    if (await this.changePolicy('setRole', edit, { signal, expectedIndex })) warnOfBypass(this.namespace, edit)
   }
 
   async cancelMerge (clusterId: string, options?: ChangeOptions): Promise<void> {

@@ -39,6 +39,12 @@ beforeEach(() => {
 })
 
 describe('access', () => {
+  it('admits all only without an allow-list, an admission function or a pool', () => {
+    expect([access(), access(listed), access(undefined, () => true)].map(a => a.admitsAll)).toEqual([true, false, false])
+    const options = { admission: 'open', poolRights: {} as never } as const
+    expect(new Access({ namespace: '/raft/p/a', self: 'self', options, clock, log: () => {} }).admitsAll).toBe(false)
+  })
+
   it('is complete for members and this node, and lets others write, by default', () => {
     const a = access()
     for (const peer of ['member', 'self']) a.checkAdmin(peer, 'change the members')

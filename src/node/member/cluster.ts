@@ -409,10 +409,11 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
 
   #whyLeaderless (): string { return this.#member.leader === undefined ? this.#member.leaderless().message : '' }
 
-  protected async changePolicy (_what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<void> {
+  protected async changePolicy (_what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<boolean> {
     const expectedIndex = checkExpectedIndex(options)
     if (this.#isStarting) await this.#whenStarted(options)
     await this.host.operations.changePolicy(edit, expectedIndex, this.#requestOptions(options))
+    return this.host.membership.access.admitsAll
   }
 
   get #isStarting (): boolean { return this.#member.isForming || this.#member.isResuming }

@@ -495,7 +495,8 @@ function groupHealth ({ host: { member, membership }, peer }: Call, body: Body<'
 
 async function changePolicy ({ host, options }: Call, { expectedIndex, ...edit }: Body<'changePolicy'>): Promise<Answer> {
   checkEdit(edit)
-  return { index: { index: await host.operations.changePolicy(edit, expectedIndex, options) } }
+  const index = await host.operations.changePolicy(edit, expectedIndex, options)
+  return { index: { index, admitsAll: host.membership.access.admitsAll } }
 }
 
 async function readSnapshot ({ host, options }: Call, { id, chunk }: Body<'readSnapshot'>): Promise<Answer> {

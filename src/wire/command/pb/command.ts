@@ -5337,6 +5337,7 @@ export namespace Barrier {
 export interface Index {
   index: number
   revision?: number
+  admitsAll?: boolean
 }
 
 export namespace Index {
@@ -5359,6 +5360,11 @@ export namespace Index {
           w.uint64Number(obj.revision)
         }
 
+        if (obj.admitsAll != null) {
+          w.uint32(24)
+          w.bool(obj.admitsAll)
+        }
+
         if (opts.lengthDelimited !== false) {
           w.ldelim()
         }
@@ -5379,6 +5385,10 @@ export namespace Index {
             }
             case 2: {
               obj.revision = reader.uint64Number()
+              break
+            }
+            case 3: {
+              obj.admitsAll = reader.bool()
               break
             }
             default: {
