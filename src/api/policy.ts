@@ -27,9 +27,20 @@ export interface GroupPolicy {
   readonly removed?: readonly string[] | undefined
 }
 
+/** A role has at most one scope: `prefix`, `queue`, `lock`, `log`, `config` or `cron`. Access tokens have the same scopes. */
 export interface RoleOptions extends ChangeOptions {
   /** Sets the role only for keys with this prefix. Default: all keys. */
   prefix?: Key | undefined
+  /** Sets the role only for the queue with this name. */
+  queue?: string | undefined
+  /** Sets the role only for the lock with this name. */
+  lock?: string | undefined
+  /** Sets the role only for the event log with this name. */
+  log?: string | undefined
+  /** Sets the role only for this project of the configuration. */
+  config?: string | undefined
+  /** Sets the role only for the cron jobs, all of them. */
+  cron?: true | undefined
 }
 
 /**
@@ -52,11 +63,15 @@ export interface PolicyOperations {
    * Sets what a peer may do as a client. `default` deletes the rule. The peer `*` stands for every peer without a rule of its own. The name
    * of an access token (`token:…`, see docs/guide/http.md) may stand in place of a peer id.
    *
+   * Roles do not limit members. Without an allow-list or an admission function, the peer can join, and then read and write everything. So
+   * a limited role in such a group causes the warning `RAFTMESH_ROLE_BYPASS`.
+   *
    * @example
    *
    * ```ts
    * await cluster.setRole('*', 'read')
    * await cluster.setRole(peer, 'write', { prefix: 'jobs/' })
+   * await cluster.setRole(peer, 'write', { queue: 'mail' })
    * ```
    */
   setRole: (peer: PeerId | string, role: Role | 'default', options?: RoleOptions) => Promise<void>
