@@ -74,6 +74,8 @@ async function useKeys (tour: Tour): Promise<void> {
   await tour.call(412, 'PUT /v1/config/web/color', 'blue', { headers: { 'if-none-match': '*' } })
   await tour.call(200, 'GET /v1/config/web/color')
   await tour.call(200, 'GET /v1/config/web')
+  await tour.call(200, 'GET /v1/config')
+  await tour.call(200, 'GET /v1/logs')
   await tour.call(200, 'DELETE /v1/config/web/color', undefined, { headers: { 'if-match': '"1"' } })
   await tour.firstEvent('/v1/events?after=0', async () => await tour.call(200, 'POST /v1/events', 'paid'))
 }

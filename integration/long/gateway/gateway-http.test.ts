@@ -79,6 +79,7 @@ describe('responses', () => {
     for (const [method, path, body, query = ''] of [
       ['put', '/v1/cron/{name}', job], ['get', '/v1/cron/{name}'], ['get', '/v1/cron'],
       ['post', '/v1/cron/{name}/trigger'], ['post', '/v1/cron/{name}/pause'],
+      ['get', '/v1/config'], ['get', '/v1/logs'],
       ['get', '/v1/config/{project}'], ['get', '/v1/config/{project}/{key}'], ['get', '/v1/config/{project}/{key}', undefined, '?version=1'],
       ['post', '/v1/queues/{name}', 'x'], ['get', '/v1/queues/{name}'], ['post', '/v1/queues/{name}/take'], ['get', '/v1/queues'],
       ['post', '/v1/locks/{name}'], ['get', '/v1/locks'], ['post', '/v1/leases'], ['get', '/v1/members'], ['get', '/v1/status']

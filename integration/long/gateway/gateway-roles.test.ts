@@ -213,6 +213,8 @@ const cases: Record<string, Case[]> = {
   'POST /v1/cron/{name}/resume': [['write cron', 200, ['/v1/cron/yearly/resume']]],
   'POST /v1/cron/{name}/rewind': [['write cron', 200, ['/v1/cron/yearly/rewind']]],
 
+  'GET /v1/config': [['read others', 200, ['/v1/config']]],
+  'GET /v1/logs': [['read others', 200, ['/v1/logs']]],
   'GET /v1/config/{project}': [['read config', 200, ['/v1/config/app']], ['read others', 200, ['/v1/config/app%2Fprivate']]],
   'GET /v1/config/{project}/{key*}': [
     ['read config', 200, ['/v1/config/app/fixed']],

@@ -6,7 +6,7 @@ export class LoginNeeded extends Error {}
 export class NotFound extends Error {}
 
 /** Paths with a key or a name. Encode it with `inPath`. */
-const NAMED = /^(kv|queues|locks|cron)\//
+const NAMED = /^(kv|queues|locks|cron|config)\//
 
 export async function request (path, { method = 'GET', query = {}, body, headers = {} } = {}) {
   const encoding = NAMED.test(path) ? { pathEncoding: 'base64url' } : {}

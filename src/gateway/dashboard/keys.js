@@ -1,4 +1,5 @@
 import { inPath, request } from './api.js'
+import { drawContents, hasContents, loadContents } from './contents.js'
 import { act, confirmed, el, say } from './dom.js'
 import { count, plural } from './format.js'
 
@@ -101,11 +102,17 @@ function drawEditor (app) {
         : el('p', { class: 'note' }, 'Switch on "Changes" to edit')))
 }
 
+function emptyText () {
+  if (state.prefix !== '') return 'No key begins with this'
+  return hasContents() ? 'No plain keys. The other data of this namespace is below' : 'No keys here'
+}
+
 export const keys = {
   enter (app) {
     Object.assign(state, { ns: app.group.namespace, rows: [], next: undefined, open: undefined })
     follow(app)
     void act(async () => { await load(app) })()
+    void loadContents(app)
   },
   leave () {
     state.source?.close()
@@ -113,7 +120,7 @@ export const keys = {
   },
   draw (app) {
     const now = Date.now()
-    return el('div', { class: 'split' },
+    return [el('div', { class: 'split' },
       el('section', { class: 'card list' },
         el('form', { class: 'search', onsubmit: event => { event.preventDefault() } },
           el('label', null, el('span', { class: 'sr' }, 'Only keys that begin with'), el('input', {
@@ -125,7 +132,7 @@ export const keys = {
             })
           })),
           app.mayChange && el('button', { type: 'button', onclick: () => { state.open = { key: '', text: '', value: '', isText: true }; app.draw() } }, 'New key')),
-        state.rows.length === 0 && el('p', { class: 'empty' }, 'No keys here'),
+        state.rows.length === 0 && el('p', { class: 'empty' }, emptyText()),
         el('ul', { class: 'keys' }, state.rows.map(row => {
           const name = nameOf(row)
           const isFresh = now - (state.changed.get(name) ?? 0) < CHANGED_MS
@@ -135,6 +142,6 @@ export const keys = {
           }, el('span', { class: 'key' }, name), el('span', { class: 'note' }, `r${row.modRevision}`)))
         })),
         state.next !== undefined && el('button', { type: 'button', class: 'more', onclick: act(async () => { await load(app, { more: true }) }) }, 'More')),
-      drawEditor(app))
+      drawEditor(app)), drawContents(app)]
   }
 }

@@ -7,6 +7,7 @@ import {
   allowsWrite, etagOf, failedWrite, preconditionsOf, readAnswers, readConditions, respondToRead, writeConditions
 } from '../preconditions.js'
 import { bytesSchema, queryNumber, toBytesFields } from '../schemas.js'
+import { recipeNames } from '../recipe-names.js'
 import { json } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { Config, ConfigEntry } from '../../recipes/config/config.js'
@@ -51,6 +52,14 @@ async function writeIf<T> (
 const noSuchKey = (config: Config, key: string): Error => new NotFoundError(`There is no key "${key}" in project ${config.project}`)
 
 export const configEndpoints: readonly Endpoint[] = [
+  namespaceEndpoint({
+    method: 'GET',
+    path: '/v1/config',
+    tag,
+    summary: 'List the projects',
+    answers: { 200: { description: 'At most 200 names', body: z.object({ projects: z.array(z.string()) }) } },
+    handle: async ({ client, signal }) => ({ projects: await recipeNames(client, 'config', signal) })
+  }),
   namespaceEndpoint({
     method: 'GET',
     path: '/v1/config/{project}',

@@ -5,6 +5,7 @@ import { accepts } from '../accepts.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { bytesSchema, queryFlag, queryNumber, toBytesFields } from '../schemas.js'
 import { isOver, lastEventId, overAnswer, resumes, toCompactedEvent } from './watch.js'
+import { recipeNames } from '../recipe-names.js'
 import { noContent } from '../reply.js'
 import type { Endpoint } from '../endpoint.js'
 import type { ServerEvent } from '../event-stream.js'
@@ -32,6 +33,14 @@ async function * eventsOf (heard: Listening, after: number): AsyncGenerator<Serv
 }
 
 export const eventEndpoints: readonly Endpoint[] = [
+  namespaceEndpoint({
+    method: 'GET',
+    path: '/v1/logs',
+    tag,
+    summary: 'List the event logs',
+    answers: { 200: { description: 'At most 200 names', body: z.object({ logs: z.array(z.string()) }) } },
+    handle: async ({ client, signal }) => ({ logs: await recipeNames(client, 'log', signal) })
+  }),
   namespaceEndpoint({
     method: 'POST',
     path: '/v1/events',

@@ -1,0 +1,29 @@
+import { expect, it } from 'vitest'
+import { Mesh } from '../../../test/support/mesh.js'
+import { createNode } from '../../../src/index.js'
+import { serveHttp } from '../../../src/gateway/index.js'
+import { hasBrowser, launchBrowser } from '../../support/browser.js'
+
+it.skipIf(!hasBrowser)('the dashboard shows what a namespace without keys holds', async () => {
+  await using mesh = await Mesh.create()
+  await using node = await createNode({ dataDir: mesh.dataDir('shown'), listen: ['/ip4/127.0.0.1/tcp/0'] })
+  const cluster = await node.join('/raft/shown', { preset: 'local', bootstrap: { mode: 'force' } })
+  for (const project of ['shop', 'shop/eu']) await cluster.config(project).create('colour', `green in ${project}`)
+  await cluster.eventLog('audit').append('logged in')
+  await cluster.queue('mail').push('x')
+  await cluster.lock('backup', { ttl: '5m' })
+  await cluster.cron.add({ name: 'report', schedule: '@daily', delivery: 'at-most-once' })
+  await using server = await serveHttp(node)
+  await using browser = await launchBrowser()
+  const page = await browser.newPage()
+  await page.goto(`${server.url}#keys`)
+  await page.getByRole('button', { name: 'shop/eu' }).click()
+  await page.getByRole('row', { name: 'colour 1 green in shop/eu' }).waitFor()
+  expect(await page.locator('.contents p').allTextContents())
+    .toEqual(['Configuration: shop, shop/eu', 'Event logs: audit', 'Queues: mail', 'Locks: backup', 'Cron jobs: report'])
+  expect(await page.getByText('No keys here').count()).toBe(0)
+  await page.getByRole('button', { name: 'audit' }).click()
+  await page.getByRole('cell', { name: 'logged in' }).waitFor()
+  await page.getByRole('link', { name: 'mail' }).click()
+  await page.getByRole('button', { name: '1 waiting' }).waitFor()
+}, 120_000)

@@ -1,0 +1,62 @@
+/** What a namespace holds besides its keys. */
+import { inPath, request } from './api.js'
+import { act, drawTable, el } from './dom.js'
+
+const MAX_ROWS = 100
+const textOf = text => text ?? '(not text)'
+
+async function readProject (ns, name) {
+  const { entries } = await request(`config/${inPath(name)}`, { query: { ns } })
+  return { headings: ['Key', 'Version', 'Value'], rows: entries.map(({ key, version, value }) => [key, version, textOf(value)]) }
+}
+
+async function readLog (ns, log) {
+  const { events } = await request('events', { query: { ns, log, limit: MAX_ROWS + 1 } })
+  return { headings: ['Index', 'Event'], rows: events.map(({ index, event }) => [index, textOf(event)]) }
+}
+
+/** `path` is the route that lists them in `field`. A kind without `read` has a page of that name. */
+const KINDS = [
+  { title: 'Configuration', path: 'config', field: 'projects', read: readProject },
+  { title: 'Event logs', path: 'logs', field: 'logs', read: readLog },
+  { title: 'Queues', path: 'queues', field: 'queues' },
+  { title: 'Locks', path: 'locks', field: 'locks' },
+  { title: 'Cron jobs', path: 'cron', field: 'jobs' }
+]
+
+let state = { kinds: [] }
+
+export async function loadContents (app) {
+  const own = state = { ns: app.group.namespace, kinds: [] }
+  const kinds = await Promise.all(KINDS.map(async kind => {
+    // A token may have the right to read only some kinds.
+    const list = await request(kind.path, { query: { ns: own.ns } }).then(answer => answer[kind.field], () => [])
+    return { ...kind, names: list.map(each => each.name ?? each) }
+  }))
+  own.kinds = kinds.filter(({ names }) => names.length > 0)
+  app.draw()
+}
+
+export const hasContents = () => state.kinds.length > 0
+
+export function drawContents (app) {
+  const own = state
+  const { ns, kinds, open } = own
+  const drawName = ({ path, read }, name) => read === undefined
+    ? el('a', { href: `#${path}?${new URLSearchParams({ ns })}` }, name)
+    : el('button', {
+      type: 'button', class: 'link',
+      onclick: act(async () => {
+        own.open = { name, ...await read(ns, name) }
+        app.draw()
+      })
+    }, name)
+  return hasContents() && el('section', { class: 'card contents' },
+    el('h2', null, 'In this namespace'),
+    kinds.map(kind => el('p', null, `${kind.title}: `, kind.names.map((name, i) => [i > 0 && ', ', drawName(kind, name)]))),
+    open !== undefined && [
+      el('h2', null, open.name),
+      drawTable(open.headings, open.rows.slice(0, MAX_ROWS).map(row => el('tr', null, row.map(cell => el('td', null, String(cell)))))),
+      open.rows.length > MAX_ROWS && el('p', { class: 'note' }, `These are the first ${MAX_ROWS}`)
+    ])
+}
