@@ -55,9 +55,11 @@ export class LocalNode implements ReachedNode, CommandPort {
 
   get namespaces (): readonly string[] { return this.greeting.namespaces }
 
+  get used (): readonly string[] { return this.greeting.used ?? [] }
+
   get asOperator (): OneNode { return { peerId: this.peerId, port: this, label: `the node on ${this.dataDir}` } }
 
-  mayBeIn (pool: string): boolean { return this.namespaces.includes(pool) || this.greeting.used?.includes(pool) === true }
+  mayBeIn (pool: string): boolean { return this.namespaces.includes(pool) || this.used.includes(pool) }
 
   async client (namespace: string, init: ClientInit): Promise<Client> {
     const { namespaces } = this

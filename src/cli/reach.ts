@@ -32,17 +32,18 @@ const POLL_MS = 100
 
 /**
  * Like {@link reachNode}, but waits up to `ms` for a node on this machine that is starting, until it has joined a namespace, or the
- * pool `namespace`. A deploy script runs its next command before that.
+ * pool `namespace` (default: any). A deploy script runs its next command before that.
  */
 export async function reachStartingNode (
-  parsed: Parsed, { ms, namespace, signal, output }: { ms: number, namespace: string, signal: AbortSignal, output: Output }
+  parsed: Parsed, { ms, namespace, signal, output }: { ms: number, namespace?: string, signal: AbortSignal, output: Output }
 ): Promise<ReachedNode> {
   const endsAt = systemClock.now() + ms
   for (let waits = 0; ; waits++) {
     const isOver = systemClock.now() >= endsAt
     try {
       const node = await reachNode(parsed, { signal })
-      if (isOver || node.namespaces?.length !== 0 || node.mayBeIn(namespace)) return node
+      const mayBeInPool = namespace === undefined ? node.used?.length !== 0 : node.mayBeIn(namespace)
+      if (isOver || node.namespaces?.length !== 0 || mayBeInPool) return node
       await node[Symbol.asyncDispose]()
     } catch (error) {
       if (isOver || !(error instanceof NotRunningError)) throw error

@@ -16,6 +16,8 @@ export interface ReachedNode extends AsyncDisposable {
   readonly peerId: PeerId
   /** Namespaces that the node has joined. Only known for a node on this machine. */
   readonly namespaces?: readonly string[]
+  /** Other namespaces that the node has a client for, such as the directory of its pool. Only known for a node on this machine. */
+  readonly used?: readonly string[]
   /** The way to the node for requests with its own rights. Undefined if the command is not its operator. */
   readonly asOperator: OneNode | undefined
   /** Returns false if the node is known to be in no pool of this name. */

@@ -1,4 +1,4 @@
-import { NotFoundError } from '../../errors.js'
+import { NotAuthorizedError, NotFoundError } from '../../errors.js'
 import { UsageError } from '../usage-error.js'
 import { runCommand } from '../child.js'
 import { printLines, table, textField, toJson } from '../output.js'
@@ -12,8 +12,9 @@ import type { Client } from '../../api/api.js'
 import type {
   Delivery, Job, JobOptions, Missed, Overlap, RemovableOptions, Run, RunContext, Schedule, Skip, SkipReason
 } from '../../recipes/cron/types.js'
-import type { Changes } from '../../recipes/key-value.js'
-import type { Command, Handler, OptionSpec, Parsed, RecipeHandler } from '../command.js'
+import type { Changes, KeyValue } from '../../recipes/key-value.js'
+import type { Recipes } from '../../recipes/recipes.js'
+import type { Command, DataContext, Handler, OptionSpec, Parsed, RecipeHandler } from '../command.js'
 import type { Output } from '../output.js'
 
 export const addJob: RecipeHandler = async (client, parsed, { signal, output, json }) => {
@@ -81,8 +82,8 @@ export const listJobs: RecipeHandler = async (client, _parsed, { signal, output,
   return 0
 }
 
-export const jobHistory: RecipeHandler = async (client, parsed, { signal, output, json }) => {
-  const [, name = ''] = parsed.positionals
+export async function jobHistory (client: Recipes & KeyValue, parsed: Parsed, { signal, output, json }: DataContext): Promise<number> {
+  const [namespace, name = ''] = parsed.positionals
   const limit = parsed.number('limit')
   const runs = await client.cron.history(name, { limit, signal })
   const job = await client.cron.get(name, { signal })
@@ -95,7 +96,33 @@ export const jobHistory: RecipeHandler = async (client, parsed, { signal, output
     ['TICK', 'STATE', 'ATTEMPT', 'ENDED', 'ERROR'],
     ...entries.map(({ tick, state, attempt, endedAt, error }) => [time(tick), state, String(attempt), time(endedAt), error ?? ''])
   ]))
+  if (json || job === undefined) return 0
+  const reasons = await obstacles(client, namespace, job, signal)
+  if (runs.length === 0 && !job.paused) {
+    const isDue = job.overdueBy !== undefined || (job.next !== undefined && job.next.getTime() <= Date.now())
+    if (!isDue) reasons.push(job.next === undefined ? 'has no tick left' : `is not due until ${time(job.next)}`)
+    else if (reasons.length === 0) reasons.push('is due, and waits for its run to begin')
+  }
+  for (const reason of reasons) output.err(`The job ${name} ${reason}`)
   return 0
+}
+
+/** Returns what keeps a job from running, as ends of sentences about it. */
+async function obstacles (client: KeyValue, namespace: string, job: Job, signal: AbortSignal): Promise<string[]> {
+  const { name, paused, aheadBy, overdueBy, next } = job
+  // That module loads the parser of schedules, which the help does not need.
+  const { workersPrefix } = await import('../../recipes/cron/rows.js')
+  const workers = await client.scan({ prefix: workersPrefix(name), limit: 1, signal }).catch((error: unknown) => {
+    // The right to read a job need not cover its workers.
+    if (!(error instanceof NotAuthorizedError)) throw error
+  })
+  const needsWorker = workers?.rows.length === 0 && (paused || next !== undefined || overdueBy !== undefined)
+  const overdue = overdueBy === undefined ? '' : `, and has been due for ${Math.round(overdueBy / 1_000)} s`
+  return [
+    paused && `is paused. Resume it with "raftmesh cron resume ${namespace} ${name}"`,
+    aheadBy !== undefined && `rests, because a clock was ahead. Correct the clock, and run "raftmesh cron rewind ${namespace} ${name}"`,
+    needsWorker && `has no worker${overdue}. Start one with "raftmesh cron run ${namespace} ${name} -- CMD"`
+  ].filter(reason => reason !== false)
 }
 
 const pauseJob: RecipeHandler = async (client, { positionals: [, name = ''] }, { signal, output, json }) => {

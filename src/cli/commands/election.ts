@@ -1,7 +1,10 @@
 import { runWhileHeld } from './lock.js'
+import { ownPrefix } from '../../recipes/shared/names.js'
+import { nodeNames } from '../node-names.js'
 import { printData, toJson, textField } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
+import type { Client } from '../../api/api.js'
 import type { Command, Handler } from '../command.js'
 
 /** Waits until this process leads, and runs the command while it does. Returns the command's exit code. */
@@ -12,12 +15,31 @@ const runElection: Handler = async (client, parsed, { signal, output }) => {
   return await runWhileHeld(leadership, parsed.rest, { env, until: [signal], output })
 }
 
+/** Returns the owner of the lease of the leader with this token. Undefined if the lease has ended, or the caller may not read it. */
+async function ownerOf (client: Client, name: string, token: number, signal: AbortSignal): Promise<string | undefined> {
+  try {
+    for await (const { createRevision, lease } of client.rows({ prefix: ownPrefix('election', name), keysOnly: true, signal })) {
+      if (createRevision === token) return (await client.leases.timeToLive(lease, { signal })).holder
+    }
+  } catch {
+    signal.throwIfAborted()
+  }
+  return undefined
+}
+
 const showLeader: Handler = async (client, { positionals: [, name = ''] }, { signal, output, json }) => {
   const leader = await client.election(name).leader({ signal })
-  if (json) output.out(toJson(leader === undefined ? { leader: null } : { ...textField('leader', leader.value), token: leader.token }))
-  else if (leader === undefined) output.err(`Nobody leads ${name}`)
+  if (leader === undefined) {
+    if (json) output.out(toJson({ leader: null }))
+    else output.err(`Nobody leads ${name}`)
+    return 1
+  }
+  const by = await ownerOf(client, name, leader.token, signal)
+  const nodeName = (await nodeNames(client, signal)).get(by)
+  if (json) output.out(toJson({ ...textField('leader', leader.value), token: leader.token, by, nodeName }))
   else printData(output, leader.value)
-  return leader === undefined ? 1 : 0
+  if (!json && by !== undefined) output.err(`The leadership is held by ${nodeName === undefined ? by : `the node ${nodeName} (${by})`}`)
+  return 0
 }
 
 export const electionCommands = {

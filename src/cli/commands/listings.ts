@@ -2,6 +2,7 @@ import { TaskLimit } from '../../base/async/task-limit.js'
 import { NotAuthorizedError } from '../../errors.js'
 import { lockState } from '../../recipes/lock/lock-state.js'
 import { listNames, NAMES_PER_PAGE } from '../../recipes/shared/list-names.js'
+import { nodeNames } from '../node-names.js'
 import { printLines, table, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
 import { UsageError } from '../usage-error.js'
@@ -10,14 +11,17 @@ import type { KeyValue } from '../../recipes/key-value.js'
 import type { QueueCounts } from '../../recipes/queue/queue.js'
 import type { Recipes } from '../../recipes/recipes.js'
 import type { Command, DataContext, Parsed } from '../command.js'
+import type { MemberSource } from '../node-names.js'
 
-type Client = KeyValue & Pick<Recipes, 'queue'>
+type Client = KeyValue & Pick<Recipes, 'queue'> & MemberSource
 
 /** Describes the list of one kind of recipe. `read` returns undefined for a name that is no longer in use. */
 interface Listing<Entry> {
   readonly kind: 'queue' | 'lock'
   readonly heads: readonly string[]
-  readonly read: (client: Client, name: string, signal: AbortSignal) => Promise<Entry | undefined>
+  readonly read: (
+    client: Client, name: string, signal: AbortSignal, nodeName: (peer: string | undefined) => Promise<string | undefined>
+  ) => Promise<Entry | undefined>
   readonly cells: (entry: Entry) => Array<string | number>
   /** Returns a line for standard error if the entry needs attention. */
   readonly warning?: (entry: Entry) => string | undefined
@@ -42,7 +46,10 @@ const listing = <Entry> ({ kind, heads, read, cells, warning }: Listing<Entry>) 
   })
   const next = names.length > limit ? names[limit - 1] : undefined
   const turns = new TaskLimit(AT_ONCE)
-  const found = await Promise.all(names.slice(0, limit).map(async name => await turns.run(async () => await read(client, name, signal))))
+  let nodes: ReturnType<typeof nodeNames> | undefined
+  const nodeName = async (peer: string | undefined): Promise<string | undefined> => (await (nodes ??= nodeNames(client, signal))).get(peer)
+  const found = await Promise.all(names.slice(0, limit).map(async name =>
+    await turns.run(async () => await read(client, name, signal, nodeName))))
   const entries = found.filter(entry => entry !== undefined)
   if (json) output.out(toJson({ [`${kind}s`]: entries, next }))
   else if (entries.length > 0) printLines(output, table([heads, ...entries.map(entry => cells(entry).map(String))]))
@@ -66,13 +73,13 @@ export const listQueues = listing({
 
 export const listLocks = listing({
   kind: 'lock',
-  heads: ['NAME', 'HOLDER', 'TOKEN', 'LEASE', 'LEFT', 'WAITING'],
-  read: async (client, name, signal) => {
+  heads: ['NAME', 'HOLDER', 'TOKEN', 'LEASE', 'LEFT', 'WAITING', 'NODE'],
+  read: async (client, name, signal, nodeName) => {
     const { holder, waiting } = await lockState(client, name, signal, 0)
-    return holder === undefined ? undefined : { name, holder, waiting }
+    return holder === undefined ? undefined : { name, holder, waiting, nodeName: await nodeName(holder.by) }
   },
-  cells: ({ name, holder: { by = '', token, lease, remaining }, waiting }) =>
-    [name, by, token, lease, remaining === undefined ? '' : `${Math.ceil(remaining / 1_000)} s`, waiting]
+  cells: ({ name, holder: { by = '', token, lease, remaining }, waiting, nodeName = '' }) =>
+    [name, by, token, lease, remaining === undefined ? '' : `${Math.ceil(remaining / 1_000)} s`, waiting, nodeName]
 })
 
 const options = {

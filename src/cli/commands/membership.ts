@@ -7,6 +7,7 @@ import { READY_MS } from '../reach.js'
 import { reach, rights } from '../shared-options.js'
 import { withClient } from '../with-client.js'
 import { leavePool, poolOrGroup, removeFromPool, safeToStopCommands, waitForPool } from './pool-members.js'
+import { nodeOrNamespace, waitForNode } from './whole-node.js'
 import type { Client, MemberChangeOptions, VoteResult } from '../../api/api.js'
 import type { Command, Context, OptionSpec, Parsed } from '../command.js'
 
@@ -94,6 +95,8 @@ async function waitUntilReady (client: Client, parsed: Parsed, { signal, output,
   return 0
 }
 
+const waitForGroup = withClient(waitUntilReady, { isPatient: true, needsMember: true })
+
 const change = {
   force: { type: 'boolean', help: 'accept that no voter may fail afterwards; a change that cannot commit is still refused' },
   ...rights,
@@ -155,12 +158,12 @@ export const membershipCommands = {
     run: withClient(transferLeadership)
   },
   ready: {
-    positionals: ['NS'],
-    summary: 'wait until the node of --data has caught up and the group, or each group of a pool, can lose a voter',
+    positionals: ['[NS]'],
+    summary: 'wait until the node of --data has caught up and the group, or each group of a pool or the node, can lose a voter',
     options: {
       ...reach, timeout: { type: 'string', value: 'MS', least: 1, help: 'give up after this many ms (default 300000, at most 7d)' }
     },
-    run: poolOrGroup(waitForPool, withClient(waitUntilReady, { isPatient: true, needsMember: true }), { waitsForStart: true })
+    run: nodeOrNamespace(waitForNode(waitForGroup), poolOrGroup(waitForPool, waitForGroup, { waitsForStart: true }))
   },
   ...safeToStopCommands,
   verify: {

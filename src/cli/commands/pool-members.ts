@@ -45,7 +45,8 @@ async function probeOnce (node: ReachedNode, parsed: Parsed, { signal }: RunCont
   })
 }
 
-async function waitForProbe (node: ReachedNode, parsed: Parsed, context: Parameters<ForPool>[2]): Promise<boolean> {
+/** Waits until the node responds. Returns whether the first argument is one of its pools. */
+export async function waitForProbe (node: ReachedNode, parsed: Parsed, context: Parameters<ForPool>[2]): Promise<boolean> {
   const [namespace] = parsed.positionals
   let isPool = false
   await waitInCommand(async signal => {

@@ -3,12 +3,15 @@ import { systemClock } from '../../base/async/clock.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { parseNumber } from '../../base/values.js'
 import { MAX_RESULT_BYTES } from '../../machine/kv/commands/result-codec.js'
+import { nameHolders } from '../node-names.js'
 import { printData, printLines, table, textField, toJson } from '../output.js'
 import { UsageError } from '../usage-error.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
 import type { ItemName, QueueItemStatus } from '../../recipes/queue/queue.js'
-import type { Command, Parsed, RecipeHandler } from '../command.js'
+import type { Recipes } from '../../recipes/recipes.js'
+import type { Command, DataContext, Parsed, RecipeHandler } from '../command.js'
+import type { MemberSource } from '../node-names.js'
 
 /** Exit code if the wait for a result is over. */
 const NOT_DONE = 75
@@ -66,7 +69,9 @@ function timelineLines ({ pushedAt, readyAt, startedAt, diedAt, finishedAt, erro
   return blocks.flatMap(lines => lines.length === 0 ? [] : ['', ...lines])
 }
 
-export const getItem: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
+export async function getItem (
+  client: Recipes & MemberSource, { positionals: [, name = ''], ...parsed }: Parsed, { signal, output, json }: DataContext
+): Promise<number> {
   const item = namedItem(parsed)
   const status = await client.queue(name).get(item, { signal })
   if (status === undefined) {
@@ -81,6 +86,7 @@ export const getItem: RecipeHandler = async (client, { positionals: [, name = ''
       [String(sequence), state, String(attempts), holder, JSON.stringify(progress) ?? '', errors.at(-1)?.message ?? '', resultText(status)]
     ]))
     printLines(output, timelineLines(status))
+    await nameHolders(client, [status], { signal, output, json })
   }
   return 0
 }

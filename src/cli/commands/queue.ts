@@ -1,5 +1,6 @@
 import { NOT_FOUND, runCommand } from '../child.js'
 import { JSON_FILE, readTextOrInput, valueOrInput } from '../input-file.js'
+import { nameHolders } from '../node-names.js'
 import { printLines, table, textField, toJson } from '../output.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { checkJsonShape } from '../../base/json-limits.js'
@@ -18,6 +19,7 @@ import { withClient } from '../with-client.js'
 import { unattendedWarning } from './listings.js'
 import type { NewItem, Pushed, QueueEntryDetails, QueueItem, QueueItemStatus } from '../../recipes/queue/queue.js'
 import type { Recipes } from '../../recipes/recipes.js'
+import type { MemberSource } from '../node-names.js'
 import type { CommandOptions } from '../child.js'
 import type { Command, DataContext, Parsed, RecipeHandler } from '../command.js'
 
@@ -67,7 +69,7 @@ function parseItems (json: string): NewItem[] {
 }
 
 export async function listItems (
-  client: Recipes, { positionals: [, name = '', state = ''], ...parsed }: Parsed, { signal, output, json }: DataContext
+  client: Recipes & MemberSource, { positionals: [, name = '', state = ''], ...parsed }: Parsed, { signal, output, json }: DataContext
 ): Promise<number> {
   const page = { limit: parsed.number('limit'), after: parsed.number('after'), signal }
   const wanted = toState(state, parsed.command)
@@ -82,6 +84,7 @@ export async function listItems (
       [String(item.sequence), item.id ?? '', ...ifKeyed(item.key ?? ''), String(item.attempts), item.holder ?? '', resultText(item)])
     if (json) output.out(toJson(done.map(statusJson)))
     else if (done.length > 0) printLines(output, table([['ITEM', 'ID', ...ifKeyed('KEY'), 'ATTEMPTS', 'HOLDER', 'RESULT'], ...rows]))
+    await nameHolders(client, done, { signal, output, json })
     return 0
   }
   const items = await client.queue(name).list(wanted, page)
@@ -98,6 +101,7 @@ export async function listItems (
   ]
   if (json) output.out(toJson(items.map(({ value, ...item }) => ({ ...item, ...textField('value', value) }))))
   else if (items.length > 0) printLines(output, table([heads, ...items.map(cells)]))
+  if (isTaken) await nameHolders(client, items, { signal, output, json })
   return 0
 }
 

@@ -7,6 +7,7 @@ import { printLines, table, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
 import { quotaRows } from './quota.js'
+import { nodeOrNamespace, showNodeStatus } from './whole-node.js'
 import type { BackupStats, Client, ClusterStats, RemoteMembers } from '../../api/api.js'
 import type { RelayedLink } from '../../api/stats.js'
 import type { Command, Context, Parsed } from '../command.js'
@@ -142,5 +143,10 @@ export const memberListCommands = {
 } as const satisfies Record<string, Command>
 
 export const statusCommands = {
-  status: { positionals: ['NS'], summary: 'print the state of one member of a namespace', options: reach, run: withClient(showStatus) }
+  status: {
+    positionals: ['[NS]'],
+    summary: 'print the state of one member of a namespace, or check all namespaces of the node (exit code 1 if one is not healthy)',
+    options: reach,
+    run: nodeOrNamespace(showNodeStatus, withClient(showStatus))
+  }
 } as const satisfies Record<string, Command>

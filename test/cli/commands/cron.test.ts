@@ -5,6 +5,7 @@ import { addJob, jobHistory, listJobs, rewindJob, triggerJob, updateJob } from '
 import { InvalidArgumentError, NotFoundError } from '../../../src/errors.js'
 import { World } from '../../recipes/support/world.js'
 import { encodeRecord, progressKey, runKey } from '../../../src/recipes/cron/rows.js'
+import { printed } from './printed.js'
 import type { JobProgress } from '../../../src/recipes/cron/types.js'
 import type { SimClient } from '../../recipes/support/client.js'
 
@@ -78,6 +79,17 @@ it('cron history fails for a job that does not exist', async () => {
   await world.run(client.cron.add({ name: 'j', schedule: '@daily', delivery: 'at-most-once' }))
   expect(await history()).toBe(0)
   expect(said).toEqual([])
+})
+
+it('cron history says why a job has not run', async () => {
+  const why = async (): Promise<string> => (await world.run(printed(jobHistory, client, 'cron history /raft/simulated j'))).err
+  await world.run(client.cron.add({ name: 'j', schedule: { at: new Date('2999-01-01T00:00:00Z') }, delivery: 'at-most-once' }))
+  expect(await why()).toMatch(/has no worker\. Start one .*\n.*is not due until 2999/)
+  const worker = await world.run(client.cron.run('j', () => {}))
+  expect(await why()).toBe('The job j is not due until 2999-01-01T00:00:00.000Z\n')
+  await world.run(client.cron.pause('j'))
+  expect(await why()).toBe('The job j is paused. Resume it with "raftmesh cron resume /raft/simulated j"\n')
+  await world.run(worker.close())
 })
 
 it('cron trigger adds a run and prints its tick', async () => {

@@ -1,0 +1,61 @@
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { Mesh } from '../../test/support/mesh.js'
+import { execute, parseCommand } from '../../src/cli/args.js'
+import { UsageError } from '../../src/cli/usage-error.js'
+import { createNode } from '../../src/index.js'
+import type { Parsed } from '../../src/cli/command.js'
+import type { Cluster, RaftNode } from '../../src/index.js'
+
+const alone = { preset: 'local', bootstrap: { mode: 'force' } } as const
+let mesh: Mesh
+let node: RaftNode
+let cluster: Cluster
+
+beforeAll(async () => {
+  mesh = await Mesh.create()
+  node = await createNode({ name: 'berlin', dataDir: mesh.dataDir('asked'), listen: ['/ip4/127.0.0.1/tcp/0'] })
+  cluster = await node.join('/raft/a', alone)
+  await node.join('/raft/b', alone)
+})
+
+afterAll(async () => {
+  await node?.stop()
+  await mesh?.[Symbol.asyncDispose]()
+})
+
+async function ask (line: string): Promise<{ code: number, out: string, err: string }> {
+  const all = { out: '', err: '' }
+  const output = { out: (text: string) => { all.out += `${text}\n` }, err: (text: string) => { all.err += `${text}\n` } }
+  const parsed = parseCommand([...line.split(' '), ...line.includes('--peer') ? [] : ['--data', mesh.dataDir('asked')]]) as Parsed
+  return { code: await execute(parsed, { signal: AbortSignal.timeout(50_000), output }), ...all }
+}
+
+it('names the node that holds a lock, a leadership or an item', async () => {
+  const peer = node.peerId.toString()
+  await cluster.lock('backup', { ttl: '5m' })
+  await cluster.election('boss').campaign('me', { ttl: '5m' })
+  await cluster.queue('mail').push('x')
+  await cluster.queue('mail').pop({ worker: peer, visibility: '5m' })
+  expect((await ask('lock ls /raft/a')).out).toMatch(/WAITING +NODE\nbackup .* 0 +berlin\n$/)
+  expect(JSON.parse((await ask('lock ls /raft/a --json')).out)).toMatchObject({ locks: [{ holder: { by: peer }, nodeName: 'berlin' }] })
+  expect(await ask('election leader /raft/a boss')).toEqual({ code: 0, out: 'me\n', err: `The leadership is held by the node berlin (${peer})\n` })
+  for (const line of ['queue list /raft/a mail taken', 'queue get /raft/a mail --item 1']) {
+    expect((await ask(line)).err).toBe(`${peer} is the node berlin\n`)
+  }
+})
+
+it('status and ready need a namespace with --peer', async () => {
+  for (const command of ['status', 'ready']) await expect(ask(`${command} --peer ${String(node.addresses()[0])}`)).rejects.toThrow(UsageError)
+})
+
+it('status and ready cover all namespaces of the node, and fail if one has not formed', async () => {
+  expect(JSON.parse((await ask('ready --json')).out)).toMatchObject({ ready: true, namespaces: ['/raft/a', '/raft/b'] })
+  expect(await ask('status')).toMatchObject({ code: 0, out: expect.stringMatching(/\n\/raft\/a +leader +berlin +0 +ok\n\/raft\/b .* ok\n$/) })
+
+  await node.pool('/raft/pool', { directory: alone, replicas: 1 })
+  expect(JSON.parse((await ask('ready --json')).out)).toMatchObject({ namespaces: ['/raft/a', '/raft/b', '/raft/pool'] })
+
+  await node.join('/raft/c', { preset: 'local', bootstrap: { mode: 'expect', expect: 3 } })
+  expect(await ask('status --timeout 2s')).toMatchObject({ code: 1, out: expect.stringMatching(/\n\/raft\/c .*has not formed/) })
+  await expect(ask('ready --timeout 2s')).rejects.toThrow('/raft/')
+})
