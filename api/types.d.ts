@@ -522,7 +522,7 @@ declare module 'raftmesh' {
     libp2p?: Libp2pOptions | undefined;
   }
   export interface CronAddOptions extends AbortOptions {
-    readonly ifExists?: 'update' | 'keep' | undefined;
+    readonly ifExists?: 'replace' | 'update' | 'keep' | undefined;
   }
   export interface CronApi {
     add: (job: RemovableOptions<NewJob>, options?: CronAddOptions) => Promise<Job>;
@@ -939,7 +939,7 @@ declare module 'raftmesh' {
   }
   export type JsonScanOptions = Omit<ScanOptions, 'keysOnly'>;
   export interface JsonTxn<T, Then extends readonly unknown[] = string[], Else extends readonly unknown[] = string[]> {
-    compare?: ReadonlyArray<JsonComparison<T>> | undefined;
+    compare?: ReadonlyArray<JsonComparison<T> | Comparison> | undefined;
     then?: readonly [
       ...{
         [I in keyof Then]: JsonTxnOperation<T, Then[I]>;
@@ -1923,6 +1923,11 @@ declare module 'raftmesh' {
   export type Role = 'none' | 'read' | 'write' | 'admin';
   export interface RoleOptions extends ChangeOptions {
     prefix?: Key | undefined;
+    queue?: string | undefined;
+    lock?: string | undefined;
+    log?: string | undefined;
+    config?: string | undefined;
+    cron?: true | undefined;
   }
   export interface Row {
     readonly key: Uint8Array;

@@ -28,7 +28,7 @@ it('the tsconfig.json of the guide compiles a fenced transaction on a typed view
     await cluster.json<number>().txn({ compare: [lock.fence()], then: [{ type: 'set', key: 'stock', value: 100 }] })
     await cluster.txn({ compare: [lock.fence()], then: [] })
     // @ts-expect-error the view has numbers
-    await cluster.json<number>().txn({ compare: [{ key: 'stock', value: 'many' }], then: [] })`)
+    await cluster.json<number>().txn({ compare: [{ key: 'stock', value: true }], then: [] })`)
   const { stdout } = await promisify(execFile)(join(root, 'node_modules/.bin/tsc'), ['--noEmit'], { cwd: directory }).catch((error: { stdout: string }) => error)
   expect(stdout).toBe('')
 })

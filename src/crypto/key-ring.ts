@@ -60,8 +60,7 @@ export class KeyRing {
 
   constructor (init: Secret | KeyRingInit) {
     const { keys, current } = typeof init === 'string' || isBytes(init) ? { keys: [init], current: undefined } : init
-    if (keys?.[Symbol.iterator] === undefined) throw new EncryptionKeyError('A key ring needs a key, or { keys }: make one with `raftmesh keygen`')
-    for (const secret of keys) this.#add(secret)
+    for (const secret of keys?.[Symbol.iterator] === undefined ? [] : keys) this.#add(secret)
     const [first] = this.#keys.values()
     if (first === undefined) throw new EncryptionKeyError('A key ring needs at least one key: make one with `raftmesh keygen`')
     this.#current = current === undefined ? first : this.#require(current)

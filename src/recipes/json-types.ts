@@ -81,7 +81,8 @@ export type JsonTxnOperation<T, Target = string> =
 
 /** A transaction whose values are JSON. `Then` and `Else` are inferred: they list the `queue` of each operation. */
 export interface JsonTxn<T, Then extends readonly unknown[] = string[], Else extends readonly unknown[] = string[]> {
-  compare?: ReadonlyArray<JsonComparison<T>> | undefined
+  /** A `Comparison` is accepted for the sake of `fence()`. A `value` is always compared as JSON. */
+  compare?: ReadonlyArray<JsonComparison<T> | Comparison> | undefined
   then?: readonly [...{ [I in keyof Then]: JsonTxnOperation<T, Then[I]> }] | undefined
   else?: readonly [...{ [I in keyof Else]: JsonTxnOperation<T, Else[I]> }] | undefined
 }

@@ -7,7 +7,7 @@ import {
   allowsWrite, etagOf, failedWrite, preconditionsOf, readAnswers, readConditions, respondToRead, writeConditions
 } from '../preconditions.js'
 import { bytesSchema, queryNumber, toBytesFields } from '../schemas.js'
-import { recipeNames } from '../recipe-names.js'
+import { listNames } from '../../recipes/shared/list-names.js'
 import { json } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { Config, ConfigEntry } from '../../recipes/config/config.js'
@@ -58,7 +58,7 @@ export const configEndpoints: readonly Endpoint[] = [
     tag,
     summary: 'List the projects',
     answers: { 200: { description: 'At most 200 names', body: z.object({ projects: z.array(z.string()) }) } },
-    handle: async ({ client, signal }) => ({ projects: await recipeNames(client, 'config', signal) })
+    handle: async ({ client, signal }) => ({ projects: await listNames(client, 'config', { signal }) })
   }),
   namespaceEndpoint({
     method: 'GET',

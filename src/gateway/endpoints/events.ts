@@ -5,7 +5,7 @@ import { accepts } from '../accepts.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { bytesSchema, queryFlag, queryNumber, toBytesFields } from '../schemas.js'
 import { isOver, lastEventId, overAnswer, resumes, toCompactedEvent } from './watch.js'
-import { recipeNames } from '../recipe-names.js'
+import { listNames } from '../../recipes/shared/list-names.js'
 import { noContent } from '../reply.js'
 import type { Endpoint } from '../endpoint.js'
 import type { ServerEvent } from '../event-stream.js'
@@ -39,7 +39,7 @@ export const eventEndpoints: readonly Endpoint[] = [
     tag,
     summary: 'List the event logs',
     answers: { 200: { description: 'At most 200 names', body: z.object({ logs: z.array(z.string()) }) } },
-    handle: async ({ client, signal }) => ({ logs: await recipeNames(client, 'log', signal) })
+    handle: async ({ client, signal }) => ({ logs: await listNames(client, 'log', { signal }) })
   }),
   namespaceEndpoint({
     method: 'POST',

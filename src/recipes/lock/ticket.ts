@@ -27,7 +27,7 @@ export interface Held extends AsyncDisposable {
    * Returns a comparison for `txn` in the same namespace. It holds only while this holder really holds, even if the holder's clock is
    * wrong.
    */
-  fence: () => Comparison & { value?: undefined }
+  fence: () => Comparison
 }
 
 /** The tickets in a wait queue, in the order of their arrival, as of a revision. */
@@ -65,7 +65,7 @@ export class Ticket implements HeldPosition {
     this.#ended.throwIfAborted()
   }
 
-  fence (): ReturnType<Held['fence']> { return { key: copyOf(this.key), createRevision: this.token } }
+  fence (): Comparison { return { key: copyOf(this.key), createRevision: this.token } }
 
   /**
    * Gives up the ticket. Rejects if the group cannot be reached. The lease then repeats its revocation until its ttl has passed.
@@ -157,7 +157,7 @@ export class HeldTicket implements Held {
   get key (): Uint8Array { return copyOf(this.ticket.key) }
   get token (): number { return this.ticket.token }
   get signal (): AbortSignal { return this.ticket.signal }
-  fence (): ReturnType<Held['fence']> { return this.ticket.fence() }
+  fence (): Comparison { return this.ticket.fence() }
 
   async release (options?: AbortOptions): Promise<void> { await this.ticket.leave(options) }
 

@@ -6,7 +6,7 @@ import type { Page, ReadOptions } from '../key-value.js'
 export const NAMES_PER_PAGE = 200
 
 /** The keys of a queue have a slash after its name. */
-const SUFFIXES = { queue: '/', lock: '' }
+const SUFFIXES = { queue: '/', lock: '', config: '', log: '' }
 
 export interface NamesOptions extends Pick<ReadOptions, 'consistency' | 'maxAge' | 'signal'> {
   /** Lists only the names that come after this one. */
@@ -19,7 +19,7 @@ interface Scanner {
 }
 
 /**
- * Lists the names of the queues or locks of a namespace, in the order of their keys. These are `\0<kind>/<name>…\0…`. After each name,
+ * Lists the names of one kind of recipe in a namespace, in the order of their keys. These are `\0<kind>/<name>…\0…`. After each name,
  * the search skips all of its other keys.
  */
 export async function listNames (kv: Scanner, kind: keyof typeof SUFFIXES, options: NamesOptions): Promise<string[]> {
