@@ -368,16 +368,16 @@ export abstract class KvHandle implements KeyValue, Recipes {
 
   get #leaseContext (): LeaseContext {
     if (this.#madeLeaseContext !== undefined) return this.#madeLeaseContext
-    const { namespace, context: { clock, log, signal, random } } = this
-    const clusterId = (): string | undefined => this.context.clusterId?.()
+    const { namespace, context: { clock, log, signal } } = this
     const renewals = new Renewals({
-      namespace, clock, log, clusterId,
+      namespace, clock, log,
+      clusterId: () => this.context.clusterId?.(),
       keepAlive: async (leases, limits) => {
         const kept = await this.ask({ type: 'keepAlive', leases }, limits)
         return leases.map((id, i) => kept[i].ttl === 0 ? noLease(this, id) : undefined)
       }
     })
-    return this.#madeLeaseContext = { namespace, clock, log, signal, random, clusterId, renewals, leases: this.leases }
+    return this.#madeLeaseContext = { namespace, clock, log, signal, renewals, leases: this.leases }
   }
 
   #askOptions (options: ReadOptions | undefined): AskOptions | undefined {

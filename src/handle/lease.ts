@@ -2,16 +2,15 @@ import { LeaseLostError, LeaseNotFoundError, RaftMeshError } from '../errors.js'
 import { checkOptions } from '../base/arguments.js'
 import { LazyAbortController } from '../base/async/lazy-abort-controller.js'
 import { whenAborted } from '../base/async/signals.js'
-import { isWorthRepeating, repeatCleanUp } from '../recipes/shared/clean-up.js'
 import { startOfLease } from '../recipes/shared/late-grant.js'
 import { resolveTtl } from '../recipes/shared/lease-ttl.js'
 import { printAs } from '../base/print-as.js'
-import type { Timer } from '../base/async/clock.js'
-import type { CleanUpContext } from '../recipes/shared/clean-up.js'
+import type { Clock, Timer } from '../base/async/clock.js'
 import type { Grant, KeepOptions } from '../recipes/shared/late-grant.js'
 import type { Renewals } from '../recipes/shared/renewals.js'
 import type { Lease, LeaseOperations, LeaseOptions } from '../recipes/key-value.js'
 import type { AbortOptions } from '../base/async/signals.js'
+import type { Log } from '../base/log.js'
 
 /** Number of tries for a request whose response was lost. */
 const TRIES = 3
@@ -21,10 +20,14 @@ export interface KeptLeases extends LeaseOperations {
   keepAlive: (id: number, options?: AbortOptions & { timeoutMs?: number }) => Promise<{ ttl: number }>
 }
 
-export interface LeaseContext extends CleanUpContext {
+export interface LeaseContext {
   readonly namespace: string
   readonly leases: KeptLeases
+  readonly clock: Clock
   readonly renewals: Renewals
+  /** Aborts when the handle is closed. */
+  readonly signal: AbortSignal
+  readonly log: Log
 }
 
 /** Grants a lease, and keeps it alive. If the response of a grant is lost, that lease holds no keys, and expires. */
@@ -71,7 +74,6 @@ export class HeldLease implements Lease {
   #timer: Timer | undefined
   readonly #stopRenewing: () => void
   #revoking: Promise<void> | undefined
-  #isRepeating = false
   /** Why the keep-alives have failed since the last one that succeeded. */
   #failure: unknown
   readonly #stopListening: (() => void) | undefined
@@ -114,7 +116,6 @@ export class HeldLease implements Lease {
     } catch (error) {
       // The caller may try again.
       if (this.#revoking === revoking) this.#revoking = undefined
-      if (isWorthRepeating(error, options?.signal)) this.#repeatRevocation()
       throw error
     }
   }
@@ -125,16 +126,6 @@ export class HeldLease implements Lease {
     } catch (error) {
       this.context.log('%s: lease %d was not revoked, and ends by itself: %s', this.context.namespace, this.id, (error as Error).message)
     }
-  }
-
-  #repeatRevocation (): void {
-    if (this.#isRepeating) return
-    this.#isRepeating = true
-    void repeatCleanUp(this.context, {
-      what: `${this.context.namespace}: the revocation of lease ${this.id}`,
-      ttl: this.ttl,
-      attempt: async signal => { await this.#revokeOnce({ signal }) }
-    })
   }
 
   async #revokeOnce (options: AbortOptions | undefined): Promise<void> {

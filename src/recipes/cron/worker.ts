@@ -1,7 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import { ClosedError, ConflictError, LeaseLostError, LeaseNotFoundError } from '../../errors.js'
 import { revokeSoon } from '../lock/ticket.js'
-import { isWorthRepeating, repeatCleanUp } from '../shared/clean-up.js'
 import { retryForRoom, retryTransient } from '../shared/waiting.js'
 import { followRows } from '../shared/follow-rows.js'
 import { Attempt } from './attempt.js'
@@ -123,18 +122,14 @@ export class Worker implements Subscription {
   async #stopClaims (lease: Lease): Promise<void> {
     const { context, job } = this.init
     const key = workerKey(job, lease.id)
-    const attempt = async (signal: AbortSignal): Promise<unknown> => await context.kv.txn({
-      compare: [{ key, exists: true }],
-      then: [{ type: 'set', key, value: encodeRecord({ concurrency: 0, peer: context.self }), lease: lease.id }]
-    }, { signal })
     try {
-      await attempt(lease.signal)
+      await context.kv.txn({
+        compare: [{ key, exists: true }],
+        then: [{ type: 'set', key, value: encodeRecord({ concurrency: 0, peer: context.self }), lease: lease.id }]
+      }, { signal: lease.signal })
     } catch (error) {
-      context.log('cron: the worker of "%s" could not sign off: %s', job, (error as Error).message)
-      if (!isWorthRepeating(error)) return
-      // The lease lives for as long as the current runs, and new runs would wait for its end.
-      const what = `cron: the sign-off of the worker of "${job}"`
-      void repeatCleanUp(context, { what, ttl: lease.ttl, attempt, isNeeded: () => !lease.signal.aborted })
+      // The scheduler then notices the end of the lease.
+      context.log('cron: the worker of "%s" could not sign off and ends with its lease: %s', job, (error as Error).message)
     }
   }
 

@@ -1,6 +1,5 @@
 import { MembershipError, NotAuthorizedError, UnknownOutcomeError } from '../../errors.js'
 import { retry } from '../../base/async/backoff.js'
-import { isWorthRepeating, repeatCleanUp } from '../shared/clean-up.js'
 import { resolveTtl } from '../shared/lease-ttl.js'
 import { NewerCommand } from '../shared/newer-command.js'
 import { isTransient } from '../shared/waiting.js'
@@ -78,18 +77,12 @@ class Join {
 
   /** Removes the ticket, if there is one. */
   async cancel (): Promise<void> {
-    const { context, ttl } = this
-    const attempt = async (signal?: AbortSignal): Promise<unknown> =>
-      await context.run({ type: 'line-cancel', claim: this.#claim, ttl: CANCELLED_MS }, { signal })
     for (let tries = 1; ; tries++) {
       try {
-        await attempt()
+        await this.context.run({ type: 'line-cancel', claim: this.#claim, ttl: CANCELLED_MS })
         return
       } catch (error) {
-        if (!isWorthRepeating(error)) throw error
-        if (tries < TRIES) continue
-        void repeatCleanUp(context, { what: `the cancellation of a ticket of ${context.kv.namespace}`, ttl, attempt })
-        throw error
+        if (tries === TRIES || !isTransient(error)) throw error
       }
     }
   }

@@ -68,7 +68,7 @@ export class Ticket implements HeldPosition {
   fence (): Comparison { return { key: copyOf(this.key), createRevision: this.token } }
 
   /**
-   * Gives up the ticket. Rejects if the group cannot be reached. The lease then repeats its revocation until its ttl has passed.
+   * Gives up the ticket. Rejects if the group cannot be reached. The lease is no longer kept alive, so the ticket then ends after its ttl.
    */
   async leave (options?: AbortOptions): Promise<void> {
     this.#check()

@@ -6,7 +6,6 @@ import { FAIL_OPTIONS, toFailure } from './queue-failures.js'
 import { ProgressWriter } from './queue-progress.js'
 import { attemptMsAfter, sendFailure } from './queue-requests.js'
 import { mayKeepResults, runAck, toAckResult } from './queue-results.js'
-import { isWorthRepeating, repeatCleanUp } from '../shared/clean-up.js'
 import { isTransient } from '../shared/waiting.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { abortReason, LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
@@ -89,9 +88,6 @@ export function noteEnd ({ sequence, signal }: { readonly sequence: number, read
 export function lossOf ({ signal }: QueueItem): AbortSignal { return leasesBySignal.get(signal)?.signal ?? signal }
 
 type End = 'acked' | 'released' | 'lost'
-
-/** Sends the request that gives up an item. */
-type Settle = (signal: AbortSignal | undefined) => Promise<unknown>
 
 /**
  * The lease under which items were taken. Its holder counts from the sending of the request, and the leader from its arrival, so the holder
@@ -236,8 +232,6 @@ export class TakenItem implements QueueItem {
   #acking: Promise<void> | undefined
   /** Whether an acknowledgement was sent whose outcome is unknown. */
   #isOutcomeUnknown = false
-  /** The release or failure that is repeated in the background. An acknowledgement or an extension withdraws it. */
-  #repeated: Settle | undefined
   #ownSignal: AbortSignal | undefined
   #result: ItemResult | undefined
   #progress: ProgressWriter | undefined
@@ -327,7 +321,6 @@ export class TakenItem implements QueueItem {
   async extend (options?: AbortOptions): Promise<void> {
     checkOptions(options, ['signal'], 'the options of extend')
     this.#checkNotEnded()
-    this.#repeated = undefined
     await this.#visibility.extend(options)
   }
 
@@ -343,7 +336,7 @@ export class TakenItem implements QueueItem {
 
   async #release (untried: boolean | undefined, options: CommandOptions): Promise<void> {
     const command = { type: 'queue-release' as const, queue: this.queue, lease: this.token, items: [this.sequence], untried }
-    await this.#giveUp(async signal => await this.#context.run(command, { ...options, signal }), options.signal)
+    await this.#giveUp(async () => await this.#context.run(command, options), options.signal)
   }
 
   async fail (error: unknown, options: FailOptions = {}): Promise<void> {
@@ -356,35 +349,15 @@ export class TakenItem implements QueueItem {
     const context = item.#context
     const age = thrownAt === undefined ? undefined : Math.floor(context.clock.now() - thrownAt)
     const command = { ...toFailure(context, error, options), queue: item.queue, lease: item.token, sequence: item.sequence, age }
-    await item.#giveUp(async signal => await sendFailure(context, command, { signal }), options.signal)
+    await item.#giveUp(async () => await sendFailure(context, command, { signal: options.signal }), options.signal)
   }
 
-  async #giveUp (settle: Settle, signal: AbortSignal | undefined): Promise<void> {
-    try {
-      await this.#giveUpOnce(settle, signal)
-    } catch (error) {
-      if (isWorthRepeating(error, signal)) this.#repeat(settle)
-      throw error
-    }
-  }
-
-  #repeat (settle: Settle): void {
-    if (this.#repeated !== undefined) return
-    this.#repeated = settle
-    void repeatCleanUp(this.#context, {
-      what: `the return of ${this.#name}`,
-      ttl: this.#visibility.ttl,
-      attempt: async signal => { await this.#giveUpOnce(settle, signal) },
-      isNeeded: () => this.#repeated === settle
-    })
-  }
-
-  async #giveUpOnce (settle: Settle, signal: AbortSignal | undefined): Promise<void> {
+  async #giveUp (settle: () => Promise<unknown>, signal: AbortSignal | undefined): Promise<void> {
     // A pending acknowledgement may succeed, even if its response is lost.
     if (this.#acking !== undefined) await raceSignal(this.#acking.catch(() => { /* reported by ack() */ }), signal)
     if (this.#end !== undefined) return
     try {
-      await settle(signal)
+      await settle()
     } catch (error) {
       if (!(error instanceof LockLostError)) throw error
     }
@@ -394,10 +367,7 @@ export class TakenItem implements QueueItem {
   /** Starts the acknowledgement of `items`, which are this item and others of its take. */
   #startAck (items: readonly TakenItem[]): Promise<void> {
     const acking = this.#ackOnce(items).finally(() => { for (const item of items) item.#acking = undefined })
-    for (const item of items) {
-      item.#acking = acking
-      item.#repeated = undefined
-    }
+    for (const item of items) item.#acking = acking
     return acking
   }
 

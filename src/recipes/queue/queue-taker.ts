@@ -9,7 +9,6 @@ import { TakenItem, VisibilityLease } from './queue-item.js'
 import { idText } from './queue-listing.js'
 import { attemptMsAfter, sendTake } from './queue-requests.js'
 import { ConsumerWaiting } from './queue-waiting.js'
-import { isWorthRepeating, repeatCleanUp } from '../shared/clean-up.js'
 import { startOfLease } from '../shared/late-grant.js'
 import { retryTransient } from '../shared/waiting.js'
 import { LinkedSignal, untilSettled } from '../../base/async/signals.js'
@@ -20,7 +19,7 @@ import type { QueueItem } from './queue-item.js'
 import type { Take, TakeRequest } from './queue-requests.js'
 import type { CommandOptions, RecipeContext } from '../shared/context.js'
 
-/** How long a taker waits while it gives back items that nobody wants. After that, it goes on in the background. */
+/** How long a taker tries to give back items that nobody wants. After that, they return when their visibility ends. */
 export const GIVE_BACK_MS = 10_000
 
 /** The checked options of a `pop`. */
@@ -101,7 +100,7 @@ export class Taker {
       } catch (error) {
         if (signal.aborted) {
           repeatUntil = clock.now() + GIVE_BACK_MS
-          this.#abandon(taking, visibility)
+          this.#abandon(taking)
         }
         throw error
       }
@@ -121,30 +120,25 @@ export class Taker {
   }
 
   /** Gives back the items of a take as soon as they are known. */
-  #abandon (taking: Promise<Take>, visibility: number): void {
+  #abandon (taking: Promise<Take>): void {
     const giving = taking.then(async ({ items, lease }) => {
       if (items.length === 0) return
       using linked = this.#limit(this.context.signal, GIVE_BACK_MS)
       const command = { type: 'queue-release' as const, queue: this.queue, lease, items: items.map(item => item.sequence), untried: true }
-      const release = async (options: CommandOptions): Promise<unknown> => await this.context.run(command, options)
-      if (!await this.#release(linked.signal, release)) return
-      const what = `the return of items of queue ${this.queue}`
-      void repeatCleanUp(this.context, { what, ttl: visibility, attempt: async signal => await release({ signal }) })
+      await this.#release(linked.signal, async options => await this.context.run(command, options))
     }, (error: unknown) => {
       this.context.log('an aborted take from queue %s has failed: %s', this.queue, messageOf(error))
     }).finally(() => { this.#givingBack.delete(giving) })
     this.#givingBack.add(giving)
   }
 
-  /** Returns whether the release has failed and is worth repeating. */
-  async #release (signal: AbortSignal, release: (options: CommandOptions) => Promise<unknown>): Promise<boolean> {
+  async #release (signal: AbortSignal, release: (options: CommandOptions) => Promise<unknown>): Promise<void> {
     let tries = 0
     const attempt = async (): Promise<unknown> => await release({ signal, attemptMs: attemptMsAfter(tries++) })
-    return await retryTransient(this.context, signal, attempt).then(() => false, (error: unknown) => {
+    await retryTransient(this.context, signal, attempt).catch((error: unknown) => {
       // An earlier request has succeeded, or the visibility has ended.
-      if (error instanceof LockLostError) return false
-      this.context.log('items of queue %s were not given back: %s', this.queue, messageOf(error))
-      return isWorthRepeating(error, signal)
+      if (error instanceof LockLostError) return
+      this.context.log('items of queue %s were not given back, and return after their visibility: %s', this.queue, messageOf(error))
     })
   }
 

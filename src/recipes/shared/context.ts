@@ -43,8 +43,6 @@ export interface RecipeContext {
   readonly newId: () => string
   /** Peer id of this node, if known. */
   readonly self?: string
-  /** Returns the cluster id of the group that the handle uses now. */
-  readonly clusterId?: () => string | undefined
   /** The work that a shutdown of the node ends. */
   readonly work?: RunningWork | undefined
   readonly clock: Clock
