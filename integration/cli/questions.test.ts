@@ -1,10 +1,12 @@
+import { setTimeout as pause } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { Mesh } from '../../test/support/mesh.js'
 import { execute, parseCommand } from '../../src/cli/args.js'
+import { problemsOf } from '../../src/cli/commands/whole-node.js'
 import { UsageError } from '../../src/cli/usage-error.js'
 import { createNode } from '../../src/index.js'
 import type { Parsed } from '../../src/cli/command.js'
-import type { Cluster, RaftNode } from '../../src/index.js'
+import type { Cluster, ClusterStats, RaftNode } from '../../src/index.js'
 
 const alone = { preset: 'local', bootstrap: { mode: 'force' } } as const
 let mesh: Mesh
@@ -58,4 +60,21 @@ it('status and ready cover all namespaces of the node, and fail if one has not f
   await node.join('/raft/c', { preset: 'local', bootstrap: { mode: 'expect', expect: 3 } })
   expect(await ask('status --timeout 2s')).toMatchObject({ code: 1, out: expect.stringMatching(/\n\/raft\/c .*has not formed/) })
   await expect(ask('ready --timeout 2s')).rejects.toThrow('/raft/')
+})
+
+it.each(['joining', 'removed'])('status does not call a node healthy that is %s, although it knows a leader', state => {
+  expect(problemsOf(cluster.stats())).toEqual([])
+  expect(problemsOf({ ...cluster.stats(), state } as ClusterStats)).toEqual([`this node is ${state}`])
+  expect(problemsOf({ ...cluster.stats(), diskStalled: true })).toHaveLength(1)
+})
+
+it('ready waits for the join of a namespace of which the program has only a client so far', async () => {
+  await using late = await createNode({ dataDir: mesh.dataDir('late') })
+  late.client('/raft/late')
+  const parsed = parseCommand(['ready', '--json', '--data', mesh.dataDir('late')]) as Parsed
+  let out = ''
+  const ready = execute(parsed, { signal: AbortSignal.timeout(50_000), output: { out: text => { out += text }, err: () => {} } })
+  expect(await Promise.race([ready, pause(1_000, 'waits')])).toBe('waits')
+  await late.join('/raft/late', alone)
+  expect([await ready, JSON.parse(out)]).toMatchObject([0, { namespaces: ['/raft/late'] }])
 })

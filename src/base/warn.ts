@@ -1,14 +1,15 @@
 import { escapeLine } from './escape-line.js'
 
-/** Maximum number of different warnings. Their texts may contain what a program passes, so there could be any number of them. */
+/** Maximum number of warnings with one code. Their texts may contain what a program passes, so there could be any number of them. */
 const MAX_WARNINGS = 100
 
-const given = new Set<string>()
+const givenByCode = new Map<string, Set<string>>()
 
 /** Emits a warning of the process about something that the program passed, once for each text. */
 export function warnOnce (code: string, message: string): void {
+  const given = givenByCode.get(code) ?? new Set()
   if (given.has(message) || given.size >= MAX_WARNINGS) return
-  given.add(message)
+  givenByCode.set(code, given.add(message))
   process.emitWarning(escapeLine(message), { type: 'RaftMeshWarning', code })
 }
 

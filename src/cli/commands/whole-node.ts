@@ -1,3 +1,4 @@
+import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock } from '../../base/async/clock.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { UnavailableError } from '../../errors.js'
@@ -12,6 +13,7 @@ import type { Command, Parsed, RunContext } from '../command.js'
 
 /** Number of namespaces whose state is read at the same time. */
 const AT_ONCE = 16
+const POLL_MS = 250
 
 /** Makes a command that runs `forNode` if it has no argument, and otherwise `forNamespace`. */
 export function nodeOrNamespace (forNode: Command['run'], forNamespace: Command['run']): Command['run'] {
@@ -25,9 +27,11 @@ export function nodeOrNamespace (forNode: Command['run'], forNamespace: Command[
 
 /** Returns what is wrong with a namespace. It is healthy if the list is empty. */
 export function problemsOf (stats: ClusterStats): string[] {
-  const { state, leader, faults = [], catchUp, otherGroups, needsDecision, damage, dispute, disk, backups } = stats
+  const { state, leader, faults = [], catchUp, otherGroups, needsDecision, damage, dispute, disk, diskStalled, backups } = stats
   return [
     state === 'failed' ? 'it has failed on this node' : leader === undefined && 'there is no leader',
+    !['leader', 'follower', 'candidate', 'failed'].includes(state) && `this node is ${state}`,
+    diskStalled === true && 'the disk of this node does not finish its writes',
     ...faults,
     catchUp !== undefined && 'this node is catching up',
     otherGroups.length > 0 && 'another group has the same name',
@@ -70,26 +74,38 @@ export const waitForNode = (forGroup: Command['run']): Command['run'] => async (
   const startedAt = systemClock.now()
   const json = parsed.flag('json')
   const context = { signal, startedAt, output: json ? { ...output, out: () => {} } : output }
-  const [seen, pools] = [new Set<string>(), new Set<string>()]
+  // The program may still join a namespace of which it has only a client so far.
+  const [seen, onlyUsed, pools] = [new Set<string>(), new Set<string>(), new Set<string>()]
   const namespaces: string[] = []
   // A node that is starting may join more namespaces during the wait, and only a new connection lists them.
   for (;;) {
     const ms = startedAt + (parsed.number('timeout') ?? READY_MS) - systemClock.now()
     await using node = await reachStartingNode(parsed, { ms, signal, output })
-    const fresh = [...node.namespaces ?? [], ...node.used ?? []].filter(name => !seen.has(name)).sort()
+    const used = (node.used ?? []).filter(name => !onlyUsed.has(name))
+    const fresh = [...node.namespaces ?? [], ...used].filter(name => !seen.has(name)).sort()
     for (const name of fresh) {
-      seen.add(name)
       // The check of a pool covers its namespaces, which may move to other nodes meanwhile.
-      if (pools.has(name.slice(0, name.lastIndexOf('/')))) continue
+      if (pools.has(name.slice(0, name.lastIndexOf('/')))) {
+        seen.add(name)
+        continue
+      }
       const one = { ...parsed, positionals: [name] }
       if (await waitForProbe(node, one, context)) {
         pools.add(name)
         await waitForPool(node, one, context)
       } else if (node.namespaces?.includes(name) === true) await forGroup(one, { ...context, reached: { node, startedAt } })
-      else continue
+      else {
+        onlyUsed.add(name)
+        continue
+      }
+      seen.add(name)
       namespaces.push(name)
     }
     if (fresh.length > 0) continue
+    if (namespaces.length === 0 && ms > 0) {
+      await pause(POLL_MS, undefined, { signal })
+      continue
+    }
     if (namespaces.length === 0) throw new UnavailableError('The node is not ready: it has joined no namespace yet')
     if (json) output.out(toJson({ ready: true, node: node.peerId.toString(), namespaces }))
     return 0
