@@ -14,6 +14,9 @@ export interface CatchUpProgress {
   readonly total?: number | undefined
 }
 
+/** The reason that probes and `ready()` give for a new member whose disk is full. */
+export const NO_ROOM_TO_JOIN = 'this node cannot join, because its disk is full'
+
 /** Describes the progress for people. The text names no peer and no namespace, so that every probe may show it. */
 export function describeCatchUp ({ phase, done, total }: CatchUpProgress): string {
   const part = total === undefined || total === 0 ? '' : `: ${Math.floor(100 * done / total)} %`

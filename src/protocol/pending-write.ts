@@ -59,7 +59,9 @@ export class PendingWrite {
     let next = 0
     return writes.map(write => {
       if (!write.isBundle) return { index, result: results[next++] }
-      return write.settle({ index, result: encodeBundle(results.slice(next, next += write.commands.length)), refused: [] })
+      const own = results.slice(next, next + write.commands.length)
+      next += own.length
+      return write.settle({ index, result: encodeBundle(own), refused: [] })
     })
   }
 

@@ -74,21 +74,19 @@ export const waitForNode = (forGroup: Command['run']): Command['run'] => async (
   const startedAt = systemClock.now()
   const json = parsed.flag('json')
   const context = { signal, startedAt, output: json ? { ...output, out: () => {} } : output }
-  // The program may still join a namespace of which it has only a client so far.
-  const [seen, onlyUsed, pools] = [new Set<string>(), new Set<string>(), new Set<string>()]
-  const namespaces: string[] = []
+  const [ready, pools] = [new Set<string>(), new Set<string>()]
+  /** Namespaces of which the program has only a client so far. It may still join them. */
+  const onlyUsed = new Set<string>()
+  // The check of a pool covers its namespaces, which may move to other nodes meanwhile.
+  const isChecked = (name: string): boolean => ready.has(name) || pools.has(name.slice(0, name.lastIndexOf('/')))
   // A node that is starting may join more namespaces during the wait, and only a new connection lists them.
   for (;;) {
     const ms = startedAt + (parsed.number('timeout') ?? READY_MS) - systemClock.now()
     await using node = await reachStartingNode(parsed, { ms, signal, output })
     const used = (node.used ?? []).filter(name => !onlyUsed.has(name))
-    const fresh = [...node.namespaces ?? [], ...used].filter(name => !seen.has(name)).sort()
+    const fresh = [...node.namespaces ?? [], ...used].filter(name => !isChecked(name)).sort()
     for (const name of fresh) {
-      // The check of a pool covers its namespaces, which may move to other nodes meanwhile.
-      if (pools.has(name.slice(0, name.lastIndexOf('/')))) {
-        seen.add(name)
-        continue
-      }
+      if (isChecked(name)) continue
       const one = { ...parsed, positionals: [name] }
       if (await waitForProbe(node, one, context)) {
         pools.add(name)
@@ -98,16 +96,15 @@ export const waitForNode = (forGroup: Command['run']): Command['run'] => async (
         onlyUsed.add(name)
         continue
       }
-      seen.add(name)
-      namespaces.push(name)
+      ready.add(name)
     }
     if (fresh.length > 0) continue
-    if (namespaces.length === 0 && ms > 0) {
+    if (ready.size === 0 && ms > 0) {
       await pause(POLL_MS, undefined, { signal })
       continue
     }
-    if (namespaces.length === 0) throw new UnavailableError('The node is not ready: it has joined no namespace yet')
-    if (json) output.out(toJson({ ready: true, node: node.peerId.toString(), namespaces }))
+    if (ready.size === 0) throw new UnavailableError('The node is not ready: it has joined no namespace yet')
+    if (json) output.out(toJson({ ready: true, node: node.peerId.toString(), namespaces: [...ready] }))
     return 0
   }
 }

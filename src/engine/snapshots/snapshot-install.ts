@@ -99,7 +99,8 @@ export class SnapshotInstalls {
     let done = 0
     for await (const part of this.#storage.openStaged(manifest)) {
       this.#counters.snapshotProgress++
-      this.#note({ phase: 'reading', done: done += part.length, total: manifest.bytes })
+      done += part.length
+      this.#note({ phase: 'reading', done, total: manifest.bytes })
       yield part
     }
   }

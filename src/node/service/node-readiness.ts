@@ -1,4 +1,4 @@
-import { withCatchUp } from '../../base/catch-up-progress.js'
+import { NO_ROOM_TO_JOIN, withCatchUp } from '../../base/catch-up-progress.js'
 import { INTERNALS } from '../context/internals.js'
 import { nodeFailure } from './node-failure.js'
 import type { Cluster, Raft } from '../../api/api.js'
@@ -20,7 +20,7 @@ export function whyNotServing (cluster: Cluster): string | undefined {
   if (state === 'failed') return 'it has failed on this node: see the log for the cause'
   if (state === 'joining') {
     const { catchUp, disk } = cluster.stats()
-    return disk?.state === 'full' ? 'this node cannot join, because its disk is full' : withCatchUp('this node is joining', catchUp)
+    return disk?.state === 'full' ? NO_ROOM_TO_JOIN : withCatchUp('this node is joining', catchUp)
   }
   if (!['leader', 'follower', 'candidate'].includes(state)) return `this node is ${state}`
   return cluster.leader() === undefined ? 'there is no leader' : memberInternals(cluster).catchingUp()

@@ -1,5 +1,5 @@
 import { ClosedError, InvalidArgumentError, NotAuthorizedError, RemovedError, UnavailableError, withFacts } from '../../../errors.js'
-import { withCatchUp } from '../../../base/catch-up-progress.js'
+import { NO_ROOM_TO_JOIN, withCatchUp } from '../../../base/catch-up-progress.js'
 import { describeShortfall } from '../../../base/group-safety.js'
 import { LinkedSignal, pause } from '../../../base/async/signals.js'
 import { availabilityOf } from './availability.js'
@@ -77,7 +77,7 @@ function unreachedVoters (parts: Parts): string | undefined {
 
 function whyJoining (parts: Parts): string {
   const joining = 'this node is joining the group'
-  if (parts.operations.diskFault === 'full') return 'this node cannot join, because its disk is full'
+  if (parts.operations.diskFault === 'full') return NO_ROOM_TO_JOIN
   if (parts.membership.missingPath !== undefined) return parts.membership.withMissingPath(joining)
   const shortfall = knownShortfall(parts)
   if (shortfall !== undefined) return `${joining}, and ${shortfall}`
