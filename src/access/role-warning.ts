@@ -3,8 +3,8 @@ import { isToken } from './policy.js'
 import type { PolicyEdit } from './policy-edits.js'
 
 /**
- * Warns of a limited role in a namespace that every peer may join, once for each namespace. A token is no peer, so its holder cannot join
- * with it. The role `write` for all keys is what peers have there without a rule.
+ * Warns of a limited role in a namespace that every peer may join, once for each namespace. It skips access tokens, because nobody can
+ * join with one. It also skips the role `write` for all keys, because peers have that role without any rule.
  */
 export function warnOfBypass (namespace: string, { peer, role, prefix }: PolicyEdit): void {
   const isLimited = role === 'none' || role === 'read' || (role !== '' && prefix.byteLength > 0)

@@ -105,7 +105,7 @@ export class Client extends AdminHandle implements ClientApi {
     const sendWrite: Client['send'] = (what, command, kv, options) => this.send(what, command, kv, options)
     this.#writes = new GatheredWrites({ ...backlog, sendWrite, onBundle: freeWhenWritten })
     this.#reads = new GatheredReads(backlog, (query, options) => this.#ask(query, options), options => this.#barrier(options))
-    // Programs may call these methods without their client.
+    // These methods need no `this`, so that a program can destructure them: `const { addVoter } = client`.
     Object.assign(this, this.memberChanges())
   }
 

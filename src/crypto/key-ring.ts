@@ -60,6 +60,7 @@ export class KeyRing {
 
   constructor (init: Secret | KeyRingInit) {
     const { keys, current } = typeof init === 'string' || isBytes(init) ? { keys: [init], current: undefined } : init
+    // An object without a list of keys gets the error below, and not a TypeError.
     for (const secret of keys?.[Symbol.iterator] === undefined ? [] : keys) this.#add(secret)
     const [first] = this.#keys.values()
     if (first === undefined) throw new EncryptionKeyError('A key ring needs at least one key: make one with `raftmesh keygen`')

@@ -107,10 +107,10 @@ export async function jobHistory (client: Recipes & KeyValue, parsed: Parsed, { 
   return 0
 }
 
-/** Returns what keeps a job from running, as ends of sentences about it. */
+/** Returns the reasons why a job does not run. Each one continues the sentence "The job NAME …". */
 async function obstacles (client: KeyValue, namespace: string, job: Job, signal: AbortSignal): Promise<string[]> {
   const { name, paused, aheadBy, overdueBy, next } = job
-  // That module loads the parser of schedules, which the help does not need.
+  // Imported late, because rows.js loads the parser of schedules, and `raftmesh --help` should start without it.
   const { workersPrefix } = await import('../../recipes/cron/rows.js')
   const workers = await client.scan({ prefix: workersPrefix(name), limit: 1, signal }).catch((error: unknown) => {
     // The right to read a job need not cover its workers.

@@ -1,4 +1,4 @@
-/** What a namespace holds besides its keys. */
+/** Shows the configuration, event logs, queues, locks and cron jobs of a namespace. */
 import { inPath, request } from './api.js'
 import { act, drawTable, el } from './dom.js'
 
@@ -15,7 +15,7 @@ async function readLog (ns, log) {
   return { headings: ['Index', 'Event'], rows: events.map(({ index, event }) => [index, textOf(event)]) }
 }
 
-/** `path` is the route that lists them in `field`. A kind without `read` has a page of that name. */
+/** The route `path` lists the names of a kind, in `field` of its response. A kind without `read` links to the page `path`. */
 const KINDS = [
   { title: 'Configuration', path: 'config', field: 'projects', read: readProject },
   { title: 'Event logs', path: 'logs', field: 'logs', read: readLog },

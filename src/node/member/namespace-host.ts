@@ -388,7 +388,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       }
       this.log('leaves although the group did not confirm it: %s', (error as Error).message)
     }
-    // After a close, the storage may belong to the next handle. That one finds out by itself that it was removed.
+    // After a close, the storage may belong to the next handle. The next handle learns of the removal from the group.
     if (this.group !== undefined && !this.member.isStopping) {
       const retiring = this.#retire('removed')
       this.#running = Promise.allSettled([this.#running, retiring]).then(() => {})

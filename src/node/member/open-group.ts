@@ -54,7 +54,7 @@ export class OpenGroup {
   backups: BackupSchedule | undefined
   /** Exists until this member has caught up. Copies in a pool have none, because no probe covers them. */
   #firstCatchUp: FirstCatchUp | undefined
-  /** Exists as long as `#firstCatchUp`. A copy in a pool has it until it finds itself in the configuration. */
+  /** Reports the progress until this member has caught up. For a copy in a pool, it ends when the configuration contains the copy. */
   #catchUpWatch: CatchUpWatch | undefined
   #throttle: Throttle | undefined
   #entries: SharedEntries | undefined
@@ -161,7 +161,7 @@ export class OpenGroup {
 
   get catchUp (): CatchUpProgress | undefined {
     const { member, operations } = this.host
-    // The last phase would look like work that still goes on.
+    // Without a leader or a working disk, nothing moves, and the last progress would be misleading.
     if (member.leader === undefined || operations.diskFault !== undefined) return undefined
     return this.#catchUpWatch?.progress ?? this.group.snapshotProgressOf(this.group.self)
   }

@@ -77,7 +77,7 @@ interface Facts<C> {
 }
 
 export interface OperationDefinition<Op, Result> extends Codec<Op>, Facts<Op> {
-  /** What it adds to the {@link Load} of its command. */
+  /** The work that this operation adds to the {@link Load} of its command. */
   readonly work: Fact<Op, number>
   /** Whether it attaches a key to the lease in its field `lease`. */
   readonly attachesLease: boolean
@@ -87,9 +87,9 @@ export interface OperationDefinition<Op, Result> extends Codec<Op>, Facts<Op> {
 }
 
 interface CommandFacts<C, Read> extends Codec<C, Read>, Facts<C> {
-  /** Its cost and priority. The caller adds `byteWork`, which is the work for the size of the command. */
+  /** The command's cost and priority. `byteWork` is the work for the command's size, which the caller adds to the result. */
   readonly load: Load | ((command: C, byteWork: number) => Load)
-  /** Names it in the error for members that are too old for its `set`. Default: `The command "<type>"`. */
+  /** The command's name in the error about members that lack its command set. Default: `The command "<type>"`. */
   readonly feature?: string | ((command: C) => string)
   /** Whether it may grant a lease. The lease then counts for the client that sent the command. */
   readonly grantsLease: Fact<C, boolean>

@@ -27,7 +27,7 @@ export const SMALL_BYTES = 1024
 /** Size of the smallest push in an import: its length, its tag and the length of a name. */
 const LEAST_PUSH = 3
 
-/** A transaction with more work is plain, whatever it holds. */
+/** Maximum work of a transaction with the priority `ending`, and with `cron`. A larger one has the priority `plain`. */
 const MAX_ENDING_TXN_WORK = 32
 const MAX_CRON_TXN_WORK = 256
 const CRON_ROWS = new TextEncoder().encode(CRON_ROOT)

@@ -188,7 +188,7 @@ const NAMESPACE_ROUTES: { readonly [F in Exclude<Field, keyof typeof NODE_ROUTES
     state: 'member', right: admin('delete the namespace'),
     serve: async ({ host, options }) => await host.operations.destroy(options).then(() => ({ deleted: {} }))
   },
-  // These two concern only the sender's own member, so no peer can speak for another one.
+  // The next two requests change only the sender's own member, so they need no right.
   knownCommands: {
     state: 'member', right: anybody,
     serve: ({ host, peer }, known) => noted(host.membership.commandSets?.heard(memberOf(peer, known), known.commandSet))
@@ -335,7 +335,7 @@ async function safeToStop ({ node }: NodeCall): Promise<Answer> {
   return { outstanding: { ...NOTHING_OUTSTANDING, missing } }
 }
 
-/** Anybody may find out whether this node is in a pool. */
+/** Requires the node's operator, except for a probe, which only asks whether this node is in the pool. */
 function operatorOfPool (call: NodeCall, { pool, probe }: Body<'poolQuestion'>): void {
   const { pools } = call.node
   if (pools?.find(pool) === undefined && pools?.opening().includes(pool) !== true) {

@@ -23,7 +23,7 @@ const RECENT_CRON_MS = 3_000
 export interface ThrottleInit {
   readonly clock: Clock
   readonly counters: LoadCounters
-  /** Like {@link MAX_THROTTLED_CALLS}, in bytes. */
+  /** Maximum bytes of waiting commands. Above it, a caller that has a waiting command gets no more in. */
   readonly maxBytes: number
   /** Whether the namespace has the built-in KV. */
   readonly kv: boolean
