@@ -50,6 +50,7 @@ export class ClientGroup {
   isNameDeleted = false
   readonly #init: ClientGroupInit
   #id: Uint8Array | undefined
+  #hexId: string | undefined
   /** The id of the binding that {@link #id} was made from. */
   #bound: string | undefined
   /** Cluster id of the other group of this name that the client has met last. */
@@ -63,6 +64,7 @@ export class ClientGroup {
   constructor (init: ClientGroupInit) {
     this.#init = init
     this.#id = init.clusterId
+    this.#hexId = init.clusterId === undefined ? undefined : hex(init.clusterId)
   }
 
   /** Cluster id, 32 bytes. Undefined until a peer has named it. */
@@ -75,6 +77,9 @@ export class ClientGroup {
     return this.#id
   }
 
+  /** The same as hex digits. Each look at a lease reads it. */
+  get hexId (): string | undefined { return this.#init.binding?.id ?? (this.id === undefined ? undefined : this.#hexId) }
+
   /** Returns the error for a request that has found only another group of this name. */
   explain (refusal: ForeignClusterError): ForeignClusterError {
     return this.#otherId === undefined ? refusal : this.#init.binding?.foreign(this.#otherId) ?? refusal
@@ -84,8 +89,9 @@ export class ClientGroup {
   setDeleted (id = this.id): void { this.isDeleted = id !== undefined && (this.#init.binding?.deleted(hex(id)) ?? true) }
 
   #bind (id: Uint8Array): void {
+    this.#hexId = hex(id)
     if (this.#init.binding === undefined) this.#id = id
-    else this.#init.binding.bind(hex(id))
+    else this.#init.binding.bind(this.#hexId)
   }
 
   /** Whether only certain peers are trusted. */

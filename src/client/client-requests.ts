@@ -12,7 +12,7 @@ import { ClientGroup, NotFormedError, trustedPeers } from './client-group.js'
 import { ClientRouting } from './client-routing.js'
 import { deletedError } from '../protocol/deletion.js'
 import { peerTimeout, requireField } from '../protocol/requests.js'
-import { HandleClosedError, NoPeerError, RANK, rankOf, retryRequest } from '../protocol/retry.js'
+import { checkSameGroup, HandleClosedError, NoPeerError, RANK, rankOf, retryRequest } from '../protocol/retry.js'
 import { RequestLostError, UnreachableError } from '../wire/index.js'
 import type { ResolvedClientOptions } from '../api/options.js'
 import type { BacklogContext } from '../handle/backlog.js'
@@ -104,6 +104,8 @@ export interface ClientRequestOptions extends AbortOptions {
   readonly attemptMs?: number
   /** For a renewal: the client avoids a member that has not responded after this many ms, but accepts its response until the timeout. */
   readonly overdueMs?: number
+  /** See `ProposeOptions.clusterId`. */
+  readonly clusterId?: string | undefined
   /** See `RetryOptions.failsIfBusy`. */
   readonly failsIfBusy?: boolean
   /** Sends the request only to this peer. */
@@ -147,7 +149,7 @@ export class ClientRequests {
   get signal (): AbortSignal { return this.#closing.signal }
 
   /** Cluster id of the client's group. Undefined until a peer has named it. */
-  get clusterId (): Uint8Array | undefined { return this.#group.id }
+  get clusterId (): string | undefined { return this.#group.hexId }
 
   get isForming (): boolean { return this.#awaitingGroup > 0 }
 
@@ -251,6 +253,7 @@ export class ClientRequests {
       await this.#meetGroup(peer, Math.min(remainingMs, this.init.options.attemptMs), signal)
       return await this.#attempt(action, read, startedAt + remainingMs - this.init.clock.now(), options)
     }
+    checkSameGroup(this.init.namespace, options.clusterId, this.clusterId)
     const { attemptMs, keys, accessToken } = this.init.options
     // A read that gets no response is sent to another peer. A write that has been sent must not be sent again, so it waits until the
     // timeout, unless its caller can repeat it.

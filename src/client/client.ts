@@ -109,11 +109,7 @@ export class Client extends AdminHandle implements ClientApi {
     Object.assign(this, this.memberChanges())
   }
 
-  get clusterId (): string | undefined {
-    const { clusterId } = this.#requests
-    return clusterId === undefined ? undefined : hex(clusterId)
-  }
-
+  get clusterId (): string | undefined { return this.#requests.clusterId }
   get closed (): boolean { return this.#requests.signal.aborted }
   get deleted (): boolean { return this.#requests.isDeleted }
 
@@ -146,7 +142,7 @@ export class Client extends AdminHandle implements ClientApi {
     }
     return this.#requests.request(what, { propose: { command: command as Uint8Array<ArrayBuffer>, kv } }, read, {
       signal: options?.signal, write: true, timeoutMs: options?.timeoutMs, attemptMs: options?.attemptMs, at: this.#chosen(options?.peer),
-      explain: (error, peer) => explainError(error, write, { namespace, peer })
+      clusterId: options?.clusterId, explain: (error, peer) => explainError(error, write, { namespace, peer })
     })
   }
 

@@ -1,7 +1,8 @@
+import { LeaseNotFoundError } from '../errors.js'
 import { unshared } from '../base/bytes.js'
 import { copyCommands } from '../wire/command/single-use.js'
 import { Gatherer } from '../base/async/gatherer.js'
-import { encodeBundle, MAX_BUNDLE_BYTES, MAX_BUNDLE_COMMANDS } from '../machine/kv/commands/bundle.js'
+import { decodeBundle, encodeBundle, MAX_BUNDLE_BYTES, MAX_BUNDLE_COMMANDS } from '../machine/kv/commands/bundle.js'
 import { givenUpError, resultsIn, unreadableResult } from '../protocol/kv-results.js'
 import { withRefused } from '../protocol/refused-items.js'
 import { PendingCommand } from '../protocol/pending-write.js'
@@ -15,7 +16,7 @@ import type { KvCommand } from '../machine/index.js'
 import type { Load } from '../protocol/write-load.js'
 import type { Proposed } from '../protocol/proposed.js'
 
-interface Write { readonly what: string, readonly command: Uint8Array, readonly load: Load }
+interface Write { readonly what: string, readonly command: Uint8Array, readonly load: Load, readonly clusterId: string | undefined }
 
 export interface GatheredWritesInit extends BacklogContext {
   /** Sends a command, or a bundle of them. `kv`: it is one for the key-value store. */
@@ -42,6 +43,8 @@ export class GatheredWrites {
   #alone = 0
   /** Changes after a write that must be the last of its bundle. */
   #round = ''
+  /** The option `clusterId` of the last write that had it. */
+  #lastClusterId: string | undefined
 
   constructor (private readonly init: GatheredWritesInit) {
     this.#backlog = new Backlog(init, { window: WINDOW, loadOf: ({ load }) => load })
@@ -67,12 +70,15 @@ export class GatheredWrites {
   }
 
   #gather (what: string, command: Uint8Array, load: Load, options: ProposeOptions): Promise<Proposed> {
-    const { signal, timeoutMs, attemptMs, forward, peer, alone, last } = options
+    const { signal, timeoutMs, attemptMs, forward, peer, last, clusterId } = options
+    // A bundle can be for one group only.
+    const alone = options.alone === true || (clusterId !== undefined && clusterId !== (this.#lastClusterId ?? clusterId))
+    this.#lastClusterId = clusterId ?? this.#lastClusterId
     const round = load.priority === 'cron' ? 'cron' : this.#round
     if (last === true) this.#round = `round ${++this.#alone}`
     const isPlain = timeoutMs === undefined && attemptMs === undefined && forward === undefined && peer === undefined
-    return this.#gatherer.call({ what, command, load }, {
-      kind: alone === true ? `alone ${++this.#alone}` : isPlain ? round : `${round} ${timeoutMs} ${attemptMs} ${forward} ${String(peer)}`,
+    return this.#gatherer.call({ what, command, load, clusterId }, {
+      kind: alone ? `alone ${++this.#alone}` : isPlain ? round : `${round} ${timeoutMs} ${attemptMs} ${forward} ${String(peer)}`,
       options: isPlain ? PLAIN : { timeoutMs, attemptMs, forward, peer },
       size: command.byteLength + LENGTH_BYTES,
       signal
@@ -94,11 +100,28 @@ export class GatheredWrites {
     this.#machineCommands?.drain()
   }
 
-  async #sendTogether (writes: readonly Write[], options: ProposeOptions): Promise<ReadonlyArray<Proposed | Error>> {
+  async #sendTogether (writes: readonly Write[], shared: ProposeOptions): Promise<ReadonlyArray<Proposed | Error>> {
     const { what, command, load } = writes[0]
+    const clusterId = writes.find(write => write.clusterId !== undefined)?.clusterId
+    const options = clusterId === undefined ? shared : { ...shared, clusterId }
     if (writes.length === 1) return [await this.init.sendWrite(what, unshared(command), true, options, load)]
-    const name = writes.every(write => write.what === what) ? what : 'a write'
     const bundle = copyCommands(writes.map(({ command }) => command), encodeBundle)
+    try {
+      return await this.#sendBundle(writes, bundle, options)
+    } catch (error) {
+      if (clusterId === undefined || !(error instanceof LeaseNotFoundError)) throw error
+      // The handle has moved, and the other writes follow it. Only the bundle still has their commands.
+      const commands = decodeBundle(bundle)
+      const others = writes.map((write, i) => ({ ...write, command: commands[i] })).filter(write => write.clusterId === undefined)
+      const results = others.length === 0 ? [] : await this.#sendTogether(others, shared)
+      let next = 0
+      return writes.map(write => write.clusterId === undefined ? results[next++] : error)
+    }
+  }
+
+  async #sendBundle (writes: readonly Write[], bundle: Uint8Array, options: ProposeOptions): Promise<ReadonlyArray<Proposed | Error>> {
+    const [{ what }] = writes
+    const name = writes.every(write => write.what === what) ? what : 'a write'
     this.init.onBundle?.(bundle)
     const { index, result, refused } = await this.init.sendWrite(name, bundle, true, options, totalLoad(writes, write => write.load))
     const all = withRefused(resultsIn(result).map((result): Proposed => ({ index, result })), refused)

@@ -1,4 +1,4 @@
-import { InvalidArgumentError, LeaseNotFoundError, ProtocolVersionError, UnavailableError } from '../errors.js'
+import { InvalidArgumentError, LeaseNotFoundError, LockLostError, ProtocolVersionError, UnavailableError } from '../errors.js'
 import { copyOf } from '../base/bytes.js'
 import { singleUse } from '../wire/command/single-use.js'
 import { checkNumber, checkOptions, checkSignal, toBytes, warnOfMisplaced, withOwnBytes } from '../base/arguments.js'
@@ -9,8 +9,10 @@ import {
 import { formatJson, parseJson } from '../base/json.js'
 import { readResult, readResultOf, unreadableResult } from '../protocol/kv-results.js'
 import { checkTopic } from '../api/kv-limits.js'
+import { sendGrant, withoutHolder } from './group-bound.js'
 import { jsonView } from './json/json-view.js'
 import { holdLease, keepLease } from './lease.js'
+import { groupOfTxn } from '../recipes/shared/granting-group.js'
 import { Renewals } from '../recipes/shared/renewals.js'
 import { sendWithDates } from './dated-writes.js'
 import { checkCount } from '../api/kv-limits.js'
@@ -36,6 +38,7 @@ import type {
 } from '../recipes/key-value.js'
 import type { Incremented, IncrementOptions } from '../api/api.js'
 import type { RecipeContext } from '../recipes/shared/context.js'
+import type { OfGroup, TxnGroup } from '../recipes/shared/granting-group.js'
 import type { NamedBarrier } from '../recipes/lock/barrier.js'
 import type { CronApi } from '../recipes/cron/types.js'
 import type { DoubleBarrier } from '../recipes/lock/double-barrier.js'
@@ -81,6 +84,8 @@ export interface HandleContext {
 }
 
 export interface ProposeOptions extends WriteOptions {
+  /** Only this group may execute the write. If the handle has moved to another one, nothing is done and it gets a LeaseNotFoundError. */
+  readonly clusterId?: string | undefined
   /** Default: the timeout of the handle. */
   readonly timeoutMs?: number
   /** How long a write that was sent waits for that peer, in ms. Its outcome is then unknown. Default: until the timeout. */
@@ -193,7 +198,9 @@ export abstract class KvHandle implements KeyValue, Recipes {
     checkWrite(options, 'txn')
     const command = toTxn(txn, this.context.clock)
     const reads = [...command.then, ...command.else].some(({ type }) => type === 'get' || type === 'scan')
-    const transact = (own: TxnCommand): Promise<TxnResult> => this.#transact('txn', own, reads ? { ...options, alone: true } : options)
+    const [group, sent] = [groupOfTxn(txn), reads ? { ...options, alone: true } : options]
+    const transact = (own: TxnCommand): Promise<TxnResult> =>
+      group === undefined ? this.#transact('txn', own, sent) : this.#transactAsHolder(own, group, sent)
     return await noteAcknowledgements(txn, sendWithDates(command, this.context.clock, transact))
   }
 
@@ -360,24 +367,39 @@ export abstract class KvHandle implements KeyValue, Recipes {
       keepLease: async (grant, options) => await keepLease(this.#leaseContext, grant, options),
       keepRenewing: lease => this.#leaseContext.renewals.keep(lease),
       run: (command, options) => {
-        const last = command.type === 'queue-take'
-        return this.propose(command.type, encode(command), last ? { ...options, last } : options).then(answerOf)
+        const [{ type }, bytes] = [command, encode(command)]
+        if (type !== 'queue-take' && type !== 'line-join') return this.propose(type, bytes, options).then(answerOf, asNotHeld)
+        return this.#grant(type, bytes, type === 'queue-take' ? { ...options, last: true } : options).then(grantOf)
       }
     }
   }
 
   get #leaseContext (): LeaseContext {
     if (this.#madeLeaseContext !== undefined) return this.#madeLeaseContext
-    const { namespace, context: { clock, log, signal } } = this
+    const { namespace, context: { clock, random, log, signal } } = this
+    const clusterId = this.#presentGroup
     const renewals = new Renewals({
-      namespace, clock, log,
-      clusterId: () => this.context.clusterId?.(),
+      namespace, clock, log, clusterId,
       keepAlive: async (leases, limits) => {
         const kept = await this.ask({ type: 'keepAlive', leases }, limits)
         return leases.map((id, i) => kept[i].ttl === 0 ? noLease(this, id) : undefined)
       }
     })
-    return this.#madeLeaseContext = { namespace, clock, log, signal, renewals, leases: this.leases }
+    const leases: LeaseContext['leases'] = {
+      keepAlive: async (id, options) => await this.leases.keepAlive(id, options),
+      revoke: async (id, options) => { await revoke(this, id, options) },
+      grant: async ({ ttl, signal }) => {
+        const granted = await this.#grant('grant', encode(toGrant(ttl)), { signal })
+        return { id: writtenOf(granted).revision, ttl, clusterId: granted.clusterId }
+      }
+    }
+    return this.#madeLeaseContext = { namespace, clock, random, log, signal, clusterId, renewals, leases }
+  }
+
+  get #presentGroup (): () => string | undefined { return this.recipes.clusterId ?? noGroup }
+
+  #grant (what: string, command: Uint8Array, options: ProposeOptions | undefined): Promise<Proposed & OfGroup> {
+    return sendGrant(this.#presentGroup, clusterId => this.propose(what, command, { ...options, clusterId }))
   }
 
   #askOptions (options: ReadOptions | undefined): AskOptions | undefined {
@@ -406,6 +428,17 @@ export abstract class KvHandle implements KeyValue, Recipes {
     this.#checkPeer(options)
     return readTxn((await this.propose(what, encode(command), options)).result, command)
   }
+
+  /** Runs a transaction that has a fence or acknowledges an item. */
+  async #transactAsHolder (command: TxnCommand, { clusterId, isFenced }: TxnGroup, options: ProposeOptions = {}): Promise<TxnResult> {
+    this.#checkPeer(options)
+    const bytes = encode(command)
+    const { result } = await this.propose('txn', bytes, { ...options, clusterId }).catch(async (error: unknown) => {
+      if (!(error instanceof LeaseNotFoundError)) throw error
+      return await this.propose('txn', withoutHolder(bytes, isFenced), options)
+    })
+    return readTxn(result, command)
+  }
 }
 
 function noLease ({ namespace }: KvHandle, id: number): LeaseNotFoundError {
@@ -413,7 +446,18 @@ function noLease ({ namespace }: KvHandle, id: number): LeaseNotFoundError {
 }
 
 const answerOf = ({ result }: Proposed): KvAnswer => readResult(result)
+const grantOf = (granted: Proposed & OfGroup): KvAnswer & OfGroup => Object.assign(answerOf(granted), { clusterId: granted.clusterId })
+const noGroup = (): undefined => undefined
 const writtenOf = ({ result }: Proposed): Written => ({ revision: readResultOf('written', result).revision })
+
+function asNotHeld (error: unknown): never {
+  throw error instanceof LeaseNotFoundError ? new LockLostError(error.message, { cause: error }) : error
+}
+
+async function revoke (handle: KvHandle, id: number, options: ProposeOptions | undefined): Promise<void> {
+  const { result } = await handle.propose('revoke', encode({ type: 'revoke', leases: [checkLease(id)], expired: false }), options)
+  if (readResultOf('counted', result).count === 0) throw noLease(handle, id)
+}
 
 /** The operations on leases of a handle. */
 function leaseCalls (handle: KvHandle): KeptLeases {
@@ -432,8 +476,7 @@ function leaseCalls (handle: KvHandle): KeptLeases {
     },
     revoke: async (id, options) => {
       checkSignal(options, 'revoke')
-      const { result } = await handle.propose('revoke', encode({ type: 'revoke', leases: [checkLease(id)], expired: false }), options)
-      if (readResultOf('counted', result).count === 0) throw noLease(handle, id)
+      await revoke(handle, id, options)
     },
     timeToLive: async (id, options) => {
       checkSignal(options, 'timeToLive')

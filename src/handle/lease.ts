@@ -1,16 +1,19 @@
 import { LeaseLostError, LeaseNotFoundError, RaftMeshError } from '../errors.js'
-import { checkOptions } from '../base/arguments.js'
+import { checkOptions, checkSignal } from '../base/arguments.js'
 import { LazyAbortController } from '../base/async/lazy-abort-controller.js'
 import { whenAborted } from '../base/async/signals.js'
+import { isWorthRepeating, repeatCleanUp } from '../recipes/shared/clean-up.js'
+import { hasMoved } from '../recipes/shared/granting-group.js'
 import { startOfLease } from '../recipes/shared/late-grant.js'
 import { resolveTtl } from '../recipes/shared/lease-ttl.js'
 import { printAs } from '../base/print-as.js'
-import type { Clock, Timer } from '../base/async/clock.js'
+import type { Timer } from '../base/async/clock.js'
+import type { CleanUpContext } from '../recipes/shared/clean-up.js'
+import type { GrantedLease, OfGroup } from '../recipes/shared/granting-group.js'
 import type { Grant, KeepOptions } from '../recipes/shared/late-grant.js'
 import type { Renewals } from '../recipes/shared/renewals.js'
-import type { Lease, LeaseOperations, LeaseOptions } from '../recipes/key-value.js'
+import type { LeaseOperations, LeaseOptions } from '../recipes/key-value.js'
 import type { AbortOptions } from '../base/async/signals.js'
-import type { Log } from '../base/log.js'
 
 /** Number of tries for a request whose response was lost. */
 const TRIES = 3
@@ -20,14 +23,15 @@ export interface KeptLeases extends LeaseOperations {
   keepAlive: (id: number, options?: AbortOptions & { timeoutMs?: number }) => Promise<{ ttl: number }>
 }
 
-export interface LeaseContext {
+export interface LeaseContext extends CleanUpContext {
   readonly namespace: string
-  readonly leases: KeptLeases
-  readonly clock: Clock
+  readonly leases: Pick<KeptLeases, 'keepAlive'> & {
+    grant: (options: AbortOptions & { ttl: number }) => Promise<{ id: number, ttl: number } & OfGroup>
+    revoke: (id: number, options: AbortOptions & OfGroup) => Promise<void>
+  }
   readonly renewals: Renewals
-  /** Aborts when the handle is closed. */
-  readonly signal: AbortSignal
-  readonly log: Log
+  /** Returns the cluster id of the group that the handle uses now. */
+  readonly clusterId?: () => string | undefined
 }
 
 /** Grants a lease, and keeps it alive. If the response of a grant is lost, that lease holds no keys, and expires. */
@@ -36,8 +40,8 @@ export async function holdLease (context: LeaseContext, options: LeaseOptions = 
   const requested = resolveTtl(options.ttl)
   return await retryHarmless(options.signal, async () => {
     const sentAt = context.clock.now()
-    const { id, ttl } = await context.leases.grant({ signal: options.signal, ttl: requested })
-    return await keepLease(context, { id, ttl, sentAt }, options)
+    const { id, ttl, clusterId } = await context.leases.grant({ signal: options.signal, ttl: requested })
+    return await keepLease(context, { id, ttl, clusterId, sentAt }, options)
   })
 }
 
@@ -63,27 +67,30 @@ async function retryHarmless<T> (signal: AbortSignal | undefined, run: () => Pro
  * It uses the clock of this process, which stands still while the machine sleeps. So a program that writes to a resource outside the group
  * should send the lease's revision along, as a fencing token. The timers here do not keep the process running.
  */
-export class HeldLease implements Lease {
+export class HeldLease implements GrantedLease {
   static { printAs(this, 'Lease', ['id', 'ttl']) }
 
   readonly id: number
   readonly ttl: number
+  readonly clusterId: string | undefined
   /** Lazy, because most leases of locks end before anybody looks at their signal. */
   readonly #lost = new LazyAbortController()
   #until: number
   #timer: Timer | undefined
   readonly #stopRenewing: () => void
   #revoking: Promise<void> | undefined
+  #isRepeating = false
   /** Why the keep-alives have failed since the last one that succeeded. */
   #failure: unknown
   readonly #stopListening: (() => void) | undefined
 
-  constructor (private readonly context: LeaseContext, { id, ttl, sentAt }: Grant, private readonly end?: KeepOptions['end']) {
+  constructor (private readonly context: LeaseContext, { id, ttl, clusterId, sentAt }: Grant, private readonly end?: KeepOptions['end']) {
     this.id = id
     this.ttl = ttl
+    this.clusterId = clusterId
     this.#until = sentAt + ttl
     this.#stopRenewing = context.renewals.keep({
-      id, ttl,
+      id, ttl, clusterId,
       deadline: () => this.#until,
       onRenewed: from => {
         this.#failure = undefined
@@ -116,6 +123,7 @@ export class HeldLease implements Lease {
     } catch (error) {
       // The caller may try again.
       if (this.#revoking === revoking) this.#revoking = undefined
+      if (isWorthRepeating(error, options?.signal)) this.#repeatRevocation()
       throw error
     }
   }
@@ -128,9 +136,19 @@ export class HeldLease implements Lease {
     }
   }
 
+  #repeatRevocation (): void {
+    if (this.#isRepeating) return
+    this.#isRepeating = true
+    const what = `${this.context.namespace}: the revocation of lease ${this.id}`
+    void repeatCleanUp(this.context, { what, ttl: this.ttl, attempt: async signal => { await this.#revokeOnce({ signal }) } })
+  }
+
   async #revokeOnce (options: AbortOptions | undefined): Promise<void> {
+    checkSignal(options, 'revoke')
+    const own = { signal: options?.signal, clusterId: this.clusterId }
+    const revoke = async (): Promise<void> => { await this.context.leases.revoke(this.id, own) }
     try {
-      await retryHarmless(options?.signal, async () => { await (this.end?.(options) ?? this.context.leases.revoke(this.id, options)) })
+      await retryHarmless(own.signal, async () => { await (this.end?.(own, revoke) ?? revoke()) })
     } catch (error) {
       if (!(error instanceof LeaseNotFoundError)) throw error
     }
@@ -150,6 +168,8 @@ export class HeldLease implements Lease {
   }
 
   #check (): void {
+    const { namespace, clusterId } = this.context
+    if (hasMoved(this, clusterId?.())) this.#lose(`Lease ${this.id} has ended, because another group has taken over ${namespace}`)
     if (this.context.clock.now() < this.#until) return
     this.#lose(`Lease ${this.id} was not kept alive for ${this.ttl} ms: it may have expired, and what it held may be another's`,
       this.#failure)

@@ -1,5 +1,5 @@
 import { retry } from '../base/async/backoff.js'
-import { BusyError, NotLeaderError, QuotaExceededError, SessionExpiredError, UnknownOutcomeError } from '../errors.js'
+import { BusyError, LeaseNotFoundError, NotLeaderError, QuotaExceededError, SessionExpiredError, UnknownOutcomeError } from '../errors.js'
 import { decodeKvResult } from '../machine/kv/definitions/kv-result.js'
 import { encodeKvCommand } from '../machine/kv/definitions/kv-command.js'
 import { MAX_SESSION_ANSWERS } from '../machine/kv/commands/kv-types.js'
@@ -8,11 +8,12 @@ import type { Failures } from '../base/async/backoff.js'
 import type { Clock } from '../base/async/clock.js'
 import type { RefusalReason } from '../machine/kv/commands/kv-types.js'
 import type { Proposed } from '../protocol/proposed.js'
+import type { OfGroup } from '../recipes/shared/granting-group.js'
 import type { WriteOptions } from '../recipes/key-value.js'
 
 const RETRY = { minMs: 10, maxMs: 500 }
 
-export interface SessionWritesInit {
+export interface SessionWritesInit extends OfGroup {
   readonly namespace: string
   /** The lease of the session. Its id names the session. */
   readonly lease: number
@@ -25,7 +26,7 @@ export interface SessionWritesInit {
   /** Timeout of its first try. */
   readonly attemptMs: number
   /** Sends one write. Within `timeoutMs`, it is retried only while it is certain that it did not happen. */
-  readonly propose: (what: string, command: Uint8Array, options: WriteOptions & { timeoutMs: number }) => Promise<Proposed>
+  readonly propose: (what: string, command: Uint8Array, options: WriteOptions & OfGroup & { timeoutMs: number }) => Promise<Proposed>
   /** Called when the group does not know the session. The error is for writes that were not sent yet. */
   readonly onOver: (error: SessionExpiredError) => void
 }
@@ -67,7 +68,7 @@ export class SessionWrites {
   }
 
   async #untilSettled (what: string, sequence: number, command: Uint8Array, options: WriteOptions): Promise<Proposed> {
-    const { clock, random, requestMs, attemptMs, propose, lease, secret, namespace } = this.init
+    const { clock, random, requestMs, attemptMs, propose, lease, secret, namespace, clusterId } = this.init
     const { signal } = options
     const name = `${what} in ${namespace}`
     const endsAt = clock.now() + requestMs
@@ -76,7 +77,9 @@ export class SessionWrites {
       const timeoutMs = Math.min(endsAt - clock.now(), attemptMs * 2 ** count)
       // Encoded again for each try, because `acknowledged` may have risen and made room in the session.
       const bytes = encodeKvCommand({ type: 'session', lease, sequence, acknowledged: this.#acknowledged, secret, command })
-      const proposed = await propose(what, bytes, { ...options, timeoutMs })
+      const proposed = await propose(what, bytes, { ...options, timeoutMs, clusterId }).catch((error: unknown) => {
+        throw error instanceof LeaseNotFoundError ? this.#over(doubt !== undefined) : error
+      })
       const reason = refusalReason(proposed)
       if (reason === 'no-such-session') throw this.#over(doubt !== undefined)
       if (reason === 'session-full') throw new BusyError(`The session ${lease} of ${namespace} has too many writes in flight`)

@@ -6,7 +6,7 @@ import { SessionWrites } from './session-writes.js'
 import { printAs } from '../base/print-as.js'
 import type { AskOptions, HandleContext } from './handle.js'
 import type { Proposed } from '../protocol/proposed.js'
-import type { Lease } from '../recipes/key-value.js'
+import type { GrantedLease } from '../recipes/shared/granting-group.js'
 import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { SessionWritesInit } from './session-writes.js'
 import type { WriteOptions } from '../recipes/key-value.js'
@@ -39,7 +39,7 @@ class Session extends KvHandle implements SessionApi {
   readonly #over = new AbortController()
   readonly #writes: SessionWrites
 
-  constructor (private readonly init: SessionInit, private readonly held: Lease) {
+  constructor (private readonly init: SessionInit, private readonly held: GrantedLease) {
     super()
     this.namespace = init.handle.namespace
     this.id = held.id
@@ -51,6 +51,7 @@ class Session extends KvHandle implements SessionApi {
       ...init.context,
       namespace: this.namespace,
       lease: held.id,
+      clusterId: held.clusterId,
       secret: newSecret(init.context.newId),
       onOver: error => { this.#onOver(error) }
     })

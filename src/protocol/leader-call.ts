@@ -10,6 +10,8 @@ export interface RequestOptions {
   readonly signal?: AbortSignal
   /** Reject with `NotMemberError` as soon as this node is not a member, because the caller can send the request to the members itself. */
   readonly elsewhere?: boolean
+  /** See `ProposeOptions.clusterId`. */
+  readonly clusterId?: string | undefined
   /** See `RetryOptions.failsIfBusy`. */
   readonly failsIfBusy?: boolean
   /** False: reject with `NotLeaderError` on a follower, and forward nothing. */

@@ -1,8 +1,8 @@
 import { retry } from '../base/async/backoff.js'
 import {
   BusyError, ClosedError, DiskFullError, EncryptionKeyError, ForeignClusterError, InvalidArgumentError, MembershipError,
-  NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotLeaderError, RaftMeshError, UnavailableError, UnknownNamespaceError,
-  UnknownOutcomeError
+  LeaseNotFoundError, NamespaceDeletedError, NoLeaderError, NotAuthorizedError, NotLeaderError, RaftMeshError, UnavailableError,
+  UnknownNamespaceError, UnknownOutcomeError
 } from '../errors.js'
 import { RequestLostError, UnreachableError } from '../wire/stream/errors.js'
 import type { Clock } from '../base/async/clock.js'
@@ -36,6 +36,12 @@ export interface RetryOptions {
   readonly report?: () => string
   /** True: a BusyError is thrown at once, because the caller has another way. */
   readonly failsIfBusy?: boolean
+}
+
+/** Call it before each attempt of a write that only the group `wanted` may execute. `present`: the group that would get it. */
+export function checkSameGroup (namespace: string, wanted: string | undefined, present: string | undefined): void {
+  if (wanted === undefined || present === undefined || wanted === present) return
+  throw new LeaseNotFoundError(`Another group has taken over ${namespace}, and the leases of the former group have ended`)
 }
 
 /** Makes one attempt. It gets the time that is left, in ms. It rejects if it fails, and never throws. */
@@ -112,7 +118,7 @@ function checkAgain (error: unknown, { write, signal, what }: Pick<RetryOptions,
   if (signal?.aborted === true) throw write && error.outcome === 'unknown' ? error : signal.reason
   if (write && error.outcome === 'unknown') throw error
   if (error instanceof InvalidArgumentError || error instanceof NotAuthorizedError || error instanceof MembershipError) throw error
-  if (error instanceof NamespaceDeletedError) throw error
+  if (error instanceof NamespaceDeletedError || error instanceof LeaseNotFoundError) throw error
   // Space does not return within a request's timeout.
   if (write && error instanceof DiskFullError) throw error
   if (error instanceof HandleClosedError || error instanceof CutOffError || error instanceof NotMemberError) throw error

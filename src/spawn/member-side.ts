@@ -42,8 +42,8 @@ export class MemberSide {
   readonly #calls: Calls<ApplicationSide>
   readonly #handles = new Map<number, Handle>()
   readonly #servers = new Map<string, HttpServer>()
-  /** The handles that have served a call after they caught up. Until then, each result is preceded by a report. */
-  readonly #used = new WeakSet<Handle>()
+  /** The group in which each handle has served a call after it caught up. Until then, each result is preceded by a report. */
+  readonly #usedGroups = new WeakMap<Handle, string>()
   #node!: InProcessNode
   #report: NodeReport | undefined
   #isStopping = false
@@ -159,8 +159,9 @@ export class MemberSide {
     let isRoutine = false
     try {
       const result = await call(handle)
-      isRoutine = this.#used.has(handle)
-      if (!isRoutine && !(INTERNALS in handle && handle[INTERNALS].catchingUp() !== undefined)) this.#used.add(handle)
+      const group = handle.clusterId ?? ''
+      isRoutine = this.#usedGroups.get(handle) === group
+      if (!isRoutine && !(INTERNALS in handle && handle[INTERNALS].catchingUp() !== undefined)) this.#usedGroups.set(handle, group)
       return new Plain(result)
     } finally {
       // A report costs more than a call, and such a result changes only figures.

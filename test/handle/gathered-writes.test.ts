@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { BusyError, NotAuthorizedError, TooLargeError, UnknownOutcomeError } from '../../src/errors.js'
+import { BusyError, LeaseNotFoundError, NotAuthorizedError, TooLargeError, UnknownOutcomeError } from '../../src/errors.js'
 import { singleUse } from '../../src/wire/index.js'
 import { decodeBundle, encodeBundle, isBundle } from '../../src/machine/index.js'
 import { GatheredReads } from '../../src/handle/gathered-reads.js'
@@ -81,6 +81,24 @@ describe('the writes of a turn', () => {
     await clock.advance(0)
     await Promise.all(mixed)
     expect(sent).toEqual([['set', ['a', 'b']], ['set', ['c']], ['a write', ['d', 'e']], ['set', ['f']], ['txn', ['g']], ['txn', ['h']]])
+  })
+
+  it('follow a handle into another group, except those for the former group', async () => {
+    const clock = new ManualClock()
+    const executed: string[][] = []
+    const writes = new GatheredWrites({
+      ...backlogContext(clock),
+      sendWrite: async (_what, command, _kv, { clusterId }) => {
+        if (clusterId === 'former') throw new LeaseNotFoundError('moved')
+        executed.push((isBundle(command) ? decodeBundle(command) : [command]).map(text))
+        return { index: 7, result: command }
+      }
+    })
+    const ended = outcomes([undefined, 'former', undefined, 'present', 'present', undefined, 'former', 'former']
+      .map(async (clusterId, i) => text((await writes.propose('set', bytes(String(i)), { clusterId })).result)))
+    await clock.advance(0)
+    expect(await ended).toEqual(['0', 'LeaseNotFoundError', '2', '3', '4', '5', 'LeaseNotFoundError', 'LeaseNotFoundError'])
+    expect(executed.sort()).toEqual([['0', '2'], ['3'], ['4', '5']])
   })
 
   it('are freed once they are in a bundle, if they are for a single use', async () => {

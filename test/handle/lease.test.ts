@@ -18,7 +18,6 @@ class Leases {
   revoke: (id: number) => Promise<void> = async () => {}
 
   async hold (ttl?: number): Promise<Lease> {
-    const unused = async (): Promise<never> => { throw new Error('not asked for') }
     const log = Object.assign((format: string) => { this.logged.push(format) }, { error: () => {} })
     const context = { namespace: '/raft/t', clock: this.clock, log }
     const keepAlive = async (signal: AbortSignal | undefined): Promise<undefined> => {
@@ -42,9 +41,7 @@ class Leases {
         revoke: async id => {
           this.revoked.push(id)
           await this.revoke(id)
-        },
-        timeToLive: unused,
-        list: unused
+        }
       }
     }, ttl === undefined ? {} : { ttl })
   }

@@ -5,6 +5,7 @@ import { allReady, encodeList, whenReady } from './json-codec.js'
 import { originOf } from './json-origins.js'
 import { encodeAck } from './json-queue.js'
 import { checkScan, encodeOperation, toRow } from './json-rows.js'
+import { keepGroup } from '../../recipes/shared/granting-group.js'
 import type { JsonCodec } from './json-codec.js'
 import type { JsonComparison, JsonTxnOperation, JsonTxnOperationResult, JsonTxnResult } from '../../recipes/json-types.js'
 import type { KeyValue, Txn, TxnOperationResult, WriteOptions } from '../../recipes/key-value.js'
@@ -24,7 +25,9 @@ export async function transactJson<T> (
       if (typeof entry !== 'object' || entry === null) throw new InvalidArgumentError(`${what} must be an object, got ${describe(entry)}`)
       // A copy, because the caller may change its objects during an asynchronous check.
       const own = withOwnBytes({ ...entry })
-      return name === 'compare' ? encodeComparison(codec, own, what) : encodeTxnOperation(kv, codec, own, what)
+      if (name !== 'compare') return encodeTxnOperation(kv, codec, own, what)
+      keepGroup((entry as JsonComparison<T>).key, own.key)
+      return encodeComparison(codec, own, what)
     })
   }))
   const result = await whenReady(encoded, async ([compare, then, otherwise]) =>

@@ -15,6 +15,7 @@ import type { ProcessPauses } from './process-pauses.js'
 import type { Scrubs } from './scrubs.js'
 import type { StopWindow } from './stop-window.js'
 import type { Answer, Query, QueryType } from '../../protocol/queries.js'
+import type { RequestOptions } from '../../protocol/leader-call.js'
 import type { Proposed } from '../../protocol/proposed.js'
 import type { CommandPort } from '../../protocol/requests.js'
 import type { BackupTargets } from '../backups/backup-targets.js'
@@ -34,7 +35,7 @@ import type { BackupPiece, GroupKeyRings, LeaderLoad } from '../../wire/index.js
 import type { ComponentLogger, PeerId } from '@libp2p/interface'
 import type { RunningWork } from '../../recipes/shared/running-work.js'
 
-interface GuestOptions { readonly signal?: AbortSignal, readonly timeoutMs?: number, readonly attemptMs?: number }
+type GuestOptions = Pick<Partial<RequestOptions>, 'signal' | 'timeoutMs' | 'attemptMs' | 'clusterId'>
 
 /** A client for a namespace that this node hosts while it is not a member. It uses only other nodes. */
 export interface GuestClient {

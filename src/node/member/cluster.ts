@@ -432,6 +432,6 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   #requestOptions (options: ProposeOptions | undefined): RequestOptions {
     this.#member.checkOpen()
     const timeoutMs = options?.timeoutMs ?? this.host.options.requestMs
-    return { timeoutMs, attemptMs: options?.attemptMs, signal: options?.signal, forward: options?.forward }
+    return { timeoutMs, attemptMs: options?.attemptMs, signal: options?.signal, forward: options?.forward, clusterId: options?.clusterId }
   }
 }

@@ -69,6 +69,7 @@ export class MemberState {
   /** This node has opened its group from the disk, and has had no leader since. */
   isRestarted = false
   #groupId: Uint8Array | undefined
+  #clusterId: string | undefined
   #state: ClusterState = 'forming'
   #failure: Error | undefined
   readonly #stopping = new LazyAbortController()
@@ -83,10 +84,11 @@ export class MemberState {
   get groupId (): Uint8Array | undefined { return this.#groupId }
   set groupId (id: Uint8Array | undefined) {
     this.#groupId = id
+    this.#clusterId = id === undefined ? undefined : hex(id)
     this.init.onGroupId()
   }
 
-  get clusterId (): string | undefined { return this.groupId === undefined ? undefined : hex(this.groupId) }
+  get clusterId (): string | undefined { return this.#clusterId }
   get failure (): Error | undefined { return this.#failure }
   get isForming (): boolean { return this.#state === 'forming' }
 

@@ -90,7 +90,8 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   /** Undefined until it is loaded, and during a repair. */
   #storage: GroupStorage | undefined
   isMachineUsed = false
-  #guest: GuestClient | undefined
+  /** By the cluster id of their group. One of a former group may still have calls. */
+  #guests: Map<string | undefined, GuestClient> | undefined
   #queries: MemberQueries | undefined
   /** Exists from the first query on, because a node may have thousands of groups that get none. */
   #onNodeFacts: (() => void) | undefined
@@ -194,9 +195,14 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     const timeouts = { request: this.options.requestMs }
     const trusts = (peer: string): boolean => this.membership.access.mayServe(peer)
     const known = (): string[] => [...this.membership.peers.members(), ...this.membership.peers.candidates.candidates()]
-    this.#guest ??= this.node.makeGuest(this.namespace, this.member.groupId as Uint8Array, { timeouts }, { trusts, known })
-    return this.#guest
+    const { groupId, clusterId } = this.member
+    const guests = this.#guests ??= new Map<string | undefined, GuestClient>()
+    const guest = guests.get(clusterId) ?? this.node.makeGuest(this.namespace, groupId as Uint8Array, { timeouts }, { trusts, known })
+    guests.set(clusterId, guest)
+    return guest
   }
+
+  async #closeGuests (): Promise<void> { for (const guest of this.#guests?.values() ?? []) await guest.close() }
 
   /**
    * Loads the storage. Forming or joining a group goes on in the background, and reports by events.
@@ -508,7 +514,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     member.setFailure(error)
     this.openGroup?.stopWork()
     // Ends the calls that wait for other members.
-    void this.#guest?.close()
+    void this.#closeGuests()
     logFailure(this.log, { kind: 'group', source: this.namespace, message: 'the group has failed on this node', error })
     member.setState('failed')
     this.emit('failed', error)
@@ -551,7 +557,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       await this.openGroup?.close({ handOver, signal: signal === undefined ? limit : AbortSignal.any([signal, limit]) })
     } finally {
       await this.#anyStorage?.close()
-      await this.#guest?.close()
+      await this.#closeGuests()
       await this.#end()
     }
   }

@@ -1,6 +1,8 @@
 import { setMaxListeners } from 'node:events'
 import { ClosedError, ConflictError, LeaseLostError, LeaseNotFoundError } from '../../errors.js'
 import { revokeSoon } from '../lock/ticket.js'
+import { isWorthRepeating, repeatCleanUp } from '../shared/clean-up.js'
+import { onlyInGroup } from '../shared/granting-group.js'
 import { retryForRoom, retryTransient } from '../shared/waiting.js'
 import { followRows } from '../shared/follow-rows.js'
 import { Attempt } from './attempt.js'
@@ -11,6 +13,7 @@ import { printAs } from '../../base/print-as.js'
 import type { RunRecord, Seen } from './rows.js'
 import type { Lease, LeaseOptions, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
+import type { GrantedLease } from '../shared/granting-group.js'
 import type { RunHandler, Subscription } from './types.js'
 
 export interface WorkerInit {
@@ -114,22 +117,29 @@ export class Worker implements Subscription {
       await Promise.all(ending)
       following.abort(new ClosedError(`The subscription to "${job}" has ended`))
       await failed.catch(() => {})
-      if (!lease.signal.aborted && !context.signal.aborted) await revokeSoon(context, lease)
+      // A lease that was lost in an outage may still exist, but the worker does not wait for its revocation.
+      const isLost = lease.signal.aborted
+      const revoking = context.signal.aborted ? undefined : revokeSoon(context, lease)
+      if (!isLost) await revoking
     }
   }
 
   /** Tells the scheduler to assign no more runs to this worker. */
-  async #stopClaims (lease: Lease): Promise<void> {
+  async #stopClaims (lease: GrantedLease): Promise<void> {
     const { context, job } = this.init
-    const key = workerKey(job, lease.id)
+    const key = onlyInGroup(Buffer.from(workerKey(job, lease.id)), lease)
+    const attempt = async (signal: AbortSignal): Promise<unknown> => await context.kv.txn({
+      compare: [{ key, exists: true }],
+      then: [{ type: 'set', key, value: encodeRecord({ concurrency: 0, peer: context.self }), lease: lease.id }]
+    }, { signal })
     try {
-      await context.kv.txn({
-        compare: [{ key, exists: true }],
-        then: [{ type: 'set', key, value: encodeRecord({ concurrency: 0, peer: context.self }), lease: lease.id }]
-      }, { signal: lease.signal })
+      await attempt(lease.signal)
     } catch (error) {
-      // The scheduler then notices the end of the lease.
-      context.log('cron: the worker of "%s" could not sign off and ends with its lease: %s', job, (error as Error).message)
+      context.log('cron: the worker of "%s" could not sign off: %s', job, (error as Error).message)
+      if (!isWorthRepeating(error)) return
+      // The lease lives for as long as the current runs, and new runs would wait for its end.
+      const what = `cron: the sign-off of the worker of "${job}"`
+      void repeatCleanUp(context, { what, ttl: lease.ttl, attempt, isNeeded: () => !lease.signal.aborted })
     }
   }
 

@@ -1,5 +1,6 @@
-import { MembershipError, NotAuthorizedError, UnknownOutcomeError } from '../../errors.js'
+import { LockLostError, MembershipError, NotAuthorizedError, UnknownOutcomeError } from '../../errors.js'
 import { retry } from '../../base/async/backoff.js'
+import { isWorthRepeating, repeatCleanUp } from '../shared/clean-up.js'
 import { resolveTtl } from '../shared/lease-ttl.js'
 import { NewerCommand } from '../shared/newer-command.js'
 import { isTransient } from '../shared/waiting.js'
@@ -8,6 +9,7 @@ import type { RaftMeshError } from '../../errors.js'
 import type { WaitQueueView } from './ticket.js'
 import type { Lease, LeaseOptions, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
+import type { OfGroup } from '../shared/granting-group.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { KvAnswer } from '../../machine/kv/commands/kv-types.js'
 
@@ -69,36 +71,44 @@ class Join {
     if (answer.type !== 'txn' || own === undefined) {
       throw new UnknownOutcomeError('The result of joining a line has no ticket: the peer may run an incompatible version')
     }
-    const end = isDoubtful ? async (options?: AbortOptions) => { await this.#cancelOnce(own.lease, options) } : undefined
-    const lease = await this.context.keepLease({ id: own.lease, ttl: this.ttl, sentAt }, { signal, end })
+    const end = isDoubtful ? this.#cancelOnce.bind(this) : undefined
+    const lease = await this.context.keepLease({ id: own.lease, ttl: this.ttl, clusterId: answer.clusterId, sentAt }, { signal, end })
     const tickets = others.sort((a, b) => a.createRevision - b.createRevision)
     return { lease, own, ahead: answer.succeeded ? { tickets, revision: answer.revision } : undefined }
   }
 
   /** Removes the ticket, if there is one. */
   async cancel (): Promise<void> {
+    const { context, ttl } = this
+    const attempt = async (signal?: AbortSignal): Promise<unknown> =>
+      await context.run({ type: 'line-cancel', claim: this.#claim, ttl: CANCELLED_MS }, { signal })
     for (let tries = 1; ; tries++) {
       try {
-        await this.context.run({ type: 'line-cancel', claim: this.#claim, ttl: CANCELLED_MS })
+        await attempt()
         return
       } catch (error) {
-        if (tries === TRIES || !isTransient(error)) throw error
+        if (!isWorthRepeating(error)) throw error
+        if (tries < TRIES) continue
+        void repeatCleanUp(context, { what: `the cancellation of a ticket of ${context.kv.namespace}`, ttl, attempt })
+        throw error
       }
     }
   }
 
-  async #cancelOnce (lease: number, options: AbortOptions | undefined): Promise<void> {
+  async #cancelOnce (options: AbortOptions, revoke: () => Promise<void>): Promise<void> {
     try {
       await this.context.run({ type: 'line-cancel', claim: this.#claim, ttl: CANCELLED_MS }, options)
     } catch (error) {
+      // The ticket has ended with its group.
+      if (error instanceof LockLostError) return
       if (!(error instanceof NotAuthorizedError)) throw error
       // A peer that has lost its role may still revoke its own lease.
-      await this.context.kv.leases.revoke(lease, options)
+      await revoke()
     }
   }
 
   /** Once an attempt may have been applied, goes on for at least a ttl, because its ticket would block the wait queue for as long. */
-  async #send (signal: AbortSignal | undefined): Promise<{ answer: KvAnswer, sentAt: number, isDoubtful: boolean }> {
+  async #send (signal: AbortSignal | undefined): Promise<{ answer: KvAnswer & OfGroup, sentAt: number, isDoubtful: boolean }> {
     const { context: { clock, random, log, run, self = '' }, ttl } = this
     let sentAt: number
     return await retry(async ({ doubt }) => {

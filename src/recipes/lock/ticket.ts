@@ -3,12 +3,14 @@ import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { copyOf } from '../../base/bytes.js'
 import { untilSettled } from '../../base/async/signals.js'
 import { printAs } from '../../base/print-as.js'
+import { onlyInGroup } from '../shared/granting-group.js'
+import type { GrantedLease } from '../shared/granting-group.js'
 import type { Comparison, Lease, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { HeldPosition } from '../shared/running-work.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
-/** How long to wait for the response when a lease is revoked. Without a response, the lease ends after its ttl. */
+/** How long to wait for the response when a lease is revoked. The revocation then goes on in the background. */
 const REVOKE_TIMEOUT_MS = 1_000
 
 /** Something that is held until it is released or lost: a lock, a permit or a leadership. */
@@ -42,8 +44,8 @@ export class Ticket implements HeldPosition {
   #lost = false
 
   constructor (
-    private readonly context: RecipeContext, readonly what: string, readonly lease: Lease, readonly key: Uint8Array, readonly token: number,
-    readonly isRole: boolean
+    private readonly context: RecipeContext, readonly what: string, readonly lease: GrantedLease, readonly key: Uint8Array,
+    readonly token: number, readonly isRole: boolean
   ) {
     context.work?.add(this)
   }
@@ -65,14 +67,18 @@ export class Ticket implements HeldPosition {
     this.#ended.throwIfAborted()
   }
 
-  fence (): Comparison { return { key: copyOf(this.key), createRevision: this.token } }
+  fence (): Comparison { return { key: onlyInGroup(copyOf(this.key), this.lease), createRevision: this.token } }
 
   /**
-   * Gives up the ticket. Rejects if the group cannot be reached. The lease is no longer kept alive, so the ticket then ends after its ttl.
+   * Gives up the ticket. Rejects if the group cannot be reached. The lease then repeats its revocation in the background.
    */
   async leave (options?: AbortOptions): Promise<void> {
     this.#check()
-    if (this.#lost) return
+    if (this.#lost) {
+      // It may have outlived an outage, and would then block the others for another ttl.
+      if (!this.context.signal.aborted) void revokeSoon(this.context, this.lease)
+      return
+    }
     this.#ended.abort(() => new LockLostError(`${this.what} was released`))
     this.#leaving ??= this.lease.revoke(options).catch((error: unknown) => {
       this.#leaving = undefined

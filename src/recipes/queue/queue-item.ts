@@ -6,13 +6,16 @@ import { FAIL_OPTIONS, toFailure } from './queue-failures.js'
 import { ProgressWriter } from './queue-progress.js'
 import { attemptMsAfter, sendFailure } from './queue-requests.js'
 import { mayKeepResults, runAck, toAckResult } from './queue-results.js'
+import { isWorthRepeating, repeatCleanUp } from '../shared/clean-up.js'
+import { hasMoved, onlyInGroup } from '../shared/granting-group.js'
 import { isTransient } from '../shared/waiting.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { abortReason, LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
 import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../../machine/kv/commands/kv-types.js'
 import type { Timer } from '../../base/async/clock.js'
-import type { ItemResult, QueueItem as StoredItem } from '../../machine/kv/commands/kv-types.js'
+import type { ItemResult } from '../../machine/kv/commands/kv-types.js'
 import type { FailOptions, QueueFailure } from './queue-failures.js'
+import type { Take } from './queue-requests.js'
 import type { Value } from '../key-value.js'
 import type { CommandOptions, RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -89,11 +92,17 @@ export function lossOf ({ signal }: QueueItem): AbortSignal { return leasesBySig
 
 type End = 'acked' | 'released' | 'lost'
 
+/** Sends the request that gives up an item. */
+type Settle = (options: Pick<CommandOptions, 'signal' | 'clusterId'>) => Promise<unknown>
+
 /**
  * The lease under which items were taken. Its holder counts from the sending of the request, and the leader from its arrival, so the holder
  * stops first.
  */
 export class VisibilityLease {
+  readonly lease: number
+  readonly clusterId: string | undefined
+  readonly keepsResults: boolean | undefined
   /** Lazy, because most handlers never look at their signal. */
   readonly #lost = new LazyAbortController()
   /** Also aborts when a shutdown has no more time, although the items are still held. */
@@ -109,11 +118,11 @@ export class VisibilityLease {
   #timer: Timer | undefined
   #extending: Promise<void> | undefined
 
-  constructor (
-    readonly context: RecipeContext, readonly queue: string, readonly lease: number, readonly ttl: number, sent: number,
-    items: readonly StoredItem[], readonly keepsResults?: boolean
-  ) {
-    for (const { sequence } of items) this.#open.add(sequence)
+  constructor (readonly context: RecipeContext, readonly queue: string, take: Take, readonly ttl: number, sent: number) {
+    this.lease = take.lease
+    this.clusterId = take.clusterId
+    this.keepsResults = take.keepsResults
+    for (const { sequence } of take.items) this.#open.add(sequence)
     this.#deadline = sent + ttl
     const overdue = context.work?.overdue
     this.#ignoreShutdown = overdue === undefined ? undefined : whenAborted(overdue, () => { this.#unwanted.abort(abortReason(overdue)) })
@@ -122,7 +131,13 @@ export class VisibilityLease {
   }
 
   /** Checks the clock, because after a pause of the process the timer may not have fired yet. */
-  #check (): void { if (this.#open.size > 0 && this.context.clock.now() >= this.#deadline) this.lose() }
+  #check (): void {
+    if (this.#open.size === 0) return
+    if (this.context.clock.now() >= this.#deadline) this.lose()
+    else if (this.#hasMoved) this.lose(undefined, 'another group has taken over the namespace')
+  }
+
+  get #hasMoved (): boolean { return hasMoved(this, this.context.clusterId?.()) }
 
   get signal (): AbortSignal {
     this.#check()
@@ -133,7 +148,7 @@ export class VisibilityLease {
   get itemSignal (): AbortSignal {
     this.#check()
     leasesBySignal.set(this.#unwanted.signal, this)
-    return this.#unwanted.signal
+    return onlyInGroup(this.#unwanted.signal, this)
   }
 
   /** Whether {@link itemSignal} is aborted. */
@@ -143,7 +158,7 @@ export class VisibilityLease {
   }
 
   /** Whether the items are certainly still held, by this process's clock. */
-  get isSurelyHeld (): boolean { return !this.#lost.aborted && this.context.clock.now() < this.#deadline }
+  get isSurelyHeld (): boolean { return !this.#lost.aborted && this.context.clock.now() < this.#deadline && !this.#hasMoved }
 
   /** Returns how an item has ended, or undefined if it is still open. */
   endOf (sequence: number): End | undefined { return this.#ends.get(sequence) }
@@ -163,6 +178,7 @@ export class VisibilityLease {
       this.#stopRenewing ??= this.context.keepRenewing({
         id: this.lease,
         ttl: this.ttl,
+        clusterId: this.clusterId,
         deadline: () => this.#deadline,
         onRenewed: sent => { this.#renewed(sent) },
         onEnded: error => { this.lose(error) }
@@ -232,6 +248,11 @@ export class TakenItem implements QueueItem {
   #acking: Promise<void> | undefined
   /** Whether an acknowledgement was sent whose outcome is unknown. */
   #isOutcomeUnknown = false
+  /** The release or failure that is repeated in the background. An acknowledgement or an extension withdraws it. */
+  #repeated: Settle | undefined
+  /** Its attempt that is under way. Never rejects. */
+  #returning: Promise<void> | undefined
+  #isReturnUnknown = false
   #ownSignal: AbortSignal | undefined
   #result: ItemResult | undefined
   #progress: ProgressWriter | undefined
@@ -268,7 +289,7 @@ export class TakenItem implements QueueItem {
     const linked = new LinkedSignal([item.signal])
     setMaxListeners(0, linked.signal)
     leasesBySignal.set(linked.signal, item.#visibility)
-    item.#ownSignal = linked.signal
+    item.#ownSignal = onlyInGroup(linked.signal, item.#visibility)
     return linked
   }
 
@@ -290,7 +311,7 @@ export class TakenItem implements QueueItem {
   static ackTogether (items: readonly TakenItem[]): Array<Promise<void>> {
     const takes = new Map<VisibilityLease, TakenItem[]>()
     for (const item of items) {
-      if (item.#end !== undefined || item.#acking !== undefined || item.#isOutcomeUnknown) continue
+      if (item.#end !== undefined || item.#acking !== undefined || item.#isOutcomeUnknown || item.#repeated !== undefined) continue
       // An item with a result has a command of its own.
       if (item.#result !== undefined) continue
       const take = takes.get(item.#visibility)
@@ -308,19 +329,22 @@ export class TakenItem implements QueueItem {
     if (this.#end === 'acked') return
     this.#checkNotEnded()
     if (options?.result !== undefined) this.#result = toAckResult(this.queue, options.result)
+    if (this.#repeated !== undefined) await this.#withdrawReturn(options?.signal)
     // Concurrent calls share one request. A second one would not find the item, and would conclude that it was lost.
     await raceSignal(this.#acking ?? this.#startAck([this]), options?.signal)
   }
 
   progress (progress: unknown): void {
     const isHeld = (): boolean => this.#end === undefined && this.#visibility.isSurelyHeld
-    this.#progress ??= new ProgressWriter(this.#context, { queue: this.queue, lease: this.token, sequence: this.sequence, isHeld })
+    const { queue, lease, clusterId } = this.#visibility
+    this.#progress ??= new ProgressWriter(this.#context, { queue, lease, clusterId, sequence: this.sequence, isHeld })
     this.#progress.offer(progress)
   }
 
   async extend (options?: AbortOptions): Promise<void> {
     checkOptions(options, ['signal'], 'the options of extend')
     this.#checkNotEnded()
+    if (this.#repeated !== undefined) await this.#withdrawReturn(options?.signal)
     await this.#visibility.extend(options)
   }
 
@@ -336,7 +360,7 @@ export class TakenItem implements QueueItem {
 
   async #release (untried: boolean | undefined, options: CommandOptions): Promise<void> {
     const command = { type: 'queue-release' as const, queue: this.queue, lease: this.token, items: [this.sequence], untried }
-    await this.#giveUp(async () => await this.#context.run(command, options), options.signal)
+    await this.#giveUp(async own => await this.#context.run(command, { ...options, ...own }), options.signal)
   }
 
   async fail (error: unknown, options: FailOptions = {}): Promise<void> {
@@ -349,19 +373,49 @@ export class TakenItem implements QueueItem {
     const context = item.#context
     const age = thrownAt === undefined ? undefined : Math.floor(context.clock.now() - thrownAt)
     const command = { ...toFailure(context, error, options), queue: item.queue, lease: item.token, sequence: item.sequence, age }
-    await item.#giveUp(async () => await sendFailure(context, command, { signal: options.signal }), options.signal)
+    await item.#giveUp(async own => await sendFailure(context, command, own), options.signal)
   }
 
-  async #giveUp (settle: () => Promise<unknown>, signal: AbortSignal | undefined): Promise<void> {
-    // A pending acknowledgement may succeed, even if its response is lost.
-    if (this.#acking !== undefined) await raceSignal(this.#acking.catch(() => { /* reported by ack() */ }), signal)
-    if (this.#end !== undefined) return
+  async #giveUp (settle: Settle, signal: AbortSignal | undefined): Promise<void> {
     try {
-      await settle()
+      // A pending acknowledgement may succeed, even if its response is lost.
+      if (this.#acking !== undefined) await raceSignal(this.#acking.catch(() => { /* reported by ack() */ }), signal)
+      if (this.#end === undefined) await this.#sendReturn(settle, signal)
+    } catch (error) {
+      if (isWorthRepeating(error, signal) && this.#acking === undefined) this.#repeatReturn(settle)
+      throw error
+    }
+  }
+
+  async #sendReturn (settle: Settle, signal: AbortSignal | undefined): Promise<void> {
+    try {
+      await settle({ signal, clusterId: this.#visibility.clusterId })
     } catch (error) {
       if (!(error instanceof LockLostError)) throw error
     }
     this.#finish('released')
+  }
+
+  #repeatReturn (settle: Settle): void {
+    if (this.#repeated !== undefined) return
+    this.#repeated = settle
+    const attempt = (signal: AbortSignal): Promise<void> => {
+      const sending = this.#sendReturn(settle, signal)
+      this.#returning = sending.catch((error: unknown) => {
+        if (error instanceof RaftMeshError && error.outcome === 'unknown') this.#isReturnUnknown = true
+      })
+      return sending
+    }
+    const isNeeded = (): boolean => this.#repeated === settle && this.#end === undefined
+    void repeatCleanUp(this.#context, { what: `the return of ${this.#name}`, ttl: this.#visibility.ttl, attempt, isNeeded })
+  }
+
+  /** Ends the repetition of a release or a failure, because the caller wants to keep the item. Throws LockLostError if it is too late. */
+  async #withdrawReturn (signal: AbortSignal | undefined): Promise<void> {
+    for (let awaited; awaited !== this.#returning;) await raceSignal(awaited = this.#returning as Promise<void>, signal)
+    this.#checkNotEnded()
+    if (this.#isReturnUnknown) throw new LockLostError(`The ${this.#name} may have been released, so another consumer may have it`)
+    this.#repeated = undefined
   }
 
   /** Starts the acknowledgement of `items`, which are this item and others of its take. */
@@ -383,11 +437,12 @@ export class TakenItem implements QueueItem {
   /** Returns the number of items that were still held. */
   async #sendAck (items: readonly TakenItem[]): Promise<number> {
     const { signal, clock, random } = this.#context
+    const { clusterId } = this.#visibility
     const sequences = items.map(({ sequence }) => sequence)
     const command = { type: 'queue-ack' as const, queue: this.queue, lease: this.token, items: sequences, result: this.#result }
     for (let tries = 0; ; tries++) {
       try {
-        const answer = await runAck(this.#context, command, { signal, attemptMs: attemptMsAfter(tries) })
+        const answer = await runAck(this.#context, command, { signal, attemptMs: attemptMsAfter(tries), clusterId })
         return answer.type === 'counted' ? answer.count : items.length
       } catch (error) {
         const isHeld = this.#visibility.isSurelyHeld

@@ -5,6 +5,7 @@ import { LockLostError } from '../../errors.js'
 import { toProgress } from './queue-results.js'
 import { isTransient, lacksRoom } from '../shared/waiting.js'
 import type { WriteOptions } from '../key-value.js'
+import type { OfGroup } from '../shared/granting-group.js'
 import type { RecipeContext } from '../shared/context.js'
 
 /** Shortest time in ms between two writes of one item's progress. */
@@ -16,7 +17,7 @@ const TOKEN_PATIENCE_MS = 10_000
 interface HeldItem { readonly queue: string, readonly lease: number, readonly sequence: number }
 
 /** The item whose progress is reported. */
-interface Target extends HeldItem { readonly isHeld: () => boolean }
+interface Target extends HeldItem, OfGroup { readonly isHeld: () => boolean }
 
 /** Writes the progress of one item at a limited rate. The first report is written at once, and of the later ones only the newest. */
 export class ProgressWriter {
@@ -49,14 +50,14 @@ export class ProgressWriter {
   }
 
   async #writeAll (): Promise<void> {
-    const { context, target: { isHeld, ...item } } = this
+    const { context, target: { isHeld, clusterId, ...item } } = this
     const { signal } = context
     this.#isWriting = true
     while (this.#unsent !== undefined && isHeld()) {
       const value = this.#unsent
       this.#unsent = undefined
       try {
-        await context.run({ type: 'queue-progress', ...item, value }, { signal })
+        await context.run({ type: 'queue-progress', ...item, value }, { signal, clusterId })
       } catch (error) {
         if (error instanceof LockLostError) this.#isLost = true
         else if (isTransient(error)) this.#unsent ??= value

@@ -4,6 +4,7 @@ import { workerName } from './queue-failures.js'
 import { NewerCommand } from '../shared/newer-command.js'
 import { isTransient } from '../shared/waiting.js'
 import type { CommandOf, KvAnswer, QueueCommand, QueueItem } from '../../machine/kv/commands/kv-types.js'
+import type { OfGroup } from '../shared/granting-group.js'
 import type { CommandOptions, RecipeContext } from '../shared/context.js'
 
 /** Number of attempts of a take whose response is lost, unless the caller insists. */
@@ -27,7 +28,7 @@ export interface TakeRequest {
 }
 
 /** The result of a take. */
-export interface Take {
+export interface Take extends OfGroup {
   readonly items: readonly QueueItem[]
   /** The lease of the items, if there are any. */
   readonly lease: number
@@ -50,10 +51,10 @@ export const attemptMsAfter = (failed: number): number => FIRST_ATTEMPT_MS * 2 *
 /** Runs a command of a queue, and returns its result, which must have this type. */
 export function runExpecting<T extends KvAnswer['type']> (
   context: RecipeContext, type: T, command: QueueCommand, options?: CommandOptions
-): Promise<Extract<KvAnswer, { type: T }>> {
+): Promise<Extract<KvAnswer, { type: T }> & OfGroup> {
   const what = command.type
   return context.run(command, options).then(answer => {
-    if (answer.type === type) return answer as Extract<KvAnswer, { type: T }>
+    if (answer.type === type) return answer as Extract<KvAnswer, { type: T }> & OfGroup
     throw new UnknownOutcomeError(`The response to ${what} is not readable: the peer may run an incompatible version of raftmesh`)
   })
 }
@@ -83,8 +84,9 @@ export async function sendTake (context: RecipeContext, request: TakeRequest): P
   }
   const { queue, limit, visibility, isLimited } = request
   const sentAt = context.clock.now()
-  const { items, revision } = await runExpecting(context, 'taken', { type: 'queue-take', queue, limit, visibility }, { isLimited })
-  return { items, revision, lease: revision, sentAt }
+  const command = { type: 'queue-take' as const, queue, limit, visibility }
+  const { items, revision, clusterId } = await runExpecting(context, 'taken', command, { isLimited })
+  return { items, revision, lease: revision, clusterId, sentAt }
 }
 
 async function sendClaimed (context: RecipeContext, request: TakeRequest): Promise<Take> {
@@ -96,8 +98,10 @@ async function sendClaimed (context: RecipeContext, request: TakeRequest): Promi
     const taker = { claim, repeated: doubt !== undefined, worker: workerName(context, worker) }
     const command = { type: 'queue-take' as const, queue, limit, visibility, taker }
     const attemptMs = count + 1 >= TRIES && !insists() ? undefined : attemptMsAfter(count)
-    const { items, revision, lease, keepsResults = false } = await runExpecting(context, 'taken', command, { attemptMs, isLimited })
-    return { items, revision, lease: lease ?? revision, sentAt, isOutdated: lease !== undefined && items.length === 0, keepsResults }
+    const taken = await runExpecting(context, 'taken', command, { attemptMs, isLimited })
+    const { items, revision, lease, clusterId, keepsResults = false } = taken
+    const isOutdated = lease !== undefined && items.length === 0
+    return { items, revision, lease: lease ?? revision, clusterId, sentAt, isOutdated, keepsResults }
   }, {
     clock, random, signal, backoff: RETRY,
     check: (error, { count, doubt }) => {

@@ -9,6 +9,7 @@ import { TakenItem, VisibilityLease } from './queue-item.js'
 import { idText } from './queue-listing.js'
 import { attemptMsAfter, sendTake } from './queue-requests.js'
 import { ConsumerWaiting } from './queue-waiting.js'
+import { isWorthRepeating, repeatCleanUp } from '../shared/clean-up.js'
 import { startOfLease } from '../shared/late-grant.js'
 import { retryTransient } from '../shared/waiting.js'
 import { LinkedSignal, untilSettled } from '../../base/async/signals.js'
@@ -19,7 +20,7 @@ import type { QueueItem } from './queue-item.js'
 import type { Take, TakeRequest } from './queue-requests.js'
 import type { CommandOptions, RecipeContext } from '../shared/context.js'
 
-/** How long a taker tries to give back items that nobody wants. After that, they return when their visibility ends. */
+/** How long a taker waits while it gives back items that nobody wants. After that, it goes on in the background. */
 export const GIVE_BACK_MS = 10_000
 
 /** The checked options of a `pop`. */
@@ -100,45 +101,51 @@ export class Taker {
       } catch (error) {
         if (signal.aborted) {
           repeatUntil = clock.now() + GIVE_BACK_MS
-          this.#abandon(taking)
+          this.#abandon(taking, visibility)
         }
         throw error
       }
     }
   }
 
-  async #hold ({ items, lease, sentAt, keepsResults }: Take, visibility: number, signal: AbortSignal): Promise<TakenItem[]> {
+  async #hold (take: Take, visibility: number, signal: AbortSignal): Promise<TakenItem[]> {
+    const { items, lease, sentAt } = take
     const { clock, log, kv: { leases } } = this.context
     const sent = await startOfLease({ clock, log, leases }, { id: lease, ttl: visibility, sentAt }, signal)
     // The items are taken, so they are handed out even if their failures cannot be read.
     const errors = items.some(({ attempts }) => attempts > 1) ? await this.#failuresOf(items, visibility / 4, signal) : []
     signal.throwIfAborted()
-    const held = new VisibilityLease(this.context, this.queue, lease, visibility, sent, items, keepsResults)
+    const held = new VisibilityLease(this.context, this.queue, take, visibility, sent)
     // Copied, because the values are views of one result, and each item may go to another handler.
     return items.map(({ sequence, id, key, value, attempts }, i) =>
       new TakenItem(held, sequence, idText(id), copyOf(value), attempts, errors.at(i) ?? [], idText(key)))
   }
 
   /** Gives back the items of a take as soon as they are known. */
-  #abandon (taking: Promise<Take>): void {
-    const giving = taking.then(async ({ items, lease }) => {
+  #abandon (taking: Promise<Take>, visibility: number): void {
+    const giving = taking.then(async ({ items, lease, clusterId }) => {
       if (items.length === 0) return
       using linked = this.#limit(this.context.signal, GIVE_BACK_MS)
       const command = { type: 'queue-release' as const, queue: this.queue, lease, items: items.map(item => item.sequence), untried: true }
-      await this.#release(linked.signal, async options => await this.context.run(command, options))
+      const release = async (options: CommandOptions): Promise<unknown> => await this.context.run(command, { ...options, clusterId })
+      if (!await this.#release(linked.signal, release)) return
+      const what = `the return of items of queue ${this.queue}`
+      void repeatCleanUp(this.context, { what, ttl: visibility, attempt: async signal => await release({ signal }) })
     }, (error: unknown) => {
       this.context.log('an aborted take from queue %s has failed: %s', this.queue, messageOf(error))
     }).finally(() => { this.#givingBack.delete(giving) })
     this.#givingBack.add(giving)
   }
 
-  async #release (signal: AbortSignal, release: (options: CommandOptions) => Promise<unknown>): Promise<void> {
+  /** Returns whether the release has failed and is worth repeating. */
+  async #release (signal: AbortSignal, release: (options: CommandOptions) => Promise<unknown>): Promise<boolean> {
     let tries = 0
     const attempt = async (): Promise<unknown> => await release({ signal, attemptMs: attemptMsAfter(tries++) })
-    await retryTransient(this.context, signal, attempt).catch((error: unknown) => {
+    return await retryTransient(this.context, signal, attempt).then(() => false, (error: unknown) => {
       // An earlier request has succeeded, or the visibility has ended.
-      if (error instanceof LockLostError) return
-      this.context.log('items of queue %s were not given back, and return after their visibility: %s', this.queue, messageOf(error))
+      if (error instanceof LockLostError) return false
+      this.context.log('items of queue %s were not given back: %s', this.queue, messageOf(error))
+      return isWorthRepeating(error, signal)
     })
   }
 

@@ -1,12 +1,14 @@
+import type { GrantedLease, OfGroup } from './granting-group.js'
 import type { Grant, KeepOptions } from './late-grant.js'
-import type { KeyValue, Lease, Watch, WatchOptions, WriteOptions } from '../key-value.js'
+import type { KeyValue, Watch, WatchOptions, WriteOptions } from '../key-value.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { KvAnswer, WaitQueueCommand, QueueCommand } from '../../machine/kv/commands/kv-types.js'
 import type { Log } from '../../base/log.js'
 import type { RenewedLease } from './renewals.js'
 import type { RunningWork } from './running-work.js'
 
-export interface CommandOptions extends WriteOptions {
+/** With `clusterId`, a command that names a lease is refused with LockLostError if the handle has moved to another group. */
+export interface CommandOptions extends WriteOptions, OfGroup {
   /** For a command that the caller repeats: how long it waits for the peer that it was sent to, in ms. Default: until the timeout. */
   readonly attemptMs?: number
   /** The caller has limited its wait, so the command does not wait longer than usual after a restart. */
@@ -22,8 +24,11 @@ export type ItemsOutcome = 'take' | 'none' | 'declined'
 /** Everything that recipes may use: they access the namespace, the clock and randomness only through this. */
 export interface RecipeContext {
   readonly kv: KeyValue
-  /** Proposes a command for which `kv` has no method. If the group refuses it, throws the error that stands for the reason. */
-  readonly run: (command: WaitQueueCommand | QueueCommand, options?: CommandOptions) => Promise<KvAnswer>
+  /**
+   * Proposes a command for which `kv` has no method. If the group refuses it, throws the error that stands for the reason. The answer to a
+   * join or a take names the group.
+   */
+  readonly run: (command: WaitQueueCommand | QueueCommand, options?: CommandOptions) => Promise<KvAnswer & OfGroup>
   /**
    * `publish` and `subscribe` for topics of recipes. Such a topic is an `ownPrefix`, so the access rights for the recipe's keys apply to
    * it, and it never collides with a program's own topic.
@@ -36,13 +41,15 @@ export interface RecipeContext {
   /** Asks the leader for how many ms nobody has taken the ready items of a queue. 0 if it is not unattended. */
   readonly unattendedFor?: (queue: string, signal: AbortSignal | undefined) => Promise<number>
   /** Keeps a lease alive that a command has just granted. */
-  readonly keepLease: (grant: Grant, options: KeepOptions) => Promise<Lease>
+  readonly keepLease: (grant: Grant, options: KeepOptions) => Promise<GrantedLease>
   /** Renews a lease whose deadline the caller watches itself, until the returned function is called. */
   readonly keepRenewing: (lease: RenewedLease) => () => void
   /** Returns 16 random hex digits, which nobody can guess. */
   readonly newId: () => string
   /** Peer id of this node, if known. */
   readonly self?: string
+  /** Returns the cluster id of the group that the handle uses now. */
+  readonly clusterId?: () => string | undefined
   /** The work that a shutdown of the node ends. */
   readonly work?: RunningWork | undefined
   readonly clock: Clock

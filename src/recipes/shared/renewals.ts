@@ -1,4 +1,6 @@
-import { messageOf, NamespaceDeletedError, NotAuthorizedError, TooLargeError } from '../../errors.js'
+import { LeaseNotFoundError, messageOf, NamespaceDeletedError, NotAuthorizedError, TooLargeError } from '../../errors.js'
+import { hasMoved } from './granting-group.js'
+import type { OfGroup } from './granting-group.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Log } from '../../base/log.js'
 
@@ -20,7 +22,7 @@ const MAX_REQUEST_LEASES = 32
 const GROUP_LOOK_MS = 1_000
 
 /** A lease, as its holder sees it. The holder notices by itself when the deadline has passed, and stops the renewals. */
-export interface RenewedLease {
+export interface RenewedLease extends OfGroup {
   readonly id: number
   readonly ttl: number
   /** Returns the time until which the lease certainly lasts (monotonic, ms). */
@@ -87,7 +89,7 @@ export class Renewals {
   keep (lease: RenewedLease): () => void {
     const kept: Kept = { lease, slot: undefined, requests: [], isAlone: false }
     this.#plan(kept, nextRenewal(lease))
-    this.#groupLook ??= this.#watchGroup(this.init.clusterId())
+    this.#groupLook ??= this.#watchGroup(lease.clusterId)
     return () => {
       this.#unplan(kept)
       if (this.#slots.size === 0) {
@@ -98,16 +100,21 @@ export class Renewals {
     }
   }
 
-  /** Renews all leases at once when the handle moves to another group. That group may lack them, and grant their locks to others. */
+  /** Ends the leases of the former group when the handle moves. The new group may grant their locks to others at once. */
   #watchGroup (known: string | undefined): Timer {
     const { clock, clusterId } = this.init
     return clock.setTimer(GROUP_LOOK_MS, () => {
       const present = clusterId()
       this.#groupLook = this.#watchGroup(present)
-      if (present === known) return
-      const now = clock.now()
-      for (const kept of [...this.#slots.values()].flatMap(({ due }) => [...due])) this.#plan(kept, now)
+      if (present !== known) for (const kept of [...this.#slots.values()].flatMap(({ due }) => [...due])) this.#endIfMoved(kept)
     })
+  }
+
+  #endIfMoved ({ lease }: Kept): boolean {
+    const { namespace, clusterId } = this.init
+    if (!hasMoved(lease, clusterId())) return false
+    lease.onEnded(new LeaseNotFoundError(`Lease ${lease.id} has ended, because another group has taken over ${namespace}`))
+    return true
   }
 
   #plan (kept: Kept, at: number): void {
@@ -166,8 +173,8 @@ export class Renewals {
 
   #answered (kept: Kept, sentAt: number, end: Error | undefined): void {
     if (isStopped(kept)) return
-    if (end === undefined) kept.lease.onRenewed(sentAt)
-    else kept.lease.onEnded(end)
+    if (end !== undefined) kept.lease.onEnded(end)
+    else if (!this.#endIfMoved(kept)) kept.lease.onRenewed(sentAt)
     const next = nextRenewal(kept.lease)
     if (kept.slot !== undefined && kept.slot.at < next) this.#plan(kept, next)
   }

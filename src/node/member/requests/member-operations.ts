@@ -26,7 +26,7 @@ import { isFirstHop } from '../../../protocol/leader-call.js'
 import { explainError, explainRefused, outdatedError } from '../../../protocol/outdated.js'
 import { withQuotaErrors } from '../../../protocol/quota-results.js'
 import { QUEUED_PART, requireField } from '../../../protocol/requests.js'
-import { CutOffError, NotMemberError, refusalOf, retryRequest } from '../../../protocol/retry.js'
+import { checkSameGroup, CutOffError, NotMemberError, refusalOf, retryRequest } from '../../../protocol/retry.js'
 import { verificationOf } from '../../../protocol/verification.js'
 import type { LoadCounters } from '../../../base/load/work-queue.js'
 import type { LeaderRoute } from './leader-route.js'
@@ -112,6 +112,7 @@ export class MemberOperations {
 
     const attempt = async (ms: number): Promise<T> => {
       member.checkOpen()
+      checkSameGroup(namespace, options.clusterId, member.clusterId)
       this.#checkMember(elsewhere)
       const { group, leader } = member
       if (member.leading && group !== undefined) {
@@ -151,9 +152,9 @@ export class MemberOperations {
       }
     }
     // This node is not a member, or was removed before it had sent the write.
-    const { signal, attemptMs } = options
+    const { signal, attemptMs, clusterId } = options
     const timeoutMs = Math.max(0, endsAt - clock.now())
-    return write.settle(await guest().send('a write', write.bytes, kv, { signal, attemptMs, timeoutMs }))
+    return write.settle(await guest().send('a write', write.bytes, kv, { signal, attemptMs, timeoutMs, clusterId }))
   }
 
   #callFor (write: PendingWrite, kv: boolean, options: RequestOptions): LeaderCall<Proposed> {
