@@ -77,11 +77,9 @@ export class SessionWrites {
       const timeoutMs = Math.min(endsAt - clock.now(), attemptMs * 2 ** count)
       // Encoded again for each try, because `acknowledged` may have risen and made room in the session.
       const bytes = encodeKvCommand({ type: 'session', lease, sequence, acknowledged: this.#acknowledged, secret, command })
-      const proposed = await propose(what, bytes, { ...options, timeoutMs, clusterId }).catch((error: unknown) => {
-        throw error instanceof LeaseNotFoundError ? this.#over(doubt !== undefined) : error
-      })
-      const reason = refusalReason(proposed)
-      if (reason === 'no-such-session') throw this.#over(doubt !== undefined)
+      const proposed = await propose(what, bytes, { ...options, timeoutMs, clusterId }).catch(unlessMoved)
+      const reason = proposed === undefined ? undefined : refusalReason(proposed)
+      if (proposed === undefined || reason === 'no-such-session') throw this.#over(doubt !== undefined)
       if (reason === 'session-full') throw new BusyError(`The session ${lease} of ${namespace} has too many writes in flight`)
       return proposed
     }
@@ -110,6 +108,9 @@ export class SessionWrites {
       : new SessionExpiredError(`The session ${lease} of ${namespace} is over, and this write was not done: open another`)
   }
 }
+
+/** Returns undefined if the handle has moved to another group, which does not have the session. Otherwise throws the error. */
+function unlessMoved (error: unknown): undefined { if (!(error instanceof LeaseNotFoundError)) throw error }
 
 /** Returns why the session or the command itself was refused, if it was. */
 function refusalReason ({ result }: Proposed): RefusalReason | undefined {
