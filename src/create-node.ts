@@ -2,6 +2,7 @@ import { isPrivateKey } from '@libp2p/interface'
 import { ping } from '@libp2p/ping'
 import { createLibp2p } from 'libp2p'
 import { systemClock } from './base/async/clock.js'
+import { rethrowFor } from './base/caller-stack.js'
 import { isBytes } from './base/realms.js'
 import { InvalidArgumentError, isError, MembershipError, UnavailableError } from './errors.js'
 import { checkBoolean, checkOptions } from './base/arguments.js'
@@ -75,7 +76,9 @@ type Services = ServiceMap & { raft: RaftService, raftRelays: RelayService }
  * const cluster = await node.join('/raft/orders')
  * ```
  */
-export async function createNode (options: CreateNodeOptions = {}): Promise<RaftNode> { return await startNode(options) }
+export async function createNode (options: CreateNodeOptions = {}): Promise<RaftNode> {
+  return await startNode(options).catch(rethrowFor(options))
+}
 
 /** Does the work of {@link createNode}, for the callers in this package that need the inner parts of the node. */
 export async function startNode (options: CreateNodeOptions): Promise<InProcessNode> {

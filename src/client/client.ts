@@ -1,5 +1,6 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import { isBytes } from '../base/realms.js'
+import { forCaller, traceCalls, traceStream } from '../base/caller-stack.js'
 import { InvalidArgumentError, MembershipError, NoLeaderError, UnavailableError } from '../errors.js'
 import { LinkedSignal } from '../base/async/signals.js'
 import { hex } from '../base/bytes.js'
@@ -70,6 +71,12 @@ const SNAPSHOT_MS = 5 * 60_000
 /** A handle on a namespace for a process that is not a member: see {@link ClientApi}. */
 export class Client extends AdminHandle implements ClientApi {
   static { printAs(this, 'Client', ['namespace', 'closed']) }
+  static {
+    traceCalls(this.prototype, [
+      'destroy', 'exchangePeers', 'joinVoter', 'latestRevision', 'leave', 'members', 'policy', 'ready', 'setQuota', 'stats',
+      'transferLeadership', 'verify'
+    ])
+  }
 
   readonly namespace: string
   protected readonly context: HandleContext
@@ -129,7 +136,11 @@ export class Client extends AdminHandle implements ClientApi {
     warnOfIgnored(options, 'apply', [...CALL_OPTIONS, 'timeoutMs'])
     if (!isBytes(command)) throw new InvalidArgumentError('The command must be a Uint8Array')
     // Copied, because it may be sent later or again, and the caller may reuse its buffer.
-    return await this.#writes.apply(new Uint8Array(command), options)
+    try {
+      return await this.#writes.apply(new Uint8Array(command), options)
+    } catch (error) {
+      throw forCaller(error, options)
+    }
   }
 
   propose (what: string, command: Uint8Array, options?: ProposeOptions): Promise<Proposed> {
@@ -151,8 +162,12 @@ export class Client extends AdminHandle implements ClientApi {
   }
 
   async ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
-    this.context.signal.throwIfAborted()
-    return await ('waitMs' in query && query.waitMs > 0 ? this.#polls : this.#reads).ask(query, options)
+    try {
+      this.context.signal.throwIfAborted()
+      return await ('waitMs' in query && query.waitMs > 0 ? this.#polls : this.#reads).ask(query, options)
+    } catch (error) {
+      throw forCaller(error, options)
+    }
   }
 
   get #polls (): LongPolls {
@@ -216,8 +231,12 @@ export class Client extends AdminHandle implements ClientApi {
 
   async barrier (options?: CallOptions): Promise<number> {
     warnOfIgnored(options, 'barrier', CALL_OPTIONS)
-    this.context.signal.throwIfAborted()
-    return await this.#reads.barrier(options ?? undefined)
+    try {
+      this.context.signal.throwIfAborted()
+      return await this.#reads.barrier(options ?? undefined)
+    } catch (error) {
+      throw forCaller(error, options)
+    }
   }
 
   async #barrier (options: AskOptions): Promise<number> {
@@ -270,7 +289,7 @@ export class Client extends AdminHandle implements ClientApi {
   backup (options?: AbortOptions): AsyncIterable<Uint8Array> {
     warnOfIgnored(options, 'backup')
     const { namespace, init: { options: { keys } } } = this
-    return backupStream({ namespace, keys, takeSnapshot: async () => await this.#takeSnapshot(options) })
+    return traceStream(backupStream({ namespace, keys, takeSnapshot: async () => await this.#takeSnapshot(options) }), options)
   }
 
   /** Has one member take a snapshot, and reads it from that member. */

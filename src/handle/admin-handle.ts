@@ -1,5 +1,6 @@
 import { authorizeEdit, cancelMergeEdit, deauthorizeEdit, roleEdit } from '../access/policy-edits.js'
 import { warnOfBypass } from '../access/role-warning.js'
+import { traceCalls } from '../base/caller-stack.js'
 import { KvHandle } from './handle.js'
 import type { PolicyEdit } from '../access/policy-edits.js'
 import type { ChangeOptions, Role, RoleOptions, VoteResult } from '../api/api.js'
@@ -10,6 +11,8 @@ type Arguments<K extends keyof MemberChanges> = Parameters<MemberChanges[K]>
 
 /** The methods that change the members and the policy, which a member's handle and a client offer alike. */
 export abstract class AdminHandle extends KvHandle {
+  static { traceCalls(this.prototype, ['authorize', 'cancelMerge', 'deauthorize', 'setRole']) }
+
   protected abstract memberChanges (): MemberChanges
   /** Returns whether every client is known to be able to join the group. `what`: the name of the method, for errors. */
   protected abstract changePolicy (what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<boolean>

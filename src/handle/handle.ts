@@ -1,4 +1,5 @@
 import { InvalidArgumentError, LeaseNotFoundError, ProtocolVersionError, UnavailableError } from '../errors.js'
+import { forCaller, rethrowFor, traceCalls } from '../base/caller-stack.js'
 import { copyOf } from '../base/bytes.js'
 import { singleUse } from '../wire/command/single-use.js'
 import { checkNumber, checkOptions, checkSignal, toBytes, warnOfMisplaced, withOwnBytes } from '../base/arguments.js'
@@ -118,6 +119,12 @@ const LEASES_PAGE = 10_000
  * clients and sessions differ only in how these get to the group.
  */
 export abstract class KvHandle implements KeyValue, Recipes {
+  static {
+    // A call that waits passes a signal of its own to `propose` and `ask`, which leave the reason of that signal as it is.
+    traceCalls(this.prototype, ['lock', 'subscribe', 'watch'])
+    traceCalls(Queue.prototype, ['pop', 'result'])
+  }
+
   abstract readonly namespace: string
 
   /** Resolves with the command's index and result once it is applied. `what`: the operation, for error messages. */
@@ -318,22 +325,22 @@ export abstract class KvHandle implements KeyValue, Recipes {
 
   semaphore (name: string, permits: number, options?: never): Semaphore {
     warnOfMisplaced(options, 'semaphore', 'pass ttl, wait and signal to acquire()')
-    return semaphore(this.recipes, name, permits)
+    return traceCalls(semaphore(this.recipes, name, permits), ['acquire'])
   }
 
   election (name: string, options?: never): Election {
     warnOfMisplaced(options, 'election', 'pass ttl, wait and signal to campaign()')
-    return election(this.recipes, name)
+    return traceCalls(election(this.recipes, name), ['campaign'])
   }
 
   namedBarrier (name: string, options?: never): NamedBarrier {
     warnOfMisplaced(options, 'namedBarrier', 'pass a signal to hold(), release() or wait()')
-    return namedBarrier(this.recipes, name)
+    return traceCalls(namedBarrier(this.recipes, name), ['wait'])
   }
 
   doubleBarrier (name: string, count: number, options?: never): DoubleBarrier {
     warnOfMisplaced(options, 'doubleBarrier', 'pass ttl and signal to enter()')
-    return doubleBarrier(this.recipes, name, count)
+    return traceCalls(doubleBarrier(this.recipes, name, count), ['enter', 'leave'])
   }
 
   get cron (): CronApi { return new Cron(this.recipes, this) }
@@ -361,7 +368,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
       keepRenewing: lease => this.#leaseContext.renewals.keep(lease),
       run: (command, options) => {
         const last = command.type === 'queue-take'
-        return this.propose(command.type, encode(command), last ? { ...options, last } : options).then(answerOf)
+        return this.propose(command.type, encode(command), last ? { ...options, last } : options).then(answerOf, rethrowFor(options))
       }
     }
   }
@@ -399,12 +406,16 @@ export abstract class KvHandle implements KeyValue, Recipes {
 
   #write (what: string, command: Uint8Array, options: WriteOptions | undefined): Promise<Written> {
     this.#checkPeer(options)
-    return this.propose(what, command, options).then(writtenOf)
+    return this.propose(what, command, options).then(writtenOf, rethrowFor(options))
   }
 
   async #transact (what: string, command: TxnCommand, options: ProposeOptions | undefined): Promise<TxnResult> {
     this.#checkPeer(options)
-    return readTxn((await this.propose(what, encode(command), options)).result, command)
+    try {
+      return readTxn((await this.propose(what, encode(command), options)).result, command)
+    } catch (error) {
+      throw forCaller(error, options)
+    }
   }
 }
 
@@ -421,7 +432,7 @@ function leaseCalls (handle: KvHandle): KeptLeases {
     grant: async options => {
       checkOptions(options, ['ttl', 'signal'], 'the options of grant')
       const command = toGrant(options?.ttl)
-      const { result } = await handle.propose('grant', encode(command), options)
+      const { result } = await handle.propose('grant', encode(command), options).catch(rethrowFor(options))
       return { id: readResultOf('written', result).revision, ttl: command.ttl }
     },
     keepAlive: async (id, options) => {
@@ -433,6 +444,7 @@ function leaseCalls (handle: KvHandle): KeptLeases {
     revoke: async (id, options) => {
       checkSignal(options, 'revoke')
       const { result } = await handle.propose('revoke', encode({ type: 'revoke', leases: [checkLease(id)], expired: false }), options)
+        .catch(rethrowFor(options))
       if (readResultOf('counted', result).count === 0) throw noLease(handle, id)
     },
     timeToLive: async (id, options) => {

@@ -1,6 +1,8 @@
 import { whenAborted } from '../base/async/signals.js'
+import { forCaller } from '../base/caller-stack.js'
 import { TaskLimit } from '../base/async/task-limit.js'
 import { ClosedError } from '../errors.js'
+import type { AbortOptions } from '../base/async/signals.js'
 
 /** The program has ended the iteration. This is no failure. */
 class Returned extends ClosedError { static override readonly name: string = 'ClosedError' }
@@ -11,10 +13,12 @@ export abstract class PolledEvents<T> {
   protected ready: T[] = []
   /** Calls run one after another, because two requests at a time would get the same events. */
   protected readonly turns = new TaskLimit(1)
+  protected readonly caller: AbortOptions
   readonly #ending = new AbortController()
 
-  /** @param signals - those of the handle and of the caller. Either ends the iteration */
+  /** @param signals - those of the caller and of the handle, in this order. Either ends the iteration */
   constructor (signals: ReadonlyArray<AbortSignal | undefined>, private readonly closedMessage: string) {
+    this.caller = { signal: signals[0] }
     // Not AbortSignal.any: the signal that it returns stays in memory for as long as the longest-lived of these.
     for (const signal of signals) {
       if (signal !== undefined) whenAborted(this.signal, whenAborted(signal, () => { this.end(signal.reason) }))
@@ -31,7 +35,7 @@ export abstract class PolledEvents<T> {
       return { done: false, value: await this.turns.run(async () => (await this.fill()).shift() as T) }
     } catch (error) {
       if (error instanceof Returned) return { done: true, value: undefined }
-      throw error
+      throw forCaller(error, this.caller)
     }
   }
 

@@ -1,4 +1,5 @@
 import { retry } from '../base/async/backoff.js'
+import { forCaller } from '../base/caller-stack.js'
 import { CompactedError } from '../errors.js'
 import { isTransient } from '../recipes/shared/waiting.js'
 import { laterPosition } from '../protocol/queries.js'
@@ -54,7 +55,13 @@ export class KvWatch extends PolledEvents<WatchEvent> implements Watch {
 
   get #reached (): WatchPosition { return this.#position = laterPosition(this.#position, this.#progress.quietBefore?.() ?? 0) }
 
-  async nextBatch (): Promise<readonly WatchEvent[]> { return await this.turns.run(async () => (await this.fill()).splice(0)) }
+  async nextBatch (): Promise<readonly WatchEvent[]> {
+    try {
+      return await this.turns.run(async () => (await this.fill()).splice(0))
+    } catch (error) {
+      throw forCaller(error, this.caller)
+    }
+  }
 
   /** An error ends the watch for good. */
   protected async poll (): Promise<void> {

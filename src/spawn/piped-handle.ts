@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
 import { PassThrough } from 'node:stream'
 import { warnOfIgnored } from '../base/arguments.js'
+import { forCaller, forCallerOf, traceStream } from '../base/caller-stack.js'
 import { systemClock } from '../base/async/clock.js'
 import { LinkedSignal } from '../base/async/signals.js'
 import { asError } from '../errors.js'
@@ -98,14 +99,22 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
   }
 
   async ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
-    this.context.signal.throwIfAborted()
-    return await ('waitMs' in query && query.waitMs > 0 ? this.#polls : this.#reads).ask(query, options)
+    try {
+      this.context.signal.throwIfAborted()
+      return await ('waitMs' in query && query.waitMs > 0 ? this.#polls : this.#reads).ask(query, options)
+    } catch (error) {
+      throw forCaller(error, options)
+    }
   }
 
   async barrier (options?: AskOptions): Promise<number> {
     warnOfIgnored(options, 'barrier', Object.keys(this.barrierOptions({})))
-    this.context.signal.throwIfAborted()
-    return await this.#reads.barrier(this.barrierOptions(options ?? {}))
+    try {
+      this.context.signal.throwIfAborted()
+      return await this.#reads.barrier(this.barrierOptions(options ?? {}))
+    } catch (error) {
+      throw forCaller(error, options)
+    }
   }
 
   async latestRevision (options?: AbortOptions): Promise<number> { return await this.#call('latestRevision', [options]) as number }
@@ -119,7 +128,7 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
 
   backup (options?: AbortOptions): AsyncIterable<Uint8Array> {
     warnOfIgnored(options, 'backup')
-    return this.#pieces(options?.signal)
+    return traceStream(this.#pieces(options?.signal), options)
   }
 
   async close (options?: AbortOptions): Promise<void> {
@@ -139,8 +148,12 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
   }
 
   async #call (method: string, args: unknown[]): Promise<unknown> {
-    if (this.known.isClosed) throw this.context.signal.reason
-    return await this.init.calls.call('forward', [this.init.id, method, args], { limitMs: this.init.requestMs })
+    try {
+      if (this.known.isClosed) throw this.context.signal.reason
+      return await this.init.calls.call('forward', [this.init.id, method, args], { limitMs: this.init.requestMs })
+    } catch (error) {
+      throw forCallerOf(error, args)
+    }
   }
 
   async * #pieces (caller: AbortSignal | undefined): AsyncGenerator<Uint8Array> {

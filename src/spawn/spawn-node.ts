@@ -1,5 +1,6 @@
 import { raceSignal } from 'race-signal'
 import { checkOptions } from '../base/arguments.js'
+import { forCaller } from '../base/caller-stack.js'
 import { exitIfCopy } from './child-command.js'
 import { Child } from './child.js'
 import type { SpawnedNode, SpawnNodeOptions } from './types.js'
@@ -32,6 +33,6 @@ export async function spawnNode (options: SpawnNodeOptions = {}): Promise<Spawne
     return await raceSignal(SpawnedNode.start(child, options), options.signal, { translateError: ({ reason }) => reason as Error })
   } catch (error) {
     await child.kill()
-    throw error
+    throw forCaller(error, options)
   }
 }

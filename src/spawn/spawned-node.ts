@@ -1,6 +1,7 @@
 import { checkPeer, checkPeerOrAddress, resolveClientOptions } from '../api/options.js'
 import { checkNamespace } from '../api/validate.js'
 import { systemClock } from '../base/async/clock.js'
+import { forCallerOf, traceCalls } from '../base/caller-stack.js'
 import { logFailure, rareLog } from '../base/log.js'
 import { copyData } from '../base/realms.js'
 import { GroupFailedError, InvalidArgumentError, NamespaceDeletedError, UnavailableError, UnknownNamespaceError } from '../errors.js'
@@ -53,6 +54,7 @@ interface Entry {
 /** A node in a child process. It is its own `raft`. */
 export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft, WithInternals<NodeInternals> {
   static { printAs(this, 'SpawnedNode', ['peerId', 'pid']) }
+  static { traceCalls(this.prototype, ['drain', 'join', 'serveHttp']) }
 
   peerId!: PeerId
   failure: Error | undefined
@@ -209,7 +211,13 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   }
 
   #forward<K extends 'compact' | 'dropData' | 'leaveAll'> (method: K): SpawnedRaft[K] {
-    return (async (...args: unknown[]) => await this.#calls.call('forward', [0, method, args])) as never
+    return (async (...args: unknown[]) => {
+      try {
+        return await this.#calls.call('forward', [0, method, args])
+      } catch (error) {
+        throw forCallerOf(error, args)
+      }
+    }) as never
   }
 
   #handleInit (id: number, namespace: string, component: string): Omit<PipedHandleInit, 'pollMs' | 'requestMs' | 'attemptMs'> {

@@ -100,9 +100,9 @@ describe('a watch', () => {
 
   it.each([new NotAuthorizedError('no'), new ClosedError('closed'), new TypeError('a bug')])('ends after a permanent error: %s', async error => {
     const { watch, asked } = setup([error])
-    await expect(watch.next()).rejects.toBe(error)
-    await expect(watch.next()).rejects.toBe(error)
-    await expect(watch.nextBatch()).rejects.toBe(error)
+    await expect(watch.next()).rejects.toStrictEqual(error)
+    await expect(watch.next()).rejects.toStrictEqual(error)
+    await expect(watch.nextBatch()).rejects.toStrictEqual(error)
     expect(asked).toHaveLength(1)
   })
 

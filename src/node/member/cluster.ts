@@ -1,4 +1,5 @@
 import { InvalidArgumentError, UnavailableError } from '../../errors.js'
+import { forCaller, traceCalls, traceStream } from '../../base/caller-stack.js'
 import { checkSignal, warnOfIgnored } from '../../base/arguments.js'
 import { copyOf } from '../../base/bytes.js'
 import { backupStream } from '../../backup/backup.js'
@@ -86,6 +87,12 @@ const EVENTS = Object.keys({
 /** A member's handle on a namespace; see {@link ClusterApi}. */
 export class Cluster extends AdminHandle implements ClusterApi, WithInternals<MemberInternals> {
   static { printAs(this, 'Cluster', ['namespace', 'state']) }
+  static {
+    traceCalls(this.prototype, [
+      'close', 'destroy', 'dropSetAside', 'joinVoter', 'latestRevision', 'leave', 'ready', 'setQuota', 'transferLeadership', 'verify',
+      'waitForLeader'
+    ])
+  }
 
   readonly namespace: string
   protected readonly pollMs = MEMBER_POLL_MS
@@ -142,8 +149,12 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     }
     // Copied before the first wait, because the caller may reuse its buffer as soon as this call returns.
     const own = copyOf(command)
-    if (this.#isStarting) await this.#whenStarted(options)
-    return await this.#writes.apply(own, options)
+    try {
+      if (this.#isStarting) await this.#whenStarted(options)
+      return await this.#writes.apply(own, options)
+    } catch (error) {
+      throw forCaller(error, options)
+    }
   }
 
   /** Not `async`, because each waiting function takes about 400 bytes, and a burst has hundreds of thousands of calls. */
@@ -163,8 +174,12 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     if ('key' in query) checkKey(query.key, this.host.options.limits)
     // A member serves these from its own disk, without a leader.
     const isLocal = query.type === 'changes' || ('consistency' in query && query.consistency === 'stale')
-    if (isLocal ? this.#member.isForming : this.#isStarting) await this.#whenStarted(options)
-    return await ('waitMs' in query && query.waitMs > 0 ? this.#polls : this.#reads).ask(query, options)
+    try {
+      if (isLocal ? this.#member.isForming : this.#isStarting) await this.#whenStarted(options)
+      return await ('waitMs' in query && query.waitMs > 0 ? this.#polls : this.#reads).ask(query, options)
+    } catch (error) {
+      throw forCaller(error, options)
+    }
   }
 
   get #polls (): LongPolls {
@@ -216,8 +231,13 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
 
   async barrier (options?: AbortOptions): Promise<number> {
     warnOfIgnored(options, 'barrier')
-    if (this.#isStarting) await this.#whenStarted(options)
-    const index = await this.#reads.barrier(options ?? undefined)
+    let index: number
+    try {
+      if (this.#isStarting) await this.#whenStarted(options)
+      index = await this.#reads.barrier(options ?? undefined)
+    } catch (error) {
+      throw forCaller(error, options)
+    }
     // The program reads its own state machine next, and that is about to be closed and reset.
     if (this.#member.group === undefined) {
       throw new UnavailableError(`The membership of this node in ${this.namespace} ended during a barrier: try again`)
@@ -243,7 +263,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
       const limits = this.#member.isDirectoryLost ? { signal: options?.signal } : this.#requestOptions(options)
       return { ...await snapshots.take({ ...limits, timeoutMs: SNAPSHOT_MS }), poolSettings: poolSettings?.() }
     }
-    return backupStream({ namespace, keys, takeSnapshot })
+    return traceStream(backupStream({ namespace, keys, takeSnapshot }), options)
   }
 
   isLeader (): boolean { return this.#member.state === 'leader' }

@@ -1,6 +1,7 @@
 import { raceSignal } from 'race-signal'
 import { checkReady } from '../../api/ready-options.js'
 import { checkBoolean, checkOptions, checkSignal, warnOfIgnored } from '../../base/arguments.js'
+import { traceCalls } from '../../base/caller-stack.js'
 import { GuardedEmitter } from '../../base/guarded-emitter.js'
 import { MembershipError } from '../../errors.js'
 import { INTERNALS } from '../context/internals.js'
@@ -10,6 +11,8 @@ import type { NodeInternals, WithInternals } from '../context/internals.js'
 
 /** The probes and the stop of a node, which `createNode` and `spawnNode` share. */
 export abstract class NodeBase extends GuardedEmitter<RaftNodeEvents> {
+  static { traceCalls(this.prototype, ['safeToStop', 'stop']) }
+
   #stopped: Promise<void> | undefined
   /** Whether the first call of `stop` has asked to leave. */
   #leaves = false

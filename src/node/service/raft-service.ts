@@ -1,6 +1,7 @@
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { serviceCapabilities, serviceDependencies } from '@libp2p/interface'
 import { systemClock } from '../../base/async/clock.js'
+import { forCaller, traceCalls } from '../../base/caller-stack.js'
 import { checkOptions } from '../../base/arguments.js'
 import { InvalidArgumentError, MembershipError, NamespaceDeletedError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
 import { openBackupStore } from '../../backup/store/index.js'
@@ -90,6 +91,8 @@ interface Running {
 
 /** The raft service of a node: the namespaces that it hosts, and its clients. */
 export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable, WithInternals<NodeInternals> {
+  static { traceCalls(this.prototype, ['compact', 'dropData', 'leaveAll']) }
+
   readonly #init: ReturnType<typeof resolveInit>
   readonly #log: Logger
   readonly #hosts = new Map<string, NamespaceHost>()
@@ -351,7 +354,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     } catch (error) {
       if (error instanceof NamespaceDeletedError) this.#deleted.add(namespace)
       await host.close()
-      throw error
+      throw forCaller(error, options)
     } finally {
       // A pool may go through any number of names.
       if (this.pools.contains(namespace)) this.#isLoading.delete(namespace)

@@ -1,0 +1,99 @@
+/**
+ * Puts the caller's line into the stack of an error. Most errors are created in a socket's callback, a timer or another process, where
+ * the stack has no frame of the program. V8 finds the caller by following the promises that wait for a call, so a call that succeeds
+ * records nothing.
+ */
+import {
+  BusyError, factsOf, GroupFailedError, LeaseLostError, NoLeaderError, RaftMeshError, SessionExpiredError, StorePoisonedError,
+  UnavailableError, UnknownOutcomeError, withFacts
+} from '../errors.js'
+import { systemClock } from './async/clock.js'
+import type { AbortOptions } from './async/signals.js'
+
+/** Frames beyond `Error.stackTraceLimit`, because those of a recipe alone may fill that limit. */
+const OWN_FRAMES = 20
+/** A program also gets these errors as the reason of a session's or lease's signal, or as the failure of a node, and may compare them. */
+const PUBLISHED = [SessionExpiredError, LeaseLostError, GroupFailedError, StorePoisonedError]
+/** An overload or an outage fails all waiting calls with these errors. */
+const IN_BULK = [BusyError, UnavailableError, NoLeaderError, UnknownOutcomeError]
+/** Maximum number of stacks for those errors in one second. A stack takes about 10 µs, which is more than the rest of a failing call. */
+const BULK_STACKS = 1_000
+
+const bulk = { endsAt: -Infinity, left: 0 }
+
+function takeBulkStack (): boolean {
+  const now = systemClock.now()
+  if (now >= bulk.endsAt) Object.assign(bulk, { endsAt: now + 1_000, left: BULK_STACKS })
+  return bulk.left-- > 0
+}
+
+/**
+ * Returns a copy of an error with the stack of the call that is failing. Use it where a rejection is caught on the caller's own chain of
+ * promises. The error itself never changes, because many calls may share it. Its frames are left out, because they may be another caller's.
+ *
+ * The reason of the caller's signal, and errors that are not raftmesh's own, are returned as they are.
+ */
+export function forCaller (error: unknown, options?: AbortOptions): unknown {
+  if (!(error instanceof RaftMeshError) || error === options?.signal?.reason || PUBLISHED.some(type => error instanceof type)) return error
+  const limit = Error.stackTraceLimit
+  if (!(limit > 0) || (IN_BULK.some(type => error instanceof type) && !takeBulkStack())) return error
+  // Unlike an assignment, this does not throw if the program has frozen `Error`.
+  Reflect.set(Error, 'stackTraceLimit', 0)
+  const copy = Object.setPrototypeOf(new Error(), Object.getPrototypeOf(error) as object) as RaftMeshError
+  Reflect.set(Error, 'stackTraceLimit', limit + OWN_FRAMES)
+  try {
+    for (const key of Reflect.ownKeys(error)) {
+      if (key !== 'stack') Object.defineProperty(copy, key, Object.getOwnPropertyDescriptor(error, key) as PropertyDescriptor)
+    }
+    Error.captureStackTrace(copy, forCaller)
+  } finally {
+    Reflect.set(Error, 'stackTraceLimit', limit)
+  }
+  const facts = factsOf(error)
+  return Object.keys(facts).length === 0 ? copy : withFacts(copy, facts)
+}
+
+function rethrow (error: unknown): never { throw forCaller(error) }
+
+/** Returns a handler of rejections that throws {@link forCaller}. Calls without a signal share one, so that they need no memory for it. */
+export function rethrowFor (options: AbortOptions | undefined): (error: unknown) => never {
+  return options?.signal === undefined ? rethrow : rethrowWith.bind(options)
+}
+
+function rethrowWith (this: AbortOptions, error: unknown): never { throw forCaller(error, this) }
+
+/** Like {@link forCaller}, for a call whose options may be any of its arguments. */
+export function forCallerOf (error: unknown, args: readonly unknown[]): unknown {
+  return forCaller(error, (args as ReadonlyArray<AbortOptions | undefined>).findLast(arg => arg?.signal !== undefined))
+}
+
+type AsyncMethod<T> = { [K in keyof T]: T[K] extends (...args: never[]) => Promise<unknown> ? K : never }[keyof T] & string
+
+/**
+ * Makes methods of an object or a prototype reject with {@link forCaller}, and returns that target. It costs a promise for each call, so
+ * frequent calls catch their errors themselves. It is not for a method such as `update`, which passes on the errors of the program.
+ */
+export function traceCalls<T extends object> (target: T, names: ReadonlyArray<AsyncMethod<T>>): T {
+  for (const name of names) {
+    const method = target[name] as (...args: unknown[]) => Promise<unknown>
+    const traced = async function (this: T, ...args: unknown[]): Promise<unknown> {
+      try {
+        return await method.apply(this, args)
+      } catch (error) {
+        throw forCallerOf(error, args)
+      }
+    }
+    Object.defineProperties(traced, { name: { value: name }, length: { value: method.length } })
+    Object.defineProperty(target, name, { value: traced, writable: true, configurable: true })
+  }
+  return target
+}
+
+/** Makes an iteration fail with {@link forCaller}. */
+export async function * traceStream<T> (stream: AsyncIterable<T>, options: AbortOptions | undefined): AsyncGenerator<T> {
+  try {
+    yield * stream
+  } catch (error) {
+    throw forCaller(error, options)
+  }
+}

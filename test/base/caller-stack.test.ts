@@ -1,0 +1,31 @@
+import { expect, it } from 'vitest'
+import { forCaller } from '../../src/base/caller-stack.js'
+import { BusyError, ClosedError, factsOf, NotLeaderError, SessionExpiredError, withFacts } from '../../src/errors.js'
+
+it('a copy keeps the class, the fields, the cause and the facts, and leaves the error as it is', () => {
+  const cause = new Error('why')
+  const error = withFacts(Object.assign(new NotLeaderError('not here', 'peer', { cause }), { code: 'E1' }), { missing: 'a leader' })
+  const [{ stack }, { stackTraceLimit }] = [error, Error]
+  const copy = forCaller(error) as NotLeaderError
+  expect(copy).not.toBe(error)
+  expect(copy).toStrictEqual(error)
+  expect(copy.cause).toBe(cause)
+  expect(factsOf(copy)).toEqual({ missing: 'a leader' })
+  expect(copy.stack).toMatch(/^NotLeaderError: not here\n {4}at /)
+  expect([error.stack, Error.stackTraceLimit]).toEqual([stack, stackTraceLimit])
+})
+
+it('errors that a program may compare keep their identity', () => {
+  const signal = AbortSignal.abort(new ClosedError('of the program'))
+  for (const error of [signal.reason, new TypeError('a bug'), 'text', undefined, new SessionExpiredError('over')]) {
+    expect(forCaller(error, { signal })).toBe(error)
+  }
+})
+
+it('an overload gets a limited number of stacks, and takes none from other errors', () => {
+  const [busy, closed] = [new BusyError('busy'), new ClosedError('closed')]
+  const errors = Array.from({ length: 20_000 }, () => forCaller(busy))
+  expect(errors[0]).not.toBe(busy)
+  expect(errors.includes(busy)).toBe(true)
+  expect(forCaller(closed)).not.toBe(closed)
+})
