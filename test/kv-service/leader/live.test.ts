@@ -231,7 +231,7 @@ describe('a subscription', () => {
     ]) {
       const { subscription, fail, clock } = await listening()
       fail(lasting)
-      const ended = expect(subscription.next()).rejects.toBe(lasting)
+      const ended = expect(subscription.next()).rejects.toStrictEqual(lasting)
       await clock.advance(2_000)
       await subscription.return?.()
       await ended
