@@ -1,4 +1,5 @@
 import { InvalidArgumentError, LeaseNotFoundError, LockLostError, ProtocolVersionError, UnavailableError } from '../errors.js'
+import { forCaller, rethrowFor, traceCalls } from '../base/caller-stack.js'
 import { copyOf } from '../base/bytes.js'
 import { singleUse } from '../wire/command/single-use.js'
 import { checkNumber, checkOptions, checkSignal, toBytes, warnOfMisplaced, withOwnBytes } from '../base/arguments.js'
@@ -123,6 +124,12 @@ const LEASES_PAGE = 10_000
  * clients and sessions differ only in how these get to the group.
  */
 export abstract class KvHandle implements KeyValue, Recipes {
+  static {
+    // A call that waits passes a signal of its own to `propose` and `ask`, which leave the reason of that signal as it is.
+    traceCalls(this.prototype, ['lock', 'subscribe', 'watch'])
+    traceCalls(Queue.prototype, ['pop', 'result'])
+  }
+
   abstract readonly namespace: string
 
   /** Resolves with the command's index and result once it is applied. `what`: the operation, for error messages. */
@@ -325,22 +332,22 @@ export abstract class KvHandle implements KeyValue, Recipes {
 
   semaphore (name: string, permits: number, options?: never): Semaphore {
     warnOfMisplaced(options, 'semaphore', 'pass ttl, wait and signal to acquire()')
-    return semaphore(this.recipes, name, permits)
+    return traceCalls(semaphore(this.recipes, name, permits), ['acquire'])
   }
 
   election (name: string, options?: never): Election {
     warnOfMisplaced(options, 'election', 'pass ttl, wait and signal to campaign()')
-    return election(this.recipes, name)
+    return traceCalls(election(this.recipes, name), ['campaign'])
   }
 
   namedBarrier (name: string, options?: never): NamedBarrier {
     warnOfMisplaced(options, 'namedBarrier', 'pass a signal to hold(), release() or wait()')
-    return namedBarrier(this.recipes, name)
+    return traceCalls(namedBarrier(this.recipes, name), ['wait'])
   }
 
   doubleBarrier (name: string, count: number, options?: never): DoubleBarrier {
     warnOfMisplaced(options, 'doubleBarrier', 'pass ttl and signal to enter()')
-    return doubleBarrier(this.recipes, name, count)
+    return traceCalls(doubleBarrier(this.recipes, name, count), ['enter', 'leave'])
   }
 
   get cron (): CronApi { return new Cron(this.recipes, this) }
@@ -368,8 +375,10 @@ export abstract class KvHandle implements KeyValue, Recipes {
       keepRenewing: lease => this.#leaseContext.renewals.keep(lease),
       run: (command, options) => {
         const [{ type }, bytes] = [command, encode(command)]
-        if (type !== 'queue-take' && type !== 'line-join') return this.propose(type, bytes, options).then(answerOf, asNotHeld)
-        return this.#grant(type, bytes, type === 'queue-take' ? { ...options, last: true } : options).then(grantOf)
+        if (type === 'queue-take' || type === 'line-join') {
+          return this.#grant(type, bytes, type === 'queue-take' ? { ...options, last: true } : options).then(grantOf, rethrowFor(options))
+        }
+        return this.propose(type, bytes, options).then(answerOf, (error: unknown) => { throw forCaller(asNotHeld(error), options) })
       }
     }
   }
@@ -389,7 +398,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
       keepAlive: async (id, options) => await this.leases.keepAlive(id, options),
       revoke: async (id, options) => { await revoke(this, id, options) },
       grant: async ({ ttl, signal }) => {
-        const granted = await this.#grant('grant', encode(toGrant(ttl)), { signal })
+        const granted = await this.#grant('grant', encode(toGrant(ttl)), { signal }).catch(rethrowFor({ signal }))
         return { id: writtenOf(granted).revision, ttl, clusterId: granted.clusterId }
       }
     }
@@ -421,12 +430,16 @@ export abstract class KvHandle implements KeyValue, Recipes {
 
   #write (what: string, command: Uint8Array, options: WriteOptions | undefined): Promise<Written> {
     this.#checkPeer(options)
-    return this.propose(what, command, options).then(writtenOf)
+    return this.propose(what, command, options).then(writtenOf, rethrowFor(options))
   }
 
   async #transact (what: string, command: TxnCommand, options: ProposeOptions | undefined): Promise<TxnResult> {
     this.#checkPeer(options)
-    return readTxn((await this.propose(what, encode(command), options)).result, command)
+    try {
+      return readTxn((await this.propose(what, encode(command), options)).result, command)
+    } catch (error) {
+      throw forCaller(error, options)
+    }
   }
 
   /** Runs a transaction that has a fence or acknowledges an item. */
@@ -436,7 +449,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
     const { result } = await this.propose('txn', bytes, { ...options, clusterId }).catch(async (error: unknown) => {
       if (!(error instanceof LeaseNotFoundError)) throw error
       return await this.propose('txn', withoutHolder(bytes, isFenced), options)
-    })
+    }).catch(rethrowFor(options))
     return readTxn(result, command)
   }
 }
@@ -450,12 +463,14 @@ const grantOf = (granted: Proposed & OfGroup): KvAnswer & OfGroup => Object.assi
 const noGroup = (): undefined => undefined
 const writtenOf = ({ result }: Proposed): Written => ({ revision: readResultOf('written', result).revision })
 
-function asNotHeld (error: unknown): never {
-  throw error instanceof LeaseNotFoundError ? new LockLostError(error.message, { cause: error }) : error
+/** The group refuses a command of a recipe with a LockLostError if it lacks the lease. So does a handle that has moved. */
+function asNotHeld (error: unknown): unknown {
+  return error instanceof LeaseNotFoundError ? new LockLostError(error.message, { cause: error }) : error
 }
 
 async function revoke (handle: KvHandle, id: number, options: ProposeOptions | undefined): Promise<void> {
   const { result } = await handle.propose('revoke', encode({ type: 'revoke', leases: [checkLease(id)], expired: false }), options)
+    .catch(rethrowFor(options))
   if (readResultOf('counted', result).count === 0) throw noLease(handle, id)
 }
 
@@ -465,7 +480,7 @@ function leaseCalls (handle: KvHandle): KeptLeases {
     grant: async options => {
       checkOptions(options, ['ttl', 'signal'], 'the options of grant')
       const command = toGrant(options?.ttl)
-      const { result } = await handle.propose('grant', encode(command), options)
+      const { result } = await handle.propose('grant', encode(command), options).catch(rethrowFor(options))
       return { id: readResultOf('written', result).revision, ttl: command.ttl }
     },
     keepAlive: async (id, options) => {

@@ -2,6 +2,7 @@ import { raceSignal } from 'race-signal'
 import { setMaxListeners } from 'node:events'
 import { LeaseNotFoundError, LockLostError, RaftMeshError, UnknownOutcomeError } from '../../errors.js'
 import { checkDuration, checkOptions } from '../../base/arguments.js'
+import { forCaller } from '../../base/caller-stack.js'
 import { FAIL_OPTIONS, toFailure } from './queue-failures.js'
 import { ProgressWriter } from './queue-progress.js'
 import { attemptMsAfter, sendFailure } from './queue-requests.js'
@@ -331,7 +332,11 @@ export class TakenItem implements QueueItem {
     if (options?.result !== undefined) this.#result = toAckResult(this.queue, options.result)
     if (this.#repeated !== undefined) await this.#withdrawReturn(options?.signal)
     // Concurrent calls share one request. A second one would not find the item, and would conclude that it was lost.
-    await raceSignal(this.#acking ?? this.#startAck([this]), options?.signal)
+    try {
+      await raceSignal(this.#acking ?? this.#startAck([this]), options?.signal)
+    } catch (error) {
+      throw forCaller(error, options)
+    }
   }
 
   progress (progress: unknown): void {
