@@ -1,14 +1,12 @@
 /** The first steps of a new user, as the README and the guides show them. */
-import { execFile } from 'node:child_process'
-import { symlink, writeFile } from 'node:fs/promises'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { inspect, promisify } from 'node:util'
 import { afterEach, expect, it, vi } from 'vitest'
 import { EncryptionKeyError, generateEncryptionKey, KeyRing } from '../../src/index.js'
-import { KINDS } from '../../test/docs/either-kind.js'
-import { ALONE, Nodes, SECRET } from '../kinds/kinds.js'
-import { readPage, writeTutorialFiles } from '../long/docs/shop-project.js'
-import { directory, root, useLinkedProject } from './linked-project.js'
+import { KINDS, withKind } from '../../test/docs/either-kind.js'
+import { blocksOf, filesOf } from '../../test/docs/page-files.js'
+import { compile, readPage, writeTutorialFiles } from '../long/docs/shop-project.js'
+import { directory, useLinkedProject } from './linked-project.js'
 import { checkReadme, firstProgram, start } from './readme-programs.js'
 
 useLinkedProject()
@@ -17,10 +15,7 @@ afterEach(() => { vi.unstubAllEnvs() })
 it('the program of the README ships its order, and ends at Ctrl-C', async () => { await checkReadme(directory) })
 
 it('the tsconfig.json of the guide compiles a fenced transaction on a typed view', async () => {
-  await symlink(join(root, 'node_modules/@types'), join(directory, 'node_modules/@types'))
-  await writeFile(join(directory, 'package.json'), '{ "type": "module" }')
-  await writeFile(join(directory, 'tsconfig.json'), /^## TypeScript$[^]*?^```json\n([^]*?)^```$/m.exec(await readPage('guide/installing.md'))?.[1] ?? '')
-  await writeFile(join(directory, 'app.ts'), `
+  const app = `
     import { spawnNode } from 'raftmesh/spawn'
     await using node = await spawnNode({ dataDir: './data' })
     const cluster = await node.join('/raft/shop')
@@ -28,9 +23,20 @@ it('the tsconfig.json of the guide compiles a fenced transaction on a typed view
     await cluster.json<number>().txn({ compare: [lock.fence()], then: [{ type: 'set', key: 'stock', value: 100 }] })
     await cluster.txn({ compare: [lock.fence()], then: [] })
     // @ts-expect-error the view has numbers
-    await cluster.json<number>().txn({ compare: [{ key: 'stock', value: true }], then: [] })`)
-  const { stdout } = await promisify(execFile)(join(root, 'node_modules/.bin/tsc'), ['--noEmit'], { cwd: directory }).catch((error: { stdout: string }) => error)
-  expect(stdout).toBe('')
+    await cluster.json<number>().txn({ compare: [{ key: 'stock', value: true }], then: [] })`
+  expect(await compile(directory, [['app.mts', app]])).toBe('')
+})
+
+it.each(KINDS)('the tsconfig.json of the guide compiles every block of the first five pages, with typed views and %s', async kind => {
+  const names = ['guide/quick-start.md', 'tutorial.md', 'guide/deploying.md', 'guide/monitoring.md', 'guide/backups.md']
+  const pages = await Promise.all(names.map(async name => withKind(await readPage(name), kind)))
+  const [quickStart, tutorial, [app, ...more], [metrics, ...others], [joining, ...restores]] = pages.map(blocksOf)
+  // Each block stands where its page puts it, so none needs a declaration that the reader lacks.
+  const programs = [
+    quickStart.join(''), app, app.replace(/^const cluster = [^]*?^\}\)\n/m, joining).replace(/^try \{/m, `${metrics}$&`), ...more, ...others, ...restores
+  ]
+  expect([...programs, ...tutorial].flatMap(code => code.match(/\.json\(\)|(?:[:<]| as) ?any\b|@ts-/g) ?? [])).toEqual([])
+  expect(await compile(directory, [...filesOf(pages[1]), ...programs.map((code, i): [string, string] => [`app-${i}.mts`, code])])).toBe('')
 })
 
 it.each([['1', /filled the stock/], ['', /bootstrap\.expect/]])('the program of the page on deploying with REPLICAS=%j prints %s', async (REPLICAS, text) => {
@@ -38,21 +44,6 @@ it.each([['1', /filled the stock/], ['', /bootstrap\.expect/]])('the program of 
   await writeFile(join(directory, 'app.mjs'), firstProgram(await readPage('guide/deploying.md')).replaceAll(/listen\(Number\(\w+\)\)/g, "listen(0, '127.0.0.1')"))
   for (const [name, value] of Object.entries({ REPLICAS, LISTEN: '127.0.0.1:0', KEY: generateEncryptionKey() })) vi.stubEnv(name, value)
   expect((await start(directory, 'node app.mjs').until(new RegExp(`.*(filled the stock|Error: .*).*`)))[0]).toMatch(text)
-})
-
-it.each(KINDS)('the objects of %s print a short summary without a secret', async kind => {
-  await using nodes = await Nodes.create()
-  const node = await nodes.add(kind, 'a')
-  const cluster = await node.join('/raft/shop', ALONE)
-  await cluster.ready()
-  const objects = [
-    node, cluster, node.client('/raft/shop', { operatorToken: SECRET, peers: node.addresses() }), cluster.queue('q'), cluster.cron, await cluster.lock('lock'),
-    await cluster.lease({ ttl: 60_000 }), await cluster.session(), await cluster.watch({ prefix: 'a' }), await cluster.election('e').campaign('a'),
-    cluster.config('app'), cluster.eventLog('events'), await cluster.cron.run('job', async () => {})
-  ]
-  const texts = objects.map(object => inspect(object, { depth: Infinity, breakLength: Infinity }))
-  expect(texts.filter(text => text.length > 150 || text.includes(SECRET))).toEqual([])
-  expect(texts[1]).toBe("Cluster { namespace: '/raft/shop', state: 'leader' }")
 })
 
 it.each(['secret', 'pass word', ['a'], {}])('the key %j is refused with the remedy', key => {

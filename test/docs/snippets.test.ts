@@ -2,6 +2,7 @@ import { readdir, readFile } from 'node:fs/promises'
 import ts from 'typescript'
 import { describe, expect, it } from 'vitest'
 import { KINDS, withKind } from './either-kind.js'
+import { filesOf } from './page-files.js'
 import { program, root, strictest } from './program.js'
 
 /** Declarations that the snippets of all pages may use. */
@@ -23,9 +24,6 @@ declare global {
   type Own = (...given: unknown[]) => void
 }
 `
-
-/** The module of the tutorial. It is JavaScript, and `integration/long/docs/tutorial.test.ts` runs it. */
-const shop = "declare module '*/shop.mjs'"
 
 /** TS2355: a function must return a value. Snippets may leave out the body of a function. */
 const LEFT_OUT = 2355
@@ -52,6 +50,10 @@ async function snippets (): Promise<Snippet[]> {
       }
     }
   }
+  // The page on deploying imports the tutorial's module, so these files keep their names.
+  for (const [name, text] of filesOf(await readFile(`${root}docs/tutorial.md`, 'utf8'))) {
+    found.push({ where: `${name} of docs/tutorial.md`, path: `${root}test/docs/${name}`, text })
+  }
   return found
 }
 
@@ -59,7 +61,7 @@ describe('the code in the README and the guide', () => {
   it('compiles with the strictest settings', async () => {
     const all = await snippets()
     expect(all.length).toBeGreaterThan(10)
-    const declarations = { [`${root}test/docs/given.ts`]: given, [`${root}test/docs/shop.d.ts`]: shop }
+    const declarations = { [`${root}test/docs/given.ts`]: given }
     const whole = program({ ...declarations, ...Object.fromEntries(all.map(({ path, text }) => [path, text])) }, { ...strictest, experimentalDecorators: true })
     const wrong = all.flatMap(({ where, path }) => {
       const file = whole.getSourceFile(path)

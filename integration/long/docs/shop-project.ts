@@ -1,7 +1,10 @@
-import { appendFile, mkdir, readFile, symlink } from 'node:fs/promises'
+import { execFile } from 'node:child_process'
+import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { expect } from 'vitest'
+import { promisify } from 'node:util'
+import ts from 'typescript'
+import { filesOf } from '../../../test/docs/page-files.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 
@@ -11,18 +14,33 @@ export const CLI = join(root, 'dist/src/cli/main.js')
 /** Returns the text of a page under `docs/`. */
 export async function readPage (path: string): Promise<string> { return await readFile(join(root, 'docs', path), 'utf8') }
 
-/** Writes the files of the tutorial into a directory, and makes `raftmesh` the built package there. */
-export async function writeShop (directory: string, tutorial: string): Promise<void> {
+/** Makes `raftmesh` the built package in a directory. */
+export async function linkPackage (directory: string): Promise<void> {
   // A link is enough here. `install.test.ts` runs the command that installs the package.
   await mkdir(join(directory, 'node_modules'))
   await symlink(root, join(directory, 'node_modules/raftmesh'), 'junction')
+}
+
+/** Writes the files of the tutorial into a directory, and makes `raftmesh` the built package there. */
+export async function writeShop (directory: string, tutorial: string): Promise<void> {
+  await linkPackage(directory)
   await writeTutorialFiles(directory, tutorial)
 }
 
-/** Writes the files of the tutorial into a directory. */
+/** Writes the files of the tutorial into a directory, as JavaScript. `tutorial.test.ts` runs the compiler as the page says. */
 export async function writeTutorialFiles (directory: string, tutorial: string): Promise<void> {
-  // The first line of each block is a comment with the name of its file.
-  const blocks = [...tutorial.matchAll(/^```js\n(\/\/ (\S+)\n[^]*?)^```$/mg)]
-  expect(blocks).toHaveLength(tutorial.match(/^```(?:ts|js)$/mg)?.length ?? NaN)
-  for (const [, code, name] of blocks) await appendFile(join(directory, name), code)
+  const compilerOptions = { target: ts.ScriptTarget.ES2024, module: ts.ModuleKind.NodeNext }
+  for (const [fileName, code] of filesOf(tutorial)) {
+    const text = fileName.endsWith('.mts') ? ts.transpileModule(code, { fileName, compilerOptions }).outputText : code
+    await writeFile(join(directory, fileName.replace(/\.mts$/, '.mjs')), text)
+  }
+}
+
+/** Compiles files with the `tsconfig.json` of the guide, in a directory that has raftmesh. Resolves with the compiler's errors. */
+export async function compile (directory: string, files: Iterable<[name: string, code: string]>): Promise<string> {
+  await symlink(join(root, 'node_modules/@types'), join(directory, 'node_modules/@types'), 'junction')
+  const config = /^## TypeScript$[^]*?^```json\n([^]*?)^```$/m.exec(await readPage('guide/installing.md'))?.[1] ?? ''
+  for (const [name, code] of [...files, ['tsconfig.json', config]]) await writeFile(join(directory, name), code)
+  return await promisify(execFile)(join(root, 'node_modules/.bin/tsc'), [], { cwd: directory })
+    .then(({ stdout }) => stdout, (error: Error & { stdout: string }) => error.message + error.stdout)
 }

@@ -6,8 +6,9 @@ import { promisify } from 'node:util'
 import { afterEach, describe, expect, it } from 'vitest'
 import { findFreePorts } from '../../../examples/shared/free-ports.js'
 import { KINDS, withKind } from '../../../test/docs/either-kind.js'
+import { filesOf } from '../../../test/docs/page-files.js'
 import { checkQuickStart, killPrograms, start } from '../../api/readme-programs.js'
-import { CLI, readPage, writeShop } from './shop-project.js'
+import { CLI, compile, linkPackage, readPage } from './shop-project.js'
 import type { Kind } from '../../../test/docs/either-kind.js'
 
 let project: string
@@ -18,7 +19,8 @@ async function writeProject (kind: Kind): Promise<void> {
   const first = await findFreePorts()
   tutorial = (await readPage('tutorial.md')).replaceAll(/\b([34])00([123])\b/g, (_, kind: string, last: string) => String(first + 3 * Number(kind) + Number(last)))
   project = await mkdtemp(join(tmpdir(), 'raftmesh-tutorial-'))
-  await writeShop(project, withKind(tutorial, kind))
+  await linkPackage(project)
+  expect(await compile(project, filesOf(withKind(tutorial, kind)))).toBe('')
 }
 
 afterEach(async () => {
@@ -84,7 +86,7 @@ describe('the tutorial', () => {
 
   it('has a test that passes', async () => {
     await writeProject('spawnNode')
-    expect(await node('--test', '--test-reporter', 'tap')).toContain('# pass 1\n')
+    expect(await node('--test', '--test-reporter', 'tap', 'shop.test.mjs')).toContain('# pass 1\n')
   }, 120_000)
 })
 
