@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { Mesh } from '../../../test/support/mesh.js'
-import { createNode } from '../../../src/index.js'
+import { createNode, NoLeaderError, NotAuthorizedError } from '../../../src/index.js'
 import { serveHttp } from '../../../src/gateway/index.js'
 import { hasBrowser, launchBrowser } from '../../support/browser.js'
 
@@ -26,4 +26,25 @@ it.skipIf(!hasBrowser)('the dashboard shows what a namespace without keys holds'
   await page.getByRole('cell', { name: 'logged in' }).waitFor()
   await page.getByRole('link', { name: 'mail' }).click()
   await page.getByRole('button', { name: '1 waiting' }).waitFor()
+}, 120_000)
+
+it.skipIf(!hasBrowser)('the dashboard calls a namespace empty despite a missing right, but not in an outage', async () => {
+  await using mesh = await Mesh.create()
+  await using node = await createNode({ dataDir: mesh.dataDir('empty'), listen: ['/ip4/127.0.0.1/tcp/0'] })
+  await node.join('/raft/empty', { preset: 'local', bootstrap: { mode: 'force' } })
+  await using server = await serveHttp(node)
+  await using browser = await launchBrowser()
+  const cases = [
+    ['queues', new NotAuthorizedError('No right'), 'No keys here'],
+    ['queues', new NoLeaderError('No leader'), 'Cannot list all data. No leader'],
+    ['kv', new NoLeaderError('No leader'), 'Cannot list the keys. No leader']
+  ] as const
+  for (const [path, { name, message }, text] of cases) {
+    const page = await browser.newPage()
+    const status = name === NotAuthorizedError.name ? 403 : 503
+    await page.route(url => url.pathname === `/v1/${path}`, async route => { await route.fulfill({ status, json: { error: { name, message } } }) })
+    await page.goto(`${server.url}#keys`)
+    await page.getByText(text).waitFor()
+    expect(await page.getByText(/No keys here|Cannot list/).allTextContents()).toEqual([text])
+  }
 }, 120_000)

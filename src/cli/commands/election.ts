@@ -1,4 +1,5 @@
 import { runWhileHeld } from './lock.js'
+import { LeaseNotFoundError, NotAuthorizedError } from '../../errors.js'
 import { ownPrefix } from '../../recipes/shared/names.js'
 import { nodeNames } from '../node-names.js'
 import { printData, toJson, textField } from '../output.js'
@@ -16,13 +17,13 @@ const runElection: Handler = async (client, parsed, { signal, output }) => {
 }
 
 /** Returns the owner of the lease of the leader with this token. Undefined if the lease has ended, or the caller may not read it. */
-async function ownerOf (client: Client, name: string, token: number, signal: AbortSignal): Promise<string | undefined> {
+export async function ownerOf (client: Client, name: string, token: number, signal: AbortSignal): Promise<string | undefined> {
   try {
     for await (const { createRevision, lease } of client.rows({ prefix: ownPrefix('election', name), keysOnly: true, signal })) {
       if (createRevision === token) return (await client.leases.timeToLive(lease, { signal })).holder
     }
-  } catch {
-    signal.throwIfAborted()
+  } catch (error) {
+    if (!(error instanceof NotAuthorizedError || error instanceof LeaseNotFoundError)) throw error
   }
   return undefined
 }

@@ -5,6 +5,9 @@ export class LoginNeeded extends Error {}
 
 export class NotFound extends Error {}
 
+/** The caller lacks the right for this request. */
+export class NotAuthorized extends Error {}
+
 /** Paths with a key or a name. Encode it with `inPath`. */
 const NAMED = /^(kv|queues|locks|cron|config)\//
 
@@ -20,7 +23,7 @@ export async function request (path, { method = 'GET', query = {}, body, headers
   if (response.status === 401) throw new LoginNeeded('Log in first')
   if (response.status === 204) return undefined
   const result = await response.json()
-  const Failure = response.status === 404 ? NotFound : Error
+  const Failure = response.status === 404 ? NotFound : result.error?.name === 'NotAuthorizedError' ? NotAuthorized : Error
   if (!response.ok) throw new Failure(result.error?.message ?? `The request failed with status ${response.status}`)
   return result
 }

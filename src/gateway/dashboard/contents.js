@@ -1,5 +1,5 @@
 /** Shows the configuration, event logs, queues, locks and cron jobs of a namespace. */
-import { inPath, request } from './api.js'
+import { inPath, NotAuthorized, request } from './api.js'
 import { act, drawTable, el } from './dom.js'
 
 const MAX_ROWS = 100
@@ -24,24 +24,40 @@ const KINDS = [
   { title: 'Cron jobs', path: 'cron', field: 'jobs' }
 ]
 
-let state = { kinds: [] }
+let state = { kinds: [], isComplete: false }
+
+async function readNames (ns, { path, field }) {
+  try {
+    return (await request(path, { query: { ns } }))[field].map(each => each.name ?? each)
+  } catch (error) {
+    // A token may have the right to read only some kinds.
+    if (error instanceof NotAuthorized) return []
+    throw error
+  }
+}
 
 export async function loadContents (app) {
-  const own = state = { ns: app.group.namespace, kinds: [] }
+  const own = state = { ns: app.group.namespace, kinds: [], isComplete: false }
   const kinds = await Promise.all(KINDS.map(async kind => {
-    // A token may have the right to read only some kinds.
-    const list = await request(kind.path, { query: { ns: own.ns } }).then(answer => answer[kind.field], () => [])
-    return { ...kind, names: list.map(each => each.name ?? each) }
+    const names = await readNames(own.ns, kind).catch(error => {
+      own.failure = error.message
+      return []
+    })
+    return { ...kind, names }
   }))
   own.kinds = kinds.filter(({ names }) => names.length > 0)
+  own.isComplete = own.failure === undefined
   app.draw()
 }
+
+/** Whether all lists have arrived, and are empty. */
+export const hasNoContents = () => state.isComplete && state.kinds.length === 0
 
 export const hasContents = () => state.kinds.length > 0
 
 export function drawContents (app) {
   const own = state
-  const { ns, kinds, open } = own
+  const { ns, kinds, open, failure } = own
   const drawName = ({ path, read }, name) => read === undefined
     ? el('a', { href: `#${path}?${new URLSearchParams({ ns })}` }, name)
     : el('button', {
@@ -51,8 +67,9 @@ export function drawContents (app) {
         app.draw()
       })
     }, name)
-  return hasContents() && el('section', { class: 'card contents' },
+  return (hasContents() || failure !== undefined) && el('section', { class: 'card contents' },
     el('h2', null, 'In this namespace'),
+    failure !== undefined && el('p', { role: 'alert' }, `Cannot list all data. ${failure}`),
     kinds.map(kind => el('p', null, `${kind.title}: `, kind.names.map((name, i) => [i > 0 && ', ', drawName(kind, name)]))),
     open !== undefined && [
       el('h2', null, open.name),

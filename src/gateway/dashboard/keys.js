@@ -1,10 +1,12 @@
 import { inPath, request } from './api.js'
-import { drawContents, hasContents, loadContents } from './contents.js'
+import { drawContents, hasContents, hasNoContents, loadContents } from './contents.js'
 import { act, confirmed, el, say } from './dom.js'
 import { count, plural } from './format.js'
 
 const PAGE = 100
-const state = { ns: undefined, prefix: '', rows: [], next: undefined, open: undefined, changed: new Map(), source: undefined }
+const LOADING = 'Loading…'
+/** `listing` says why the rows are not known. It is undefined once they have arrived. */
+const state = { ns: undefined, prefix: '', rows: [], listing: LOADING, next: undefined, open: undefined, changed: new Map(), source: undefined }
 
 /** Keys that are not text cannot be edited here. */
 const nameOf = ({ key, keyBase64 }) => key ?? `base64:${keyBase64}`
@@ -12,9 +14,15 @@ const CHANGED_MS = 2_500
 
 async function load (app, { more = false } = {}) {
   const { ns, prefix } = state
-  const page = await request('kv', { query: { ns, prefix, limit: PAGE, consistency: 'stale', ...(more ? state.next : {}) } })
-  // The user may have typed on in the meantime.
-  if (ns !== state.ns || prefix !== state.prefix) return
+  // The user may type on in the meantime.
+  const isCurrent = () => ns === state.ns && prefix === state.prefix
+  const page = await request('kv', { query: { ns, prefix, limit: PAGE, consistency: 'stale', ...(more ? state.next : {}) } }).catch(error => {
+    if (isCurrent()) state.listing = `Cannot list the keys. ${error.message}`
+    app.draw()
+    throw error
+  })
+  if (!isCurrent()) return
+  state.listing = undefined
   state.rows = more ? [...state.rows, ...page.rows] : page.rows
   state.next = page.next !== undefined ? { after: page.next } : page.nextBase64 !== undefined ? { afterBase64: page.nextBase64 } : undefined
   app.draw()
@@ -103,13 +111,15 @@ function drawEditor (app) {
 }
 
 function emptyText () {
+  if (state.listing !== undefined) return state.listing
   if (state.prefix !== '') return 'No key begins with this'
-  return hasContents() ? 'No plain keys. The other data of this namespace is below' : 'No keys here'
+  if (hasNoContents()) return 'No keys here'
+  return hasContents() ? 'No plain keys. The other data of this namespace is below' : 'No plain keys'
 }
 
 export const keys = {
   enter (app) {
-    Object.assign(state, { ns: app.group.namespace, rows: [], next: undefined, open: undefined })
+    Object.assign(state, { ns: app.group.namespace, rows: [], listing: LOADING, next: undefined, open: undefined })
     follow(app)
     void act(async () => { await load(app) })()
     void loadContents(app)
