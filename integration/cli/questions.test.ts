@@ -2,11 +2,12 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { Mesh } from '../../test/support/mesh.js'
 import { execute, parseCommand } from '../../src/cli/args.js'
+import { ownerOf } from '../../src/cli/commands/election.js'
 import { problemsOf } from '../../src/cli/commands/whole-node.js'
 import { UsageError } from '../../src/cli/usage-error.js'
-import { createNode } from '../../src/index.js'
+import { createNode, LeaseNotFoundError, NoLeaderError, NotAuthorizedError } from '../../src/index.js'
 import type { Parsed } from '../../src/cli/command.js'
-import type { Cluster, ClusterStats, RaftNode } from '../../src/index.js'
+import type { Client, Cluster, ClusterStats, RaftNode } from '../../src/index.js'
 
 const alone = { preset: 'local', bootstrap: { mode: 'force' } } as const
 let mesh: Mesh
@@ -46,8 +47,22 @@ it('names the node that holds a lock, a leadership or an item', async () => {
   }
 })
 
+it('election leader does without the holder only for a missing right or an ended lease', async () => {
+  const { token } = await cluster.election('chief').campaign('me', { ttl: '5m' })
+  const ownerAfter = async (error: Error): Promise<string | undefined> => {
+    const client = { rows: cluster.rows.bind(cluster), leases: { timeToLive: async () => { throw error } } }
+    return await ownerOf(client as unknown as Client, 'chief', token, new AbortController().signal)
+  }
+  for (const error of [new NotAuthorizedError('No right'), new LeaseNotFoundError('Ended')]) expect(await ownerAfter(error)).toBeUndefined()
+  await expect(ownerAfter(new NoLeaderError('No leader'))).rejects.toThrow(NoLeaderError)
+})
+
 it('status and ready need a namespace with --peer', async () => {
-  for (const command of ['status', 'ready']) await expect(ask(`${command} --peer ${String(node.addresses()[0])}`)).rejects.toThrow(UsageError)
+  for (const command of ['status', 'ready']) {
+    const asked = ask(`${command} --peer ${String(node.addresses()[0])}`)
+    await expect(asked).rejects.toThrow(UsageError)
+    await expect(asked).rejects.toThrow(new RegExp(`"raftmesh ${command} NS --peer ADDRESS".*"raftmesh ${command} --data DIR"`))
+  }
 })
 
 it('status and ready cover all namespaces of the node, and fail if one has not formed', async () => {
@@ -77,4 +92,22 @@ it('ready waits for the join of a namespace of which the program has only a clie
   expect(await Promise.race([ready, pause(1_000, 'waits')])).toBe('waits')
   await late.join('/raft/late', alone)
   expect([await ready, JSON.parse(out)]).toMatchObject([0, { namespaces: ['/raft/late'] }])
+})
+
+it('ready checks a namespace that had only a client at first, and is joined during the wait for another one', async () => {
+  await using first = await createNode({ dataDir: mesh.dataDir('first'), listen: ['/ip4/127.0.0.1/tcp/0'] })
+  await using second = await createNode({ dataDir: mesh.dataDir('second'), bootstrap: first.addresses() })
+  const pair = { preset: 'local', bootstrap: { mode: 'expect', expect: 2 } } as const
+  // The command checks the namespaces in the order of their names.
+  first.client('/raft/1-late')
+  await first.join('/raft/2-formed', alone)
+  await first.join('/raft/3-forming', pair)
+  let out = ''
+  const parsed = parseCommand(['ready', '--data', mesh.dataDir('first')]) as Parsed
+  const ready = execute(parsed, { signal: AbortSignal.timeout(50_000), output: { out: text => { out += text }, err: () => {} } })
+  await expect.poll(() => out, { timeout: 30_000 }).toContain('/raft/2-formed')
+  await first.join('/raft/1-late', alone)
+  await second.join('/raft/3-forming', pair)
+  expect(await ready).toBe(0)
+  expect(out.match(/\/raft\/[\w-]+/g)).toEqual(['/raft/2-formed', '/raft/3-forming', '/raft/1-late'])
 })

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { createNode } from '../../src/index.js'
+import { spawnNode } from '../../src/spawn/index.js'
 import type { Client, Cluster, JoinOptions, RaftNode } from '../../src/index.js'
 
 const emitted = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
@@ -48,6 +49,20 @@ it.each(['member', 'client'] as const)('a %s warns once of limited roles in a gr
 it.each([['list', 'allow-list'], ['function', () => false]] as const)('an admission %s needs no warning', async (name, admission) => {
   for (const handle of Object.values(await found(`/raft/${name}`, admission))) await handle.setRole('*', 'none')
   expect(warningsOf(`/raft/${name}`)).toHaveLength(0)
+})
+
+it.each(['member', 'client'] as const)('a %s of spawnNode warns once in the application', async kind => {
+  const namespace = `/raft/spawned-${kind}`
+  await using spawned = await spawnNode({ dataDir: join(directory, `spawned-${kind}`) })
+  if (kind === 'client') await (await found(namespace)).member.setRole(spawned.peerId, 'admin')
+  const handle = kind === 'client'
+    ? spawned.client(namespace, { peers: node.addresses() })
+    : await spawned.join(namespace, { admission: 'open', bootstrap: { mode: 'force' } })
+  await handle.setRole('*', 'write', { prefix: 'a' })
+  await handle.setRole(guest.peerId, 'none')
+  await expect.poll(() => warningsOf(namespace), { timeout: 30_000 }).not.toEqual([])
+  await spawned.stop()
+  expect(warningsOf(namespace)).toHaveLength(1)
 })
 
 it('the command line warns', async () => {

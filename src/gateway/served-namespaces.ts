@@ -1,4 +1,5 @@
 import { isToken } from '../access/policy.js'
+import { isServingState } from '../api/serving-states.js'
 import type { ServedPools } from './served-pools.js'
 import type { Clock } from '../base/async/clock.js'
 import type { Cluster, Raft } from '../api/api.js'
@@ -180,7 +181,7 @@ export class ServedNamespaces {
 }
 
 /** Other changes of the state show up as changes of the leader. */
-const isNotable = (state: string): boolean => !['follower', 'candidate', 'leader'].includes(state)
+const isNotable = (state: string): boolean => !isServingState(state)
 
 function tokensOf (cluster: Cluster): ReadonlyMap<string, boolean> {
   const tokens = new Map<string, boolean>()

@@ -1,4 +1,5 @@
 import { ClosedError } from '../errors.js'
+import { isServingState } from '../api/serving-states.js'
 import { LinkedSignal } from '../base/async/signals.js'
 import { HOSTED } from './copy.js'
 import { Directory, nameIn, NODES, unchanged } from './directory.js'
@@ -68,7 +69,7 @@ export class Guard implements PoolRights {
   /** Tells the guard that this node has joined the directory. */
   joined (cluster: Cluster): void {
     const look = (): void => {
-      const isMember = ['follower', 'candidate', 'leader'].includes(cluster.state())
+      const isMember = isServingState(cluster.state())
       if (isMember === (this.#cluster === cluster)) return
       this.#cluster = isMember ? cluster : undefined
       this.#clusterChanged.abort()

@@ -1,4 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises'
+import { isServingState } from '../../api/serving-states.js'
 import { systemClock } from '../../base/async/clock.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { UnavailableError } from '../../errors.js'
@@ -20,8 +21,8 @@ export function nodeOrNamespace (forNode: Command['run'], forNamespace: Command[
   return async (parsed, context) => {
     if (parsed.positionals.length > 0) return await forNamespace(parsed, context)
     if (parsed.list('peer').length === 0) return await forNode(parsed, context)
-    throw new UsageError(`${parsed.command} needs NS with --peer, because a node lists all its namespaces only on its own machine`,
-      parsed.command)
+    throw new UsageError(`${parsed.command} with --peer needs a namespace: run "raftmesh ${parsed.command} NS --peer ADDRESS". ` +
+      `To check all namespaces of a node, run "raftmesh ${parsed.command} --data DIR" on its machine`, parsed.command)
   }
 }
 
@@ -30,7 +31,7 @@ export function problemsOf (stats: ClusterStats): string[] {
   const { state, leader, faults = [], catchUp, otherGroups, needsDecision, damage, dispute, disk, diskStalled, backups } = stats
   return [
     state === 'failed' ? 'it has failed on this node' : leader === undefined && 'there is no leader',
-    !['leader', 'follower', 'candidate', 'failed'].includes(state) && `this node is ${state}`,
+    state !== 'failed' && !isServingState(state) && `this node is ${state}`,
     diskStalled === true && 'the disk of this node does not finish its writes',
     ...faults,
     catchUp !== undefined && 'this node is catching up',

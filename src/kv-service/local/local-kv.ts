@@ -12,7 +12,7 @@ import { LiveTopics } from '../leader/live.js'
 import { QueueMonitor } from '../leader/queue-monitor.js'
 import { QuotaCounter } from '../leader/quota-counter.js'
 import { isMember } from '../../protocol/group-view.js'
-import { ROOT as CRON_PREFIX } from '../../recipes/cron/rows.js'
+import { CRON_ROWS } from '../../machine/kv/commands/kv-types.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
 import type { ClockKeeperInit, MemberClocks } from '../leader/clock-keeper.js'
 import type { ClockReading } from '../leader/member-clock.js'
@@ -41,8 +41,6 @@ export interface ReadingMember {
 
 /** A member counts as one with readers for this long after a read, in ms. */
 const READERS_STAY_MS = 10_000
-
-const CRON_ROWS = new TextEncoder().encode(CRON_PREFIX)
 
 export interface LocalKvInit {
   readonly member: ReadingMember

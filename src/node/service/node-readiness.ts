@@ -1,3 +1,4 @@
+import { isServingState } from '../../api/serving-states.js'
 import { NO_ROOM_TO_JOIN, withCatchUp } from '../../base/catch-up-progress.js'
 import { INTERNALS } from '../context/internals.js'
 import { nodeFailure } from './node-failure.js'
@@ -22,7 +23,7 @@ export function whyNotServing (cluster: Cluster): string | undefined {
     const { catchUp, disk } = cluster.stats()
     return disk?.state === 'full' ? NO_ROOM_TO_JOIN : withCatchUp('this node is joining', catchUp)
   }
-  if (!['leader', 'follower', 'candidate'].includes(state)) return `this node is ${state}`
+  if (!isServingState(state)) return `this node is ${state}`
   return cluster.leader() === undefined ? 'there is no leader' : memberInternals(cluster).catchingUp()
 }
 

@@ -351,6 +351,8 @@ export const MAX_SESSION_SECRET = 32
 export const MAX_RANGE_DELETE = 10_000
 /** Prefix of the rows of cron jobs. Transactions on them have a priority under overload. */
 export const CRON_ROOT = '\0cron/'
+/** {@link CRON_ROOT} as bytes. */
+export const CRON_ROWS = new TextEncoder().encode(CRON_ROOT)
 export const MAX_TXN_RANGES = 32
 /** Maximum bytes of keys and values that one transaction can read. The first key is always read. */
 export const MAX_TXN_READ = 4 * 1024 * 1024

@@ -2,7 +2,7 @@ import { hasPrefix } from '../../../base/bytes.js'
 import { NEEDED_SETS } from '../../../base/command-set.js'
 import { PutCommand } from '../commands/applied-change.js'
 import { Input, Output } from '../commands/kv-bytes.js'
-import { CRON_ROOT } from '../commands/kv-types.js'
+import { CRON_ROWS } from '../commands/kv-types.js'
 import { LEAST_COMPARE, LEAST_OP, MAX_TXN_OPS, readCompare, readLease, readTtl, writeCompare } from '../commands/txn-codec.js'
 import { runPut } from '../rules/expiry.js'
 import { adoptQueueId, adoptQueueKeep, adoptSequences } from '../rules/queue.js'
@@ -30,7 +30,6 @@ const LEAST_PUSH = 3
 /** Maximum work of a transaction with the priority `ending`, and with `cron`. A larger one has the priority `plain`. */
 const MAX_ENDING_TXN_WORK = 32
 const MAX_CRON_TXN_WORK = 256
-const CRON_ROWS = new TextEncoder().encode(CRON_ROOT)
 
 const BATCH_READERS = readersByTag<KvOp>([OPERATIONS.put, OPERATIONS.delete])
 const TXN_READERS = readersByTag<TxnOp>(Object.values(OPERATIONS))
