@@ -31,7 +31,7 @@ import { resolveRelay } from './api/relay.js'
 import { RaftService } from './node/service/raft-service.js'
 import { repeatedIdentify } from './libp2p/repeated-identify.js'
 import { checkDiskReserve, resolvePatchLibp2p, SPACE_OVERRIDES } from './api/options.js'
-import { printAs } from './base/print-as.js'
+import { printAs, withSummary } from './base/print-as.js'
 import type {
   BootstrapStatus, Client, ClientOptions, Cluster, CreateNodeOptions, JoinOptions, Pool as PoolApi, PoolOptions, RaftNode
 } from './api/api.js'
@@ -303,7 +303,7 @@ export class InProcessNode extends NodeBase implements RaftNode {
       this.#servers.delete(server)
       await server.close()
     }
-    return { url: server.url, close, [Symbol.asyncDispose]: close }
+    return withSummary('HttpServer', ['url'], { url: server.url, close, [Symbol.asyncDispose]: close })
   }
 
   protected async stopOnce (leave: boolean, onProgress: StopOptions['onProgress']): Promise<void> {

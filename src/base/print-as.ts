@@ -12,3 +12,16 @@ export function printAs<T extends object> (type: { readonly prototype: T }, name
     }
   })
 }
+
+/**
+ * Makes `console.log` show a plain object as a name and a few properties, without its methods. Returns the object. Getters are not called,
+ * because the value of an invalid item throws.
+ */
+export function withSummary<T extends object> (name: string, properties: readonly string[], object: T): T {
+  return Object.defineProperty(object, inspect.custom, {
+    value (_depth: number, options: object): string {
+      const shown = Object.entries(Object.getOwnPropertyDescriptors(object)).filter(([key]) => properties.includes(key))
+      return `${name} ${inspect(Object.defineProperties({}, Object.fromEntries(shown)), options)}`
+    }
+  })
+}

@@ -1,4 +1,5 @@
 import { format } from 'node:util'
+import { withSummary } from '../base/print-as.js'
 import { systemClock } from '../base/async/clock.js'
 import { Repeater } from '../base/async/repeater.js'
 import { escapeEntry } from '../base/escape-line.js'
@@ -75,7 +76,8 @@ export function gateway (node: GatewayNode, options?: GatewayOptions): Gateway {
     return toResponse(await routes.respond(new WebExchange(request, describeConnection(incoming, proxies), incoming)))
   }
   const close = startRefresh(context)
-  return { fetch, listener: nodeListener(routes.respond, proxies), close, [Symbol.asyncDispose]: async () => { close() } }
+  const listener = nodeListener(routes.respond, proxies)
+  return withSummary('Gateway', [], { fetch, listener, close, [Symbol.asyncDispose]: async () => { close() } })
 }
 
 /** Lets browsers log in with the secret or a token, and keep a cookie instead. */

@@ -1,5 +1,6 @@
 import { createServer } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
+import { withSummary } from '../base/print-as.js'
 import { InvalidArgumentError } from '../errors.js'
 import { isLoopbackAddress } from './connection.js'
 import { gateway } from './gateway.js'
@@ -69,7 +70,8 @@ export async function serveHttp (
   }
   const { address, family, port: actual } = server.address() as AddressInfo
   const name = family === 'IPv6' ? `[${address}]` : address
-  return { url: `${tls === undefined ? 'http' : 'https'}://${name}:${actual}`, close, [Symbol.asyncDispose]: close }
+  const url = `${tls === undefined ? 'http' : 'https'}://${name}:${actual}`
+  return withSummary('HttpServer', ['url'], { url, close, [Symbol.asyncDispose]: close })
 }
 
 /** A name other than localhost may mean any address, so it counts as one that others can reach. */

@@ -1,3 +1,4 @@
+import { printAs } from '../base/print-as.js'
 import { retry } from '../base/async/backoff.js'
 import {
   ClosedError, EncryptionKeyError, ForeignClusterError, GroupFailedError, InvalidArgumentError, NotAuthorizedError, RaftMeshError,
@@ -45,6 +46,8 @@ export async function subscribe (init: SubscriptionInit): Promise<LiveSubscripti
 
 /** Keeps the messages of one response at most. A program that reads too slowly misses messages that the leader has dropped. */
 class Subscription extends PolledEvents<LiveEvent> implements LiveSubscription {
+  static { printAs(this, 'LiveSubscription', ['missed']) }
+
   missed = 0
   #from = FROM_NOW_ON
 

@@ -1,4 +1,5 @@
 import { EventEmitter } from 'node:events'
+import { printAs } from '../base/print-as.js'
 import { checkBoolean, checkOptions } from '../base/arguments.js'
 import { checkHandle } from '../recipes/shared/check-handle.js'
 import { checkName } from '../recipes/shared/names.js'
@@ -22,6 +23,8 @@ const READ_STEP = 100
 
 /** A store for Keyv 5 or 6 on a member or a client. Each Keyv needs a store of its own. The store never closes the handle. */
 export class RaftmeshStore extends EventEmitter {
+  static { printAs(this, 'RaftmeshStore', ['namespace']) }
+
   // Do not add all of has, hasMany, setMany and deleteMany: Keyv 6 would name its keys differently, and miss the stored ones.
 
   /** Keyv offers `iterator()` only for the dialects on its list. It uses the dialect for nothing else. */

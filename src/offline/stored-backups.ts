@@ -1,3 +1,4 @@
+import { withSummary } from '../base/print-as.js'
 import { resolveKeyRing } from '../api/options.js'
 import { openBackupStore } from '../backup/store/index.js'
 import { checkOptions } from '../base/arguments.js'
@@ -48,7 +49,7 @@ export function openBackups (place: string, options: OpenBackupsOptions = {}): B
   checkOptions(options, ['encryptionKey', 'env'], 'the options of openBackups')
   const keys = resolveKeyRing(options.encryptionKey)
   const store = openBackupStore(place, options)
-  return {
+  return withSummary('Backups', ['location'], {
     location: store.location,
     list: async selection => await store.list(checked(selection, ['namespace', 'pool'], 'list')),
     newest: async (namespace, choice) => await store.newest(namespace, checked(choice, ['clusterId'], 'newest')),
@@ -58,7 +59,7 @@ export function openBackups (place: string, options: OpenBackupsOptions = {}): B
     prune: async (group, keep, given) => {
       return await store.prune(group?.namespace, group?.clusterId, keep, { ...checked(given, [], 'prune'), keys })
     }
-  }
+  })
 }
 
 function checked<T extends AbortOptions> (options: T | undefined, allowed: readonly string[], method: string): T | undefined {

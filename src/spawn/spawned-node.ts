@@ -21,7 +21,7 @@ import { PipedCluster } from './piped-cluster.js'
 import { HandleState } from './piped-handle.js'
 import { REPORT_MS } from './protocol.js'
 import { without } from './values.js'
-import { printAs } from '../base/print-as.js'
+import { printAs, withSummary } from '../base/print-as.js'
 import type { Child } from './child.js'
 import type { MemberSide } from './member-side.js'
 import type { PipedHandleInit } from './piped-handle.js'
@@ -160,7 +160,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   async serveHttp (options?: HttpServerOptions): Promise<HttpServer> {
     const url = await this.#calls.call('serveHttp', [options])
     const close = async (): Promise<void> => { if (!this.#hasEnded) await this.#calls.call('closeHttp', [url]) }
-    return { url, close, [Symbol.asyncDispose]: close }
+    return withSummary('HttpServer', ['url'], { url, close, [Symbol.asyncDispose]: close })
   }
 
   async drain (options: DrainOptions = {}): Promise<Drained> {

@@ -1,3 +1,4 @@
+import { printAs } from '../base/print-as.js'
 import { ClosedError, UnknownNamespaceError } from '../errors.js'
 import { TaskLimit } from '../base/async/task-limit.js'
 import { createNode } from '../create-node.js'
@@ -24,6 +25,8 @@ export interface MemberInit {
 
 /** A node of a test mesh, across its restarts. */
 export class Member implements TestNode {
+  static { printAs(this, 'TestNode', ['index', 'isRunning']) }
+
   readonly index: number
   readonly peerId: PeerId
   readonly #init: MemberInit

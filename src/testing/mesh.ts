@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
+import { printAs } from '../base/print-as.js'
 import { checkNumber, checkOptions, describe } from '../base/arguments.js'
 import { useRealTimers } from '../base/async/clock.js'
 import { LinkedSignal } from '../base/async/signals.js'
@@ -71,6 +72,8 @@ export async function testMesh (options: TestMeshOptions = {}): Promise<TestMesh
 }
 
 class Mesh implements TestMesh {
+  static { printAs(this, 'TestMesh', ['namespace', 'directory']) }
+
   readonly namespace: string
   readonly nodes: readonly Member[]
   readonly #network = new Network()

@@ -1,3 +1,4 @@
+import { withSummary } from '../../base/print-as.js'
 import { checkFunction } from './json-codec.js'
 import type { JsonCodec } from './json-codec.js'
 import type { CronApi, Job } from '../../recipes/cron/types.js'
@@ -10,7 +11,7 @@ export function jsonCron<T, Input> (codec: JsonCodec<T>, cron: CronApi): JsonCro
   const toJob = async (job: Job): Promise<JsonJob<T>> => await codec.decodeField(job, 'data', dataOf(job.name))
   const toText = async (name: string, data: unknown): Promise<string> => (await codec.encode(data, dataOf(name))).text
 
-  return {
+  return withSummary('JsonCron', [], {
     remove: cron.remove.bind(cron),
     history: cron.history.bind(cron),
     trigger: cron.trigger.bind(cron),
@@ -36,5 +37,5 @@ export function jsonCron<T, Input> (codec: JsonCodec<T>, cron: CronApi): JsonCro
         return await handler({ ...run, data })
       }, options)
     }
-  }
+  })
 }

@@ -1,3 +1,4 @@
+import { withSummary } from '../../base/print-as.js'
 import { formatConverted, parseJson } from '../../base/json.js'
 import { describe } from '../../base/arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
@@ -10,6 +11,9 @@ import type { JsonCodec } from './json-codec.js'
 import type { JsonNewItem, JsonQueue, JsonQueueEntry, JsonQueueItem, JsonQueueItemStatus } from '../../recipes/json-types.js'
 import type { AckOptions, ItemName, NewItem, Queue, QueueEntry, QueueItem, QueueItemStatus } from '../../recipes/queue/queue.js'
 import type { RecipeContext } from '../../recipes/shared/context.js'
+
+/** The properties of an item that `console.log` shows. */
+const PRINTED = ['sequence', 'id', 'key', 'value', 'attempts', 'errors', 'error']
 
 /** Returns a result as JSON text, or the error for which `toResult` drops it. The work is done, so a date must not cost the result. */
 function encodeResult (queue: string, result: unknown): unknown {
@@ -69,7 +73,7 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
     }
     // A getter, because the item checks the clock whenever its signal is read.
     const signal = { enumerable: true, get: () => item.signal }
-    return Object.defineProperty(Object.assign(entry, methods), 'signal', signal) as JsonQueueItem<T>
+    return withSummary('JsonQueueItem', PRINTED, Object.defineProperty(Object.assign(entry, methods), 'signal', signal)) as JsonQueueItem<T>
   }
 
   /** Leaves all checks but that of the value to `pushMany` of the queue. */
@@ -82,7 +86,7 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
     return whenReady(codec.encode(own.value, what), ({ text }) => ({ ...own, value: text }))
   }
 
-  return {
+  return withSummary('JsonQueue', ['name'], {
     name,
     taken: { ...queue.taken, ack: async (token, sequences, options) => await queue.taken.ack(token, sequences, encodeAck(name, options)) },
     deadLetters: { ...queue.deadLetters, list: async options => await Promise.all((await queue.deadLetters.list(options)).map(toEntry)) },
@@ -129,5 +133,5 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
         onError: onError === undefined ? undefined : (error, item) => onError(error, parsed.get(item) ?? toUnchecked(item, error))
       })
     }
-  }
+  })
 }

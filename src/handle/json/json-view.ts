@@ -1,3 +1,4 @@
+import { printAs, withSummary } from '../../base/print-as.js'
 import { describe } from '../../base/arguments.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { InvalidArgumentError } from '../../errors.js'
@@ -23,7 +24,7 @@ export function jsonView<T, Input> (
 ): JsonView<T, Input> {
   const { kv } = context
   const codec = new JsonCodec(schema)
-  return {
+  return withSummary<JsonView<T, Input>>('JsonView', [], {
     delete: kv.delete.bind(kv),
     deleteRange: kv.deleteRange.bind(kv),
     increment: kv.increment.bind(kv),
@@ -59,7 +60,7 @@ export function jsonView<T, Input> (
     subscribe: async (topic, options) => new ParsedSubscription(codec, await kv.subscribe(topic, options)),
     queue: (...args) => withOrigin(jsonQueue(context, codec, recipes.queue(...args)), { namespace: kv.namespace, name: args[0], codec }),
     cron: jsonCron(codec, recipes.cron)
-  }
+  })
 }
 
 async function * toRows<T> (codec: JsonCodec<T>, rows: AsyncIterable<Row>): AsyncGenerator<JsonRow<T>> {
@@ -93,6 +94,8 @@ abstract class ParsedEvents<Source extends AsyncIterator<Raw> & AsyncDisposable,
 }
 
 class ParsedWatch<T> extends ParsedEvents<Watch, WatchEvent, JsonWatchEvent<T>> implements JsonWatch<T> {
+  static { printAs(this, 'JsonWatch', []) }
+
   /** Revision of the first event that the source has delivered and that is still being checked. */
   #checking: number | undefined
 
@@ -117,6 +120,8 @@ class ParsedWatch<T> extends ParsedEvents<Watch, WatchEvent, JsonWatchEvent<T>> 
 }
 
 class ParsedSubscription<T> extends ParsedEvents<LiveSubscription, LiveEvent, JsonLiveEvent<T>> implements JsonLiveSubscription<T> {
+  static { printAs(this, 'JsonLiveSubscription', ['missed']) }
+
   constructor (private readonly codec: JsonCodec<T>, source: LiveSubscription) { super(source) }
 
   get missed (): number { return this.source.missed }

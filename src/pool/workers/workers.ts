@@ -1,3 +1,4 @@
+import { printAs } from '../../base/print-as.js'
 import { ClosedError, InvalidArgumentError, messageOf } from '../../errors.js'
 import { checkDuration, checkOptions, describe } from '../../base/arguments.js'
 import { whenAborted } from '../../base/async/signals.js'
@@ -55,6 +56,8 @@ export class Workers {
 
 /** Takes one lease after the other, and works under each until it is lost. */
 class Worker implements PoolWorker {
+  static { printAs(this, 'PoolWorker', []) }
+
   readonly #sessions: Repeater
   readonly #listeners: ReadonlyArray<() => void>
   #session: WorkerSession | undefined

@@ -1,3 +1,4 @@
+import { withSummary } from '../../base/print-as.js'
 import { checkOptions } from '../../base/arguments.js'
 import { ownPrefix } from '../shared/names.js'
 import { retryTransient, watchUntil } from '../shared/waiting.js'
@@ -22,7 +23,7 @@ export interface NamedBarrier {
 export function namedBarrier (context: RecipeContext, name: string): NamedBarrier {
   const { kv } = context
   const key = ownPrefix('barrier/one', name)
-  return {
+  return withSummary('NamedBarrier', ['name'], {
     name,
     // `hold` and `release` are not retried when their outcome is unknown. A delayed repetition could close a gate that was opened since.
     async hold (options) {
@@ -45,5 +46,5 @@ export function namedBarrier (context: RecipeContext, name: string): NamedBarrie
         if (await watchUntil(context, { key }, revision, signal, batch => batch.some(({ type }) => type === 'delete'))) return
       }
     }
-  }
+  })
 }

@@ -9,7 +9,7 @@ import { HeldTicket } from './ticket.js'
 import { takeTurn } from './turns.js'
 import { handleWatchError, retryTransient } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
-import { printAs } from '../../base/print-as.js'
+import { printAs, withSummary } from '../../base/print-as.js'
 import type { Held, Ticket } from './ticket.js'
 import type { TurnOptions } from './turns.js'
 import type { Row, Value, WatchEvent } from '../key-value.js'
@@ -41,7 +41,7 @@ export interface Election {
 
 export function election (context: RecipeContext, name: string): Election {
   const queue = new WaitQueue(context, `The leadership of "${String(name)}"`, ownPrefix('election', name), true)
-  return {
+  return withSummary('Election', ['name'], {
     name,
     async campaign (value, options = {}) {
       checkOptions(options, ['ttl', 'signal', 'wait'], 'the options of a campaign')
@@ -56,7 +56,7 @@ export function election (context: RecipeContext, name: string): Election {
       checkOptions(options, ['signal'], 'the options of observe')
       return new ClosableIterator(left => observe(context, queue, [options.signal, left]))
     }
-  }
+  })
 }
 
 class HeldLeadership extends HeldTicket implements Leadership {

@@ -1,3 +1,4 @@
+import { withSummary } from '../../base/print-as.js'
 import { ConflictError } from '../../errors.js'
 import { checkInteger, checkOptions } from '../../base/arguments.js'
 import { WaitQueue } from './wait-queue.js'
@@ -41,7 +42,7 @@ export function semaphore (context: RecipeContext, name: string, permits: number
   const value = new TextEncoder().encode(String(checkInteger(permits, 1, MAX_PERMITS, 'permits')))
   const turn: TurnRequest = { value, permits, check: others => { checkSameNumber(what, permits, others) } }
   const queue = new WaitQueue(context, what, prefix)
-  return {
+  return withSummary('Semaphore', ['name', 'permits'], {
     name,
     permits,
     async acquire (options = {}) {
@@ -53,7 +54,7 @@ export function semaphore (context: RecipeContext, name: string, permits: number
       const ticket = await takeIfFree(queue, turn, options)
       return ticket === undefined ? undefined : new HeldTicket(context, name, ticket)
     }
-  }
+  })
 }
 
 function checkSameNumber (what: string, permits: number, others: readonly Row[]): void {

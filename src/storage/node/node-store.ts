@@ -3,6 +3,7 @@ import { readdir } from 'node:fs/promises'
 import { basename, join, resolve } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { Level } from 'level'
+import { printAs } from '../../base/print-as.js'
 import { InvalidArgumentError, StoreIdentityError, StoreInUseError, StorePoisonedError } from '../../errors.js'
 import { checkDuration } from '../../base/arguments.js'
 import { utf8Bytes } from '../../base/bytes.js'
@@ -85,6 +86,8 @@ export interface NodeStoreOptions {
  * namespaces need no more file descriptors than one.
  */
 export class NodeStore implements AsyncDisposable {
+  static { printAs(this, 'NodeStore', ['dataDir']) }
+
   /** Datastore for libp2p: identity, peer store and DHT. It can't sync, so Raft stores nothing in it. */
   readonly datastore: OrderedDatastore
   /** Store for raftmesh's own data. */
