@@ -41,6 +41,7 @@ import type {
   ReadOptions, SessionOptions, Verification, VerifyOptions, VoteResult
 } from '../api/api.js'
 import type { QuotaOptions, QuotaStatus } from '../api/quota.js'
+import type { ChangedPolicy } from '../handle/admin-handle.js'
 import type { BacklogContext } from '../handle/backlog.js'
 import type { AskOptions, HandleContext, ProposeOptions } from '../handle/handle.js'
 import type { PipeEnd } from '../handle/pipe-end.js'
@@ -442,10 +443,11 @@ export class Client extends AdminHandle implements ClientApi {
     throw new InvalidArgumentError(`A client from clientFor() asks only its own node, not ${chosen.toString()}: leave out the option peer`)
   }
 
-  protected async changePolicy (what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<boolean> {
+  protected async changePolicy (what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<ChangedPolicy> {
     const expectedIndex = checkExpectedIndex(options)
     const action = { changePolicy: { ...edit, ...(expectedIndex === undefined ? {} : { expectedIndex }) } }
-    const read: Read<boolean> = (response, peer) => requireField(response.index, 'an index', peer, true).admitsAll === true
+    const read: Read<ChangedPolicy> = (response, peer) =>
+      ({ admitsAll: requireField(response.index, 'an index', peer, true).admitsAll === true })
     return await this.#administer(what, action, read, { signal: options?.signal, write: true })
   }
 

@@ -9,13 +9,18 @@ import type { PeerId } from '@libp2p/interface'
 
 type Arguments<K extends keyof MemberChanges> = Parameters<MemberChanges[K]>
 
+export interface ChangedPolicy {
+  /** Every client is known to be able to join the group. */
+  readonly admitsAll: boolean
+}
+
 /** The methods that change the members and the policy, which a member's handle and a client offer alike. */
 export abstract class AdminHandle extends KvHandle {
   static { traceCalls(this.prototype, ['authorize', 'cancelMerge', 'deauthorize', 'setRole']) }
 
   protected abstract memberChanges (): MemberChanges
-  /** Returns whether every client is known to be able to join the group. `what`: the name of the method, for errors. */
-  protected abstract changePolicy (what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<boolean>
+  /** `what`: the name of the method, for errors. */
+  protected abstract changePolicy (what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<ChangedPolicy>
 
   async addVoter (...change: Arguments<'addVoter'>): Promise<VoteResult> { return await this.memberChanges().addVoter(...change) }
   async addLearner (...change: Arguments<'addLearner'>): Promise<void> { await this.memberChanges().addLearner(...change) }
@@ -35,7 +40,8 @@ export abstract class AdminHandle extends KvHandle {
   async setRole (peer: PeerId | string, role: Role | 'default', options?: RoleOptions): Promise<void> {
     const { signal, expectedIndex } = options ?? {}
     const edit = roleEdit(peer, role, options)
-    if (await this.changePolicy('setRole', edit, { signal, expectedIndex })) warnOfBypass(this.namespace, edit)
+    const { admitsAll } = await this.changePolicy('setRole', edit, { signal, expectedIndex })
+    if (admitsAll) warnOfBypass(this.namespace, edit)
   }
 
   async cancelMerge (clusterId: string, options?: ChangeOptions): Promise<void> {

@@ -1,6 +1,7 @@
 import { InvalidArgumentError, LeaseNotFoundError, LockLostError, ProtocolVersionError, UnavailableError } from '../errors.js'
 import { forCaller, rethrowFor, traceCalls } from '../base/caller-stack.js'
 import { copyOf } from '../base/bytes.js'
+import { withSummary } from '../base/print-as.js'
 import { singleUse } from '../wire/command/single-use.js'
 import { checkNumber, checkOptions, checkSignal, toBytes, warnOfMisplaced, withOwnBytes } from '../base/arguments.js'
 import {
@@ -297,7 +298,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
     })
   }
 
-  get leases (): KeptLeases { return this.#madeLeases ??= leaseCalls(this) }
+  get leases (): KeptLeases { return this.#madeLeases ??= withSummary('Leases', [], leaseCalls(this)) }
 
   async lease (options?: LeaseOptions): Promise<Lease> {
     return await holdLease(this.#leaseContext, options)

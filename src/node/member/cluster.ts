@@ -49,6 +49,7 @@ import type {
 } from '../../api/api.js'
 import type { MemberInternals, WithInternals } from '../context/internals.js'
 import type { QuotaOptions, QuotaStatus } from '../../api/quota.js'
+import type { ChangedPolicy } from '../../handle/admin-handle.js'
 import type { BacklogContext } from '../../handle/backlog.js'
 import type { AskOptions, HandleContext, ProposeOptions } from '../../handle/handle.js'
 import type { PipeEnd } from '../../handle/pipe-end.js'
@@ -432,11 +433,11 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
 
   #whyLeaderless (): string { return this.#member.leader === undefined ? this.#member.leaderless().message : '' }
 
-  protected async changePolicy (_what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<boolean> {
+  protected async changePolicy (_what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<ChangedPolicy> {
     const expectedIndex = checkExpectedIndex(options)
     if (this.#isStarting) await this.#whenStarted(options)
     await this.host.operations.changePolicy(edit, expectedIndex, this.#requestOptions(options))
-    return this.host.membership.access.admitsAll
+    return { admitsAll: this.host.membership.access.admitsAll }
   }
 
   get #isStarting (): boolean { return this.#member.isForming || this.#member.isResuming }

@@ -1,3 +1,4 @@
+import { printAs, withSummary } from '../../base/print-as.js'
 import { ConflictError } from '../../errors.js'
 import { checkInteger, checkOptions } from '../../base/arguments.js'
 import { WaitQueue } from './wait-queue.js'
@@ -11,6 +12,10 @@ import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 export const MAX_PERMITS = 10_000
+
+class HeldPermit extends HeldTicket {
+  static { printAs(this, 'Permit', ['token']) }
+}
 
 /**
  * A permit that this process holds. See {@link Held}. Its token is greater than those of all earlier holders, some of which may still hold
@@ -41,19 +46,19 @@ export function semaphore (context: RecipeContext, name: string, permits: number
   const value = new TextEncoder().encode(String(checkInteger(permits, 1, MAX_PERMITS, 'permits')))
   const turn: TurnRequest = { value, permits, check: others => { checkSameNumber(what, permits, others) } }
   const queue = new WaitQueue(context, what, prefix)
-  return {
+  return withSummary('Semaphore', ['name', 'permits'], {
     name,
     permits,
     async acquire (options = {}) {
       checkOptions(options, ['ttl', 'signal', 'wait'], 'the options of a permit')
-      return new HeldTicket(context, name, await takeTurn(context, queue, turn, options))
+      return new HeldPermit(context, name, await takeTurn(context, queue, turn, options))
     },
     async tryAcquire (options = {}) {
       checkOptions(options, ['ttl', 'signal'], 'the options of a permit')
       const ticket = await takeIfFree(queue, turn, options)
-      return ticket === undefined ? undefined : new HeldTicket(context, name, ticket)
+      return ticket === undefined ? undefined : new HeldPermit(context, name, ticket)
     }
-  }
+  })
 }
 
 function checkSameNumber (what: string, permits: number, others: readonly Row[]): void {
