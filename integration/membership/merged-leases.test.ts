@@ -10,7 +10,14 @@ import type { Kind } from '../../test/docs/either-kind.js'
 const NS = '/raft/twins'
 /** So long that no renewal makes an idle client follow the merge. */
 const ttl = 3_600_000
-const USES = ['member', 'release', 'fence', 'typed fence', 'ack', 'return', 'txn ack', 'session', 'new lock'] as const
+const USES = ['member', 'release', 'fence', 'typed fence', 'ack', 'return', 'txn ack', 'session', 'new lock', 'idle', 'cron'] as const
+
+const AT = new Date(Date.now() - 1_000)
+
+function deferred () {
+  let resolve = (): void => {}
+  return { promise: new Promise<void>(done => { resolve = done }), resolve: () => { resolve() } }
+}
 
 async function hold (handle: Cluster | Client, name: string) {
   await handle.queue(name).push('job')
@@ -24,7 +31,12 @@ async function startGroup (nodes: Nodes, kind: Kind, name: string) {
   const outside = await nodes.add(kind, `${name} outside`, { bootstrap: [] })
   const holders = {} as Record<typeof USES[number], Awaited<ReturnType<typeof hold>>>
   for (const use of USES) holders[use] = await hold(use === 'member' ? cluster : outside.client(NS, { peers: node.addresses() }), use)
-  return { node, cluster, holders }
+  const [started, finish] = [deferred(), deferred()]
+  const { cron } = holders.cron.handle
+  await cron.add({ name: 'job', schedule: { at: AT }, missed: 'once', delivery: 'at-most-once' })
+  const worker = await cron.run('job', async () => { started.resolve(); await finish.promise }, { ttl })
+  await started.promise
+  return { node, cluster, holders, endRun: async () => { finish.resolve(); await worker.close() } }
 }
 
 it.each(KINDS)('the leases of a group that gives way end, and touch none with the same id: %s', async kind => {
@@ -61,7 +73,14 @@ it.each(KINDS)('the leases of a group that gives way end, and touch none with th
   const { handle } = old['new lock']
   const fresh = await handle.lock('fresh', { ttl })
   expect([fresh.signal.aborted, (await handle.txn({ compare: [fresh.fence()], then: [] })).succeeded]).toEqual([false, true])
+  expect((await handle.txn({ compare: [fresh.fence(), earlierFence], then: [] })).succeeded).toBe(false)
+  await expect(handle.txn({ compare: [fresh.fence()], then: [{ type: 'ack', item: member.item }] })).rejects.toThrow(LockLostError)
+  expect((await (await handle.session()).txn({ compare: [earlierFence], then: [] })).succeeded).toBe(false)
+  expect((await old.idle.handle.txn({ compare: [fresh.fence()], then: [] })).succeeded).toBe(true)
   await fresh.release()
+  await gives.endRun()
+  expect(await stays.cluster.cron.history('job')).toMatchObject([{ state: 'running' }])
+  await stays.endRun()
   expect(await stays.cluster.tryLock('fresh')).toBeDefined()
   expect([...Object.values(old).map(({ lock }) => lock), old.release.item].filter(({ signal }) => !signal.aborted)).toEqual([])
 

@@ -16,12 +16,14 @@ import { checkWriteWithoutEtag } from './preconditions.js'
 import { json, Reply } from './reply.js'
 import { SharedLimit } from './shared-limit.js'
 import { UrlParser } from './url-parser.js'
+import { whenCleanedUp } from '../recipes/shared/clean-up.js'
 import type { Caller } from './callers.js'
 import type { Endpoint } from './endpoint.js'
 import type { EventSource } from './event-stream.js'
 import type { Exchange, RequestHead, Responder } from './exchange.js'
 import type { GatewayContext } from './gateway-context.js'
 import type { NamespaceAccess } from './namespace-access.js'
+import type { Client } from '../api/api.js'
 import type { JsonShape } from '../base/json-limits.js'
 
 const login = z.strictObject({ secret: z.string().max(1_000) })
@@ -165,7 +167,7 @@ export class RequestServer {
     const sharing = endpoint.ownClient === true ? undefined : share()
     const shared = isPromise(sharing) ? await sharing : sharing
     const client = shared?.client ?? await connect()
-    const release = async (): Promise<void> => { await (shared === undefined ? client.close() : shared.release()) }
+    const release = async (): Promise<void> => { await (shared === undefined ? closeWhenCleanedUp(client) : shared.release()) }
     let isStreaming = false
     try {
       const stream = (source: EventSource): Reply => {
@@ -219,4 +221,11 @@ const namespaceIn = (request: RequestHead): string => new URL(request.url).searc
 /** Keeps a write from ignoring its conditions, if its handler does not judge them. */
 function checkConditions ({ headers, mayCreate }: Endpoint, request: RequestHead): void {
   if (headers?.['If-Match'] === undefined && !isRead(request)) checkWriteWithoutEtag(request, mayCreate)
+}
+
+/** A request that has failed may still have to remove its ticket, or to give back its items. The response does not wait for that. */
+async function closeWhenCleanedUp (client: Client): Promise<void> {
+  const cleaning = whenCleanedUp(client)
+  if (cleaning === undefined) await client.close()
+  else void cleaning.then(async () => { await client.close() })
 }

@@ -3,33 +3,39 @@ import { LeaseNotFoundError } from '../errors.js'
 import { decodeKvCommand, encodeKvCommand } from '../machine/kv/definitions/kv-command.js'
 import type { Compare, TxnCommand, TxnOp } from '../machine/kv/commands/kv-types.js'
 import type { Proposed } from '../protocol/proposed.js'
-import type { OfGroup } from '../recipes/shared/granting-group.js'
-
-/** Sends a command to this group alone, or to any. Rejects with LeaseNotFoundError if the handle uses another one, and nothing was done. */
-type Send = (clusterId: string | undefined) => Promise<Proposed>
+import type { Holding, OfGroup } from '../recipes/shared/granting-group.js'
 
 /**
- * Sends a command that may grant a lease, and returns the group that has executed it. To read the handle's group after the result would not
- * do, because a busy process may learn of the result and of a later move at once.
+ * Sends a command to the handle's group, follows that handle if it moves, and returns the group that has executed the command. To read the
+ * group after the result would not do, because a busy process may learn of the result and of a later move at once.
+ *
+ * @param send - sends to this group alone, or to any. Rejects with LeaseNotFoundError if the handle uses another one: nothing was done then
+ * @param likely - the groups to try if the handle does not know its own yet
  */
-export async function sendGrant (present: () => string | undefined, send: Send): Promise<Proposed & OfGroup> {
-  for (let clusterId = present(); ;) {
+export async function sendToKnownGroup (
+  present: () => string | undefined, send: (clusterId: string | undefined) => Promise<Proposed>, likely: readonly OfGroup[] = []
+): Promise<Proposed & OfGroup> {
+  const refused: Array<string | undefined> = [undefined]
+  for (;;) {
+    const clusterId = [present(), ...likely.map(group => group.clusterId)].find(id => !refused.includes(id))
     try {
       const { index, result } = await send(clusterId)
       return { index, result, clusterId: clusterId ?? present() }
     } catch (error) {
       if (clusterId === undefined || !(error instanceof LeaseNotFoundError)) throw error
-      // A node that is moving learns its new group later than the client through which it sends.
-      clusterId = present() === clusterId ? undefined : present()
+      refused.push(clusterId)
     }
   }
 }
 
-/** Returns an encoded transaction in the form for another group: none of its items is held there, and no fence holds. */
-export function withoutHolder (bytes: Uint8Array, isFenced: boolean): Uint8Array {
+/** Returns an encoded transaction in the form for this group: the fences of other groups fail there, and their items are not held. */
+export function txnForGroup (bytes: Uint8Array, holdings: readonly Holding[], clusterId: string | undefined): Uint8Array {
+  const foreign = holdings.filter(holding => holding.clusterId !== clusterId)
+  if (foreign.length === 0) return bytes
   const txn = decodeKvCommand(bytes) as TxnCommand
+  const tokens = new Set(foreign.map(({ itemToken }) => itemToken))
   const never = ({ key }: Compare): Compare => ({ target: 'version', key, relation: '<', operand: 0 })
-  const unheld = (op: TxnOp): TxnOp => op.type === 'ack' ? { ...op, lease: Number.MAX_SAFE_INTEGER } : op
-  const compare = isFenced ? txn.compare.map(never) : txn.compare
+  const unheld = (op: TxnOp): TxnOp => op.type === 'ack' && tokens.has(op.lease) ? { ...op, lease: Number.MAX_SAFE_INTEGER } : op
+  const compare = tokens.has(undefined) ? txn.compare.map(never) : txn.compare
   return encodeKvCommand({ ...txn, compare, then: txn.then.map(unheld), else: txn.else.map(unheld) })
 }

@@ -11,10 +11,10 @@ import {
 import { formatJson, parseJson } from '../base/json.js'
 import { readResult, readResultOf, unreadableResult } from '../protocol/kv-results.js'
 import { checkTopic } from '../api/kv-limits.js'
-import { sendGrant, withoutHolder } from './group-bound.js'
+import { sendToKnownGroup, txnForGroup } from './group-bound.js'
 import { jsonView } from './json/json-view.js'
 import { holdLease, keepLease } from './lease.js'
-import { groupOfTxn } from '../recipes/shared/granting-group.js'
+import { holdingsOf } from '../recipes/shared/granting-group.js'
 import { Renewals } from '../recipes/shared/renewals.js'
 import { sendWithDates } from './dated-writes.js'
 import { checkCount } from '../api/kv-limits.js'
@@ -40,7 +40,7 @@ import type {
 } from '../recipes/key-value.js'
 import type { Incremented, IncrementOptions } from '../api/api.js'
 import type { RecipeContext } from '../recipes/shared/context.js'
-import type { OfGroup, TxnGroup } from '../recipes/shared/granting-group.js'
+import type { Holding, OfGroup } from '../recipes/shared/granting-group.js'
 import type { NamedBarrier } from '../recipes/lock/barrier.js'
 import type { CronApi } from '../recipes/cron/types.js'
 import type { DoubleBarrier } from '../recipes/lock/double-barrier.js'
@@ -206,9 +206,9 @@ export abstract class KvHandle implements KeyValue, Recipes {
     checkWrite(options, 'txn')
     const command = toTxn(txn, this.context.clock)
     const reads = [...command.then, ...command.else].some(({ type }) => type === 'get' || type === 'scan')
-    const [group, sent] = [groupOfTxn(txn), reads ? { ...options, alone: true } : options]
+    const [holdings, sent] = [holdingsOf(txn), reads ? { ...options, alone: true } : options]
     const transact = (own: TxnCommand): Promise<TxnResult> =>
-      group === undefined ? this.#transact('txn', own, sent) : this.#transactAsHolder(own, group, sent)
+      holdings.length === 0 ? this.#transact('txn', own, sent) : this.#transactAsHolder(own, holdings, sent)
     return await noteAcknowledgements(txn, sendWithDates(command, this.context.clock, transact))
   }
 
@@ -362,6 +362,9 @@ export abstract class KvHandle implements KeyValue, Recipes {
   eventLog (name: string, options?: EventLogOptions): EventLog { return new EventLog(this.recipes, name, options) }
   json<T = unknown, Input = T> (schema?: StandardSchema<Input, T>): JsonView<T, Input> { return jsonView(this.recipes, this, schema) }
 
+  /** The handle that revokes the leases of this one after it has ended. Only a session has another. */
+  protected get base (): KvHandle { return this }
+
   /** The context for the recipes of this handle. */
   protected get recipes (): RecipeContext {
     if (this.#recipes !== undefined) return this.#recipes
@@ -386,7 +389,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
 
   get #leaseContext (): LeaseContext {
     if (this.#madeLeaseContext !== undefined) return this.#madeLeaseContext
-    const { namespace, context: { clock, random, log, signal } } = this
+    const { namespace, base, context: { clock, random, log, signal } } = this
     const clusterId = this.#presentGroup
     const renewals = new Renewals({
       namespace, clock, log, clusterId,
@@ -395,21 +398,22 @@ export abstract class KvHandle implements KeyValue, Recipes {
         return leases.map((id, i) => kept[i].ttl === 0 ? noLease(this, id) : undefined)
       }
     })
+    const cleanUp = { kv: base, clock, random, log, signal: base.context.signal }
     const leases: LeaseContext['leases'] = {
       keepAlive: async (id, options) => await this.leases.keepAlive(id, options),
-      revoke: async (id, options) => { await revoke(this, id, options) },
+      revoke: async (id, options) => { await revoke(signal.aborted ? base : this, id, options) },
       grant: async ({ ttl, signal }) => {
         const granted = await this.#grant('grant', encode(toGrant(ttl)), { signal }).catch(rethrowFor({ signal }))
         return { id: writtenOf(granted).revision, ttl, clusterId: granted.clusterId }
       }
     }
-    return this.#madeLeaseContext = { namespace, clock, random, log, signal, clusterId, renewals, leases }
+    return this.#madeLeaseContext = { namespace, clock, log, signal, clusterId, renewals, leases, cleanUp }
   }
 
   get #presentGroup (): () => string | undefined { return this.recipes.clusterId ?? noGroup }
 
   #grant (what: string, command: Uint8Array, options: ProposeOptions | undefined): Promise<Proposed & OfGroup> {
-    return sendGrant(this.#presentGroup, clusterId => this.propose(what, command, { ...options, clusterId }))
+    return sendToKnownGroup(this.#presentGroup, clusterId => this.propose(what, command, { ...options, clusterId }))
   }
 
   #askOptions (options: ReadOptions | undefined): AskOptions | undefined {
@@ -444,13 +448,12 @@ export abstract class KvHandle implements KeyValue, Recipes {
   }
 
   /** Runs a transaction that has a fence or acknowledges an item. */
-  async #transactAsHolder (command: TxnCommand, { clusterId, isFenced }: TxnGroup, options: ProposeOptions = {}): Promise<TxnResult> {
+  async #transactAsHolder (command: TxnCommand, holdings: readonly Holding[], options: ProposeOptions | undefined): Promise<TxnResult> {
     this.#checkPeer(options)
     const bytes = encode(command)
-    const { result } = await this.propose('txn', bytes, { ...options, clusterId }).catch(async (error: unknown) => {
-      if (!(error instanceof LeaseNotFoundError)) throw error
-      return await this.propose('txn', withoutHolder(bytes, isFenced), options)
-    }).catch(rethrowFor(options))
+    const send = (clusterId: string | undefined): Promise<Proposed> =>
+      this.propose('txn', txnForGroup(bytes, holdings, clusterId), { ...options, clusterId })
+    const { result } = await sendToKnownGroup(this.#presentGroup, send, holdings).catch(rethrowFor(options))
     return readTxn(result, command)
   }
 }

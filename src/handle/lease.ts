@@ -23,7 +23,9 @@ export interface KeptLeases extends LeaseOperations {
   keepAlive: (id: number, options?: AbortOptions & { timeoutMs?: number }) => Promise<{ ttl: number }>
 }
 
-export interface LeaseContext extends CleanUpContext {
+export interface LeaseContext extends Pick<CleanUpContext, 'clock' | 'log' | 'signal'> {
+  /** For repeated revocations. It may outlive the handle, if that is a session. */
+  readonly cleanUp: CleanUpContext
   readonly namespace: string
   readonly leases: Pick<KeptLeases, 'keepAlive'> & {
     grant: (options: AbortOptions & { ttl: number }) => Promise<{ id: number, ttl: number } & OfGroup>
@@ -123,7 +125,7 @@ export class HeldLease implements GrantedLease {
     } catch (error) {
       // The caller may try again.
       if (this.#revoking === revoking) this.#revoking = undefined
-      if (isWorthRepeating(error, options?.signal)) this.#repeatRevocation()
+      if (isWorthRepeating(error, options?.signal) || this.context.signal.aborted) this.#repeatRevocation()
       throw error
     }
   }
@@ -140,15 +142,16 @@ export class HeldLease implements GrantedLease {
     if (this.#isRepeating) return
     this.#isRepeating = true
     const what = `${this.context.namespace}: the revocation of lease ${this.id}`
-    void repeatCleanUp(this.context, { what, ttl: this.ttl, attempt: async signal => { await this.#revokeOnce({ signal }) } })
+    repeatCleanUp(this.context.cleanUp, { what, ttl: this.ttl, attempt: async signal => { await this.#revokeOnce({ signal }) } })
   }
 
   async #revokeOnce (options: AbortOptions | undefined): Promise<void> {
     checkSignal(options, 'revoke')
     const own = { signal: options?.signal, clusterId: this.clusterId }
     const revoke = async (): Promise<void> => { await this.context.leases.revoke(this.id, own) }
+    const end = this.context.signal.aborted ? undefined : this.end
     try {
-      await retryHarmless(own.signal, async () => { await (this.end?.(own, revoke) ?? revoke()) })
+      await retryHarmless(own.signal, async () => { await (end?.(own, revoke) ?? revoke()) })
     } catch (error) {
       if (!(error instanceof LeaseNotFoundError)) throw error
     }

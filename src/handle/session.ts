@@ -71,6 +71,8 @@ class Session extends KvHandle implements SessionApi {
     return this.#over.signal
   }
 
+  protected override get base (): KvHandle { return this.init.handle }
+
   async propose (what: string, command: Uint8Array, options?: WriteOptions): Promise<Proposed> {
     // Only new writes are refused. One that was sent before the end goes on, because the group may still have its result.
     this.signal.throwIfAborted()

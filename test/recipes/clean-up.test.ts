@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { BusyError, LockLostError, NoLeaderError, NotAuthorizedError } from '../../src/errors.js'
+import { BusyError, LockLostError, NoLeaderError, NotAuthorizedError, UnknownOutcomeError } from '../../src/errors.js'
+import { openSession } from '../../src/handle/session.js'
 import { job, led, takes } from './cron/support.js'
 import type { Led } from './cron/support.js'
 import type { SimClient } from './support/client.js'
@@ -105,6 +106,38 @@ describe('a clean-up that fails during an outage', () => {
     expect(await world.run(extending)).toBeInstanceOf(LockLostError)
     await world.advance(2_000)
     expect(await world.run(leader.queue('q').pop({ limit: 1, wait: 0 }))).toHaveLength(1)
+  })
+
+  it.each(['ack', 'extend'] as const)('knows that a release without a response may have happened: %s', async next => {
+    await world.run(leader.queue('q').pushMany([{ value: 'a' }, { value: 'b' }]))
+    const [item] = await world.run(client.queue('q').pop({ visibility: TTL, limit: 2 }))
+    client.fate = () => 'lost'
+    await expect(world.run(item.release())).rejects.toThrow(UnknownOutcomeError)
+    client.fate = () => 'done'
+    const outcome = await world.run(item[next]().then(() => 'done', (error: Error) => error.name))
+    expect(outcome).toBe(next === 'ack' ? 'done' : 'LockLostError')
+  })
+
+  it('returns the items of an aborted pop whose take is answered only after the outage', async () => {
+    await world.run(leader.queue('q').push('a'))
+    const stop = new AbortController()
+    await duringOutage(async () => {
+      client.fate = () => {
+        client.fate = () => 'refused'
+        stop.abort()
+        return 'unanswered'
+      }
+      await client.queue('q').pop({ visibility: TTL, wait: 0, signal: stop.signal })
+    })
+    expect(await world.run(leader.queue('q').pop({ limit: 1, wait: 0 }))).toHaveLength(1)
+  })
+
+  it.each(['before', 'after'])('releases a lock of a session that is closed %s the release', async when => {
+    const session = await world.run(openSession({ handle: client, context: client['context'], pollMs: 5_000, requestMs: 500, attemptMs: 100, propose: client.propose.bind(client) }))
+    const lock = await world.run(session.lock('l', { ttl: TTL }))
+    const steps = [async () => { await session.close() }, async () => { await lock.release() }]
+    await duringOutage(async () => { for (const step of when === 'before' ? steps : steps.reverse()) await step().catch(() => {}) })
+    expect(await leases()).toBe(0)
   })
 
   it('goes on for longer than the ttl, because a new leader counts it anew', async () => {

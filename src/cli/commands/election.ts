@@ -1,4 +1,4 @@
-import { runWhileHeld } from './lock.js'
+import { releasing, runWhileHeld } from './lock.js'
 import { LeaseNotFoundError, NotAuthorizedError } from '../../errors.js'
 import { ownPrefix } from '../../recipes/shared/names.js'
 import { nodeNames } from '../node-names.js'
@@ -11,7 +11,8 @@ import type { Command, Handler } from '../command.js'
 /** Waits until this process leads, and runs the command while it does. Returns the command's exit code. */
 const runElection: Handler = async (client, parsed, { signal, output }) => {
   const [, name = '', value = ''] = parsed.positionals
-  await using leadership = await client.election(name).campaign(value, { ttl: parsed.number('ttl'), signal })
+  const leadership = await client.election(name).campaign(value, { ttl: parsed.number('ttl'), signal })
+  await using _ = releasing(leadership, async () => { await leadership.resign() }, output)
   const env = { RAFTMESH_ELECTION_NAME: name, RAFTMESH_ELECTION_TOKEN: String(leadership.token) }
   return await runWhileHeld(leadership, parsed.rest, { env, until: [signal], output })
 }

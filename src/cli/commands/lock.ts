@@ -1,3 +1,4 @@
+import { RaftMeshError } from '../../errors.js'
 import { HeldTicket } from '../../recipes/lock/ticket.js'
 import { WaitOverError } from '../../recipes/lock/turns.js'
 import { runCommand } from '../child.js'
@@ -24,9 +25,21 @@ export async function runLock (client: Recipes, parsed: Parsed, context: DataCon
     output.err(json ? toJson({ lock: name, held: false }) : `the lock "${name}" is not free`)
     return NOT_FREE
   }
-  await using held = lock
-  const env = { RAFTMESH_LOCK_NAME: held.name, RAFTMESH_LOCK_TOKEN: String(held.token) }
-  return await runWhileHeld(held, parsed.rest, { env, until: [signal], output, graceMs })
+  await using _ = releasing(lock, async () => { await lock.release() }, output)
+  const env = { RAFTMESH_LOCK_NAME: lock.name, RAFTMESH_LOCK_TOKEN: String(lock.token) }
+  return await runWhileHeld(lock, parsed.rest, { env, until: [signal], output, graceMs })
+}
+
+/** Gives up a lock or a leadership at the end of a block. Says so if that fails, because this process ends and cannot repeat it. */
+export function releasing ({ name }: Held, release: () => Promise<void>, output: DataContext['output']): AsyncDisposable {
+  return {
+    [Symbol.asyncDispose]: async () => {
+      await release().catch((error: unknown) => {
+        if (!(error instanceof RaftMeshError)) throw error
+        output.err(`"${name}" was not released, so others may wait for its ttl: ${error.message}`)
+      })
+    }
+  }
 }
 
 /** Runs a command, and ends it if the lock or leadership is lost. Returns its exit code, or `LOST`. */

@@ -2,6 +2,7 @@ import { messageOf, RaftMeshError } from '../../errors.js'
 import { failureText } from '../../base/failure-text.js'
 import { logFailure } from '../../base/log.js'
 import { revokeSoon } from '../lock/ticket.js'
+import { keyInGroup } from '../shared/granting-group.js'
 import { retryForRoom, retryTransient } from '../shared/waiting.js'
 import { fromBase64 } from './job.js'
 import { attemptsOf, encodeRecord, jobKey, runKey, seen, workerKey } from './rows.js'
@@ -9,14 +10,15 @@ import { LinkedSignal } from '../../base/async/signals.js'
 import { counted } from '../shared/running-work.js'
 import type { RunRecord, Seen } from './rows.js'
 import type { Definition, RunHandler } from './types.js'
-import type { Lease, TxnOperationResult } from '../key-value.js'
+import type { GrantedLease } from '../shared/granting-group.js'
+import type { TxnOperationResult } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 
 export interface AttemptInit {
   readonly context: RecipeContext
   readonly job: string
   readonly handler: RunHandler
-  readonly lease: Lease
+  readonly lease: GrantedLease
   readonly tick: number
   readonly claim: Seen<RunRecord>
   /** Aborts when the worker closes. */
@@ -69,7 +71,7 @@ export class Attempt {
    */
   async #begin (signal: AbortSignal): Promise<Begun | undefined> {
     const { context, job, lease, tick, claim } = this.init
-    const key = runKey(job, tick)
+    const key = keyInGroup(runKey(job, tick), lease)
     const record: RunRecord = { ...claim.record, state: 'running', startedAt: context.clock.wall() }
     const gets = [{ type: 'get', key }, { type: 'get', key: jobKey(job) }] as const
     const { results } = await retryTransient(context, signal, async () => await context.kv.txn({
@@ -131,8 +133,8 @@ export class Attempt {
   }
 
   async #end ({ run, definition }: Begun, error: string | undefined, signal: AbortSignal): Promise<void> {
-    const { context, job, tick, closing } = this.init
-    const key = runKey(job, tick)
+    const { context, job, lease, tick, closing } = this.init
+    const key = keyInGroup(runKey(job, tick), lease)
     const value = encodeRecord(outcome(run.record, definition, error, context.clock.wall()))
     const write = async (): Promise<unknown> => await retryTransient(context, signal, async () => await context.kv.txn({
       compare: [{ key, modRevision: run.revision }],

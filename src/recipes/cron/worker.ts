@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { ClosedError, ConflictError, LeaseLostError, LeaseNotFoundError } from '../../errors.js'
 import { revokeSoon } from '../lock/ticket.js'
 import { isWorthRepeating, repeatCleanUp } from '../shared/clean-up.js'
-import { onlyInGroup } from '../shared/granting-group.js'
+import { keyInGroup } from '../shared/granting-group.js'
 import { retryForRoom, retryTransient } from '../shared/waiting.js'
 import { followRows } from '../shared/follow-rows.js'
 import { Attempt } from './attempt.js'
@@ -127,7 +127,7 @@ export class Worker implements Subscription {
   /** Tells the scheduler to assign no more runs to this worker. */
   async #stopClaims (lease: GrantedLease): Promise<void> {
     const { context, job } = this.init
-    const key = onlyInGroup(Buffer.from(workerKey(job, lease.id)), lease)
+    const key = keyInGroup(workerKey(job, lease.id), lease)
     const attempt = async (signal: AbortSignal): Promise<unknown> => await context.kv.txn({
       compare: [{ key, exists: true }],
       then: [{ type: 'set', key, value: encodeRecord({ concurrency: 0, peer: context.self }), lease: lease.id }]
@@ -139,7 +139,7 @@ export class Worker implements Subscription {
       if (!isWorthRepeating(error)) return
       // The lease lives for as long as the current runs, and new runs would wait for its end.
       const what = `cron: the sign-off of the worker of "${job}"`
-      void repeatCleanUp(context, { what, ttl: lease.ttl, attempt, isNeeded: () => !lease.signal.aborted })
+      repeatCleanUp(context, { what, ttl: lease.ttl, attempt, isNeeded: () => !lease.signal.aborted })
     }
   }
 
@@ -191,11 +191,13 @@ export class Worker implements Subscription {
 /** Gets a lease and writes the worker's row under it. */
 async function register ({ context, job, concurrency, ttl }: WorkerInit, signal: AbortSignal | undefined): Promise<Lease> {
   using until = new LinkedSignal([signal, context.signal])
-  const lease = await retryTransient(context, until.signal, async () => await context.kv.lease({ ttl, signal: until.signal }))
+  const lease: GrantedLease = await retryTransient(context, until.signal, async () => await context.kv.lease({ ttl, signal: until.signal }))
   try {
-    const key = workerKey(job, lease.id)
-    const value = encodeRecord({ concurrency, peer: context.self })
-    await retryTransient(context, until.signal, async () => await context.kv.set(key, value, { lease: lease.id, signal: until.signal }))
+    const key = keyInGroup(workerKey(job, lease.id), lease)
+    await retryTransient(context, until.signal, async () => await context.kv.txn({
+      compare: [{ key, exists: false }],
+      then: [{ type: 'set', key, value: encodeRecord({ concurrency, peer: context.self }), lease: lease.id }]
+    }, { signal: until.signal }))
     return lease
   } catch (error) {
     await revokeSoon(context, lease)

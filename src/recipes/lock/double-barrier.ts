@@ -7,6 +7,7 @@ import { giveUpOnError } from './ticket.js'
 import { retryTransient } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { printAs } from '../../base/print-as.js'
+import { keyInGroup } from '../shared/granting-group.js'
 import type { Ticket } from './ticket.js'
 import type { LeaseOptions, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -91,7 +92,7 @@ class TicketDoubleBarrier implements DoubleBarrier {
         // The first participant determines the count.
         this.#checkCounts(view.tickets)
         // Only the last one of the group starts the round. If it dies before that, the next participant becomes the last one.
-        if (view.tickets.length === count - 1) await this.#startRound([...view.tickets, view.own], signal)
+        if (view.tickets.length === count - 1) await this.#startRound([...view.tickets, view.own], ticket, signal)
         return view
       })
       if (!isWaiting(own)) return own.value
@@ -116,10 +117,10 @@ class TicketDoubleBarrier implements DoubleBarrier {
   }
 
   /** Starts a round for the whole group or, if one of its participants has died in the meantime, for nobody. */
-  async #startRound (group: readonly Row[], signal: AbortSignal): Promise<void> {
+  async #startRound (group: readonly Row[], { lease: own }: Ticket, signal: AbortSignal): Promise<void> {
     const round = `round ${String(group.at(-1)?.createRevision)}`
     await this.context.kv.txn({
-      compare: group.map(({ key, createRevision }) => ({ key, createRevision, version: 1 })),
+      compare: group.map(({ key, createRevision }) => ({ key: keyInGroup(key, own), createRevision, version: 1 })),
       then: group.map(({ key, lease }) => ({ type: 'set', key, value: round, lease }))
     }, { signal })
   }

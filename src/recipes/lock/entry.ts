@@ -89,7 +89,7 @@ class Join {
       } catch (error) {
         if (!isWorthRepeating(error)) throw error
         if (tries < TRIES) continue
-        void repeatCleanUp(context, { what: `the cancellation of a ticket of ${context.kv.namespace}`, ttl, attempt })
+        repeatCleanUp(context, { what: `the cancellation of a ticket of ${context.kv.namespace}`, ttl, attempt })
         throw error
       }
     }

@@ -3,7 +3,8 @@ import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { copyOf } from '../../base/bytes.js'
 import { untilSettled } from '../../base/async/signals.js'
 import { printAs } from '../../base/print-as.js'
-import { onlyInGroup } from '../shared/granting-group.js'
+import { noteCleanUp } from '../shared/clean-up.js'
+import { keyInGroup } from '../shared/granting-group.js'
 import type { GrantedLease } from '../shared/granting-group.js'
 import type { Comparison, Lease, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -67,7 +68,7 @@ export class Ticket implements HeldPosition {
     this.#ended.throwIfAborted()
   }
 
-  fence (): Comparison { return { key: onlyInGroup(copyOf(this.key), this.lease), createRevision: this.token } }
+  fence (): Comparison { return { key: keyInGroup(this.key, this.lease), createRevision: this.token } }
 
   /**
    * Gives up the ticket. Rejects if the group cannot be reached. The lease then repeats its revocation in the background.
@@ -76,7 +77,7 @@ export class Ticket implements HeldPosition {
     this.#check()
     if (this.#lost) {
       // It may have outlived an outage, and would then block the others for another ttl.
-      if (!this.context.signal.aborted) void revokeSoon(this.context, this.lease)
+      void revokeSoon(this.context, this.lease)
       return
     }
     this.#ended.abort(() => new LockLostError(`${this.what} was released`))
@@ -132,16 +133,18 @@ export function failureReason (error: unknown, caller: AbortSignal | undefined, 
   return cause === undefined ? held.reason : new LockLostError(`${what}: the place in the line is lost: ${messageOf(cause)}`, { cause })
 }
 
+type EndContext = Pick<RecipeContext, 'clock' | 'log'> & Partial<Pick<RecipeContext, 'kv'>>
+
 /** Revokes a lease. Waits for a second at most and never rejects. */
-export async function revokeSoon (context: Pick<RecipeContext, 'clock' | 'log'>, lease: Lease): Promise<void> {
+export async function revokeSoon (context: EndContext, lease: Lease): Promise<void> {
   await endSoon(context, `lease ${lease.id}`, lease.revoke())
 }
 
 /** Waits for the end of something that also ends after its ttl. Waits for a second at most and never rejects. */
-export async function endSoon ({ clock, log }: Pick<RecipeContext, 'clock' | 'log'>, what: string, ending: Promise<void>): Promise<void> {
-  await untilSettled(clock, REVOKE_TIMEOUT_MS, ending.catch((error: unknown) => {
-    log('%s was not revoked and ends after its ttl: %s', what, messageOf(error))
-  }))
+export async function endSoon (context: EndContext, what: string, ending: Promise<void>): Promise<void> {
+  await untilSettled(context.clock, REVOKE_TIMEOUT_MS, noteCleanUp(context, ending.catch((error: unknown) => {
+    context.log('%s was not revoked: %s', what, messageOf(error))
+  })))
 }
 
 /** A ticket whose turn has come. */
@@ -173,7 +176,7 @@ export class HeldTicket implements Held {
     } catch (error) {
       // The lease ends by itself. An error thrown here would hide the one that the `using` block threw.
       if (!(error instanceof RaftMeshError)) throw error
-      this.context.log('%s was not released and ends after its ttl: %s', this.ticket.what, error.message)
+      this.context.log('%s was not released: %s', this.ticket.what, error.message)
     }
   }
 }

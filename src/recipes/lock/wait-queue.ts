@@ -5,6 +5,8 @@ import { enterQueue } from './entry.js'
 import { Ticket, failureReason, revokeSoon } from './ticket.js'
 import { retryTransient, watchUntil } from '../shared/waiting.js'
 import { LinkedSignal, whenAborted } from '../../base/async/signals.js'
+import { keyInGroup } from '../shared/granting-group.js'
+import type { GrantedLease } from '../shared/granting-group.js'
 import type { WaitQueueView } from './ticket.js'
 import type { KeyRange, LeaseOptions, Page, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -65,7 +67,7 @@ export class WaitQueue {
     })
     using linked = new LinkedSignal([options.signal, lease.signal])
     try {
-      const { key, token } = await this.#createKey(lease.id, value, linked.signal)
+      const { key, token } = await this.#createKey(lease, value, linked.signal)
       return new Ticket(this.context, this.what, lease, key, token, this.isRole)
     } catch (error) {
       await revokeSoon(this.context, lease)
@@ -83,12 +85,12 @@ export class WaitQueue {
    * Creates the key of a lease, and retries if the response is lost. A repetition does no harm: the key is only set if it does not exist,
    * and a delayed request that arrives after the lease has ended is refused.
    */
-  async #createKey (lease: number, value: Uint8Array, signal: AbortSignal): Promise<{ key: Uint8Array, token: number }> {
-    const { kv } = this.context
+  async #createKey (held: GrantedLease, value: Uint8Array, signal: AbortSignal): Promise<{ key: Uint8Array, token: number }> {
+    const [{ kv }, lease] = [this.context, held.id]
     const key = numberedKey(this.prefix, lease)
     return await retryTransient(this.context, signal, async () => {
       const { succeeded, revision, results: [result] } = await kv.txn({
-        compare: [{ key, exists: false }],
+        compare: [{ key: keyInGroup(key, held), exists: false }],
         then: [{ type: 'set', key, value, lease }],
         else: [{ type: 'get', key }]
       }, { signal })

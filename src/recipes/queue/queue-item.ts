@@ -253,6 +253,7 @@ export class TakenItem implements QueueItem {
   #repeated: Settle | undefined
   /** Its attempt that is under way. Never rejects. */
   #returning: Promise<void> | undefined
+  /** Whether a release or a failure was sent whose outcome is unknown. */
   #isReturnUnknown = false
   #ownSignal: AbortSignal | undefined
   #result: ItemResult | undefined
@@ -350,6 +351,7 @@ export class TakenItem implements QueueItem {
     checkOptions(options, ['signal'], 'the options of extend')
     this.#checkNotEnded()
     if (this.#repeated !== undefined) await this.#withdrawReturn(options?.signal)
+    if (this.#isReturnUnknown) throw new LockLostError(`The ${this.#name} may have been released, so another consumer may have it`)
     await this.#visibility.extend(options)
   }
 
@@ -396,6 +398,7 @@ export class TakenItem implements QueueItem {
     try {
       await settle({ signal, clusterId: this.#visibility.clusterId })
     } catch (error) {
+      if (error instanceof RaftMeshError && error.outcome === 'unknown') this.#isReturnUnknown = true
       if (!(error instanceof LockLostError)) throw error
     }
     this.#finish('released')
@@ -406,21 +409,18 @@ export class TakenItem implements QueueItem {
     this.#repeated = settle
     const attempt = (signal: AbortSignal): Promise<void> => {
       const sending = this.#sendReturn(settle, signal)
-      this.#returning = sending.catch((error: unknown) => {
-        if (error instanceof RaftMeshError && error.outcome === 'unknown') this.#isReturnUnknown = true
-      })
+      this.#returning = sending.catch(() => { /* handled by the repetition */ })
       return sending
     }
     const isNeeded = (): boolean => this.#repeated === settle && this.#end === undefined
-    void repeatCleanUp(this.#context, { what: `the return of ${this.#name}`, ttl: this.#visibility.ttl, attempt, isNeeded })
+    repeatCleanUp(this.#context, { what: `the return of ${this.#name}`, ttl: this.#visibility.ttl, attempt, isNeeded })
   }
 
   /** Ends the repetition of a release or a failure, because the caller wants to keep the item. Throws LockLostError if it is too late. */
   async #withdrawReturn (signal: AbortSignal | undefined): Promise<void> {
     for (let awaited; awaited !== this.#returning;) await raceSignal(awaited = this.#returning as Promise<void>, signal)
     this.#checkNotEnded()
-    if (this.#isReturnUnknown) throw new LockLostError(`The ${this.#name} may have been released, so another consumer may have it`)
-    this.#repeated = undefined
+    if (!this.#isReturnUnknown) this.#repeated = undefined
   }
 
   /** Starts the acknowledgement of `items`, which are this item and others of its take. */
@@ -450,7 +450,7 @@ export class TakenItem implements QueueItem {
         const answer = await runAck(this.#context, command, { signal, attemptMs: attemptMsAfter(tries), clusterId })
         return answer.type === 'counted' ? answer.count : items.length
       } catch (error) {
-        const isHeld = this.#visibility.isSurelyHeld
+        const isHeld = this.#visibility.isSurelyHeld && !this.#isReturnUnknown
         // The item is certainly still held, so nobody else took it: an earlier acknowledgement succeeded, and its response was lost.
         if (error instanceof LockLostError && this.#isOutcomeUnknown && isHeld) return items.length
         if (error instanceof RaftMeshError && error.outcome === 'unknown') for (const item of items) item.#isOutcomeUnknown = true

@@ -9,7 +9,7 @@ import { TakenItem, VisibilityLease } from './queue-item.js'
 import { idText } from './queue-listing.js'
 import { attemptMsAfter, sendTake } from './queue-requests.js'
 import { ConsumerWaiting } from './queue-waiting.js'
-import { isWorthRepeating, repeatCleanUp } from '../shared/clean-up.js'
+import { isWorthRepeating, noteCleanUp, repeatCleanUp } from '../shared/clean-up.js'
 import { startOfLease } from '../shared/late-grant.js'
 import { retryTransient } from '../shared/waiting.js'
 import { LinkedSignal, untilSettled } from '../../base/async/signals.js'
@@ -87,10 +87,9 @@ export class Taker {
 
   /** Takes items. The request itself is not cancelled by the signal: nobody would know which items it took. */
   async #take (wanted: Wanted, signal: AbortSignal): Promise<{ items: TakenItem[], revision: number }> {
-    const { clock } = this.context
     const { limit, visibility, worker, wait, isLimited } = wanted
-    let repeatUntil = wait === Infinity ? Infinity : -Infinity
-    const insists = (): boolean => clock.now() < repeatUntil
+    // An aborted take must find out which items to give back.
+    const insists = (): boolean => wait === Infinity || signal.aborted
     for (;;) {
       signal.throwIfAborted()
       const taking = sendTake(this.context, { queue: this.queue, limit, visibility, worker, insists, isLimited })
@@ -99,10 +98,7 @@ export class Taker {
         if (take.isOutdated === true) continue
         return { revision: take.revision, items: take.items.length === 0 ? [] : await this.#hold(take, visibility, signal) }
       } catch (error) {
-        if (signal.aborted) {
-          repeatUntil = clock.now() + GIVE_BACK_MS
-          this.#abandon(taking, visibility)
-        }
+        if (signal.aborted) this.#abandon(taking, visibility)
         throw error
       }
     }
@@ -130,11 +126,12 @@ export class Taker {
       const release = async (options: CommandOptions): Promise<unknown> => await this.context.run(command, { ...options, clusterId })
       if (!await this.#release(linked.signal, release)) return
       const what = `the return of items of queue ${this.queue}`
-      void repeatCleanUp(this.context, { what, ttl: visibility, attempt: async signal => await release({ signal }) })
+      repeatCleanUp(this.context, { what, ttl: visibility, attempt: async signal => await release({ signal }) })
     }, (error: unknown) => {
       this.context.log('an aborted take from queue %s has failed: %s', this.queue, messageOf(error))
     }).finally(() => { this.#givingBack.delete(giving) })
     this.#givingBack.add(giving)
+    void noteCleanUp(this.context, giving)
   }
 
   /** Returns whether the release has failed and is worth repeating. */

@@ -6,7 +6,7 @@ import type { RecipeContext } from './context.js'
 
 const RETRY = { minMs: 100, maxMs: 1_000 }
 
-export type CleanUpContext = Pick<RecipeContext, 'clock' | 'log' | 'signal'> & Partial<Pick<RecipeContext, 'random'>>
+export type CleanUpContext = Pick<RecipeContext, 'clock' | 'log' | 'random' | 'signal'> & { readonly kv: object }
 
 /** A request that frees something for others. It must be safe to execute it twice. If it names a lease, it must name its group too. */
 export interface CleanUp {
@@ -18,14 +18,34 @@ export interface CleanUp {
   readonly isNeeded?: () => boolean
 }
 
+/** The clean-ups that are under way, for each handle. */
+const running = new WeakMap<object, Set<Promise<void>>>()
+
+/** Notes a clean-up that may outlast the call which has started it, and returns it. It must not reject. */
+export function noteCleanUp ({ kv }: { readonly kv?: object }, cleanUp: Promise<void>): Promise<void> {
+  if (kv === undefined) return cleanUp
+  const all = running.get(kv) ?? new Set()
+  const noted = cleanUp.finally(() => all.delete(noted))
+  running.set(kv, all.add(noted))
+  return noted
+}
+
+/** Resolves when a handle has no clean-ups any more, so that closing it loses none. Returns undefined if it has none now. */
+export function whenCleanedUp (handle: object): Promise<void> | undefined {
+  const all = running.get(handle)
+  return all === undefined || all.size === 0 ? undefined : Promise.all(all).then(() => whenCleanedUp(handle))
+}
+
 /** Returns whether a failed clean-up may succeed later: the group was not reached, or the caller has stopped waiting. */
 export const isWorthRepeating = (error: unknown, caller?: AbortSignal): boolean => caller?.aborted === true || isTransient(error)
 
 /**
  * Repeats a clean-up whose first attempt has failed, until the group has executed it or the handle closes. An outage may last longer than
- * the ttl, because a new leader counts the ttl anew. Never rejects, so callers need not wait. Its timers do not keep the process alive.
+ * the ttl, because a new leader counts the ttl anew. Its timers do not keep the process alive.
  */
-export async function repeatCleanUp (context: CleanUpContext, { what, ttl, attempt, isNeeded }: CleanUp): Promise<void> {
+export function repeatCleanUp (context: CleanUpContext, cleanUp: CleanUp): void { void noteCleanUp(context, repeat(context, cleanUp)) }
+
+async function repeat (context: CleanUpContext, { what, ttl, attempt, isNeeded }: CleanUp): Promise<void> {
   const { clock, random, log, signal } = context
   const startedAt = clock.now()
   for (let failures = 0; !signal.aborted; failures++) {

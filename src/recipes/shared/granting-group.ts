@@ -1,4 +1,5 @@
-import type { Lease, Txn } from '../key-value.js'
+import { copyOf } from '../../base/bytes.js'
+import type { Key, Lease, Txn } from '../key-value.js'
 
 /**
  * A lease id is a revision, so it means something only in the group that has granted it. After a merge or a recovery, a handle uses
@@ -19,11 +20,15 @@ export function hasMoved ({ clusterId }: OfGroup, present: string | undefined): 
 /** The keys of fences and the signals of taken items. A program that copies a comparison or an item still has the same key or signal. */
 const groups = new WeakMap<object, string>()
 
-/** Makes a comparison of this key fail in any group but the lease's. The same for the acknowledgement of an item with this signal. */
+/** Marks the key of a fence, or the signal of a taken item, with the lease's group. */
 export function onlyInGroup<T extends Uint8Array | AbortSignal> (mark: T, { clusterId }: OfGroup): T {
   if (clusterId !== undefined) groups.set(mark, clusterId)
   return mark
 }
+
+/** Returns a copy of a key, whose comparison fails in any group but the lease's. */
+export const keyInGroup = (key: Key, lease: OfGroup): Uint8Array =>
+  onlyInGroup(typeof key === 'string' ? Buffer.from(key) : copyOf(key), lease)
 
 /** Lets the copy of a key stand for the same group. */
 export function keepGroup (key: unknown, copy: unknown): void {
@@ -31,17 +36,20 @@ export function keepGroup (key: unknown, copy: unknown): void {
   if (clusterId !== undefined) groups.set(copy as object, clusterId)
 }
 
-export interface TxnGroup { readonly clusterId: string, readonly isFenced: boolean }
+/** A fence or an item that a transaction names. */
+export interface Holding { readonly clusterId: string, readonly itemToken?: number }
 
-/** Returns the group that a transaction names by a fence or an item, if it does. The transaction must be valid. */
-export function groupOfTxn (txn: Txn): TxnGroup | undefined {
+/** Returns the fences and items of a valid transaction whose groups are known. */
+export function holdingsOf (txn: Txn): Holding[] {
+  const holdings: Holding[] = []
   for (const { key } of txn.compare ?? []) {
     const clusterId = groups.get(key as object)
-    if (clusterId !== undefined) return { clusterId, isFenced: true }
+    if (clusterId !== undefined) holdings.push({ clusterId })
   }
   for (const op of [...txn.then ?? [], ...txn.else ?? []]) {
-    const clusterId = op.type === 'ack' ? groups.get((op.item as { signal?: object }).signal as object) : undefined
-    if (clusterId !== undefined) return { clusterId, isFenced: false }
+    if (op.type !== 'ack') continue
+    const clusterId = groups.get((op.item as { signal?: object }).signal as object)
+    if (clusterId !== undefined) holdings.push({ clusterId, itemToken: op.item.token })
   }
-  return undefined
+  return holdings
 }

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { parseCommand } from '../../../src/cli/args.js'
-import { NOT_FREE, runLock } from '../../../src/cli/commands/lock.js'
+import { NOT_FREE, releasing, runLock } from '../../../src/cli/commands/lock.js'
 import { UnavailableError } from '../../../src/errors.js'
 import { World } from '../../recipes/support/world.js'
 import type { SimClient } from '../../recipes/support/client.js'
@@ -30,6 +30,15 @@ it('reports that no peer was reachable, and not that the lock is taken', async (
   const client = world.client()
   const nobody = new UnavailableError('no reachable peer serves /raft/simulated')
   client.propose = async () => { throw nobody }
-  for (const timeout of ['500', '60000']) expect(await lock(client, '--timeout', timeout)).toBe(nobody)
+  for (const timeout of ['500', '60000']) expect(await lock(client, '--timeout', timeout)).toStrictEqual(nobody)
   expect(said).toEqual([])
+})
+
+it('says that it could not release the lock', async () => {
+  const client = world.client()
+  client.fate = what => what === 'revoke' ? 'refused' : 'done'
+  const held = await world.run(client.lock('x'))
+  const output = { out: () => {}, err: (line: string) => { said.push(line) } }
+  await world.run(Promise.resolve(releasing(held, async () => { await held.release() }, output)[Symbol.asyncDispose]()))
+  expect(said).toEqual(['"x" was not released, so others may wait for its ttl: revoke: there is no leader'])
 })
