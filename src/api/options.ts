@@ -1,11 +1,12 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import { isMultiaddr } from '@multiformats/multiaddr'
-import { isBytes } from '../base/realms.js'
+import { isBytes, isPromise } from '../base/realms.js'
 import { InvalidArgumentError } from '../errors.js'
 import { warnIfBlank } from '../base/warn.js'
 import { MAX_BATCH_OPERATIONS, MAX_COMMAND_BYTES, MAX_KEY_BYTES, MAX_VALUE_BYTES } from '../base/size-limits.js'
 import { checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, checkSize, describe } from '../base/arguments.js'
 import { KeyRing } from '../crypto/index.js'
+import { notAKey } from '../crypto/key-ring.js'
 import { resolveNodeLimits } from './node-limits.js'
 import { DEFAULT_PRESET, MAX_REQUEST_MS, presets } from './presets.js'
 import { resolveBackupOptions } from './backup-options.js'
@@ -272,11 +273,18 @@ export function checkPeerOrAddress (peer: unknown, option: string, what = option
 export function resolveKeyRing (own: JoinOptions['encryptionKey']): KeyRing | undefined {
   if (own === undefined || own instanceof KeyRing) return own
   if (typeof own !== 'string' && !isBytes(own)) {
+    if (typeof own !== 'object' || own === null || Array.isArray(own) || isPromise(own)) {
+      throw new InvalidArgumentError(`encryptionKey must be bytes, base64 text, { keys } or a KeyRing, got ${notAKey(own)}`)
+    }
     checkOptions(own, ['keys', 'current'], 'encryptionKey')
-    if (!Array.isArray(own.keys)) throw new InvalidArgumentError(`encryptionKey.keys must be an array of keys, got ${describe(own.keys)}`)
+    if (!Array.isArray(own.keys)) {
+      // `describe` would print a key.
+      const got = isPromise(own.keys) ? notAKey(own.keys) : `${typeof own.keys}: pass { keys: [key] }`
+      throw new InvalidArgumentError(`encryptionKey.keys must be an array of keys, got ${got}`)
+    }
     for (const key of own.keys as unknown[]) {
       if (typeof key === 'string' || isBytes(key)) continue
-      throw new InvalidArgumentError(`encryptionKey.keys must hold bytes or base64, got ${typeof key}`)
+      throw new InvalidArgumentError(`encryptionKey.keys must hold bytes or base64, got ${notAKey(key)}`)
     }
   }
   return new KeyRing(own)

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { isBytes } from '../base/realms.js'
+import { isBytes, isPromise } from '../base/realms.js'
 import { EncryptionKeyError } from '../errors.js'
 import { copyOf, hex } from '../base/bytes.js'
 import { tryDecodeText } from '../base/text-file.js'
@@ -59,7 +59,8 @@ export class KeyRing {
   #current: EncryptionKey
 
   constructor (init: Secret | KeyRingInit) {
-    const { keys, current } = typeof init === 'string' || isBytes(init) ? { keys: [init], current: undefined } : init
+    const isOneKey = typeof init === 'string' || isBytes(init) || init === undefined || init === null || isPromise(init)
+    const { keys, current } = isOneKey ? { keys: [init as Secret], current: undefined } : init as KeyRingInit
     // An object without a list of keys gets the error below, and not a TypeError.
     for (const secret of keys?.[Symbol.iterator] === undefined ? [] : keys) this.#add(secret)
     const [first] = this.#keys.values()
@@ -110,7 +111,7 @@ export class KeyRing {
     if (this.#keys.size === MAX_KEYS) {
       throw new EncryptionKeyError(`A key ring holds at most ${MAX_KEYS} keys: drop one that no node seals with any more`)
     }
-    if (typeof secret !== 'string') warnIfText(secret, key.id)
+    if (typeof secret !== 'string') warnIfText(key[SECRET], key.id)
     this.#keys.set(key.id, key)
     return key
   }
@@ -130,9 +131,18 @@ export function generateEncryptionKey (): string { return randomBytes(KEY_BYTES)
 /** Ids of the keys that had their warning. A program may pass the same key to thousands of namespaces. */
 const warned = new Set<string>()
 
-/** Warns of a key file that was read without an encoding. The bytes stay the key, because data may be sealed with them already. */
+/** Warns of text that was turned into bytes by mistake. The bytes stay the key, because data may be sealed with them already. */
 function warnIfText (bytes: Uint8Array, id: string): void {
-  if (warned.has(id) || !KEY_TEXT.test(tryDecodeText(bytes)?.trim().split(/\s/, 1)[0] ?? '')) return
+  if (warned.has(id)) return
+  // As a number, a digit is at most 9, and every other character is 0.
+  if (bytes.includes(0) && bytes.every(byte => byte <= 9)) {
+    warned.add(id)
+    process.emitWarning(`The encryption key ${id} has zeros in place of random bytes, as from [...text] or Uint8Array.from(text), so it ` +
+      'is easy to guess. For a new namespace, pass the text itself. If this key is in use already, keep it in the ring until you have ' +
+      'changed to a new key', { type: 'RaftMeshWarning', code: 'RAFTMESH_WEAK_KEY' })
+    return
+  }
+  if (!KEY_TEXT.test(tryDecodeText(bytes)?.trim().split(/\s/, 1)[0] ?? '')) return
   warned.add(id)
   process.emitWarning(`The encryption key ${id} was given as bytes that are base64 text, as from readFile(path) without 'utf8'. ` +
     'These bytes are another key than the text, which --key-file uses. For a new namespace, pass the text: readFile(path, \'utf8\'). ' +
@@ -140,9 +150,21 @@ function warnIfText (bytes: Uint8Array, id: string): void {
   { type: 'RaftMeshWarning', code: 'RAFTMESH_KEY_BYTES' })
 }
 
+/** Says what a value is that is no key, and what to do. It never shows the value, which may contain a key. */
+export function notAKey (value: unknown): string {
+  if (value === undefined || value === null) return `${value}: check that the variable or setting with the key is set`
+  if (isPromise(value)) return 'a promise: await it first'
+  if (Array.isArray(value)) return 'an array: pass one key, or several as { keys: [current, older] }'
+  return `${typeof value === 'object' ? 'an object' : `a ${typeof value}`}: make a key with \`raftmesh keygen\``
+}
+
 function secretBytes (secret: Secret): Uint8Array {
+  const wrongType = (): string => `An encryption key must be bytes or base64 text, got ${notAKey(secret)}`
+  // A TypeError, because programs may catch it by that class.
+  if (secret === undefined || secret === null) throw new TypeError(wrongType())
   const bytes = typeof secret === 'string' ? decodeBase64(secret.trim()) : Uint8Array.from(secret)
   if (bytes.length < KEY_BYTES) {
+    if (typeof secret !== 'string' && !isBytes(secret)) throw new EncryptionKeyError(wrongType())
     throw new EncryptionKeyError(
       `An encryption key has at least ${KEY_BYTES} bytes, not ${bytes.length}: make one with \`raftmesh keygen\``)
   }
