@@ -17,6 +17,9 @@ import type { Recipes } from '../../recipes/recipes.js'
 import type { Command, DataContext, Handler, OptionSpec, Parsed, RecipeHandler } from '../command.js'
 import type { Output } from '../output.js'
 
+/** Default and maximum number of runs that `history` returns. */
+const [DEFAULT_RUNS, MAX_RUNS] = [100, 10_000]
+
 export const addJob: RecipeHandler = async (client, parsed, { signal, output, json }) => {
   const [, name = ''] = parsed.positionals
   const { delivery, ...options } = optionsOf(parsed)
@@ -97,14 +100,39 @@ export async function jobHistory (client: Recipes & KeyValue, parsed: Parsed, { 
     ...entries.map(({ tick, state, attempt, endedAt, error }) => [time(tick), state, String(attempt), time(endedAt), error ?? ''])
   ]))
   if (json || job === undefined) return 0
-  const reasons = await obstacles(client, namespace, job, signal)
+  // An unfinished run may be older than those that are shown.
+  const all = runs.length < (limit ?? DEFAULT_RUNS) ? runs : await client.cron.history(name, { limit: MAX_RUNS, signal })
+  const reasons = [...await obstacles(client, namespace, job, signal), ...unfinishedRun(job, all)]
   if (runs.length === 0 && !job.paused) {
-    const isDue = job.overdueBy !== undefined || (job.next !== undefined && job.next.getTime() <= Date.now())
-    if (!isDue) reasons.push(job.next === undefined ? 'has no tick left' : `is not due until ${time(job.next)}`)
+    if (!await isDue(job)) reasons.push(job.next === undefined ? 'has no tick left' : `is not due until ${time(job.next)}`)
     else if (reasons.length === 0) reasons.push('is due, and waits for its run to begin')
   }
   for (const reason of reasons) output.err(`The job ${name} ${reason}`)
   return 0
+}
+
+/** Returns whether a tick has passed without a decision. `next` does not show that, because it leaves out such ticks if more follow. */
+async function isDue ({ schedule, timeZone, next, decidedUpTo, overdueBy }: Job): Promise<boolean> {
+  if (overdueBy !== undefined) return true
+  if (next === undefined) return false
+  if (next.getTime() <= Date.now()) return true
+  if (typeof schedule !== 'string') return 'every' in schedule && next.getTime() - Number(schedule.every) > decidedUpTo.getTime()
+  // Imported late, like rows.js below.
+  const { ticksOf } = await import('../../recipes/cron/schedule.js')
+  return (ticksOf({ cron: schedule, timeZone }).next(decidedUpTo.getTime()) ?? Infinity) < next.getTime()
+}
+
+/** Describes the oldest run that a worker has not finished. It continues the sentence "The job NAME …". */
+function unfinishedRun ({ overlap, timeout = Infinity }: Job, runs: readonly Run[]): string[] {
+  const run = runs.filter(({ state }) => state === 'claimed' || state === 'running')
+    .sort((a, b) => a.tick.getTime() - b.tick.getTime()).at(0)
+  if (run === undefined) return []
+  const ms = Math.max(0, Date.now() - (run.startedAt ?? run.claimedAt ?? run.tick).getTime())
+  const effect = overlap === 'allow' ? '' : `, so later ticks ${overlap === 'queue' ? 'wait' : 'are skipped'}`
+  const isLate = run.state === 'running' && ms > timeout
+  const late = isLate ? 'The run is past its timeout: restart a worker whose handler ignores its signal. ' : ''
+  return [`has had the run of ${time(run.tick)} ${run.state} for ${Math.round(ms / 1_000)} s${effect}. ` +
+    `${late}A worker that has died keeps the run until its lease ${run.worker} ends`]
 }
 
 /** Returns the reasons why a job does not run. Each one continues the sentence "The job NAME …". */
@@ -183,7 +211,7 @@ async function runFor (
     RAFTMESH_CRON_ATTEMPT: String(attempt), RAFTMESH_CRON_TOKEN: String(token)
   }
   const renew = async (): Promise<void> => {
-    const runs = await client.cron.history(job, { limit: 10_000, signal })
+    const runs = await client.cron.history(job, { limit: MAX_RUNS, signal })
     const own = runs.find(run => run.tick.getTime() === tick.getTime() && run.attempt === attempt && run.state === 'running')
     if (own?.worker === undefined) throw new NotFoundError(`The run of "${job}" is over`)
     await client.leases.keepAlive(own.worker, { signal })

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, it } from 'vitest'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { parseCommand } from '../../../src/cli/args.js'
 import { UsageError } from '../../../src/cli/usage-error.js'
 import { addJob, jobHistory, listJobs, rewindJob, triggerJob, updateJob } from '../../../src/cli/commands/cron.js'
@@ -134,4 +134,28 @@ it('cron ls marks a job that is ahead, and cron rewind lets it go on', async () 
   expect(said.join('\n')).toMatch(/Z \(ahead\)[^]*raftmesh cron rewind/)
   await type(rewindJob, 'rewind', '/raft/simulated', 'j')
   expect(said.at(-1)).toBe(`rewound j, next at ${new Date(now + 5_000).toISOString()}`)
+})
+
+async function whyNot (more = ''): Promise<string> {
+  const now = vi.spyOn(Date, 'now').mockImplementation(() => world.clock.wall())
+  return (await world.run(printed(jobHistory, client, `cron history /raft/simulated j${more}`)).finally(() => { now.mockRestore() })).err
+}
+
+it.each(['* * * * * *', { every: 2_000 }])('cron history does not call a job "not due" whose tick has passed: %j', async schedule => {
+  await world.run(client.cron.add({ name: 'j', schedule, delivery: 'at-least-once' }))
+  // This world has no scheduler, which would note the start of the schedule.
+  const from = world.clock.wall()
+  await world.run(client.set(progressKey('j'), encodeRecord({ cursor: from, from, skipped: 0 })))
+  expect(await whyNot()).toContain('is not due until')
+  await world.advance(3_000)
+  expect(await whyNot()).toMatch(/^The job j has no worker[^\n]*\n$/)
+})
+
+it('cron history names a run that does not end, also if the limit hides it', async () => {
+  await world.run(client.cron.add({ name: 'j', schedule: '* * * * * *', delivery: 'at-least-once', overlap: 'queue', timeout: 500 }))
+  const startedAt = world.clock.wall()
+  await world.run(client.set(runKey('j', startedAt), encodeRecord({ state: 'running', failures: 0, losses: 0, worker: 7, startedAt })))
+  await world.run(client.set(runKey('j', startedAt + 1_000), encodeRecord({ state: 'waiting', failures: 0, losses: 0 })))
+  await world.advance(5_000)
+  expect(await whyNot(' --limit 1')).toMatch(/running for \d+ s, so later ticks wait\. The run is past its timeout.*its lease \d+ ends/)
 })
