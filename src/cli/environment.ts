@@ -42,6 +42,7 @@ export function emptyCredentials (parsed: Parsed, env: NodeJS.ProcessEnv): strin
 }
 
 function nearest (name: string, known: readonly string[]): string | undefined {
+  if (known.includes(`${name}_FILE`)) return `${name}_FILE, which takes the path of a file`
   const distances = known.map(each => editDistance(name, each))
   return known[distances.indexOf(Math.min(...distances))]
 }

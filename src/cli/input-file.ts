@@ -1,5 +1,6 @@
-import { createReadStream } from 'node:fs'
+import { createReadStream, existsSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
+import { dirname } from 'node:path'
 import { InvalidArgumentError, messageOf, TooLargeError } from '../errors.js'
 import { MAX_VALUE_BYTES } from '../base/size-limits.js'
 import { decodeText } from '../base/text-file.js'
@@ -16,6 +17,22 @@ export const JSON_FILE = { bytes: 64 * 1024 * 1024, depth: 32, fields: 100, valu
 /** Returns the error for a file that cannot be opened or has a mistake. `what` names the file, such as "the report a.json". */
 export function unreadable (what: string, cause: unknown): InvalidArgumentError {
   return new InvalidArgumentError(`Cannot read ${what}: ${messageOf(cause)}`, { cause })
+}
+
+/** Shorter values are neither keys nor tokens. */
+const MIN_SECRET_LENGTH = 16
+
+/**
+ * Refuses the path of a file with a secret if it may be the secret itself. Every other error about a file prints the path.
+ *
+ * @throws InvalidArgumentError without the value
+ */
+export function refuseSecretAsPath (path: string, source: string): void {
+  if (path.length < MIN_SECRET_LENGTH || /^\.\.?[/\\]|^\S+\.[a-z]{2,6}$/.test(path)) return
+  // A slash proves nothing, because base64 has them too.
+  for (let part = path; part !== dirname(part); part = dirname(part)) if (existsSync(part)) return
+  throw new InvalidArgumentError(`${source} names no file that exists. The value is not shown, because it may be a secret: ` +
+    'give the path of a file, not its content')
 }
 
 /**

@@ -2,13 +2,14 @@ import { InvalidArgumentError } from '../errors.js'
 import { openToOthers } from '../base/owner-only.js'
 import { tryDecodeText } from '../base/text-file.js'
 import { warnOnce } from '../base/warn.js'
-import { readBytes } from './input-file.js'
+import { readBytes, refuseSecretAsPath } from './input-file.js'
 import type { Parsed } from './command.js'
 
 /** Reads the operator token of --token-file. Returns undefined without the option. */
 export async function readToken (parsed: Parsed): Promise<string | undefined> {
   const path = parsed.text('token-file')
   if (path === undefined) return undefined
+  refuseSecretAsPath(path, '--token-file or RAFTMESH_TOKEN_FILE')
   try {
     const problem = await openToOthers(path)
     if (problem !== undefined) {

@@ -3,7 +3,7 @@ import { openToOthers } from '../../base/owner-only.js'
 import { tryDecodeText } from '../../base/text-file.js'
 import { warnOnce } from '../../base/warn.js'
 import { UsageError } from '../usage-error.js'
-import { readBytes, readText } from '../input-file.js'
+import { readBytes, readText, refuseSecretAsPath } from '../input-file.js'
 import type { OptionSpec, Parsed } from '../command.js'
 import type { HttpServerOptions } from '../../gateway/index.js'
 
@@ -53,6 +53,7 @@ function servedOf (parsed: Parsed, namespaces: readonly string[]): readonly stri
 async function secretOf (parsed: Parsed): Promise<string | undefined> {
   const path = parsed.text('secret-file')
   if (path === undefined) return process.env['RAFTMESH_SECRET'] || undefined
+  refuseSecretAsPath(path, '--secret-file or RAFTMESH_SECRET_FILE')
   const secret = (await readText(path, 'the secret in')).trim()
   // An empty file must not start a gateway that is open to everyone on this machine.
   if (secret === '') throw new InvalidArgumentError(`The secret file ${path} is empty: write a secret into it, or leave out --secret-file`)
@@ -64,6 +65,8 @@ async function tlsOf (parsed: Parsed): Promise<HttpServerOptions['tls']> {
   const [cert, key] = [parsed.text('http-cert'), parsed.text('http-key')]
   if ((cert === undefined) !== (key === undefined)) throw new UsageError('--http-cert and --http-key belong together', 'start')
   if (cert === undefined || key === undefined) return undefined
+  refuseSecretAsPath(cert, '--http-cert or RAFTMESH_HTTP_CERT')
+  refuseSecretAsPath(key, '--http-key or RAFTMESH_HTTP_KEY')
   const tls = { cert: await readPem(cert, 'certificate'), key: await readPem(key, 'private key') }
   await warnIfOpen(key, 'private key')
   return tls
