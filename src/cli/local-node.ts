@@ -57,7 +57,7 @@ export class LocalNode implements ReachedNode, CommandPort {
 
   get used (): readonly string[] { return this.greeting.used ?? [] }
 
-  get asOperator (): OneNode { return { peerId: this.peerId, port: this, label: `the node on ${this.dataDir}` } }
+  get asOperator (): OneNode { return { peerId: this.peerId, port: this, label: `the node on ${this.dataDir}`, self: this.greeting.peer } }
 
   mayBeIn (pool: string): boolean { return this.namespaces.includes(pool) || this.used.includes(pool) }
 

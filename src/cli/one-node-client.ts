@@ -7,11 +7,14 @@ import { commandLog } from './logger.js'
 import type { ClientInit, OneNode } from './reached-node.js'
 
 /** Returns a client that sends all its requests to one node. */
-export function oneNodeClient ({ peerId, port, label }: OneNode, namespace: string, { encryptionKey, timeoutMs }: ClientInit): Client {
+export function oneNodeClient (
+  { peerId, port, label, self }: OneNode, namespace: string, { encryptionKey, timeoutMs }: ClientInit
+): Client {
   return new Client({
     namespace,
     options: resolveClientOptions({ peers: [peerId], timeouts: { request: timeoutMs, attempt: timeoutMs }, encryptionKey }),
     port,
+    self,
     clock: systemClock,
     random: Math.random,
     newId: () => randomBytes(8).toString('hex'),

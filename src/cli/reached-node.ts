@@ -2,12 +2,20 @@ import { UnavailableError } from '../errors.js'
 import type { Client } from '../api/api.js'
 import type { InProcessNode } from '../create-node.js'
 import type { KeyRing } from '../crypto/index.js'
+import type { ControlGreeting } from '../node/service/control-address.js'
 import type { CommandPort } from '../protocol/requests.js'
 import type { Request, Response } from '../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
 
-/** A node that takes all requests of a client, and forwards them as needed. `label` names it in errors. */
-export interface OneNode { readonly peerId: PeerId, readonly port: CommandPort, readonly label: string }
+/** A node that takes all requests of a client, and forwards them as needed. */
+export interface OneNode {
+  readonly peerId: PeerId
+  readonly port: CommandPort
+  /** Names the node in errors. */
+  readonly label: string
+  /** Peer id under which the command holds locks, items and runs. A command on the control socket has that of the node. */
+  readonly self?: string
+}
 
 export interface ClientInit { readonly encryptionKey: KeyRing | undefined, readonly timeoutMs: number, readonly signal: AbortSignal }
 
@@ -18,6 +26,8 @@ export interface ReachedNode extends AsyncDisposable {
   readonly namespaces?: readonly string[]
   /** Other namespaces that the node has a client for, such as the directory of its pool. Only known for a node on this machine. */
   readonly used?: readonly string[]
+  /** What a node on this machine has said about itself when the command connected. */
+  readonly greeting?: ControlGreeting
   /** The way to the node for requests with its own rights. Undefined if the command is not its operator. */
   readonly asOperator: OneNode | undefined
   /** Returns false if the node is known to be in no pool of this name. */
