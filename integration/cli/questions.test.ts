@@ -1,3 +1,4 @@
+import { rename, writeFile } from 'node:fs/promises'
 import { setTimeout as pause } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { Mesh } from '../../test/support/mesh.js'
@@ -5,7 +6,7 @@ import { execute, parseCommand } from '../../src/cli/args.js'
 import { ownerOf } from '../../src/cli/commands/election.js'
 import { problemsOf } from '../../src/cli/commands/whole-node.js'
 import { UsageError } from '../../src/cli/usage-error.js'
-import { createNode, LeaseNotFoundError, NoLeaderError, NotAuthorizedError } from '../../src/index.js'
+import { createNode, generateEncryptionKey, LeaseNotFoundError, NoLeaderError, NotAuthorizedError } from '../../src/index.js'
 import type { Parsed } from '../../src/cli/command.js'
 import type { Client, Cluster, ClusterStats, RaftNode } from '../../src/index.js'
 
@@ -26,10 +27,10 @@ afterAll(async () => {
   await mesh?.[Symbol.asyncDispose]()
 })
 
-async function ask (line: string): Promise<{ code: number, out: string, err: string }> {
+async function ask (line: string, data = mesh.dataDir('asked')): Promise<{ code: number, out: string, err: string }> {
   const all = { out: '', err: '' }
   const output = { out: (text: string) => { all.out += `${text}\n` }, err: (text: string) => { all.err += `${text}\n` } }
-  const parsed = parseCommand([...line.split(' '), ...line.includes('--peer') ? [] : ['--data', mesh.dataDir('asked')]]) as Parsed
+  const parsed = parseCommand([...line.split(' '), ...line.includes('--peer') ? [] : ['--data', data]]) as Parsed
   return { code: await execute(parsed, { signal: AbortSignal.timeout(50_000), output }), ...all }
 }
 
@@ -44,6 +45,21 @@ it('names the node that holds a lock, a leadership or an item', async () => {
   expect(await ask('election leader /raft/a boss')).toEqual({ code: 0, out: 'me\n', err: `The leadership is held by the node berlin (${peer})\n` })
   for (const line of ['queue list /raft/a mail taken', 'queue get /raft/a mail --item 1']) {
     expect((await ask(line)).err).toBe(`${peer} is the node berlin\n`)
+  }
+})
+
+it('names the node as the holder of what a command takes with --data', async () => {
+  const stop = new AbortController()
+  const holding = [['lock', '/raft/a', 'local'], ['election', 'run', '/raft/a', 'local', 'v']].map(async command => {
+    const parsed = parseCommand([...command, '--data', mesh.dataDir('asked'), '--', process.execPath, '-e', 'setTimeout(() => {}, 50000)'])
+    await execute(parsed as Parsed, { signal: stop.signal, output: { out: () => {}, err: () => {} } })
+  })
+  try {
+    await expect.poll(async () => (await ask('lock ls /raft/a')).out, { timeout: 10_000 }).toMatch(/\nlocal .* berlin\n/)
+    await expect.poll(async () => (await ask('election leader /raft/a local')).err, { timeout: 10_000 }).toContain('the node berlin')
+  } finally {
+    stop.abort()
+    await Promise.allSettled(holding)
   }
 })
 
@@ -98,7 +114,6 @@ it('ready checks a namespace that had only a client at first, and is joined duri
   await using first = await createNode({ dataDir: mesh.dataDir('first'), listen: ['/ip4/127.0.0.1/tcp/0'] })
   await using second = await createNode({ dataDir: mesh.dataDir('second'), bootstrap: first.addresses() })
   const pair = { preset: 'local', bootstrap: { mode: 'expect', expect: 2 } } as const
-  // The command checks the namespaces in the order of their names.
   first.client('/raft/1-late')
   await first.join('/raft/2-formed', alone)
   await first.join('/raft/3-forming', pair)
@@ -110,4 +125,46 @@ it('ready checks a namespace that had only a client at first, and is joined duri
   await second.join('/raft/3-forming', pair)
   expect(await ready).toBe(0)
   expect(out.match(/\/raft\/[\w-]+/g)).toEqual(['/raft/2-formed', '/raft/3-forming', '/raft/1-late'])
+})
+
+it('status and ready choose the key of each namespace from the key file', async () => {
+  const [data, file] = [mesh.dataDir('keys'), `${mesh.dataDir('keys')}.key`]
+  await using keyed = await createNode({ dataDir: data })
+  const keys = Array.from({ length: 20 }, generateEncryptionKey)
+  await Promise.all([keys[0], keys[19], undefined].map(async (encryptionKey, i) => await keyed.join(`/raft/k${i}`, { ...alone, encryptionKey })))
+  await writeFile(file, keys.join('\n'), { mode: 0o600 })
+  for (const command of ['ready', 'status']) expect(await ask(`${command} --key-file ${file}`, data)).toMatchObject({ code: 0 })
+  await writeFile(file, keys[0])
+  expect((await ask(`status --key-file ${file}`, data)).out).toMatch(/k0 .* ok\n.*k1 .*is sealed with key.*\n.*k2 .* ok\n/)
+})
+
+it('ready names all namespaces that are not ready, and no other', async () => {
+  await using some = await createNode({ dataDir: mesh.dataDir('some') })
+  for (const name of ['a', 'c']) await some.join(`/raft/${name}`, { preset: 'local', bootstrap: { mode: 'expect', expect: 3 } })
+  await (await some.join('/raft/b', alone)).ready()
+  const error = await ask('ready --timeout 2s', mesh.dataDir('some')).catch(String)
+  expect(new Set(String(error).match(/\/raft\/\w/g))).toEqual(new Set(['/raft/a', '/raft/c']))
+})
+
+it('status reports a failed join, a quota that is used up, and a renamed data directory', async () => {
+  const data = mesh.dataDir('ill')
+  await using ill = await createNode({ dataDir: data })
+  const [full, encryptionKey] = [await ill.join('/raft/full', alone), generateEncryptionKey()]
+  const sealed = await ill.join('/raft/sealed', { ...alone, encryptionKey })
+  await sealed.set('a', '1')
+  await sealed.close()
+  await expect(ill.join('/raft/sealed', { encryptionKey: generateEncryptionKey() })).rejects.toThrow()
+  expect(await ask('status', data)).toMatchObject({ code: 1, out: expect.stringMatching(/sealed .*its join has failed: .*key/) })
+  await expect(ask('ready --timeout 1s', data)).rejects.toThrow('/raft/sealed: its join has failed')
+  await (await ill.join('/raft/sealed', { encryptionKey })).close()
+  expect((await ask('status', data)).code).toBe(0)
+
+  await full.setQuota({ keys: 1 })
+  await full.set('a', '1')
+  await expect.poll(async () => (await ask('status', data)).out).toContain('the quota of keys is used up')
+
+  await rename(data, `${data}-moved`)
+  await expect.poll(async () => (await ask('status', `${data}-moved`)).out, { timeout: 10_000 }).toContain('was renamed')
+  await rename(`${data}-moved`, data)
+  await expect.poll(async () => (await ask('status', data)).out, { timeout: 10_000 }).not.toContain('was renamed')
 })

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import type { Clock } from '../base/async/clock.js'
 
 /** GNU timeout signals its child and then the child's whole group. Signals within this time count as one. */
@@ -8,6 +9,8 @@ interface Process { readonly on: (signal: NodeJS.Signals, listener: () => void) 
 /** Returns a signal that aborts at the first Ctrl-C or SIGTERM, or when the terminal closes. The second signal ends the process at once. */
 export function stopSignal (process: Process, { now }: Pick<Clock, 'now'>): AbortSignal {
   const controller = new AbortController()
+  // A command may have many requests under way.
+  setMaxListeners(0, controller.signal)
   let first = 0
   const stop = (): void => {
     if (controller.signal.aborted) {

@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { stopSignal } from '../../src/cli/stop-signal.js'
 
 it('the first signal starts a clean stop, and a later one exits, unless it is a copy of the first', () => {
@@ -16,4 +16,11 @@ it('the first signal starts a clean stop, and a later one exits, unless it is a 
   now++
   process.emit('SIGINT')
   expect(exits).toEqual([1])
+})
+
+it('takes the listeners of many requests without a warning', () => {
+  using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  const signal = stopSignal({ on: () => {}, exit: () => {} }, { now: () => 0 })
+  for (let i = 0; i < 100; i++) signal.addEventListener('abort', () => {})
+  expect(warn).not.toHaveBeenCalled()
 })

@@ -1,9 +1,12 @@
+import { setMaxListeners } from 'node:events'
 import { setTimeout as pause } from 'node:timers/promises'
 import { isServingState } from '../../api/serving-states.js'
 import { systemClock } from '../../base/async/clock.js'
+import { LinkedSignal } from '../../base/async/signals.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { UnavailableError } from '../../errors.js'
-import { keyRing } from '../key-file.js'
+import { isTransient } from '../../recipes/shared/waiting.js'
+import { keyChoice, withKeyRing } from '../key-file.js'
 import { nodeNames } from '../node-names.js'
 import { errorText, printLines, table, toJson } from '../output.js'
 import { reachNode, reachStartingNode, READY_MS, requestTimeout } from '../reach.js'
@@ -11,10 +14,16 @@ import { UsageError } from '../usage-error.js'
 import { waitForPool, waitForProbe } from './pool-members.js'
 import type { ClusterStats } from '../../api/api.js'
 import type { Command, Parsed, RunContext } from '../command.js'
+import type { ReachedNode } from '../reached-node.js'
 
 /** Number of namespaces whose state is read at the same time. */
-const AT_ONCE = 16
+const AT_ONCE = 64
 const POLL_MS = 250
+/** The check of a healthy namespace can take this long, in ms. */
+const CHECK_MS = 2_000
+/** Maximum number of namespaces in a message. */
+const MAX_NAMED = 10
+const MOVED = 'the data directory was renamed: rename it back, or restart the node with the new path'
 
 /** Makes a command that runs `forNode` if it has no argument, and otherwise `forNamespace`. */
 export function nodeOrNamespace (forNode: Command['run'], forNamespace: Command['run']): Command['run'] {
@@ -28,7 +37,7 @@ export function nodeOrNamespace (forNode: Command['run'], forNamespace: Command[
 
 /** Returns what is wrong with a namespace. It is healthy if the list is empty. */
 export function problemsOf (stats: ClusterStats): string[] {
-  const { state, leader, faults = [], catchUp, otherGroups, needsDecision, damage, dispute, disk, diskStalled, backups } = stats
+  const { state, leader, faults = [], catchUp, otherGroups, needsDecision, damage, dispute, disk, diskStalled, backups, quota } = stats
   return [
     state === 'failed' ? 'it has failed on this node' : leader === undefined && 'there is no leader',
     state !== 'failed' && !isServingState(state) && `this node is ${state}`,
@@ -38,19 +47,27 @@ export function problemsOf (stats: ClusterStats): string[] {
     otherGroups.length > 0 && 'another group has the same name',
     needsDecision, damage, dispute,
     disk !== undefined && disk.state !== 'ok' && 'this node is short of disk space',
-    (backups?.state === 'failing' || backups?.state === 'overdue') && `the backups are ${backups.state}`
+    (backups?.state === 'failing' || backups?.state === 'overdue') && `the backups are ${backups.state}`,
+    ...(['bytes', 'keys'] as const).map(unit =>
+      (quota?.usage?.[unit] ?? 0) >= (quota?.limits[unit] ?? Infinity) && `the quota of ${unit} is used up`)
   ].filter(problem => typeof problem === 'string')
 }
 
 interface Health { namespace: string, problems: string[], leaderName?: string | undefined, stats?: ClusterStats }
 
+function failedJoins ({ greeting }: ReachedNode): Health[] {
+  return Object.entries(greeting?.failedJoins ?? {})
+    .map(([namespace, why]) => ({ namespace, problems: [`its join has failed: ${why}`] }))
+}
+
 /** Prints a line for each namespace of the node. Returns 1 unless it has some, and all of them are healthy. */
 export async function showNodeStatus (parsed: Parsed, { signal, output }: RunContext): Promise<number> {
-  const init = { encryptionKey: await keyRing(parsed), timeoutMs: requestTimeout(parsed), signal }
+  const keyFor = await keyChoice(parsed)
   await using node = await reachNode(parsed, { signal })
   const check = async (namespace: string): Promise<Health> => {
     try {
-      await using client = await node.client(namespace, init)
+      const encryptionKey = keyFor(node.greeting?.keyIds?.[namespace])
+      await using client = await node.client(namespace, { encryptionKey, timeoutMs: requestTimeout(parsed), signal })
       const stats = await client.stats({ signal })
       const leaderName = stats.leader === undefined ? undefined : (await nodeNames(client, signal)).get(stats.leader)
       return { namespace, problems: problemsOf(stats), leaderName, stats }
@@ -60,7 +77,9 @@ export async function showNodeStatus (parsed: Parsed, { signal, output }: RunCon
     }
   }
   const turns = new TaskLimit(AT_ONCE)
-  const namespaces = await Promise.all([...node.namespaces ?? []].sort().map(async name => await turns.run(async () => await check(name))))
+  const joined = await Promise.all([...node.namespaces ?? []].sort().map(async name => await turns.run(async () => await check(name))))
+  if (node.greeting?.isMoved === true) for (const { problems } of joined) problems.push(MOVED)
+  const namespaces = [...joined, ...failedJoins(node)]
   const ok = namespaces.length > 0 && namespaces.every(({ problems }) => problems.length === 0)
   const rows = namespaces.map(({ namespace, problems, leaderName, stats }) =>
     [namespace, stats?.state ?? '-', leaderName ?? stats?.leader ?? '-', String(stats?.faultTolerance ?? '-'), problems.join('; ') || 'ok'])
@@ -70,42 +89,88 @@ export async function showNodeStatus (parsed: Parsed, { signal, output }: RunCon
   return ok ? 0 : 1
 }
 
+function listed (reasons: readonly string[]): string {
+  return reasons.slice(0, MAX_NAMED).join('. ') + (reasons.length > MAX_NAMED ? `. ${reasons.length - MAX_NAMED} more are not ready` : '')
+}
+
+/**
+ * Runs `check` for several namespaces at a time. Each check must end by itself at `endsAt`. One that began with less than `fairMs` left
+ * says nothing about its namespace by failing.
+ *
+ * @throws UnavailableError that names the namespaces which are not ready, and counts those which had no time
+ */
+export async function checkEach (
+  names: readonly string[], check: (name: string, signal: AbortSignal) => Promise<void>,
+  { endsAt, fairMs, signal }: { endsAt: number, fairMs: number, signal: AbortSignal }
+): Promise<void> {
+  const failed = new AbortController()
+  using stop = new LinkedSignal([signal, failed.signal])
+  setMaxListeners(0, stop.signal)
+  const turns = new TaskLimit(AT_ONCE)
+  const reasons: string[] = []
+  let unchecked = 0
+  await Promise.all(names.map(async (name, i) => await turns.run(async () => {
+    if (stop.signal.aborted) return
+    const leftMs = endsAt - systemClock.now()
+    if (leftMs <= 0 && i >= AT_ONCE) unchecked++
+    else await check(name, stop.signal).catch((error: unknown) => {
+      if (!isTransient(error)) failed.abort(error)
+      else if (leftMs < fairMs) unchecked++
+      else reasons.push(error.message.includes(name) ? errorText(error) : `${name}: ${errorText(error)}`)
+    })
+  })))
+  stop.signal.throwIfAborted()
+  if (reasons.length + unchecked === 0) return
+  const rest = unchecked === 0 ? [] : [`The time was too short to check ${unchecked} of ${names.length} namespaces: raise --timeout`]
+  throw new UnavailableError([...reasons.length === 0 ? [] : [listed(reasons.sort())], ...rest].join('. '))
+}
+
 /** Makes a command that waits for each pool of the node, and with `forGroup` for each other namespace. All share one timeout. */
 export const waitForNode = (forGroup: Command['run']): Command['run'] => async (parsed, { signal, output }) => {
+  const keyFor = await keyChoice(parsed)
   const startedAt = systemClock.now()
+  const timeoutMs = parsed.number('timeout') ?? READY_MS
+  const limits = { endsAt: startedAt + timeoutMs, fairMs: Math.min(CHECK_MS, timeoutMs / 2), signal }
   const json = parsed.flag('json')
-  const context = { signal, startedAt, output: json ? { ...output, out: () => {} } : output }
+  const context = { startedAt, output: json ? { ...output, out: () => {} } : output }
   const [ready, pools] = [new Set<string>(), new Set<string>()]
   /** Namespaces of which the program has only a client so far. It may still join them. */
   const onlyUsed = new Set<string>()
   // The check of a pool covers its namespaces, which may move to other nodes meanwhile.
   const isChecked = (name: string): boolean => ready.has(name) || pools.has(name.slice(0, name.lastIndexOf('/')))
+  let shown: string | undefined
   // A node that is starting may join more namespaces during the wait, and only a new connection lists them.
   for (;;) {
-    const ms = startedAt + (parsed.number('timeout') ?? READY_MS) - systemClock.now()
+    const ms = limits.endsAt - systemClock.now()
     await using node = await reachStartingNode(parsed, { ms, signal, output })
+    const argumentsFor = (name: string): Parsed => withKeyRing({ ...parsed, positionals: [name] }, keyFor(node.greeting?.keyIds?.[name]))
     const used = (node.used ?? []).filter(name => !onlyUsed.has(name))
     const fresh = [...node.namespaces ?? [], ...used].filter(name => !isChecked(name)).sort()
-    for (const name of fresh) {
-      if (isChecked(name)) continue
-      const one = { ...parsed, positionals: [name] }
-      if (await waitForProbe(node, one, context)) {
-        pools.add(name)
-        await waitForPool(node, one, context)
-      } else if (node.namespaces?.includes(name) === true) await forGroup(one, { ...context, reached: { node, startedAt } })
-      else {
+    await checkEach(fresh, async (name, signal) => {
+      if (!isChecked(name) && await waitForProbe(node, argumentsFor(name), { ...context, signal })) pools.add(name)
+    }, limits)
+    await checkEach(fresh.filter(name => !isChecked(name)), async (name, signal) => {
+      if (pools.has(name)) await waitForPool(node, argumentsFor(name), { ...context, signal })
+      else if (node.namespaces?.includes(name) === true) {
+        await forGroup(argumentsFor(name), { ...context, signal, reached: { node, startedAt } })
+      } else {
         onlyUsed.add(name)
-        continue
+        return
       }
       ready.add(name)
-    }
+    }, limits)
     if (fresh.length > 0) continue
-    if (ready.size === 0 && ms > 0) {
-      await pause(POLL_MS, undefined, { signal })
-      continue
+    // The program may try a failed join again.
+    const missing = failedJoins(node).map(({ namespace, problems }) => `${namespace}: ${problems.join()}`)
+    if (ready.size === 0 && missing.length === 0) missing.push('it has joined no namespace yet')
+    if (missing.length === 0) {
+      if (json) output.out(toJson({ ready: true, node: node.peerId.toString(), namespaces: [...ready].sort() }))
+      return 0
     }
-    if (ready.size === 0) throw new UnavailableError('The node is not ready: it has joined no namespace yet')
-    if (json) output.out(toJson({ ready: true, node: node.peerId.toString(), namespaces: [...ready] }))
-    return 0
+    const why = listed(missing)
+    if (ms <= 0) throw new UnavailableError(`The node is not ready: ${why}`)
+    if (why !== shown && !json) output.err(`raftmesh: waiting for the node: ${why}`)
+    shown = why
+    await pause(POLL_MS, undefined, { signal })
   }
 }

@@ -20,7 +20,7 @@ export interface ControlSocketInit {
   readonly clock: Clock
   readonly log: Log
   readonly keys: NamespaceKeys
-  readonly greeting: () => Pick<ControlGreeting, 'addresses' | 'namespaces' | 'used'>
+  readonly greeting: () => Omit<ControlGreeting, 'control' | 'peer' | 'pid'>
   readonly handle: (request: Request, context: Pick<RequestContext, 'peer' | 'signal'>) => Promise<Omit<Response, 'id'>>
 }
 

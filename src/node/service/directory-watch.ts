@@ -6,8 +6,13 @@ import type { NodeStore } from '../../storage/index.js'
 
 const LOOK_MS = 1_000
 
-/** Starts to check once a second that the data directory still exists. Its loss makes the store fail. `warn` reports a move. */
-export function watchDirectory (store: NodeStore, clock: Clock, log: Log, warn: (message: string) => void): Repeater {
+/**
+ * Starts to check once a second that the data directory still exists. Its loss makes the store fail. `warn` reports a move, and `onCheck`
+ * gets each result.
+ */
+export function watchDirectory (
+  store: NodeStore, clock: Clock, log: Log, warn: (message: string) => void, onCheck: (isMoved: boolean) => void
+): Repeater {
   let wasMoved = false
   const watch = new Repeater(clock, async () => {
     const isMoved = await store.checkDirectory() === 'moved'
@@ -17,6 +22,7 @@ export function watchDirectory (store: NodeStore, clock: Clock, log: Log, warn: 
         'another file, and would start empty under this path: rename it back, or restart the node with the new path')
     }
     wasMoved = isMoved
+    onCheck(isMoved)
     return LOOK_MS
   }, error => { log('the data directory was not checked: %s', messageOf(error)) }, LOOK_MS)
   watch.kick()

@@ -3,7 +3,9 @@ import { serviceCapabilities, serviceDependencies } from '@libp2p/interface'
 import { systemClock } from '../../base/async/clock.js'
 import { forCaller, traceCalls } from '../../base/caller-stack.js'
 import { checkOptions } from '../../base/arguments.js'
-import { InvalidArgumentError, MembershipError, NamespaceDeletedError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
+import {
+  ClosedError, InvalidArgumentError, MembershipError, messageOf, NamespaceDeletedError, UnavailableError, UnknownNamespaceError
+} from '../../errors.js'
 import { openBackupStore } from '../../backup/store/index.js'
 import { COMMAND_SET } from '../../base/command-set.js'
 import { DirectoryLostError, openNodeStore } from '../../storage/index.js'
@@ -99,6 +101,9 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
   readonly #deleted = new Set<string>()
   /** The namespaces that `join` was ever called for, and whether that call is still running. */
   readonly #isLoading = new Map<string, boolean>()
+  /** The error of each namespace whose last `join` has failed, for the command line. */
+  readonly #failedJoins = new Map<string, string>()
+  #isDirectoryMoved = false
   readonly pools = new NodePools()
   readonly #clientLoad: LoadCounters = { waitingCalls: 0, refusedCalls: 0 }
   readonly #clients = new Set<Client>()
@@ -176,6 +181,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     if (this.running !== undefined) return
     this.#work = new RunningWork()
     this.#drained = undefined
+    this.#failedJoins.clear()
     try {
       const store = await this.#openStore()
       this.opensGroups = store !== undefined && (this.relays?.isRelay !== true || await hasAnyGroup(store.store))
@@ -252,7 +258,8 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     const control = await this.#openControl(store.dataDir, requireRunning(this.running))
     this.#stops.add(async () => await control?.close())
     this.#stops.add(async () => await (await this.#rescue)?.close())
-    this.#stops.of(watchDirectory(store, systemClock, this.#log, message => { this.components.logger.warn(message, 'directory') }))
+    const warn = (message: string): void => { this.components.logger.warn(message, 'directory') }
+    this.#stops.of(watchDirectory(store, systemClock, this.#log, warn, isMoved => { this.#isDirectoryMoved = isMoved }))
   }
 
   #observeLibp2p (): void {
@@ -301,7 +308,10 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     const greeting = (): ReturnType<ControlSocketInit['greeting']> => {
       const addresses = addressManager.getAddresses().map(address => address.toString())
       const used = new Set([...this.#clients].map(({ namespace }) => namespace).filter(namespace => !this.#hosts.has(namespace)))
-      return { addresses, namespaces: this.namespaces(), used: [...used] }
+      const namespaces = this.namespaces()
+      const keyIds = Object.fromEntries(namespaces.map(name => [name, keys.ringOf(name)?.keys.map(({ id }) => id) ?? []]))
+      const failedJoins = Object.fromEntries(this.#failedJoins)
+      return { addresses, namespaces, used: [...used], keyIds, failedJoins, isMoved: this.#isDirectoryMoved }
     }
     try {
       return await ControlSocket.open({ dataDir, self, clock: systemClock, log: this.#log, keys, greeting, handle })
@@ -345,6 +355,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     })
     this.#hosts.set(namespace, host)
     this.#isLoading.set(namespace, true)
+    this.#failedJoins.delete(namespace)
     this.relays?.onKeys()
     this.#deleted.delete(namespace)
     this.#openWarning.check(namespace, resolved, this.components.addressManager.getListenAddrs())
@@ -352,7 +363,10 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       await host.open({ signal: options?.signal })
       if (resolved.advertise) await advertised.add(namespace)
     } catch (error) {
+      // The program may have given up the namespace itself. A pool tries again, or chooses another node.
+      const isGivenUp = options?.signal?.aborted === true || error instanceof ClosedError || this.pools.contains(namespace)
       if (error instanceof NamespaceDeletedError) this.#deleted.add(namespace)
+      else if (!isGivenUp) this.#failedJoins.set(namespace, messageOf(error))
       await host.close()
       throw forCaller(error, options)
     } finally {
@@ -396,6 +410,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     this.#open()
     for (let host = this.#hosts.get(namespace); host !== undefined; host = this.#hosts.get(namespace)) await host.close()
     this.#deleted.delete(namespace)
+    this.#failedJoins.delete(namespace)
     return this.#open().node.deletions
   }
 
