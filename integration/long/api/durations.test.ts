@@ -12,7 +12,7 @@ import { poolOptionsOf } from '../../../src/cli/commands/start-pool.js'
 import { joinOptions } from '../../../src/cli/commands/start.js'
 import { UsageError } from '../../../src/cli/usage-error.js'
 import { serveHttp } from '../../../src/gateway/index.js'
-import { createNode, ExactlyOnce, importEntries, InvalidArgumentError, NotFoundError, openCommandSession, UnknownNamespaceError } from '../../../src/index.js'
+import { createNode, ExactlyOnce, importEntries, InvalidArgumentError, NotFoundError, openCommandSession, openNodeStore, UnknownNamespaceError } from '../../../src/index.js'
 import { RaftmeshStore } from '../../../src/keyv/index.js'
 import { RaftmeshHealthIndicator } from '../../../src/nestjs/index.js'
 import { RunningNode } from '../../../src/nestjs/running-node.js'
@@ -174,10 +174,13 @@ const OPTIONS: Record<string, Array<[option: string, use: Use]>> = {
     ['timeout', async (timeout, name) => { await (await nodes.all[0].join(`/raft/${name}`, { bootstrap: { mode: 'force' } })).leave({ timeout, force: true }) }],
     ['timeout', async timeout => { await client.ready({ timeout }) }]
   ],
-  'api/node.ts': [['grace', async grace => {
-    await using node = await createNode()
-    await node.raft.drain({ grace })
-  }]],
+  'api/node.ts': [
+    ['grace', async grace => {
+      await using node = await createNode()
+      await node.raft.drain({ grace })
+    }],
+    ['waitForDataDir', async (waitForDataDir, name) => { await (await createNode({ dataDir: join(nodes.directory, name), waitForDataDir })).stop() }]
+  ],
   'api/pool-restore.ts': [['maxLeaseWait', async (maxLeaseWait, name) => { await findsNothing(pool.recover(name, { maxLeaseWait })) }]],
   'api/pool.ts': [
     ['repairAfter', repairAfter => resolvePoolOptions({ repairAfter }, true)],
@@ -247,7 +250,10 @@ const OPTIONS: Record<string, Array<[option: string, use: Use]>> = {
     await queue.pushMany([{ value: '1' }, { value: '2' }])
     await isDelayed(name, queue.pop())
   }]],
-  'recipes/session.ts': [['ttl', async ttl => { await (await client.session({ ttl })).close() }]]
+  'recipes/session.ts': [['ttl', async ttl => { await (await client.session({ ttl })).close() }]],
+  'storage/node/node-store.ts': [
+    ['waitForDataDir', async (waitForDataDir, name) => { await (await openNodeStore(join(nodes.directory, name), { waitForDataDir })).close() }]
+  ]
 }
 
 function sources (): Array<[file: string, code: string]> {
