@@ -42,8 +42,14 @@ it.each(KINDS)('the tsconfig.json of the guide compiles every block of the first
 it.each([['1', /filled the stock/], ['', /bootstrap\.expect/]])('the program of the page on deploying with REPLICAS=%j prints %s', async (REPLICAS, text) => {
   await writeTutorialFiles(directory, await readPage('tutorial.md'))
   await writeFile(join(directory, 'app.mjs'), firstProgram(await readPage('guide/deploying.md')).replaceAll(/listen\(Number\(\w+\)\)/g, "listen(0, '127.0.0.1')"))
-  for (const [name, value] of Object.entries({ REPLICAS, LISTEN: '127.0.0.1:0', KEY: generateEncryptionKey() })) vi.stubEnv(name, value)
+  for (const [name, value] of Object.entries({ REPLICAS, DATA_DIR: `laptop-data${REPLICAS}`, LISTEN: '127.0.0.1:0', KEY: generateEncryptionKey() })) vi.stubEnv(name, value)
   expect((await start(directory, 'node app.mjs').until(new RegExp(`.*(filled the stock|Error: .*).*`)))[0]).toMatch(text)
+})
+
+it('the program of the page on deploying opens no directory of the project unless it is told to', async () => {
+  const page = await readPage('guide/deploying.md')
+  expect(firstProgram(page)).toMatch(/DATA_DIR = '\//)
+  expect(page).toMatch(/^REPLICAS=1 DATA_DIR=\.\//m)
 })
 
 it.each(['secret', 'pass word', ['a'], {}])('the key %j is refused with the remedy', key => {

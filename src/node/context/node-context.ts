@@ -121,7 +121,9 @@ export interface NodeContext {
   /** Undefined without a data directory. */
   readonly pauses: Pick<ProcessPauses, 'list'> | undefined
   /** Reports trouble that an operator must know of, also if no logging is turned on. */
-  readonly warn: (message: string, kind?: 'chosenGroup' | 'damage' | 'dht' | 'repair' | 'skipped' | 'split' | 'waiting') => void
+  readonly warn: (
+    message: string, kind?: 'chosenGroup' | 'damage' | 'dht' | 'founders' | 'repair' | 'skipped' | 'split' | 'waiting'
+  ) => void
   /** The names of this node and of the other members. */
   readonly names: NodeNames
   /** Announces the namespaces of this node in the DHT, and finds others there. */

@@ -13,6 +13,7 @@ import { readDamageMark, writeDamageMark } from './damage/damage-mark.js'
 import { MachineKindGuard } from './machine-kind.js'
 import { OpenGroup } from './open-group.js'
 import { FormationEvents } from './membership/formation-events.js'
+import { foundersWarning } from './membership/founders-warning.js'
 import { LeaderRoute } from './requests/leader-route.js'
 import { requestRemoval } from './requests/leaving.js'
 import { announceStop } from './requests/stopping.js'
@@ -283,6 +284,8 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       await OpenGroup.open(this, storage, { scrubsAll: mark !== undefined })
       if (mark !== undefined) await writeDamageMark(store, storage, undefined)
       const { voters, outgoing } = this.group?.status().configuration ?? { voters: [], outgoing: [] }
+      const warning = foundersWarning(this.namespace, storage.identity.clusterId, voters, this.options.bootstrap.expect)
+      if (warning !== undefined) this.node.warn(warning, 'founders')
       // The only voter need not wait for another leader.
       if (voters.length === 1 && outgoing.length === 0) this.openGroup?.hurryElection(voters[0])
     }

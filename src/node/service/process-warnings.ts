@@ -24,6 +24,7 @@ const CODES = {
   late: 'RAFTMESH_LATE',
   dht: 'RAFTMESH_DHT',
   split: 'RAFTMESH_SPLIT',
+  founders: 'RAFTMESH_FEW_FOUNDERS',
   skipped: 'RAFTMESH_COMMANDS_SKIPPED',
   waiting: 'RAFTMESH_WAITING',
   chosenGroup: 'RAFTMESH_WAITING'
