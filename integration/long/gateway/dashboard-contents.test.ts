@@ -48,3 +48,26 @@ it.skipIf(!hasBrowser)('the dashboard calls a namespace empty despite a missing 
     expect(await page.getByText(/No keys here|Cannot list/).allTextContents()).toEqual([text])
   }
 }, 120_000)
+
+it('a list of names says when it is cut, and the dashboard shows that', async () => {
+  await using mesh = await Mesh.create()
+  await using node = await createNode({ dataDir: mesh.dataDir('many'), listen: ['/ip4/127.0.0.1/tcp/0'] })
+  const cluster = await node.join('/raft/many', { preset: 'local', bootstrap: { mode: 'force' } })
+  await using server = await serveHttp(node)
+  const fill = async (name: string): Promise<unknown> => await Promise.all([
+    cluster.config(name).create('k', 'v'), cluster.eventLog(name).append('e'), cluster.queue(name).push('x'), cluster.lock(name, { ttl: '5m' })
+  ])
+  const lists = async (): Promise<unknown[]> => await Promise.all(['config', 'logs', 'queues', 'locks'].map(async path => {
+    const { more, ...rest } = await (await fetch(new URL(`/v1/${path}`, server.url))).json() as { more?: boolean }
+    return [Object.values(rest).flat().length, more]
+  }))
+  await Promise.all(Array.from({ length: 200 }, async (_, i) => await fill(`n${i}`)))
+  expect(await lists()).toEqual([[200, false], [200, false], [200, undefined], [200, undefined]])
+  await fill('z')
+  expect(await lists()).toEqual(Array(4).fill([200, true]))
+  if (!hasBrowser) return
+  await using browser = await launchBrowser()
+  const page = await browser.newPage()
+  await page.goto(`${server.url}#keys`)
+  await page.getByText(/^Event logs: .* and more\. These are the first 200$/).waitFor()
+}, 120_000)

@@ -28,10 +28,11 @@ let state = { kinds: [], isComplete: false }
 
 async function readNames (ns, { path, field }) {
   try {
-    return (await request(path, { query: { ns } }))[field].map(each => each.name ?? each)
+    const { [field]: found, more } = await request(path, { query: { ns } })
+    return { names: found.map(each => each.name ?? each), more }
   } catch (error) {
     // A token may have the right to read only some kinds.
-    if (error instanceof NotAuthorized) return []
+    if (error instanceof NotAuthorized) return { names: [] }
     throw error
   }
 }
@@ -39,11 +40,11 @@ async function readNames (ns, { path, field }) {
 export async function loadContents (app) {
   const own = state = { ns: app.group.namespace, kinds: [], isComplete: false }
   const kinds = await Promise.all(KINDS.map(async kind => {
-    const names = await readNames(own.ns, kind).catch(error => {
+    const list = await readNames(own.ns, kind).catch(error => {
       own.failure = error.message
-      return []
+      return { names: [] }
     })
-    return { ...kind, names }
+    return { ...kind, ...list }
   }))
   own.kinds = kinds.filter(({ names }) => names.length > 0)
   own.isComplete = own.failure === undefined
@@ -70,7 +71,8 @@ export function drawContents (app) {
   return (hasContents() || failure !== undefined) && el('section', { class: 'card contents' },
     el('h2', null, 'In this namespace'),
     failure !== undefined && el('p', { role: 'alert' }, `Cannot list all data. ${failure}`),
-    kinds.map(kind => el('p', null, `${kind.title}: `, kind.names.map((name, i) => [i > 0 && ', ', drawName(kind, name)]))),
+    kinds.map(kind => el('p', null, `${kind.title}: `, kind.names.map((name, i) => [i > 0 && ', ', drawName(kind, name)]),
+      kind.more === true && ` and more. These are the first ${kind.names.length}`)),
     open !== undefined && [
       el('h2', null, open.name),
       drawTable(open.headings, open.rows.slice(0, MAX_ROWS).map(row => el('tr', null, row.map(cell => el('td', null, String(cell)))))),

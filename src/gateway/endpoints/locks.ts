@@ -4,7 +4,7 @@ import { checkMayWrite, checkStillValid } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { HttpError } from '../http-errors.js'
 import { durationSchema, queryNumber, waitSchema } from '../schemas.js'
-import { listNames } from '../../recipes/shared/list-names.js'
+import { firstNames, moreNames } from '../first-names.js'
 import { lockState } from '../../recipes/lock/lock-state.js'
 import { numberOfKey, ownPrefix } from '../../recipes/shared/names.js'
 import { WaitOverError } from '../../recipes/lock/turns.js'
@@ -53,10 +53,11 @@ export const lockEndpoints: readonly Endpoint[] = [
     path: '/v1/locks',
     tag,
     summary: 'List locks that are held',
-    answers: { 200: { description: 'At most 200 locks', body: z.object({ locks: z.array(state) }) } },
+    answers: { 200: { description: 'At most 200 locks', body: z.object({ locks: z.array(state), more: moreNames.optional() }) } },
     handle: async ({ client, signal }) => {
-      const names = await listNames(client, 'lock', { consistency: 'bounded', maxAge: '1s', signal })
-      return { locks: await Promise.all(names.map(async name => await lockState(client, name, signal))) }
+      const { names, more } = await firstNames(client, 'lock', { consistency: 'bounded', maxAge: '1s', signal })
+      const locks = await Promise.all(names.map(async name => await lockState(client, name, signal)))
+      return more ? { locks, more } : { locks }
     }
   }),
   namespaceEndpoint({

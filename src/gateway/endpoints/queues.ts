@@ -3,7 +3,7 @@ import { InvalidArgumentError, NotFoundError } from '../../errors.js'
 import { BODY_SHAPE } from '../body.js'
 import { checkMayWrite, checkStillValid } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
-import { listNames } from '../../recipes/shared/list-names.js'
+import { firstNames, moreNames } from '../first-names.js'
 import { newItemSchema, pushedSchema, pushQuery, toNewItem } from '../queue-schemas.js'
 import {
   bytesSchema, durationSchema, listOf, MAX_WAIT, optionalBytes, queryDuration, queryFlag, queryNumber, toBytesFields, waitSchema
@@ -115,10 +115,16 @@ export const queueEndpoints: readonly Endpoint[] = [
     path: '/v1/queues',
     tag,
     summary: 'List queues with the numbers of their items',
-    answers: { 200: { description: 'At most 200 queues', body: z.object({ queues: z.array(counts.extend({ name: z.string() })) }) } },
+    answers: {
+      200: {
+        description: 'At most 200 queues',
+        body: z.object({ queues: z.array(counts.extend({ name: z.string() })), more: moreNames.optional() })
+      }
+    },
     handle: async ({ client, signal }) => {
-      const names = await listNames(client, 'queue', { consistency: 'bounded', maxAge: '1s', signal })
-      return { queues: await Promise.all(names.map(async name => ({ name, ...await client.queue(name).counts({ signal }) }))) }
+      const { names, more } = await firstNames(client, 'queue', { consistency: 'bounded', maxAge: '1s', signal })
+      const queues = await Promise.all(names.map(async name => ({ name, ...await client.queue(name).counts({ signal }) })))
+      return more ? { queues, more } : { queues }
     }
   }),
   namespaceEndpoint({
