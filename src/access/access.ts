@@ -1,15 +1,17 @@
 import { raceSignal } from 'race-signal'
 import { NotAuthorizedError, UnavailableError } from '../errors.js'
-import { LogLimit } from '../wire/index.js'
+import { LogLimit, PolicyOp } from '../wire/index.js'
 import { allMembers, peerPart } from '../protocol/group-view.js'
-import { atLeast, bestRole, decodePolicy, emptyPolicy, EVERYBODY, isToken, leastRoleWithin, roleAt } from './policy.js'
+import { atLeast, bestRole, decodePolicy, denyingRule, emptyPolicy, EVERYBODY, isToken, leastRoleWithin, roleAt } from './policy.js'
 import { NO_RIGHTS, PooledPolicy } from './pooled-policy.js'
-import { recipeOf, scopeAdvice } from './scopes.js'
+import { isLimited } from './role-warning.js'
+import { prefixAround, recipeOf, ruleAdvice, scopeAdvice } from './scopes.js'
 import { expiryOf, principalOf } from './tokens.js'
 import { showKey } from '../api/validate.js'
 import type { AdmissionFunction } from '../api/api.js'
 import type { RequiredRight } from './kv-rights.js'
-import type { Policy, Role } from './policy.js'
+import type { PolicyEdit } from './policy-edits.js'
+import type { Policy, Role, RoleRule } from './policy.js'
 import type { PeerRules } from './pooled-policy.js'
 import type { ResolvedJoinOptions } from '../api/options.js'
 import type { Clock } from '../base/async/clock.js'
@@ -33,6 +35,8 @@ const MAX_LOGGED = 256
 const ALL = new Uint8Array(0)
 /** The end of the refusal of a request that names no key, such as the one for the lease of a lock. */
 const ANY_SCOPE = '. Any scope allows this, such as the queue or the lock that the caller uses'
+/** The end of the refusal of a request whose keys were not read. */
+const OWN_SCOPE = '. A scope for the keys or the recipe of this request is enough'
 
 /**
  * Decides what each peer may do, according to the group's present policy. It checks every request, so a right that is withdrawn ends at
@@ -67,6 +71,13 @@ export class Access {
   get admitsAll (): boolean {
     const { admission, poolRights } = this.ports.options
     return !this.isAllowList && typeof admission !== 'function' && poolRights === undefined
+  }
+
+  /** Whether this edit leaves its peer both on the allow-list and with a limited role. The policy need not have the edit yet. */
+  bypassesRole (edit: PolicyEdit): boolean {
+    if (!this.isAllowList) return false
+    if (edit.op === PolicyOp.SET_ROLE) return isLimited(edit) && this.isAuthorized(edit.peer)
+    return edit.op === PolicyOp.AUTHORIZE && this.#policy?.roles.some(rule => rule.peer === edit.peer && isLimited(rule)) === true
   }
 
   update (configuration: Configuration): void {
@@ -164,6 +175,18 @@ export class Access {
   }
 
   /**
+   * Refuses a large request unread if the peer has the role for no key, because such a peer must not be able to cause much work. A small
+   * request passes, so that the {@link check} of its keys can name their scopes.
+   *
+   * @throws NotAuthorizedError, or UnavailableError for a request of any size if this node does not know the rights
+   */
+  checkUnread (peer: string, role: 'read' | 'write', isSmall: boolean): void {
+    const { self, options: { poolRights } } = this.ports
+    if (this.isMember(peer) || (isSmall && this.#members.has(self) && poolRights?.isKnown !== false)) return
+    this.#need(peer, role, this.#best(peer), role, ALL, OWN_SCOPE)
+  }
+
+  /**
    * Checks the rights that a request needs. For a span, the peer needs the right to every key in it. Leaving out the others would look as
    * if they did not exist.
    *
@@ -184,8 +207,11 @@ export class Access {
         if (atLeast(has, role)) continue
         const what = recipeFor(peer, span.from) ?? `all keys of the range from ${showKey(span.from)}`
         this.#need(peer, role, has, `${role} ${what}`, span.from, this.#advice(peer, needs))
-      } else if ('some' in need) this.#need(peer, need.role, this.#best(peer), need.some, ALL, ANY_SCOPE)
-      else this.checkAdmin(peer, need.what)
+      } else if ('some' in need) {
+        const has = this.#best(peer)
+        if (atLeast(has, need.role)) continue
+        this.#need(peer, need.role, has, need.some, ALL, needs.every(each => 'some' in each) ? ANY_SCOPE : this.#advice(peer, needs))
+      } else this.checkAdmin(peer, need.what)
     }
   }
 
@@ -301,10 +327,17 @@ export class Access {
 
   /** Names the scopes of all rights that a request lacks, so that the caller does not find them one refusal at a time. */
   #advice (peer: string, needs: readonly RequiredRight[]): string {
-    return scopeAdvice(needs.flatMap((need): Array<Uint8Array | KeySpan> => {
-      if ('key' in need) return atLeast(this.#at(peer, need.key), need.role) ? [] : [need.key]
-      return 'span' in need && !atLeast(this.#within(peer, need.span), need.role) ? [need.span] : []
-    }))
+    const missing: Array<Uint8Array | KeySpan> = []
+    let denying: RoleRule | undefined
+    for (const need of needs) {
+      if ('key' in need && !atLeast(this.#at(peer, need.key), need.role)) missing.push(need.key)
+      if (!('span' in need) || atLeast(this.#within(peer, need.span), need.role)) continue
+      const scope = prefixAround(need.span)
+      const rule = denyingRule(this.#rulesFor(peer).policy, peer, need.span, need.role, scope)
+      if (rule === undefined || !atLeast(this.#at(peer, scope), need.role)) missing.push(need.span)
+      denying ??= rule
+    }
+    return scopeAdvice(missing) + (denying === undefined ? '' : ruleAdvice(denying))
   }
 
   #need (peer: string, wanted: Role, has: Role, what: string, key: Uint8Array, advice = ''): void {

@@ -232,6 +232,15 @@ export function leastRoleWithin (policy: Policy, peer: string, { from, to }: Key
   return least
 }
 
+/** Returns a rule of the peer's own that denies a role for some keys of a span, and that wins over any rule for `scope`. */
+export function denyingRule (
+  { roles }: Policy, peer: string, { from, to }: KeySpan, wanted: Role, scope: Uint8Array
+): RoleRule | undefined {
+  const [first, end] = [bytesToString(from, 'base16'), to === undefined ? undefined : bytesToString(to, 'base16')]
+  return roles.find(rule => rule.peer === peer && !atLeast(rule.role, wanted) && rule.prefix.length > 2 * scope.byteLength &&
+    (first.startsWith(rule.prefix) || (rule.prefix > first && (end === undefined || rule.prefix < end))))
+}
+
 /** Returns the highest role that the peer has for any key. */
 export function bestRole (policy: Policy, peer: string, fallback: Role): Role {
   let best = roleAt(policy, peer, new Uint8Array(0), fallback)

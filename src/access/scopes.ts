@@ -1,9 +1,11 @@
 import { InvalidArgumentError } from '../errors.js'
 import { describe, toBytes } from '../base/arguments.js'
 import { prefixEnd } from '../base/bytes.js'
+import { warnOnce } from '../base/warn.js'
 import { CRON_ROOT } from '../machine/kv/commands/kv-types.js'
 import { queueKeys } from '../machine/kv/rules/queue-rows.js'
 import { checkName, ownPrefix } from '../recipes/shared/names.js'
+import type { RoleRule } from './policy.js'
 import type { RoleOptions } from '../api/api.js'
 import type { KeySpan } from '../machine/types.js'
 
@@ -27,7 +29,14 @@ export function prefixOfScope (scope: Scope, role: string): Uint8Array {
   if (given.length > 1) throw new InvalidArgumentError(`A role has one scope, got ${given.join(' and ')}: set a role for each of them`)
   // An undefined variable must not give the role for every key.
   const name = given[0] ?? SCOPES.find(name => name !== 'prefix' && name in scope) ?? 'prefix'
-  if (name === 'prefix') return toBytes(scope.prefix ?? '', 'prefix')
+  if (name === 'prefix') {
+    // Empty bytes cause no warning, because `policy()` shows a role for all keys that way.
+    if ('prefix' in scope && (scope.prefix ?? '') === '') {
+      warnOnce('RAFTMESH_EMPTY_PREFIX', `The prefix of the role ${role} is empty, so the role applies to all keys. ` +
+        'Pass the prefix that you meant, or leave out the option')
+    }
+    return toBytes(scope.prefix ?? '', 'prefix')
+  }
   if (role === 'admin') throw new InvalidArgumentError(`The role admin is for the whole namespace: use the role write with ${name}`)
   if (name === 'queue') return queueKeys(checkName(scope.queue, 'The name of a queue')).prefix
   if (name !== 'cron') return ownPrefix(name, scope[name])
@@ -56,8 +65,14 @@ export function scopeAdvice (missing: ReadonlyArray<Uint8Array | KeySpan>): stri
   return `. The smallest scopes that allow this are ${named}${scopes.size > MAX_NAMED ? ' and more' : ''}`
 }
 
+/** Returns the end of a refusal, which names the rule that is its cause. */
+export function ruleAdvice ({ prefix, role }: RoleRule): string {
+  const scope = showScope(Buffer.from(prefix, 'hex')) ?? `the prefix 0x${prefix}`
+  return `. The rule for ${scope} refuses this, because it gives only the role ${role}`
+}
+
 /** Returns the longest prefix that all keys of a span have. */
-function prefixAround ({ from, to }: KeySpan): Uint8Array {
+export function prefixAround ({ from, to }: KeySpan): Uint8Array {
   if (to === undefined) return from.subarray(0, 0)
   let shared = 0
   while (shared < Math.min(from.byteLength, MAX_PREFIX) && from[shared] === to[shared]) shared++

@@ -64,7 +64,7 @@ export interface PolicyOperations {
    * of an access token (`token:…`, see docs/guide/http.md) may stand in place of a peer id.
    *
    * Roles do not limit members. Without an allow-list or an admission function, the peer can join, and then read and write everything. So
-   * a limited role in such a group causes the warning `RAFTMESH_ROLE_BYPASS`.
+   * a limited role in such a group, or for a peer on the allow-list, causes the warning `RAFTMESH_ROLE_BYPASS`.
    *
    * @example
    *

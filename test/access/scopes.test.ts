@@ -1,10 +1,10 @@
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { Access } from '../../src/access/access.js'
 import { roleEdit } from '../../src/access/policy-edits.js'
 import { emptyPolicy, encodePolicy, setRole } from '../../src/access/policy.js'
 import { scopeAdvice } from '../../src/access/scopes.js'
 import { fitAdvice } from '../../src/api/advice.js'
-import { InvalidArgumentError } from '../../src/errors.js'
+import { InvalidArgumentError, UnavailableError } from '../../src/errors.js'
 import { toSpan } from '../../src/protocol/spans.js'
 import { ManualClock } from '../formation/clock.js'
 import type { RoleOptions } from '../../src/api/api.js'
@@ -32,7 +32,7 @@ it.each([{ queue: 'a', lock: 'b' }, { queue: 'a', prefix: '' }, { queue: '' }, {
 it('an admin has no recipe as its scope, but may still have a prefix', () => {
   expect(() => roleEdit('*', 'admin', { queue: 'a' })).toThrow('whole namespace')
   expect(roleEdit('*', 'admin', { prefix: 'a' }).role).toBe('admin')
-  expect(roleEdit('*', 'read', { prefix: undefined }).prefix).toHaveLength(0)
+  expect(roleEdit('*', 'admin', { prefix: undefined }).prefix).toHaveLength(0)
 })
 
 it('a range gets the prefix that covers it, and none if it has none', () => {
@@ -48,4 +48,40 @@ it('a refusal names every scope that is missing, and no other', () => {
   access.update({ voters: ['self.1'], outgoing: [], learners: [], learnersNext: [], policy })
   expect(() => { access.check('guest', ['a', 'b', '\0lock/c\0x'].map(key => ({ role: 'write', key: bytes(key) }))) })
     .toThrow(/some keys only\. The smallest scopes that allow this are \{ prefix: "a" \} and \{ lock: "c" \}$/)
+})
+
+it.each([['read', undefined], ['write', null], ['none', '']])('the role %s with the prefix %o is for all keys, with a warning', (role, prefix) => {
+  using emitted = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  for (const scope of [{}, { prefix: new Uint8Array(0) }, { prefix: undefined, queue: 'a' }]) roleEdit('*', role, scope)
+  expect(emitted).not.toHaveBeenCalled()
+  expect(roleEdit('*', role, { prefix } as RoleOptions).prefix).toHaveLength(0)
+  expect(emitted).toHaveBeenCalledWith(expect.stringContaining('all keys'), expect.objectContaining({ code: 'RAFTMESH_EMPTY_PREFIX' }))
+})
+
+function accessWith (rules: Record<string, 'none' | 'read'>, voter = 'self.1'): Access {
+  const access = new Access({ namespace: '/raft/t', self: 'self', options: { admission: 'allow-list' }, clock: new ManualClock(), log: () => {} })
+  const policy = Object.entries(rules).reduce((all, [prefix, role]) => setRole(all, 'guest', bytes(prefix), role), emptyPolicy)
+  access.update({ voters: [voter], outgoing: [], learners: [], learnersNext: [], policy: encodePolicy(policy) })
+  return access
+}
+
+it('the refusal of a range names the longer rule that refuses it, and no scope that the peer has', () => {
+  const list = (rules: Record<string, 'none' | 'read'>) => () => {
+    accessWith(rules).check('guest', [{ role: 'read', span: toSpan({ prefix: bytes('a/') }) }])
+  }
+  const rule = 'The rule for { prefix: "a/secret/" } refuses this, because it gives only the role none'
+  expect(list({ 'a/': 'read', 'a/secret/': 'none' })).toThrow(`some keys only. ${rule}`)
+  expect(list({ 'a/secret/': 'none' })).toThrow(`allows this is { prefix: "a/" }. ${rule}`)
+  expect(list({ 'a/': 'none', 'b/secret/': 'none' })).toThrow(/allows this is \{ prefix: "a\/" \}$/)
+  expect(fitAdvice(rule, 'cli')).toContain('for --prefix "a/secret/" refuses')
+})
+
+it('only a request without keys is told that any scope allows it', () => {
+  const lease = { role: 'write', some: 'use leases' } as const
+  expect(() => { accessWith({}).check('guest', [lease]) }).toThrow('Any scope')
+  expect(() => { accessWith({}).check('guest', [lease, { role: 'write', key: bytes('a') }]) }).toThrow('is { prefix: "a" }')
+})
+
+it('a node that does not know the rights sends a small request to another member as a whole', () => {
+  expect(() => { accessWith({}, 'other.1').checkUnread('guest', 'write', true) }).toThrow(UnavailableError)
 })

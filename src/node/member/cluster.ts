@@ -36,6 +36,7 @@ import { CronScheduler } from '../../recipes/cron/scheduler.js'
 import { checkReady } from '../../api/ready-options.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
 import { printAs } from '../../base/print-as.js'
+import { warnOfListedPeer } from '../../access/role-warning.js'
 import type { BackupSchedule } from '../backups/backup-schedule.js'
 import type { LeaveOptions as CheckedLeaveOptions } from './requests/leaving.js'
 import type { MemberParts } from './requests/member-parts.js'
@@ -437,7 +438,9 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     const expectedIndex = checkExpectedIndex(options)
     if (this.#isStarting) await this.#whenStarted(options)
     await this.host.operations.changePolicy(edit, expectedIndex, this.#requestOptions(options))
-    return { admitsAll: this.host.membership.access.admitsAll }
+    const { access } = this.host.membership
+    if (access.bypassesRole(edit)) warnOfListedPeer(this.namespace, edit.peer)
+    return { admitsAll: access.admitsAll }
   }
 
   get #isStarting (): boolean { return this.#member.isForming || this.#member.isResuming }

@@ -371,17 +371,20 @@ async function proposeToMachine ({ host, by, options }: Call, command: Uint8Arra
   return answerToWrite(host, await host.operations.propose(PendingWrite.of(command), false, options))
 }
 
+/** The largest write and read whose keys are checked for a peer without any right. */
+const SMALL_WRITE_BYTES = 2_048
+const SMALL_READ_KEYS = 32
+
 async function proposeToKv ({ host, by, options }: Call, bytes: Uint8Array): Promise<Answer> {
   const { access } = host.membership
   host.kv.checkBuiltIn('the commands of the KV')
-  // Checked before the command is decoded, because decoding costs work that a peer without any right must not be able to cause. A peer
-  // that still has leases may want to give them up.
-  if ((host.kv.state?.leasesOf(by) ?? 0) === 0) access.check(by, [{ role: 'write', some: 'write' }])
+  // A peer that still has leases may want to give them up.
+  if ((host.kv.state?.leasesOf(by) ?? 0) === 0) access.checkUnread(by, 'write', bytes.byteLength <= SMALL_WRITE_BYTES)
   const checks = new WriteChecks(host, by)
   const checking = host.operations.arrivals.inTurn(by, checks.check(bytes, options))
   const write = isPromise(checking) ? await checking : checking
-  host.workers.serves(by)
   if (write.commands.length === 0) return answerToWrite(host, write.settle())
+  host.workers.serves(by)
   const leaseOwner = checks.grantsLease ? access.ownerFor(by) : undefined
   // An older leader refuses a peer that has lost its role. So this member forwards what the peer gives up in its own name. A newer leader
   // must know the caller, to keep its writes in order.
@@ -418,7 +421,7 @@ async function answerQuery ({ host, by, peer, sender, request, options }: Call):
 /** Reads many keys. Those that the peer may not read, or that are not valid, are refused alone. */
 async function answerMany (host: RequestHost, query: Query<'rowsOf'>, options: RequestOptions, by: string): Promise<Answer> {
   const { access } = host.membership
-  access.check(by, [{ role: 'read', some: 'read' }])
+  access.checkUnread(by, 'read', query.keys.length <= SMALL_READ_KEYS)
   const holdsAll = access.holdsAll(by, 'read')
   const checked = partitionInTurns(query.keys, key => {
     checkKey(key, host.options.limits)
@@ -496,7 +499,8 @@ function groupHealth ({ host: { member, membership }, peer }: Call, body: Body<'
 async function changePolicy ({ host, options }: Call, { expectedIndex, ...edit }: Body<'changePolicy'>): Promise<Answer> {
   checkEdit(edit)
   const index = await host.operations.changePolicy(edit, expectedIndex, options)
-  return { index: { index, admitsAll: host.membership.access.admitsAll } }
+  const { access } = host.membership
+  return { index: { index, admitsAll: access.admitsAll, bypassesRole: access.bypassesRole(edit) } }
 }
 
 async function readSnapshot ({ host, options }: Call, { id, chunk }: Body<'readSnapshot'>): Promise<Answer> {

@@ -95,10 +95,10 @@ export class WriteChecks {
   }
 
   #checkRole (command: KvCommand): void {
+    this.#access.check(this.by, rightsForCommand(command))
     // A transaction that writes nothing still takes an entry of the log.
     if (!this.#mayWrite) this.#access.check(this.by, [{ role: 'write', some: 'write' }])
     this.#mayWrite = true
-    this.#access.check(this.by, rightsForCommand(command))
   }
 
   #ownLeasesGivenUp (command: KvCommand): readonly number[] | undefined {

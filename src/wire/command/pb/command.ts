@@ -5338,6 +5338,7 @@ export interface Index {
   index: number
   revision?: number
   admitsAll?: boolean
+  bypassesRole?: boolean
 }
 
 export namespace Index {
@@ -5365,6 +5366,11 @@ export namespace Index {
           w.bool(obj.admitsAll)
         }
 
+        if (obj.bypassesRole != null) {
+          w.uint32(32)
+          w.bool(obj.bypassesRole)
+        }
+
         if (opts.lengthDelimited !== false) {
           w.ldelim()
         }
@@ -5389,6 +5395,10 @@ export namespace Index {
             }
             case 3: {
               obj.admitsAll = reader.bool()
+              break
+            }
+            case 4: {
+              obj.bypassesRole = reader.bool()
               break
             }
             default: {

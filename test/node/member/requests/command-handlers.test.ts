@@ -213,7 +213,7 @@ describe('handleRequest', () => {
     expect(await get('asker', 'theirs', 'mine/a')).toEqual([2, []])
     // One refusal for all keys, because thousands of them would take long.
     const nobody = fake({ policy: encodePolicy(setRole(emptyPolicy, 'nobody', new Uint8Array(0), 'none')) })
-    await expect(handleRequest(nobody.host, request({ getMany: { keys: [utf8('a'), utf8('b')], consistency: Consistency.STALE } }), { peer: 'nobody' })).rejects.toThrow(NotAuthorizedError)
+    await expect(handleRequest(nobody.host, request({ getMany: { keys: Array(100).fill(utf8('a')), consistency: Consistency.STALE } }), { peer: 'nobody' })).rejects.toThrow(NotAuthorizedError)
   })
 
   it('does not report keys as missing if the group was closed while it read them', async () => {
@@ -228,9 +228,9 @@ describe('handleRequest', () => {
     await expect(read()).rejects.toThrow(UnavailableError)
   })
 
-  it('checks rights before it decodes a command, and the number of operations while it decodes', async () => {
+  it('checks rights before it decodes a large command, and the number of operations while it decodes', async () => {
     const { host, operations } = fake({ policy: encodePolicy(setRole(emptyPolicy, 'weak', new Uint8Array(0), 'read')) })
-    const unreadable = { propose: { command: Uint8Array.of(99), kv: true } }
+    const unreadable = { propose: { command: new Uint8Array(4_096).fill(99), kv: true } }
     await expect(handleRequest(host, request(unreadable), { peer: 'weak' })).rejects.toThrow(NotAuthorizedError)
     await expect(handleRequest(host, request(unreadable), asker)).rejects.toThrow(InvalidArgumentError)
     // A 4 MiB batch with the shortest possible operations. The invalid bytes at its end must never be reached.
