@@ -2,8 +2,6 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { BusyError, LockLostError, NoLeaderError, NotAuthorizedError, UnknownOutcomeError } from '../../src/errors.js'
 import { openSession } from '../../src/handle/session.js'
 import { job, led, takes } from './cron/support.js'
-import type { Recipes } from '../../src/recipes/recipes.js'
-import type { Session } from '../../src/recipes/session.js'
 import type { Led } from './cron/support.js'
 import type { SimClient } from './support/client.js'
 
@@ -134,11 +132,11 @@ describe('a clean-up that fails during an outage', () => {
     expect(await world.run(leader.queue('q').pop({ limit: 1, wait: 0 }))).toHaveLength(1)
   })
 
-  it.each(['before', 'after'])('releases a lock of a session that is closed %s the release', async when => {
+  it.each(['before', 'after'])('revokes a lease of a session that is closed %s the revocation', async when => {
     const init = { handle: client, context: client['context'], pollMs: 5_000, requestMs: 500, attemptMs: 100, propose: client.propose.bind(client) }
-    const session = await world.run(openSession(init)) as Session & Recipes
-    const lock = await world.run(session.lock('l', { ttl: TTL }))
-    const steps = [async () => { await session.close() }, async () => { await lock.release() }]
+    const session = await world.run(openSession(init))
+    const lease = await world.run(session.lease({ ttl: TTL }))
+    const steps = [async () => { await session.close() }, async () => { await lease.revoke() }]
     await duringOutage(async () => { for (const step of when === 'before' ? steps : steps.reverse()) await step().catch(() => {}) })
     expect(await leases()).toBe(0)
   })

@@ -12,10 +12,11 @@ import type { ChildProcess } from 'node:child_process'
 /** Runs the procedures of docs/operations.md as they are written. Only paths, addresses and timeouts are others. */
 const page = await readFile(fileURLToPath(new URL('../../../docs/operations.md', import.meta.url)), 'utf8')
 
+const sectionOf = (heading: string): string => page.split(/^## /m).find(text => text.startsWith(`${heading}\n`)) ?? ''
+
 /** Returns the commands under a heading of the page, block by block. */
 function commands (heading: string): string[] {
-  const section = page.split(/^## /m).find(text => text.startsWith(`${heading}\n`)) ?? ''
-  return [...section.matchAll(/^```sh\n([^]*?)^```$/mg)].map(([, text = '']) => text)
+  return [...sectionOf(heading).matchAll(/^```sh\n([^]*?)^```$/mg)].map(([, text = '']) => text)
 }
 
 /** So that the tests do not wait for long. */
@@ -172,7 +173,7 @@ describe('the page about operations', { timeout: 280_000 }, () => {
   })
 
   it('recovers the group when two of three nodes are lost, and takes them in when they return', async () => {
-    const [inspect = '', recover = '', wait = ''] = commands('Recovery')
+    const [inspect = '', recover = '', wait = ''] = [...sectionOf('Recovery').matchAll(/`(raftmesh [^`]+)`/g)].map(([, command]) => command)
     const [first, , third] = machines
     await Promise.all(machines.map(async machine => { await machine.stop('SIGKILL') }))
     const [, clusterId = ''] = /cluster +([0-9a-f]{64})/.exec(await first.run(inspect)) ?? []

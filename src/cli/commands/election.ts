@@ -1,4 +1,4 @@
-import { releasing, runWhileHeld } from './lock.js'
+import { reportRelease, runWhileHeld } from './lock.js'
 import { LeaseNotFoundError, NotAuthorizedError } from '../../errors.js'
 import { ownPrefix } from '../../recipes/shared/names.js'
 import { nodeNames } from '../node-names.js'
@@ -12,9 +12,12 @@ import type { Command, Handler } from '../command.js'
 const runElection: Handler = async (client, parsed, { signal, output }) => {
   const [, name = '', value = ''] = parsed.positionals
   const leadership = await client.election(name).campaign(value, { ttl: parsed.number('ttl'), signal })
-  await using _ = releasing(leadership, async () => { await leadership.resign() }, output)
   const env = { RAFTMESH_ELECTION_NAME: name, RAFTMESH_ELECTION_TOKEN: String(leadership.token) }
-  return await runWhileHeld(leadership, parsed.rest, { env, until: [signal], output })
+  try {
+    return await runWhileHeld(leadership, parsed.rest, { env, until: [signal], output })
+  } finally {
+    await reportRelease(name, leadership.resign(), output)
+  }
 }
 
 /** Returns the owner of the lease of the leader with this token. Undefined if the lease has ended, or the caller may not read it. */

@@ -25,20 +25,21 @@ export async function runLock (client: Recipes, parsed: Parsed, context: DataCon
     output.err(json ? toJson({ lock: name, held: false }) : `the lock "${name}" is not free`)
     return NOT_FREE
   }
-  await using _ = releasing(lock, async () => { await lock.release() }, output)
   const env = { RAFTMESH_LOCK_NAME: lock.name, RAFTMESH_LOCK_TOKEN: String(lock.token) }
-  return await runWhileHeld(lock, parsed.rest, { env, until: [signal], output, graceMs })
+  try {
+    return await runWhileHeld(lock, parsed.rest, { env, until: [signal], output, graceMs })
+  } finally {
+    await reportRelease(name, lock.release(), output)
+  }
 }
 
-/** Gives up a lock or a leadership at the end of a block. Says so if that fails, because this process ends and cannot repeat it. */
-export function releasing ({ name }: Held, release: () => Promise<void>, output: DataContext['output']): AsyncDisposable {
-  return {
-    [Symbol.asyncDispose]: async () => {
-      await release().catch((error: unknown) => {
-        if (!(error instanceof RaftMeshError)) throw error
-        output.err(`"${name}" was not released, so others may wait for its ttl: ${error.message}`)
-      })
-    }
+/** Waits for the release of a lock or a leadership. Says so if it fails, because this process ends and cannot repeat it. */
+export async function reportRelease (name: string, release: Promise<void>, output: DataContext['output']): Promise<void> {
+  try {
+    await release
+  } catch (error) {
+    if (!(error instanceof RaftMeshError)) throw error
+    output.err(`"${name}" was not released, so others may wait for its ttl: ${error.message}`)
   }
 }
 

@@ -11,7 +11,7 @@ import type { NodeInternals, WithInternals } from '../context/internals.js'
 
 /** The probes and the stop of a node, which `createNode` and `spawnNode` share. */
 export abstract class NodeBase extends GuardedEmitter<RaftNodeEvents> {
-  static { traceCalls(this.prototype, ['safeToStop', 'stop']) }
+  static { traceCalls(this.prototype, ['safeToStop']) }
 
   #stopped: Promise<void> | undefined
   /** Whether the first call of `stop` has asked to leave. */

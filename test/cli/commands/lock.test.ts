@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { parseCommand } from '../../../src/cli/args.js'
-import { NOT_FREE, releasing, runLock } from '../../../src/cli/commands/lock.js'
+import { NOT_FREE, reportRelease, runLock } from '../../../src/cli/commands/lock.js'
 import { UnavailableError } from '../../../src/errors.js'
 import { World } from '../../recipes/support/world.js'
 import type { SimClient } from '../../recipes/support/client.js'
@@ -39,6 +39,6 @@ it('says that it could not release the lock', async () => {
   client.fate = what => what === 'revoke' ? 'refused' : 'done'
   const held = await world.run(client.lock('x'))
   const output = { out: () => {}, err: (line: string) => { said.push(line) } }
-  await world.run(Promise.resolve(releasing(held, async () => { await held.release() }, output)[Symbol.asyncDispose]()))
+  await world.run(reportRelease('x', held.release(), output))
   expect(said).toEqual(['"x" was not released, so others may wait for its ttl: revoke: there is no leader'])
 })

@@ -110,9 +110,9 @@ describe('a claim', () => {
   const claimed = async (changes: Partial<NewJob> = {}): Promise<{ seen: () => void }> => {
     const client = world.client()
     let isHeld = true
-    client.fate = what => isHeld && what === 'txn' ? 'refused' : 'done'
     await world.run(leader.cron.add(job(changes)))
     await world.run(world.work(client, 'j'))
+    client.fate = what => isHeld && what === 'txn' ? 'refused' : 'done'
     await world.until(() => world.group.keys('\0cron/run/').length === 1)
     await world.advance(100)
     expect(await states()).toEqual(['claimed'])
@@ -134,9 +134,9 @@ describe('a claim', () => {
   /** Creates a claimed run whose worker dies. Another worker subscribes 15 minutes later. */
   const left = async (changes: Partial<NewJob>): Promise<void> => {
     const client = world.client()
-    client.fate = what => what === 'txn' ? 'refused' : 'done'
     await world.run(leader.cron.add(job({ schedule: { every: 20 * 60_000 }, ...changes })))
     await world.run(world.work(client, 'j'))
+    client.fate = what => what === 'txn' ? 'refused' : 'done'
     await world.until(() => world.group.keys('\0cron/run/').length === 1)
     client.process.kill()
     await world.advance(15 * 60_000)

@@ -350,6 +350,7 @@ describe('a worker', () => {
       await add({ delivery, schedule: { every: 100_000 } })
       await world.run(world.work(client, 'j'))
       // From now on, its writes are lost.
+      client.sent.clear()
       client.fate = what => what === 'txn' ? 'lost' : 'done'
       await world.until(() => client.sent.get('txn') === 1)
       client.process.pause()
