@@ -180,10 +180,12 @@ export class Access {
    *
    * @throws NotAuthorizedError, or UnavailableError for a request of any size if this node does not know the rights
    */
-  checkUnread (peer: string, role: 'read' | 'write', isSmall: boolean): void {
+  checkUnread (peer: string, role: 'read' | 'write', isSmall: () => boolean): void {
     const { self, options: { poolRights } } = this.ports
-    if (this.isMember(peer) || (isSmall && this.#members.has(self) && poolRights?.isKnown !== false)) return
-    this.#need(peer, role, this.#best(peer), role, ALL, OWN_SCOPE)
+    if (this.isMember(peer)) return
+    const has = this.#best(peer)
+    if (!atLeast(has, role) && this.#members.has(self) && poolRights?.isKnown !== false && isSmall()) return
+    this.#need(peer, role, has, role, ALL, OWN_SCOPE)
   }
 
   /**

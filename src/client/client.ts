@@ -124,7 +124,8 @@ export class Client extends AdminHandle implements ClientApi {
 
   get [PIPE_END] (): PipeEnd {
     const { signal, isForming } = this.#requests
-    return { ...this.#backlog, signal, starting: isForming ? 'forming' : undefined, passOn: this.#writes.passOn }
+    const starting = isForming ? 'forming' : undefined
+    return { ...this.#backlog, signal, starting, servingGroup: this.clusterId, passOn: this.#writes.passOn }
   }
 
   /** Not longer than the client waits for a member that does not respond at all. */

@@ -30,6 +30,8 @@ const login = z.strictObject({ secret: z.string().max(1_000) })
 const MAX_LOGIN_BYTES = 2_000
 /** The bodies of all requests together may need as much memory as this number of bodies of the maximum size. */
 const MAX_LARGE_BODIES = 32
+/** Maximum number of clients that outlast their requests. The tickets and items of further ones end after their ttl. */
+const MAX_CLEANING_CLIENTS = 1_000
 
 /** A request whose caller is known. */
 interface Running {
@@ -53,6 +55,7 @@ interface Lane { readonly running: SharedLimit, readonly rates: NamespaceRates |
  */
 export class RequestServer {
   readonly #lanes: Record<NonNullable<Endpoint['lane']> | 'requests', Lane>
+  #cleaningClients = 0
   readonly #bodyBytes: SharedLimit
 
   constructor (private readonly context: GatewayContext) {
@@ -167,7 +170,7 @@ export class RequestServer {
     const sharing = endpoint.ownClient === true ? undefined : share()
     const shared = isPromise(sharing) ? await sharing : sharing
     const client = shared?.client ?? await connect()
-    const release = async (): Promise<void> => { await (shared === undefined ? closeWhenCleanedUp(client) : shared.release()) }
+    const release = async (): Promise<void> => { await (shared === undefined ? this.#closeOwn(client) : shared.release()) }
     let isStreaming = false
     try {
       const stream = (source: EventSource): Reply => {
@@ -182,6 +185,14 @@ export class RequestServer {
     } finally {
       if (!isStreaming) await release()
     }
+  }
+
+  /** A request that has failed may still have to remove its ticket, or to give back its items. The response does not wait for that. */
+  async #closeOwn (client: Client): Promise<void> {
+    const cleaning = this.#cleaningClients < MAX_CLEANING_CLIENTS ? whenCleanedUp(client) : undefined
+    if (cleaning === undefined) return await client.close()
+    this.#cleaningClients++
+    cleaning.then(async () => { await client.close() }).catch(() => { /* its node has stopped */ }).finally(() => this.#cleaningClients--)
   }
 
   async #bodyOf ({ body, needsBody }: Endpoint, running: Running, shape?: JsonShape): Promise<unknown> {
@@ -221,11 +232,4 @@ const namespaceIn = (request: RequestHead): string => new URL(request.url).searc
 /** Keeps a write from ignoring its conditions, if its handler does not judge them. */
 function checkConditions ({ headers, mayCreate }: Endpoint, request: RequestHead): void {
   if (headers?.['If-Match'] === undefined && !isRead(request)) checkWriteWithoutEtag(request, mayCreate)
-}
-
-/** A request that has failed may still have to remove its ticket, or to give back its items. The response does not wait for that. */
-async function closeWhenCleanedUp (client: Client): Promise<void> {
-  const cleaning = whenCleanedUp(client)
-  if (cleaning === undefined) await client.close()
-  else void cleaning.then(async () => { await client.close() })
 }

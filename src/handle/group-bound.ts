@@ -9,18 +9,20 @@ import type { Holding, OfGroup } from '../recipes/shared/granting-group.js'
  * Sends a command to the handle's group, follows that handle if it moves, and returns the group that has executed the command. To read the
  * group after the result would not do, because a busy process may learn of the result and of a later move at once.
  *
- * @param send - sends to this group alone, or to any. Rejects with LeaseNotFoundError if the handle uses another one: nothing was done then
+ * @param send - sends only to the group `clusterId`, or to any group if that is undefined. If the handle uses another group, it does
+ * nothing and rejects with LeaseNotFoundError
  * @param likely - the groups to try if the handle does not know its own yet
  */
 export async function sendToKnownGroup (
   present: () => string | undefined, send: (clusterId: string | undefined) => Promise<Proposed>, likely: readonly OfGroup[] = []
 ): Promise<Proposed & OfGroup> {
   const refused: Array<string | undefined> = [undefined]
+  const isPossible = (id: string | undefined): boolean => !refused.includes(id)
   for (;;) {
-    const clusterId = [present(), ...likely.map(group => group.clusterId)].find(id => !refused.includes(id))
+    const clusterId = [present(), ...likely.map(group => group.clusterId)].find(isPossible)
     try {
       const { index, result } = await send(clusterId)
-      return { index, result, clusterId: clusterId ?? present() }
+      return { index, result, clusterId: clusterId ?? [present()].find(isPossible) }
     } catch (error) {
       if (clusterId === undefined || !(error instanceof LeaseNotFoundError)) throw error
       refused.push(clusterId)

@@ -134,7 +134,7 @@ export class HeldLease implements GrantedLease {
     try {
       await this.revoke()
     } catch (error) {
-      this.context.log('%s: lease %d was not revoked, and ends by itself: %s', this.context.namespace, this.id, (error as Error).message)
+      this.context.log('%s: lease %d was not revoked: %s', this.context.namespace, this.id, (error as Error).message)
     }
   }
 

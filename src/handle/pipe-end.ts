@@ -16,6 +16,8 @@ export interface PipeEnd {
   readonly requestMs: number
   readonly counters: LoadCounters
   readonly starting: Starting | undefined
+  /** See `HandleContext.clusterId`. */
+  readonly servingGroup: string | undefined
   readonly whyUnserved: () => string
   /** Sends a command or a bundle that the other handle has checked and gathered. */
   readonly passOn: (what: string, command: Uint8Array, load: Load, options: ProposeOptions) => Promise<Proposed>

@@ -159,7 +159,7 @@ export class MemberSide {
     let isRoutine = false
     try {
       const result = await call(handle)
-      const group = handle.clusterId ?? ''
+      const group = handle[PIPE_END].servingGroup ?? ''
       isRoutine = this.#usedGroups.get(handle) === group
       if (!isRoutine && !(INTERNALS in handle && handle[INTERNALS].catchingUp() !== undefined)) this.#usedGroups.set(handle, group)
       return new Plain(result)
@@ -202,8 +202,8 @@ export class MemberSide {
 }
 
 function handleReport (handle: Handle): HandleReport {
-  const { starting, whyUnserved } = handle[PIPE_END]
-  return { clusterId: handle.clusterId, starting, whyUnserved: whyUnserved() }
+  const { starting, servingGroup, whyUnserved } = handle[PIPE_END]
+  return { clusterId: handle.clusterId, servingGroup, starting, whyUnserved: whyUnserved() }
 }
 
 function clusterReport (cluster: Cluster): ClusterReport {

@@ -69,7 +69,8 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
     this.namespace = namespace
     this.pollMs = pollMs
     const newId = (): string => randomBytes(8).toString('hex')
-    this.context = { ...shared, self, log, maxOperations, checkPeer, signal, random: Math.random, newId, clusterId: () => report.clusterId }
+    const clusterId = (): string | undefined => report.servingGroup
+    this.context = { ...shared, self, log, maxOperations, checkPeer, signal, random: Math.random, newId, clusterId }
     const backlog: BacklogContext = {
       ...shared, requestMs, counters, isClosed: () => signal.aborted, isForming: () => report.starting !== undefined
     }

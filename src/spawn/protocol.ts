@@ -15,6 +15,7 @@ export interface NodeReport extends Results<RaftNode, 'addresses' | 'bootstrap'>
 
 export interface HandleReport {
   readonly clusterId: string | undefined
+  readonly servingGroup?: string | undefined
   readonly starting: Starting | undefined
   readonly whyUnserved: string
 }

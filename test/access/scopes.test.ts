@@ -83,5 +83,5 @@ it('only a request without keys is told that any scope allows it', () => {
 })
 
 it('a node that does not know the rights sends a small request to another member as a whole', () => {
-  expect(() => { accessWith({}, 'other.1').checkUnread('guest', 'write', true) }).toThrow(UnavailableError)
+  expect(() => { accessWith({}, 'other.1').checkUnread('guest', 'write', () => true) }).toThrow(UnavailableError)
 })

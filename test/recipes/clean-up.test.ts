@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { BusyError, LockLostError, NoLeaderError, NotAuthorizedError, UnknownOutcomeError } from '../../src/errors.js'
 import { openSession } from '../../src/handle/session.js'
+import { MAX_CLEAN_UPS, repeatCleanUp, whenCleanedUp } from '../../src/recipes/shared/clean-up.js'
 import { job, led, takes } from './cron/support.js'
 import type { Led } from './cron/support.js'
 import type { SimClient } from './support/client.js'
@@ -139,6 +140,33 @@ describe('a clean-up that fails during an outage', () => {
     const steps = [async () => { await session.close() }, async () => { await lease.revoke() }]
     await duringOutage(async () => { for (const step of when === 'before' ? steps : steps.reverse()) await step().catch(() => {}) })
     expect(await leases()).toBe(0)
+  })
+
+  it('keeps an item whose release was aborted before it began', async () => {
+    await world.run(leader.queue('q').push('a'))
+    const [item] = await world.run(client.queue('q').pop({ visibility: TTL }))
+    await duringOutage(async () => { await item.release({ signal: AbortSignal.abort() }) })
+    expect(await world.run(leader.queue('q').pop({ wait: 0 }))).toEqual([])
+  })
+
+  it('goes on if the group is busy at the end of a long outage', async () => {
+    const lease = await world.run(client.lease({ ttl: TTL }))
+    client.fate = () => 'refused'
+    await expect(world.run(lease.revoke())).rejects.toThrow(NoLeaderError)
+    await world.advance(2 * TTL)
+    client.fate = () => { throw new BusyError('busy') }
+    await world.advance(5_000)
+    const sent = client.sent.get('revoke') ?? 0
+    await world.advance(5_000)
+    expect(client.sent.get('revoke')).toBeGreaterThan(sent)
+  })
+
+  it('is not repeated if the handle has too many', async () => {
+    let attempts = 0
+    const context = { ...client['context'], kv: client }
+    for (let i = 0; i <= MAX_CLEAN_UPS; i++) repeatCleanUp(context, { what: 'it', ttl: TTL, attempt: async () => attempts++ })
+    await world.run(whenCleanedUp(client) as Promise<void>)
+    expect([attempts, whenCleanedUp(client)]).toEqual([MAX_CLEAN_UPS, undefined])
   })
 
   it('goes on for longer than the ttl, because a new leader counts it anew', async () => {

@@ -39,6 +39,7 @@ type GuestOptions = Pick<Partial<RequestOptions>, 'signal' | 'timeoutMs' | 'atte
 
 /** A client for a namespace that this node hosts while it is not a member. It uses only other nodes. */
 export interface GuestClient {
+  readonly clusterId: string | undefined
   send: (what: string, command: Uint8Array, kv: boolean, options?: GuestOptions) => Promise<Proposed>
   ask: <K extends QueryType>(query: Query<K>, options?: GuestOptions) => Promise<Answer<K>>
   close: () => Promise<void>

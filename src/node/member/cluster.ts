@@ -115,7 +115,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   protected get context (): HandleContext {
     const { member: { signal }, node: { clock, random, newId, self, work }, log, options } = this.host
     const whyUnserved = (): string => this.#whyLeaderless()
-    const clusterId = (): string | undefined => this.clusterId
+    const clusterId = (): string | undefined => this.host.servingGroup
     return { self: self.toString(), clock, random, newId, log, work, signal, maxOperations: options.limits.batch, whyUnserved, clusterId }
   }
 
@@ -136,7 +136,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
       if (this.#isStarting) await this.#whenStarted(write[3])
       return await this.#writes.passOn(...write)
     }
-    return { ...this.#backlogContext, signal, starting, passOn }
+    return { ...this.#backlogContext, signal, starting, servingGroup: this.host.servingGroup, passOn }
   }
 
   /** Returns a scheduler for the cron jobs of the namespace. It runs while this member leads. */

@@ -203,6 +203,12 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     return guest
   }
 
+  /** Cluster id of the group that serves the program's calls. The client of a guest may follow a merge before its node does. */
+  get servingGroup (): string | undefined {
+    const { clusterId, isGuest } = this.member
+    return (isGuest ? this.#guests?.get(clusterId)?.clusterId : undefined) ?? clusterId
+  }
+
   async #closeGuests (): Promise<void> { for (const guest of this.#guests?.values() ?? []) await guest.close() }
 
   /**

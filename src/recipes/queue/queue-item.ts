@@ -251,7 +251,7 @@ export class TakenItem implements QueueItem {
   #isOutcomeUnknown = false
   /** The release or failure that is repeated in the background. An acknowledgement or an extension withdraws it. */
   #repeated: Settle | undefined
-  /** Its attempt that is under way. Never rejects. */
+  /** The last attempt of that repetition. Never rejects. */
   #returning: Promise<void> | undefined
   /** Whether a release or a failure was sent whose outcome is unknown. */
   #isReturnUnknown = false
@@ -384,31 +384,33 @@ export class TakenItem implements QueueItem {
   }
 
   async #giveUp (settle: Settle, signal: AbortSignal | undefined): Promise<void> {
+    if (this.#end === undefined) signal?.throwIfAborted()
     try {
-      // A pending acknowledgement may succeed, even if its response is lost.
-      if (this.#acking !== undefined) await raceSignal(this.#acking.catch(() => { /* reported by ack() */ }), signal)
-      if (this.#end === undefined) await this.#sendReturn(settle, signal)
+      await this.#giveUpOnce(settle, signal)
     } catch (error) {
       if (isWorthRepeating(error, signal) && this.#acking === undefined) this.#repeatReturn(settle)
       throw error
     }
   }
 
-  async #sendReturn (settle: Settle, signal: AbortSignal | undefined): Promise<void> {
+  async #giveUpOnce (settle: Settle, signal: AbortSignal | undefined): Promise<void> {
+    // A pending acknowledgement may succeed, even if its response is lost.
+    if (this.#acking !== undefined) await raceSignal(this.#acking.catch(() => { /* reported by ack() */ }), signal)
+    if (this.#end !== undefined) return
     try {
       await settle({ signal, clusterId: this.#visibility.clusterId })
     } catch (error) {
       if (error instanceof RaftMeshError && error.outcome === 'unknown') this.#isReturnUnknown = true
       if (!(error instanceof LockLostError)) throw error
     }
-    this.#finish('released')
+    if (this.#end === undefined) this.#finish('released')
   }
 
   #repeatReturn (settle: Settle): void {
     if (this.#repeated !== undefined) return
     this.#repeated = settle
     const attempt = (signal: AbortSignal): Promise<void> => {
-      const sending = this.#sendReturn(settle, signal)
+      const sending = this.#giveUpOnce(settle, signal)
       this.#returning = sending.catch(() => { /* handled by the repetition */ })
       return sending
     }
@@ -416,7 +418,7 @@ export class TakenItem implements QueueItem {
     repeatCleanUp(this.#context, { what: `the return of ${this.#name}`, ttl: this.#visibility.ttl, attempt, isNeeded })
   }
 
-  /** Ends the repetition of a release or a failure, because the caller wants to keep the item. Throws LockLostError if it is too late. */
+  /** Ends the repetition of a release or a failure, unless it may have happened. Throws LockLostError if it has. */
   async #withdrawReturn (signal: AbortSignal | undefined): Promise<void> {
     for (let awaited; awaited !== this.#returning;) await raceSignal(awaited = this.#returning as Promise<void>, signal)
     this.#checkNotEnded()
@@ -450,11 +452,12 @@ export class TakenItem implements QueueItem {
         const answer = await runAck(this.#context, command, { signal, attemptMs: attemptMsAfter(tries), clusterId })
         return answer.type === 'counted' ? answer.count : items.length
       } catch (error) {
-        const isHeld = this.#visibility.isSurelyHeld && !this.#isReturnUnknown
+        const isHeld = this.#visibility.isSurelyHeld
         // The item is certainly still held, so nobody else took it: an earlier acknowledgement succeeded, and its response was lost.
-        if (error instanceof LockLostError && this.#isOutcomeUnknown && isHeld) return items.length
+        const isRefused = error instanceof LockLostError
+        if (isRefused && this.#isOutcomeUnknown && isHeld && !this.#isReturnUnknown) return items.length
         if (error instanceof RaftMeshError && error.outcome === 'unknown') for (const item of items) item.#isOutcomeUnknown = true
-        if (this.#isOutcomeUnknown && !isHeld) {
+        if (this.#isOutcomeUnknown && (!isHeld || isRefused)) {
           throw new UnknownOutcomeError(
             `The acknowledgement of ${this.#name} got no response in time: the item is done, or will be handled again`, { cause: error }
           )

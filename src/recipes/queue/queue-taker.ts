@@ -9,7 +9,7 @@ import { TakenItem, VisibilityLease } from './queue-item.js'
 import { idText } from './queue-listing.js'
 import { attemptMsAfter, sendTake } from './queue-requests.js'
 import { ConsumerWaiting } from './queue-waiting.js'
-import { isWorthRepeating, noteCleanUp, repeatCleanUp } from '../shared/clean-up.js'
+import { hasRoomForCleanUp, isWorthRepeating, noteCleanUp, repeatCleanUp } from '../shared/clean-up.js'
 import { startOfLease } from '../shared/late-grant.js'
 import { retryTransient } from '../shared/waiting.js'
 import { LinkedSignal, untilSettled } from '../../base/async/signals.js'
@@ -89,7 +89,7 @@ export class Taker {
   async #take (wanted: Wanted, signal: AbortSignal): Promise<{ items: TakenItem[], revision: number }> {
     const { limit, visibility, worker, wait, isLimited } = wanted
     // An aborted take must find out which items to give back.
-    const insists = (): boolean => wait === Infinity || signal.aborted
+    const insists = (): boolean => signal.aborted ? hasRoomForCleanUp(this.context) : wait === Infinity
     for (;;) {
       signal.throwIfAborted()
       const taking = sendTake(this.context, { queue: this.queue, limit, visibility, worker, insists, isLimited })

@@ -5,6 +5,8 @@ import { isTransient } from './waiting.js'
 import type { RecipeContext } from './context.js'
 
 const RETRY = { minMs: 100, maxMs: 1_000 }
+/** Maximum number of clean-ups that one handle repeats. A program that keeps giving up calls in an outage would otherwise pile them up. */
+export const MAX_CLEAN_UPS = 10_000
 
 export type CleanUpContext = Pick<RecipeContext, 'clock' | 'log' | 'random' | 'signal'> & { readonly kv: object }
 
@@ -30,6 +32,8 @@ export function noteCleanUp ({ kv }: { readonly kv?: object }, cleanUp: Promise<
   return noted
 }
 
+export const hasRoomForCleanUp = ({ kv }: Pick<CleanUpContext, 'kv'>): boolean => (running.get(kv)?.size ?? 0) < MAX_CLEAN_UPS
+
 /** Resolves when a handle has no clean-ups any more, so that closing it loses none. Returns undefined if it has none now. */
 export function whenCleanedUp (handle: object): Promise<void> | undefined {
   const all = running.get(handle)
@@ -43,11 +47,14 @@ export const isWorthRepeating = (error: unknown, caller?: AbortSignal): boolean 
  * Repeats a clean-up whose first attempt has failed, until the group has executed it or the handle closes. An outage may last longer than
  * the ttl, because a new leader counts the ttl anew. Its timers do not keep the process alive.
  */
-export function repeatCleanUp (context: CleanUpContext, cleanUp: CleanUp): void { void noteCleanUp(context, repeat(context, cleanUp)) }
+export function repeatCleanUp (context: CleanUpContext, cleanUp: CleanUp): void {
+  if (hasRoomForCleanUp(context)) void noteCleanUp(context, repeat(context, cleanUp))
+  else context.log('%s is not repeated, because %d others are', cleanUp.what, MAX_CLEAN_UPS)
+}
 
 async function repeat (context: CleanUpContext, { what, ttl, attempt, isNeeded }: CleanUp): Promise<void> {
   const { clock, random, log, signal } = context
-  const startedAt = clock.now()
+  let servedSince = clock.now()
   for (let failures = 0; !signal.aborted; failures++) {
     try {
       await pause(clock, backoffMs(failures, RETRY, random), signal)
@@ -55,7 +62,8 @@ async function repeat (context: CleanUpContext, { what, ttl, attempt, isNeeded }
       return
     } catch (error) {
       // A busy group has a leader that counts, and more requests would only add to its load.
-      if (isTransient(error) && !(error instanceof BusyError && clock.now() - startedAt >= ttl)) continue
+      if (!(error instanceof BusyError)) servedSince = clock.now()
+      if (isTransient(error) && clock.now() - servedSince < ttl) continue
       log('%s is not repeated any more: %s', what, messageOf(error))
       return
     }

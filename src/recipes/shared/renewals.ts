@@ -145,7 +145,7 @@ export class Renewals {
     const now = this.init.clock.now()
     for (const kept of due) this.#plan(kept, now + partOf(ttl, OVERDUE))
     // After a pause of the process, this timer may fire before those of the holders.
-    const lasting = due.filter(({ lease }) => lease.deadline() > now)
+    const lasting = due.filter(kept => kept.lease.deadline() > now && !this.#endIfMoved(kept))
     const sharing = lasting.filter(({ isAlone }) => !isAlone)
     const size = Math.min(Math.ceil(sharing.length / REQUESTS), MAX_REQUEST_LEASES)
     for (const kept of lasting) if (kept.isAlone) void this.#renew([kept], ttl, now)

@@ -372,14 +372,18 @@ async function proposeToMachine ({ host, by, options }: Call, command: Uint8Arra
 }
 
 /** The largest write and read whose keys are checked for a peer without any right. */
-const SMALL_WRITE_BYTES = 2_048
+const SMALL_WRITE = { bytes: 2_048, commands: 16 }
 const SMALL_READ_KEYS = 32
+
+function isSmallWrite (bytes: Uint8Array): boolean {
+  return bytes.byteLength <= SMALL_WRITE.bytes && PendingWrite.of(bytes).commands.length <= SMALL_WRITE.commands
+}
 
 async function proposeToKv ({ host, by, options }: Call, bytes: Uint8Array): Promise<Answer> {
   const { access } = host.membership
   host.kv.checkBuiltIn('the commands of the KV')
   // A peer that still has leases may want to give them up.
-  if ((host.kv.state?.leasesOf(by) ?? 0) === 0) access.checkUnread(by, 'write', bytes.byteLength <= SMALL_WRITE_BYTES)
+  if ((host.kv.state?.leasesOf(by) ?? 0) === 0) access.checkUnread(by, 'write', () => isSmallWrite(bytes))
   const checks = new WriteChecks(host, by)
   const checking = host.operations.arrivals.inTurn(by, checks.check(bytes, options))
   const write = isPromise(checking) ? await checking : checking
@@ -421,7 +425,7 @@ async function answerQuery ({ host, by, peer, sender, request, options }: Call):
 /** Reads many keys. Those that the peer may not read, or that are not valid, are refused alone. */
 async function answerMany (host: RequestHost, query: Query<'rowsOf'>, options: RequestOptions, by: string): Promise<Answer> {
   const { access } = host.membership
-  access.checkUnread(by, 'read', query.keys.length <= SMALL_READ_KEYS)
+  access.checkUnread(by, 'read', () => query.keys.length <= SMALL_READ_KEYS)
   const holdsAll = access.holdsAll(by, 'read')
   const checked = partitionInTurns(query.keys, key => {
     checkKey(key, host.options.limits)

@@ -36,4 +36,5 @@ export interface MemberParts {
   readonly atRest: AtRest | undefined
   /** A client of the members, for use while this node is not one. */
   readonly guest: GuestClient
+  readonly servingGroup: string | undefined
 }

@@ -232,6 +232,8 @@ describe('handleRequest', () => {
     const { host, operations } = fake({ policy: encodePolicy(setRole(emptyPolicy, 'weak', new Uint8Array(0), 'read')) })
     const unreadable = { propose: { command: new Uint8Array(4_096).fill(99), kv: true } }
     await expect(handleRequest(host, request(unreadable), { peer: 'weak' })).rejects.toThrow(NotAuthorizedError)
+    const many = { propose: { command: encodeBundle(Array.from({ length: 17 }, () => Uint8Array.of(99))), kv: true } }
+    await expect(handleRequest(host, request(many), { peer: 'weak' })).rejects.toThrow(NotAuthorizedError)
     await expect(handleRequest(host, request(unreadable), asker)).rejects.toThrow(InvalidArgumentError)
     // A 4 MiB batch with the shortest possible operations. The invalid bytes at its end must never be reached.
     const count = 1_300_000
