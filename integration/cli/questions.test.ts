@@ -42,7 +42,7 @@ it('names the node that holds a lock, a leadership or an item', async () => {
   await cluster.queue('mail').pop({ worker: peer, visibility: '5m' })
   expect((await ask('lock ls /raft/a')).out).toMatch(/WAITING +NODE\nbackup .* 0 +berlin\n$/)
   expect(JSON.parse((await ask('lock ls /raft/a --json')).out)).toMatchObject({ locks: [{ holder: { by: peer }, nodeName: 'berlin' }] })
-  expect(await ask('election leader /raft/a boss')).toEqual({ code: 0, out: 'me\n', err: `The leadership is held by the node berlin (${peer})\n` })
+  expect(await ask('election leader /raft/a boss')).toEqual({ code: 0, out: 'me\n', err: '' })
   for (const line of ['queue list /raft/a mail taken', 'queue get /raft/a mail --item 1']) {
     expect((await ask(line)).err).toBe(`${peer} is the node berlin\n`)
   }
@@ -56,7 +56,7 @@ it('names the node as the holder of what a command takes with --data', async () 
   })
   try {
     await expect.poll(async () => (await ask('lock ls /raft/a')).out, { timeout: 10_000 }).toMatch(/\nlocal .* berlin\n/)
-    await expect.poll(async () => (await ask('election leader /raft/a local')).err, { timeout: 10_000 }).toContain('the node berlin')
+    await expect.poll(async () => (await ask('election leader /raft/a local --json')).out, { timeout: 10_000 }).toContain('berlin')
   } finally {
     stop.abort()
     await Promise.allSettled(holding)

@@ -92,10 +92,8 @@ describe.each([[[]], [['--json']]])('with the options %j, the text of a user is 
 })
 
 it.each([[['get', NS, TEXT]], [['election', 'leader', NS, 'chief']]])('a value is escaped on a terminal, and unchanged in a pipe: case %#', async argv => {
-  // Standard error is in the same text here.
-  const value = ({ text }: { text: string }): string => text.replace(/The leadership is held by .*\n$/, '')
-  expect(value(await run(argv))).toBe(`${SHOWN.replace('\\n', '\n')}\n`)
-  expect(value(await run(argv, { isTTY: false }))).toBe(`${TEXT}\n`)
+  expect((await run(argv)).text).toBe(`${SHOWN.replace('\\n', '\n')}\n`)
+  expect((await run(argv, { isTTY: false })).text).toBe(`${TEXT}\n`)
 })
 
 it.each([['members'], ['status'], ['verify']])('%s prints its own line breaks', async command => {

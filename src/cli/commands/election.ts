@@ -39,11 +39,13 @@ const showLeader: Handler = async (client, { positionals: [, name = ''] }, { sig
     else output.err(`Nobody leads ${name}`)
     return 1
   }
+  if (!json) {
+    printData(output, leader.value)
+    return 0
+  }
   const by = await ownerOf(client, name, leader.token, signal)
   const nodeName = (await nodeNames(client, signal)).get(by)
-  if (json) output.out(toJson({ ...textField('leader', leader.value), token: leader.token, by, nodeName }))
-  else printData(output, leader.value)
-  if (!json && by !== undefined) output.err(`The leadership is held by ${nodeName === undefined ? by : `the node ${nodeName} (${by})`}`)
+  output.out(toJson({ ...textField('leader', leader.value), token: leader.token, by, nodeName }))
   return 0
 }
 
