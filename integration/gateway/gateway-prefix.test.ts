@@ -75,9 +75,14 @@ describe.each([['listener', ''], ['listener', '/raft'], ['fetch', '/raft']] as c
     await page.getByLabel('Secret').fill(SECRET)
     const outside: string[] = []
     page.on('request', request => { if (!request.url().startsWith(`${base}/`)) outside.push(request.url()) })
+    // The key is written after the list was read, and before the page gets that list.
+    await page.route(/v1\/kv\?/, async route => {
+      const response = await route.fetch()
+      await cluster.set('arrived', 'x')
+      await route.fulfill({ response })
+    }, { times: 1 })
     await page.keyboard.press('Enter')
     await page.getByText('All groups healthy').waitFor()
-    await cluster.set('arrived', 'x')
     await page.getByRole('button', { name: 'arrived' }).waitFor()
     expect((await page.context().cookies()).map(cookie => cookie.path)).toEqual([`${PREFIX}/v1`])
     expect([page.url(), outside]).toEqual([`${base}/#keys`, []])

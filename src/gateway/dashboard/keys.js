@@ -6,7 +6,9 @@ import { count, plural } from './format.js'
 const PAGE = 100
 const LOADING = 'Loading…'
 /** `listing` says why the rows are not known. It is undefined once they have arrived. */
-const state = { ns: undefined, prefix: '', rows: [], listing: LOADING, next: undefined, open: undefined, changed: new Map(), source: undefined }
+const state = {
+  ns: undefined, isShown: false, prefix: '', rows: [], listing: LOADING, next: undefined, open: undefined, changed: new Map(), source: undefined
+}
 
 /** Keys that are not text cannot be edited here. */
 const nameOf = ({ key, keyBase64 }) => key ?? `base64:${keyBase64}`
@@ -14,6 +16,7 @@ const CHANGED_MS = 2_500
 
 async function load (app, { more = false } = {}) {
   const { ns, prefix } = state
+  if (!more) state.source?.close()
   // The user may type on in the meantime.
   const isCurrent = () => ns === state.ns && prefix === state.prefix
   const page = await request('kv', { query: { ns, prefix, limit: PAGE, consistency: 'stale', ...(more ? state.next : {}) } }).catch(error => {
@@ -23,15 +26,16 @@ async function load (app, { more = false } = {}) {
   })
   if (!isCurrent()) return
   state.listing = undefined
+  if (!more && state.isShown) follow(app, page.revision + 1)
   state.rows = more ? [...state.rows, ...page.rows] : page.rows
   state.next = page.next !== undefined ? { after: page.next } : page.nextBase64 !== undefined ? { afterBase64: page.nextBase64 } : undefined
   app.draw()
 }
 
-/** Keeps the list up to date. The stream resumes by itself after a lost connection. */
-function follow (app) {
+/** Keeps the list up to date, from the first revision that it lacks. The stream resumes by itself after a lost connection. */
+function follow (app, revision) {
   state.source?.close()
-  const source = new EventSource(`v1/watch?${new URLSearchParams({ ns: state.ns, prefix: state.prefix })}`)
+  const source = new EventSource(`v1/watch?${new URLSearchParams({ ns: state.ns, prefix: state.prefix, revision })}`)
   state.source = source
   source.addEventListener('change', ({ data }) => {
     for (const change of JSON.parse(data).changes) {
@@ -47,10 +51,7 @@ function follow (app) {
     }
     app.draw()
   })
-  source.addEventListener('compacted', act(async () => {
-    follow(app)
-    await load(app)
-  }))
+  source.addEventListener('compacted', act(async () => { await load(app) }))
 }
 
 async function open (app, key) {
@@ -119,14 +120,13 @@ function emptyText () {
 
 export const keys = {
   enter (app) {
-    Object.assign(state, { ns: app.group.namespace, rows: [], listing: LOADING, next: undefined, open: undefined })
-    follow(app)
+    Object.assign(state, { ns: app.group.namespace, isShown: true, rows: [], listing: LOADING, next: undefined, open: undefined })
     void act(async () => { await load(app) })()
     void loadContents(app)
   },
   leave () {
     state.source?.close()
-    state.source = undefined
+    Object.assign(state, { source: undefined, isShown: false })
   },
   draw (app) {
     const now = Date.now()
@@ -137,7 +137,6 @@ export const keys = {
             type: 'search', placeholder: 'Begins with…', autocomplete: 'off',
             oninput: act(async ({ target }) => {
               state.prefix = target.value
-              follow(app)
               await load(app)
             })
           })),
