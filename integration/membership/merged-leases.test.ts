@@ -1,6 +1,7 @@
 /** Two groups run the same program, so their leases have the same ids. After the merge, no holder of the former group may pass for the other one. */
 import { once } from 'node:events'
 import { expect, it, vi } from 'vitest'
+import { defer } from '../../src/base/async/deferred.js'
 import { LockLostError, SessionExpiredError } from '../../src/index.js'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { ALONE, Nodes, WAIT } from '../kinds/kinds.js'
@@ -14,11 +15,6 @@ const USES = ['member', 'release', 'fence', 'typed fence', 'ack', 'return', 'txn
 
 const AT = new Date(Date.now() - 1_000)
 
-function deferred () {
-  let resolve = (): void => {}
-  return { promise: new Promise<void>(done => { resolve = done }), resolve: () => { resolve() } }
-}
-
 async function hold (handle: Cluster | Client, name: string) {
   await handle.queue(name).push('job')
   const [item] = await handle.queue(name).pop({ visibility: ttl })
@@ -31,7 +27,7 @@ async function startGroup (nodes: Nodes, kind: Kind, name: string) {
   const outside = await nodes.add(kind, `${name} outside`, { bootstrap: [] })
   const holders = {} as Record<typeof USES[number], Awaited<ReturnType<typeof hold>>>
   for (const use of USES) holders[use] = await hold(use === 'member' ? cluster : outside.client(NS, { peers: node.addresses() }), use)
-  const [started, finish] = [deferred(), deferred()]
+  const [started, finish] = [defer(), defer()]
   const { cron } = holders.cron.handle
   await cron.add({ name: 'job', schedule: { at: AT }, missed: 'once', delivery: 'at-most-once' })
   const worker = await cron.run('job', async () => { started.resolve(); await finish.promise }, { ttl })

@@ -26,7 +26,7 @@ export interface ReachedNode extends AsyncDisposable {
   readonly namespaces?: readonly string[]
   /** Other namespaces that the node has a client for, such as the directory of its pool. Only known for a node on this machine. */
   readonly used?: readonly string[]
-  /** What a node on this machine has said about itself when the command connected. */
+  /** The node's description of itself at the start of the connection. Only a node on this machine sends it. */
   readonly greeting?: ControlGreeting
   /** The way to the node for requests with its own rights. Undefined if the command is not its operator. */
   readonly asOperator: OneNode | undefined

@@ -77,7 +77,7 @@ export class ClientGroup {
     return this.#id
   }
 
-  /** The same as hex digits. Each look at a lease reads it. */
+  /** Cluster id as hex digits. It is cached, because every check of a lease reads it. */
   get hexId (): string | undefined { return this.#init.binding?.id ?? (this.id === undefined ? undefined : this.#hexId) }
 
   /** Returns the error for a request that has found only another group of this name. */

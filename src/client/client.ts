@@ -36,7 +36,6 @@ import { mayBeStale, queryNames, withoutStaleness } from '../protocol/queries.js
 import { copyResponseBytes, freeWhenWritten } from '../wire/index.js'
 import { checkSignal, warnOfIgnored } from '../base/arguments.js'
 import { printAs } from '../base/print-as.js'
-import { warnOfListedPeer } from '../access/role-warning.js'
 import type {
   ChangeOptions, Client as ClientApi, ClusterStats, GroupPolicy, LeaveOptions, ReadyOptions, RemoteMembers, Session,
   ReadOptions, SessionOptions, Verification, VerifyOptions, VoteResult
@@ -450,8 +449,7 @@ export class Client extends AdminHandle implements ClientApi {
     const action = { changePolicy: { ...edit, ...(expectedIndex === undefined ? {} : { expectedIndex }) } }
     const read: Read<ChangedPolicy> = (response, peer) => {
       const { admitsAll, bypassesRole } = requireField(response.index, 'an index', peer, true)
-      if (bypassesRole === true) warnOfListedPeer(this.namespace, edit.peer)
-      return { admitsAll: admitsAll === true }
+      return { admitsAll: admitsAll === true, bypassesRole: bypassesRole === true }
     }
     return await this.#administer(what, action, read, { signal: options?.signal, write: true })
   }

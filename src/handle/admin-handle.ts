@@ -1,5 +1,5 @@
 import { authorizeEdit, cancelMergeEdit, deauthorizeEdit, roleEdit } from '../access/policy-edits.js'
-import { warnOfBypass } from '../access/role-warning.js'
+import { warnOfBypass, warnOfListedPeer } from '../access/role-warning.js'
 import { traceCalls } from '../base/caller-stack.js'
 import { KvHandle } from './handle.js'
 import type { PolicyEdit } from '../access/policy-edits.js'
@@ -12,6 +12,8 @@ type Arguments<K extends keyof MemberChanges> = Parameters<MemberChanges[K]>
 export interface ChangedPolicy {
   /** Every client is known to be able to join the group. */
   readonly admitsAll: boolean
+  /** The peer of the edit is on the allow-list, and has a limited role. */
+  readonly bypassesRole: boolean
 }
 
 /** The methods that change the members and the policy, which a member's handle and a client offer alike. */
@@ -30,7 +32,7 @@ export abstract class AdminHandle extends KvHandle {
   async removeServer (...change: Arguments<'removeServer'>): Promise<void> { await this.memberChanges().removeServer(...change) }
 
   async authorize (peer: PeerId | string, options?: ChangeOptions): Promise<void> {
-    await this.changePolicy('authorize', authorizeEdit(peer), options)
+    await this.#changeRights('authorize', authorizeEdit(peer), options)
   }
 
   async deauthorize (peer: PeerId | string, options?: ChangeOptions): Promise<void> {
@@ -39,8 +41,13 @@ export abstract class AdminHandle extends KvHandle {
 
   async setRole (peer: PeerId | string, role: Role | 'default', options?: RoleOptions): Promise<void> {
     const { signal, expectedIndex } = options ?? {}
-    const edit = roleEdit(peer, role, options)
-    const { admitsAll } = await this.changePolicy('setRole', edit, { signal, expectedIndex })
+    await this.#changeRights('setRole', roleEdit(peer, role, options), { signal, expectedIndex })
+  }
+
+  /** Changes the rights of a peer, and warns if that peer can get around its role. */
+  async #changeRights (what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<void> {
+    const { admitsAll, bypassesRole } = await this.changePolicy(what, edit, options)
+    if (bypassesRole) warnOfListedPeer(this.namespace, edit.peer)
     if (admitsAll) warnOfBypass(this.namespace, edit)
   }
 

@@ -6,8 +6,8 @@ import type { Proposed } from '../protocol/proposed.js'
 import type { Holding, OfGroup } from '../recipes/shared/granting-group.js'
 
 /**
- * Sends a command to the handle's group, follows that handle if it moves, and returns the group that has executed the command. To read the
- * group after the result would not do, because a busy process may learn of the result and of a later move at once.
+ * Sends a command to the handle's group, follows that handle if it moves, and returns the group that has executed the command. The group
+ * is chosen before the sending, because a busy process may learn of the result and of a later move at once.
  *
  * @param send - sends only to the group `clusterId`, or to any group if that is undefined. If the handle uses another group, it does
  * nothing and rejects with LeaseNotFoundError

@@ -206,7 +206,8 @@ export abstract class KvHandle implements KeyValue, Recipes {
     checkWrite(options, 'txn')
     const command = toTxn(txn, this.context.clock)
     const reads = [...command.then, ...command.else].some(({ type }) => type === 'get' || type === 'scan')
-    const [holdings, sent] = [holdingsOf(txn), reads ? { ...options, alone: true } : options]
+    const holdings = holdingsOf(txn)
+    const sent = reads ? { ...options, alone: true } : options
     const transact = (own: TxnCommand): Promise<TxnResult> =>
       holdings.length === 0 ? this.#transact('txn', own, sent) : this.#transactAsHolder(own, holdings, sent)
     return await noteAcknowledgements(txn, sendWithDates(command, this.context.clock, transact))
@@ -362,7 +363,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   eventLog (name: string, options?: EventLogOptions): EventLog { return new EventLog(this.recipes, name, options) }
   json<T = unknown, Input = T> (schema?: StandardSchema<Input, T>): JsonView<T, Input> { return jsonView(this.recipes, this, schema) }
 
-  /** The handle that revokes the leases of this one after it has ended. Only a session has another. */
+  /** The handle that revokes this handle's leases after its end. For a session, it is the handle that opened the session. */
   protected get base (): KvHandle { return this }
 
   /** The context for the recipes of this handle. */
@@ -378,7 +379,8 @@ export abstract class KvHandle implements KeyValue, Recipes {
       keepLease: async (grant, options) => await keepLease(this.#leaseContext, grant, options),
       keepRenewing: lease => this.#leaseContext.renewals.keep(lease),
       run: (command, options) => {
-        const [{ type }, bytes] = [command, encode(command)]
+        const { type } = command
+        const bytes = encode(command)
         if (type === 'queue-take' || type === 'line-join') {
           return this.#grant(type, bytes, type === 'queue-take' ? { ...options, last: true } : options).then(grantOf, rethrowFor(options))
         }

@@ -36,7 +36,6 @@ import { CronScheduler } from '../../recipes/cron/scheduler.js'
 import { checkReady } from '../../api/ready-options.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
 import { printAs } from '../../base/print-as.js'
-import { warnOfListedPeer } from '../../access/role-warning.js'
 import type { BackupSchedule } from '../backups/backup-schedule.js'
 import type { LeaveOptions as CheckedLeaveOptions } from './requests/leaving.js'
 import type { MemberParts } from './requests/member-parts.js'
@@ -439,8 +438,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     if (this.#isStarting) await this.#whenStarted(options)
     await this.host.operations.changePolicy(edit, expectedIndex, this.#requestOptions(options))
     const { access } = this.host.membership
-    if (access.bypassesRole(edit)) warnOfListedPeer(this.namespace, edit.peer)
-    return { admitsAll: access.admitsAll }
+    return { admitsAll: access.admitsAll, bypassesRole: access.bypassesRole(edit) }
   }
 
   get #isStarting (): boolean { return this.#member.isForming || this.#member.isResuming }

@@ -91,7 +91,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   /** Undefined until it is loaded, and during a repair. */
   #storage: GroupStorage | undefined
   isMachineUsed = false
-  /** By the cluster id of their group. One of a former group may still have calls. */
+  /** The guest clients by cluster id. The client of a former group stays open, because it may still have calls. */
   #guests: Map<string | undefined, GuestClient> | undefined
   #queries: MemberQueries | undefined
   /** Exists from the first query on, because a node may have thousands of groups that get none. */

@@ -76,7 +76,7 @@ export class Ticket implements HeldPosition {
   async leave (options?: AbortOptions): Promise<void> {
     this.#check()
     if (this.#lost) {
-      // It may have outlived an outage, and would then block the others for another ttl.
+      // The group may still have the lease after an outage. The ticket would then block the waiters for another ttl.
       void revokeSoon(this.context, this.lease)
       return
     }

@@ -86,7 +86,8 @@ export class WaitQueue {
    * and a delayed request that arrives after the lease has ended is refused.
    */
   async #createKey (held: GrantedLease, value: Uint8Array, signal: AbortSignal): Promise<{ key: Uint8Array, token: number }> {
-    const [{ kv }, lease] = [this.context, held.id]
+    const { kv } = this.context
+    const lease = held.id
     const key = numberedKey(this.prefix, lease)
     return await retryTransient(this.context, signal, async () => {
       const { succeeded, revision, results: [result] } = await kv.txn({

@@ -418,9 +418,14 @@ export class TakenItem implements QueueItem {
     repeatCleanUp(this.#context, { what: `the return of ${this.#name}`, ttl: this.#visibility.ttl, attempt, isNeeded })
   }
 
-  /** Ends the repetition of a release or a failure, unless it may have happened. Throws LockLostError if it has. */
+  /** Stops repeating a release or a failure, unless an attempt has an unknown outcome. Throws LockLostError if an attempt succeeded. */
   async #withdrawReturn (signal: AbortSignal | undefined): Promise<void> {
-    for (let awaited; awaited !== this.#returning;) await raceSignal(awaited = this.#returning as Promise<void>, signal)
+    // The next attempt may begin during the wait.
+    let awaited: Promise<void> | undefined
+    while (this.#returning !== undefined && this.#returning !== awaited) {
+      awaited = this.#returning
+      await raceSignal(awaited, signal)
+    }
     this.#checkNotEnded()
     if (!this.#isReturnUnknown) this.#repeated = undefined
   }

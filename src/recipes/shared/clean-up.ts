@@ -23,7 +23,7 @@ export interface CleanUp {
 /** The clean-ups that are under way, for each handle. */
 const running = new WeakMap<object, Set<Promise<void>>>()
 
-/** Notes a clean-up that may outlast the call which has started it, and returns it. It must not reject. */
+/** Records a clean-up that may outlast its call, and returns a promise of its end. `cleanUp` must not reject. */
 export function noteCleanUp ({ kv }: { readonly kv?: object }, cleanUp: Promise<void>): Promise<void> {
   if (kv === undefined) return cleanUp
   const all = running.get(kv) ?? new Set()
