@@ -19,7 +19,10 @@ export const SET_7_RELEASE = '264c26f'
 /** Version 0.2.0, with format 6 and command set 10. All later versions support it too. */
 export const SET_10_RELEASE = 'b6c138e'
 
-export const LAST_RELEASE = SET_10_RELEASE
+/** Version 0.3.0, with format 6 and command set 11. All later versions support it too. */
+export const SET_11_RELEASE = 'afcfc12'
+
+export const LAST_RELEASE = SET_11_RELEASE
 
 const run = promisify(execFile)
 
