@@ -4,6 +4,8 @@ export interface Predecessor {
   readonly clusterId: string
   /** Its last log index that the restored group knows. Absent if a pool has ended the group, so that it cannot have gone on. */
   readonly index?: number | undefined
+  /** Time of that entry in ms since 1970, by its leader's clock. Only a recovery records it, from command set 12 on. */
+  readonly time?: number | undefined
 }
 
 /** Says where a restored or recovered group came from. It is in the group's policy, and in the manifest of its backups. */

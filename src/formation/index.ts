@@ -13,9 +13,9 @@ export {
   WILLINGNESS
 } from './pure/merge.js'
 export type { GroupFacts, MergeFacts, Proven, Step, Willingness, Witness } from './pure/merge.js'
-export { verdictOn } from './pure/recovery.js'
-export type { Verdict } from './pure/recovery.js'
-export { joinUptimes, MAX_REMOVALS, MAX_SPANS, noUptime, withoutHoles } from './pure/uptime.js'
+export { GONE_ON_MS, hasGoneOn, verdictOn } from './pure/recovery.js'
+export type { Claimant, Verdict } from './pure/recovery.js'
+export { joinUptimes, MAX_REMOVALS, MAX_SPANS, noUptime, timeWithLeader, withoutHoles } from './pure/uptime.js'
 export type { Span, Uptime } from './pure/uptime.js'
 export { clusterIdOf } from './pure/proposal.js'
 export { Candidates } from './candidates.js'

@@ -1,4 +1,4 @@
-import type { Recovery } from './recovery.js'
+import type { Claimant } from './recovery.js'
 import type { Uptime } from './uptime.js'
 
 /**
@@ -31,6 +31,8 @@ export interface MergeFacts {
   readonly replaced?: readonly string[]
   /** The group into which this one has retired, in a merge or after a recovery. It never changes afterwards. */
   readonly retired?: string
+  /** Groups whose data this one contains, the oldest first. Absent before command set 12. */
+  readonly ancestors?: readonly string[]
 }
 
 /**
@@ -166,7 +168,7 @@ export function factsOfRecovery (own: MergeFacts | undefined, clusterId: string)
 }
 
 /** One peer's statement about its group: the last configuration that it knows to be committed. */
-export interface Witness {
+export interface Witness extends Claimant {
   readonly peer: string
   readonly configurationIndex: number
   /** False while the peer's log has a later configuration, or while the committed one is joint. */
@@ -176,8 +178,10 @@ export interface Witness {
   readonly facts: GroupFacts
   /** Absent if the peer has an older version. */
   readonly uptime?: Uptime | undefined
-  /** Absent unless the group was recovered with command set 11 or later. */
-  readonly recovery?: Recovery | undefined
+  /** Whether the peer leads or follows a leader. Absent if it has 0.3.0 or older. */
+  readonly hasLeader?: boolean | undefined
+  /** Other groups of which the peer has just proven a majority, and which have not retired. */
+  readonly majorities?: readonly string[]
 }
 
 export interface Proven {

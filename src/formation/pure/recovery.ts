@@ -1,4 +1,10 @@
+import { timeWithLeader } from './uptime.js'
 import type { Uptime } from './uptime.js'
+
+/** Time with a leader after a recovery, in ms, from which a group that takes writes keeps them. */
+export const GONE_ON_MS = 60_000
+/** Members apply an entry a little after the leader has dated it, in ms. A recovery takes longer than that. */
+const APPLY_MS = 5_000
 
 /** The statement of a recovered group about its recovery. */
 export interface Recovery {
@@ -34,4 +40,25 @@ export function verdictOn ({ founder, index, at }: Recovery, { members, lastInde
   if (at !== undefined && uptime.removals.some(([peer, removedAt]) => peer === founder && removedAt > at)) return 'was-down'
   // A member with a shorter log may have missed that the node joined.
   return lastIndex >= index ? 'was-outside' : undefined
+}
+
+/** What a member of a recovered group says about the groups that it replaces. Times are on the monotonic clock of the node that asks. */
+export interface Claimant {
+  /** Absent unless the group was recovered with command set 11 or later. */
+  readonly recovery?: Recovery | undefined
+  /** For each earlier group, the time of its last entry on the recovered disk. Recoveries before command set 12 have left none. */
+  readonly lastEntries?: ReadonlyArray<{ readonly clusterId: string, readonly at: number }> | undefined
+}
+
+/**
+ * Returns whether the group `clusterId` has gone on since it was recovered: it has had a leader for a minute in all, and has committed a
+ * write of a caller. If no claimant knows the time of the recovery, this counts from the last entry on the recovered disk. If that is
+ * unknown too, the group's whole life counts.
+ */
+export function hasGoneOn (clusterId: string, uptime: Uptime, claimants: readonly Claimant[]): boolean {
+  const measured = claimants.flatMap(({ recovery }) => recovery?.from === clusterId ? recovery.at ?? [] : [])
+  const entries = claimants.flatMap(({ lastEntries = [] }) => lastEntries).filter(entry => entry.clusterId === clusterId)
+  const times = measured.length > 0 ? measured : entries.map(({ at }) => at + APPLY_MS)
+  const since = times.length > 0 ? Math.min(...times) : -Infinity
+  return (uptime.wroteAt ?? -Infinity) > since && timeWithLeader(uptime, since) >= GONE_ON_MS
 }

@@ -12,6 +12,8 @@ export interface Uptime {
   readonly removals: ReadonlyArray<readonly [peer: string, at: number]>
   /** The time at which a recovery founded this group. */
   readonly recoveredAt?: number | undefined
+  /** The time of the last write of a caller. Undefined if none is known. */
+  readonly wroteAt?: number | undefined
 }
 
 export const noUptime: Uptime = Object.freeze({ spans: [], removals: [] })
@@ -25,8 +27,14 @@ export function joinUptimes (own: Uptime, other: Uptime): Uptime {
   return {
     spans: joinSpans([...own.spans, ...other.spans]),
     removals: [...removals].sort(([, a], [, b]) => a - b).slice(-MAX_REMOVALS),
-    recoveredAt: own.recoveredAt ?? other.recoveredAt
+    recoveredAt: own.recoveredAt ?? other.recoveredAt,
+    wroteAt: (other.wroteAt ?? -Infinity) > (own.wroteAt ?? -Infinity) ? other.wroteAt : own.wroteAt
   }
+}
+
+/** Returns for how long the group has had a leader after the time `since`, in ms. */
+export function timeWithLeader ({ spans }: Uptime, since: number): number {
+  return spans.reduce((sum, { from, to }) => sum + Math.max(0, to - Math.max(from, since)), 0)
 }
 
 /** With too many spans, the shortest outages are forgotten. That can cause a split, but it never makes a group give way. */

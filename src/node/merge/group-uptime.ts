@@ -2,9 +2,9 @@ import { equalBytes } from '../../base/bytes.js'
 import { Reader, Writer } from '../../base/codec.js'
 import { joinUptimes, noUptime, withoutHoles } from '../../formation/index.js'
 import { decodeStored } from '../../storage/index.js'
-import { decodeUptime, encodeUptime, MAX_ROUND_TRIP_MS } from './uptime-codec.js'
+import { decodeUptime, encodeUptime, MAX_ROUND_TRIP_MS } from '../../protocol/uptime-codec.js'
+import { monotonicTime } from '../../protocol/witnesses.js'
 import type { NodeContext } from '../context/node-context.js'
-import type { Clock } from '../../base/async/clock.js'
 import type { Uptime } from '../../formation/index.js'
 import type { GroupStorage, StoreOp } from '../../storage/index.js'
 
@@ -13,9 +13,6 @@ const STORED_NAME = 'uptime'
 const ELECTION_TIMEOUTS = 3
 /** Time from a change of the state until the record is stored, in ms. */
 const STORE_MS = 5_000
-
-/** Converts a past wall time to the monotonic clock. A time in the future becomes the present, because the wall clock was set back. */
-const monotonicTime = (clock: Clock, wallTime: number): number => clock.now() - Math.max(0, clock.wall() - wallTime)
 
 type UptimeStorage = Pick<GroupStorage, 'getStable' | 'identity' | 'namespace' | 'putStable'>
 

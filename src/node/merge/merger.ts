@@ -12,10 +12,11 @@ import { RecoveryClaims } from './recovery-claims.js'
 import { policyOf } from '../../access/policy-edits.js'
 import { digestOfRules, encodePolicy, setRole } from '../../access/policy.js'
 import { peerPart } from '../../protocol/group-view.js'
+import { Witnesses } from '../../protocol/witnesses.js'
 import { LazySet } from '../../base/memory/lazy-collections.js'
 import type { ImporterPorts } from './importer.js'
 import type { EditPolicy } from '../leader/leader-edits.js'
-import type { OtherGroupReaderInit } from './other-group-reader.js'
+import type { WitnessesInit } from '../../protocol/witnesses.js'
 import type { ClaimResponse, RecoveryClaimsInit } from './recovery-claims.js'
 import type { GroupUptime } from './group-uptime.js'
 import type { Access } from '../../access/access.js'
@@ -31,7 +32,7 @@ const LOOK_MS = 1_000
 /** Bounded, because an attacker can generate any number of cluster ids. */
 const MAX_REPORTED = 16
 
-export interface MergerInit extends OtherGroupReaderInit, RecoveryClaimsInit {
+export interface MergerInit extends Omit<WitnessesInit, 'self'>, RecoveryClaimsInit {
   readonly options: Pick<ResolvedJoinOptions, 'keys' | 'machine' | 'onSplit'>
   readonly access: Pick<Access, 'checkJoin' | 'holdsAll'>
   /** The group of this node. Undefined while it is not open. */
@@ -58,9 +59,12 @@ export interface MergerInit extends OtherGroupReaderInit, RecoveryClaimsInit {
  */
 export class Merger {
   readonly #repeater: Repeater
+  readonly #witnesses: Witnesses
   readonly #reader: OtherGroupReader
   readonly #claims: RecoveryClaims
   #absorbed: ((clusterId: Uint8Array) => void) | undefined
+  /** Cluster ids of the other groups that had a proven majority at the last look, and had not retired. */
+  #majorities: string[] = []
   readonly #reported = new LazySet<string>()
 
   constructor (private readonly init: MergerInit) {
@@ -68,14 +72,16 @@ export class Merger {
     const onError = (error: unknown): void => {
       log('merging with another group of %s failed, and is tried again: %s', namespace, (error as Error).message)
     }
-    this.#reader = new OtherGroupReader(init)
-    this.#claims = new RecoveryClaims(init, this.#reader)
+    this.#witnesses = new Witnesses(init)
+    this.#reader = new OtherGroupReader(this.#witnesses)
+    this.#claims = new RecoveryClaims(init, this.#witnesses)
     this.#repeater = new Repeater(clock, async ({ signal }) => await this.#examineOthers(signal), onError, LOOK_MS)
   }
 
   /** Another group has come into sight, or has gone. */
   changed (): void {
     if (this.init.otherGroups().length > 0) this.#repeater.kick()
+    else this.#majorities = []
   }
 
   /** Calls `absorbed` once, with the cluster id of the group that has taken over the state of this node's group. */
@@ -91,7 +97,7 @@ export class Merger {
   async checkGone (clusterId: string): Promise<void> {
     const { namespace, groupId, otherGroups } = this.init
     const peers = otherGroups().find(other => other.clusterId === clusterId)?.peers ?? []
-    const witnesses = await this.#reader.ask(peers, this.#repeater.signal)
+    const witnesses = await this.#witnesses.ask(peers, this.#repeater.signal)
     const found = witnesses.find(({ facts }) => facts.clusterId === clusterId)
     if (found === undefined) return
     throw new MembershipError(`The merge of ${namespace} with cluster ${clusterId} was not cancelled: ` +
@@ -104,13 +110,13 @@ export class Merger {
     const group = this.init.group()
     const clusterId = this.init.groupId() ?? new Uint8Array(0)
     if (group === undefined) {
-      const none = { accepts: [], declines: [], absorbed: [], replaced: [], rules: '' }
+      const none = { accepts: [], declines: [], absorbed: [], replaced: [], ancestors: [], majorities: [], lastEntries: [], rules: '' }
       return { clusterId, configurationIndex: 0, settled: false, voters: [], provisional: false, willingness: 0, ...none }
     }
-    const { configuration, configurationIndex, configurationPending } = group.status()
+    const { configuration, configurationIndex, configurationPending, leader } = group.status()
     const { accepts, declines, absorbed, replaced = [], retired, provisional, willingness, rules } = this.#factsOf(group, configuration)
-    const { from = '', founder, predecessors } = policyOf(configuration).origin ?? {}
-    const index = predecessors?.find(({ clusterId }) => clusterId === from)?.index
+    const { from = '', founder, predecessors = [] } = policyOf(configuration).origin ?? {}
+    const index = predecessors.find(({ clusterId }) => clusterId === from)?.index
     return {
       clusterId: group.clusterId,
       configurationIndex,
@@ -122,7 +128,11 @@ export class Merger {
       declines: [...declines],
       absorbed: [...absorbed],
       replaced: [...replaced],
+      ancestors: [],
       rules,
+      hasLeader: leader !== undefined,
+      majorities: this.#majorities,
+      lastEntries: predecessors.flatMap(({ clusterId, time }) => time === undefined ? [] : [{ clusterId, time }]),
       uptime: this.init.uptime().encode(),
       ...(retired === undefined ? {} : { retired }),
       ...(founder === undefined || index === undefined ? {} : { recovery: { from, founder, index } })
@@ -148,13 +158,16 @@ export class Merger {
 
   async #examineOthers (signal: AbortSignal): Promise<number> {
     const group = this.init.group()
+    const majorities: string[] = []
     if (group !== undefined && this.#absorbed !== undefined) {
       for (const { clusterId, peers } of this.init.otherGroups()) {
-        const other = await this.#reader.prove(clusterId, peers, signal)
+        const other = await this.#witnesses.prove(clusterId, peers, signal)
         if (other === undefined || this.init.group() !== group) continue
+        if (other.facts.retired === undefined) majorities.push(clusterId)
         await this.#act(group, other, signal)
       }
     }
+    this.#majorities = majorities
     // `changed` starts the next look if no other group is in sight now.
     return this.init.otherGroups().length > 0 ? LOOK_MS : 1e9
   }
@@ -228,7 +241,7 @@ export class Merger {
     const { configuration } = group.status()
     if (this.#factsOf(group, configuration).retired !== undefined || configuration.voters.length === 0) return true
     const voters = configuration.voters.map(peerPart).filter(peer => peer !== this.init.self)
-    const witnesses = await this.#reader.ask(voters, signal)
+    const witnesses = await this.#witnesses.ask(voters, signal)
     const gone = witnesses.filter(({ facts }) => facts.clusterId === winner || facts.retired !== undefined)
     return gone.length * 2 > configuration.voters.length
   }

@@ -5,7 +5,7 @@ import { isRemoved, emptyRecord, noMerge, verdictOn } from '../../formation/inde
 import { policyOf } from '../../access/policy-edits.js'
 import { allMembers, peerPart } from '../../protocol/group-view.js'
 import type { GroupUptime } from './group-uptime.js'
-import type { OtherGroupReader } from './other-group-reader.js'
+import type { Witnesses } from '../../protocol/witnesses.js'
 import type { Access } from '../../access/access.js'
 import type { OtherGroup } from '../../api/api.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
@@ -54,7 +54,7 @@ export class RecoveryClaims {
   /** Groups that this one has declined. It covers the time until this node's log says so. */
   readonly #declined = new LazySet<string>()
 
-  constructor (private readonly init: RecoveryClaimsInit, private readonly reader: Pick<OtherGroupReader, 'ask' | 'prove'>) {}
+  constructor (private readonly init: RecoveryClaimsInit, private readonly witnesses: Pick<Witnesses, 'ask' | 'prove'>) {}
 
   async respond (group: GroupHandle, other: Proven, signal: AbortSignal): Promise<ClaimResponse> {
     const { clusterId } = other.facts
@@ -103,14 +103,14 @@ export class RecoveryClaims {
     const { leader, configuration } = group.status()
     const strangers = new Set([self, ...otherGroups().flatMap(({ peers }) => peers)])
     const peers = new Set(configuration.voters.length === 0 ? candidates() : [leader ?? [], allMembers(configuration)].flat().map(peerPart))
-    const witnesses = await this.reader.ask([...peers].filter(peer => !strangers.has(peer)), signal)
+    const witnesses = await this.witnesses.ask([...peers].filter(peer => !strangers.has(peer)), signal)
     return witnesses.filter(({ facts }) => facts.clusterId === hex(group.clusterId))
   }
 
   /** A node that was never let in stays while a majority of the voters is there to decide. */
   async #respondAsNewcomer (group: GroupHandle, other: Proven, fellows: readonly Witness[], signal: AbortSignal): Promise<ClaimResponse> {
     const own = hex(group.clusterId)
-    if (await this.reader.prove(own, fellows.map(({ peer }) => peer), signal) !== undefined) return { step: 'stay' }
+    if (await this.witnesses.prove(own, fellows.map(({ peer }) => peer), signal) !== undefined) return { step: 'stay' }
     if (this.init.chosen === own) return { step: 'stay', why: CHOSEN }
     return this.#isBelieved(group, other) ? GIVE_WAY : UNPROVEN
   }

@@ -11,7 +11,7 @@ import type { Lists } from '../stream/list-budget.js'
 import type { Failure, LeaderLoad, Refused, Request, Response, Row } from './pb/command.js'
 
 export const COMMAND_MAJOR = 1
-export const COMMAND_MINOR = 7
+export const COMMAND_MINOR = 8
 
 /** Maximum number of requests, of responses and of cancellations in one frame. */
 const MAX_ITEMS = 16_384

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { CodecError } from '../../../src/base/codec.js'
 import { joinUptimes, MAX_SPANS, noUptime } from '../../../src/formation/index.js'
 import { GroupUptime } from '../../../src/node/merge/group-uptime.js'
-import { decodeUptime, encodeUptime } from '../../../src/node/merge/uptime-codec.js'
+import { decodeUptime, encodeUptime } from '../../../src/protocol/uptime-codec.js'
 import type { Clock } from '../../../src/base/async/clock.js'
 import type { Span } from '../../../src/formation/index.js'
 
@@ -71,11 +71,17 @@ describe('the uptime of a group', () => {
     expect([await loaded(1, 1_060_000), await loaded(2, 1_060_000), await loaded(1, 0)]).toEqual([[{ from: -60_000, to: -55_000 }], [], [{ from: -5_000, to: 0 }]])
   })
 
-  it('has a fixed encoding, and refuses every truncation of it', () => {
-    const uptime = { spans: [{ from: 1, to: 8 }], removals: [['p', 7] as const], recoveredAt: 0 }
+  it('has a fixed encoding, and refuses every truncation of it but the record of 0.3.0', () => {
+    const uptime = { spans: [{ from: 1, to: 8 }], removals: [['p', 7] as const], recoveredAt: 0, wroteAt: 4 }
     const bytes = encodeUptime(uptime, 10)
-    expect(Buffer.from(bytes).toString('hex')).toBe('01' + '0000000000000009' + '0000000000000002' + '01' + '0000000170' + '0000000000000003' + '01' + '000000000000000a')
+    expect(Buffer.from(bytes).toString('hex')).toBe('01' + '0000000000000009' + '0000000000000002' + '01' + '0000000170' + '0000000000000003' + '01' + '000000000000000a' +
+      '01' + '0000000000000006')
     expect(decodeUptime(bytes, { from: 10, to: 10 })).toEqual(uptime)
-    for (let length = 0; length < bytes.length; length++) expect(() => decodeUptime(bytes.subarray(0, length), { from: 10, to: 10 })).toThrow(CodecError)
+    for (let length = 0; length < bytes.length; length++) {
+      const decode = (): unknown => decodeUptime(bytes.subarray(0, length), { from: 10, to: 10 })
+      // That record says nothing about writes, so they may have lasted as long as the leader.
+      if (length === bytes.length - 9) expect(decode()).toEqual({ ...uptime, wroteAt: 8 })
+      else expect(decode).toThrow(CodecError)
+    }
   })
 })

@@ -3,7 +3,7 @@ import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { generateEncryptionKey, KeyRing } from '../../../src/crypto/index.js'
 import { noUptime } from '../../../src/formation/index.js'
-import { encodeUptime } from '../../../src/node/merge/uptime-codec.js'
+import { encodeUptime } from '../../../src/protocol/uptime-codec.js'
 import { NotAuthorizedError } from '../../../src/errors.js'
 import { editAsLeader } from '../../../src/node/leader/leader-edits.js'
 import { GroupUptime } from '../../../src/node/merge/group-uptime.js'
@@ -98,7 +98,7 @@ class Member {
     for (const peer of peers) {
       this.answers.set(peer, {
         clusterId: bytes(clusterId), configurationIndex: 9, settled: true, voters: clusterId === OWN ? own : others, provisional: true, willingness: 1,
-        accepts: [], declines: [], absorbed: [], replaced: [], rules: '', ...more
+        accepts: [], declines: [], absorbed: [], replaced: [], ancestors: [], majorities: [], lastEntries: [], rules: '', ...more
       })
     }
   }

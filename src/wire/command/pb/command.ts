@@ -9299,6 +9299,10 @@ export interface GroupFacts {
   replaced: string[]
   uptime?: Uint8Array
   recovery?: Recovery
+  hasLeader?: boolean
+  majorities: string[]
+  ancestors: string[]
+  lastEntries: LastEntry[]
 }
 
 export namespace GroupFacts {
@@ -9391,6 +9395,32 @@ export namespace GroupFacts {
           Recovery.codec().encode(obj.recovery, w)
         }
 
+        if (obj.hasLeader != null) {
+          w.uint32(120)
+          w.bool(obj.hasLeader)
+        }
+
+        if (obj.majorities != null && obj.majorities.length > 0) {
+          for (const value of obj.majorities) {
+            w.uint32(130)
+            w.string(value)
+          }
+        }
+
+        if (obj.ancestors != null && obj.ancestors.length > 0) {
+          for (const value of obj.ancestors) {
+            w.uint32(138)
+            w.string(value)
+          }
+        }
+
+        if (obj.lastEntries != null && obj.lastEntries.length > 0) {
+          for (const value of obj.lastEntries) {
+            w.uint32(146)
+            LastEntry.codec().encode(value, w)
+          }
+        }
+
         if (opts.lengthDelimited !== false) {
           w.ldelim()
         }
@@ -9406,7 +9436,10 @@ export namespace GroupFacts {
           declines: [],
           absorbed: [],
           rules: '',
-          replaced: []
+          replaced: [],
+          majorities: [],
+          ancestors: [],
+          lastEntries: []
         }
 
         const end = length == null ? reader.len : reader.pos + length
@@ -9493,6 +9526,36 @@ export namespace GroupFacts {
               })
               break
             }
+            case 15: {
+              obj.hasLeader = reader.bool()
+              break
+            }
+            case 16: {
+              if (opts.limits?.majorities != null && obj.majorities.length === opts.limits.majorities) {
+                throw new MaxLengthError('Decode error - repeated field "majorities" had too many elements')
+              }
+
+              obj.majorities.push(reader.string())
+              break
+            }
+            case 17: {
+              if (opts.limits?.ancestors != null && obj.ancestors.length === opts.limits.ancestors) {
+                throw new MaxLengthError('Decode error - repeated field "ancestors" had too many elements')
+              }
+
+              obj.ancestors.push(reader.string())
+              break
+            }
+            case 18: {
+              if (opts.limits?.lastEntries != null && obj.lastEntries.length === opts.limits.lastEntries) {
+                throw new MaxLengthError('Decode error - repeated field "lastEntries" had too many elements')
+              }
+
+              obj.lastEntries.push(LastEntry.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.lastEntries$
+              }))
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -9513,6 +9576,77 @@ export namespace GroupFacts {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<GroupFacts>): GroupFacts {
     return decodeMessage(buf, GroupFacts.codec(), opts)
+  }
+}
+
+export interface LastEntry {
+  clusterId: string
+  time: number
+}
+
+export namespace LastEntry {
+  let _codec: Codec<LastEntry>
+
+  export const codec = (): Codec<LastEntry> => {
+    if (_codec == null) {
+      _codec = message<LastEntry>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.clusterId != null && obj.clusterId !== '')) {
+          w.uint32(10)
+          w.string(obj.clusterId)
+        }
+
+        if ((obj.time != null && obj.time !== 0)) {
+          w.uint32(16)
+          w.uint64Number(obj.time)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          clusterId: '',
+          time: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.clusterId = reader.string()
+              break
+            }
+            case 2: {
+              obj.time = reader.uint64Number()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<LastEntry>): Uint8Array {
+    return encodeMessage(obj, LastEntry.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<LastEntry>): LastEntry {
+    return decodeMessage(buf, LastEntry.codec(), opts)
   }
 }
 
