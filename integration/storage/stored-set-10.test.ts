@@ -7,7 +7,7 @@ import { DATA, FIXTURES, joinAll, NAMESPACES, openFixture, readContent } from '.
 
 describe.each(FIXTURES)('the fixture "%s" of command set 10', fixture => {
   it('opens whole, with the times and errors of items, and repeats no sequence of a deleted queue', async () => {
-    await using opened = await openFixture(raftmesh, fixture)
+    await using opened = await openFixture(raftmesh, DATA, fixture)
     const host = await joinAll(raftmesh, opened.node, 'join')
     // `toMatchObject` allows results to get new fields. Lists must be equal in length and order.
     expect(await readContent(host)).toMatchObject(JSON.parse(readFileSync(join(DATA, `${fixture}.json`), 'utf8')) as object)
@@ -22,7 +22,7 @@ describe.each(FIXTURES)('the fixture "%s" of command set 10', fixture => {
   })
 
   it('refuses a state machine of the other kind', async () => {
-    await using opened = await openFixture(raftmesh, fixture)
+    await using opened = await openFixture(raftmesh, DATA, fixture)
     const options = { preset: 'local', bootstrap: { mode: 'join' } } as const
     await expect(opened.node.join('/raft/bare', { ...options, machine: new raftmesh.ExactlyOnce(new Ledger()) })).rejects.toThrow('is not wrapped in')
     await expect(opened.node.join('/raft/wrapped', { ...options, machine: new Ledger() })).rejects.toThrow('is wrapped in')

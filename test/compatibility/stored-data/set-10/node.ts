@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Ledger } from '../../ledger.js'
 import { root } from '../../old-version.js'
-import { copyDirectory } from '../nodes.js'
+import { copyDirectory, startNode } from '../nodes.js'
 import { readQueue } from '../set-7/read.js'
 import { toJson } from '../read.js'
 import type { Cluster, RaftNode } from '../../../../src/index.js'
@@ -13,7 +13,6 @@ import type { Raftmesh } from '../../old-version.js'
 export const DATA = join(root, 'test/fixtures/set-10/data')
 /** `backups` has a backup of each namespace of `stopped`. */
 export const FIXTURES = ['stopped', 'killed', 'backups'] as const
-export type Fixture = typeof FIXTURES[number]
 
 /** `jobs` has the built-in KV. The others have a {@link Ledger}, which only `wrapped` has in `ExactlyOnce`. */
 export const NAMESPACES = ['bare', 'wrapped', 'jobs'] as const
@@ -21,11 +20,7 @@ export type Namespace = typeof NAMESPACES[number]
 
 export interface Host { readonly clusters: Record<Namespace, Cluster>, readonly ledgers: Record<'bare' | 'wrapped', Ledger> }
 
-export const backupPath = (name: Namespace): string => join(DATA, 'backups', `${name}.backup`)
-
-export async function startNode (raftmesh: Raftmesh, dataDir: string): Promise<RaftNode> {
-  return await raftmesh.createNode({ dataDir, listen: ['/ip4/127.0.0.1/tcp/0'] })
-}
+export const backupPath = (data: string, name: Namespace): string => join(data, 'backups', `${name}.backup`)
 
 /** With the mode `join`, the node founds no group, so data that was not read cannot pass for an empty group. */
 export async function joinAll (raftmesh: Raftmesh, node: RaftNode, mode: 'force' | 'join'): Promise<Host> {
@@ -39,13 +34,19 @@ export async function joinAll (raftmesh: Raftmesh, node: RaftNode, mode: 'force'
   return { clusters, ledgers }
 }
 
-/** Runs a node on a temporary copy of a fixture. It has not joined anything yet. */
-export async function openFixture (raftmesh: Raftmesh, fixture: Fixture): Promise<{ readonly node: RaftNode } & AsyncDisposable> {
+export async function restoreAll (raftmesh: Raftmesh, data: string, dataDir: string): Promise<void> {
+  for (const name of NAMESPACES) await raftmesh.restoreGroup(createReadStream(backupPath(data, name)), { dataDir, namespace: `/raft/${name}` })
+}
+
+/** Runs a node on a temporary copy of a fixture in the folder `data`. It has not joined anything yet. */
+export async function openFixture (
+  raftmesh: Raftmesh, data: string, fixture: string, peers: readonly RaftNode[] = []
+): Promise<{ readonly node: RaftNode } & AsyncDisposable> {
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-stored-data-'))
   const dataDir = join(directory, 'node')
-  if (fixture !== 'backups') await copyDirectory(join(DATA, fixture), dataDir)
-  else for (const name of NAMESPACES) await raftmesh.restoreGroup(createReadStream(backupPath(name)), { dataDir, namespace: `/raft/${name}` })
-  const node = await startNode(raftmesh, dataDir)
+  if (fixture !== 'backups') await copyDirectory(join(data, fixture), dataDir)
+  else await restoreAll(raftmesh, data, dataDir)
+  const node = await startNode(raftmesh, dataDir, () => peers)
   return {
     node,
     [Symbol.asyncDispose]: async () => {

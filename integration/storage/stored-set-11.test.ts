@@ -1,0 +1,48 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, it } from 'vitest'
+import { COMMAND_SET } from '../../src/base/command-set.js'
+import * as raftmesh from '../../src/index.js'
+import { joinAll, NAMESPACES, openFixture } from '../../test/compatibility/stored-data/set-10/node.js'
+import { clusterIds, DATA, FIXTURES, LOST, readContent } from '../../test/compatibility/stored-data/set-11/node.js'
+
+const POLL = { timeout: 60_000 }
+
+/** Returns what the writing version itself has read. */
+const expectedOf = (fixture: string): { content: object, clusterIds?: string[] } => JSON.parse(readFileSync(join(DATA, `${fixture}.json`), 'utf8')) as never
+
+it.each(FIXTURES)('the fixture "%s" of command set 11 opens whole, and takes writes', async fixture => {
+  await using opened = await openFixture(raftmesh, DATA, fixture)
+  const host = await joinAll(raftmesh, opened.node, 'join')
+  // `toMatchObject` allows results to get new fields. Lists must be equal in length and order.
+  expect({ content: await readContent(host), clusterIds: clusterIds(host) }).toMatchObject(expectedOf(fixture))
+  expect((await host.clusters.jobs.queue('deleted').push('new')).sequence).toBeGreaterThan(5)
+  for (const name of NAMESPACES) expect(await host.clusters[name].verify()).toMatchObject({ ok: true })
+})
+
+describe('a group that was recovered with command set 11', () => {
+  const expected = expectedOf('recovered')
+
+  it('takes in a lost voter that returns, and moves to the newest command set', async () => {
+    await using recovered = await openFixture(raftmesh, DATA, 'recovered')
+    const { clusters, ledgers } = await joinAll(raftmesh, recovered.node, 'join')
+    await clusters.jobs.barrier()
+    await using lost = await openFixture(raftmesh, DATA, LOST[0], [recovered.node])
+    // The other namespaces have a state machine without `reset`, so the program would have to join them again.
+    const jobs = await lost.node.join('/raft/jobs', { preset: 'local', bootstrap: { mode: 'join' } })
+    await expect.poll(() => jobs.clusterId, POLL).toBe(clusters.jobs.clusterId)
+    await jobs.ready()
+    expect(await readContent({ ledgers, clusters: { ...clusters, jobs } })).toMatchObject(expected.content)
+    await expect.poll(() => jobs.stats().commandSet, POLL).toBe(COMMAND_SET)
+  })
+
+  it('starts also if the old group has a majority again', async () => {
+    await using a = await openFixture(raftmesh, DATA, LOST[0])
+    await using b = await openFixture(raftmesh, DATA, LOST[1], [a.node])
+    const [old] = await Promise.all([a, b].map(async ({ node }) => await joinAll(raftmesh, node, 'join')))
+    for (const name of NAMESPACES) await old.clusters[name].barrier()
+    await using recovered = await openFixture(raftmesh, DATA, 'recovered', [a.node, b.node])
+    const host = await joinAll(raftmesh, recovered.node, 'join')
+    expect({ content: await readContent(host), clusterIds: clusterIds(host) }).toMatchObject(expected)
+  })
+})
