@@ -25,6 +25,7 @@ jobs:
           - test:old-programs -- -t 13e678f
           - test:old-programs -- -t 264c26f
           - test:old-programs -- -t b6c138e
+          - test:old-programs -- -t afcfc12
     steps:
       - uses: actions/checkout@v5
         with:

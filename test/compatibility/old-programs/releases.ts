@@ -1,5 +1,5 @@
 /** Lists the releases whose tests run against today's build, and where those tests do not run as they were written. */
-import { root, SET_5_RELEASE, SET_7_RELEASE, SET_10_RELEASE } from '../old-version.js'
+import { root, SET_5_RELEASE, SET_7_RELEASE, SET_10_RELEASE, SET_11_RELEASE } from '../old-version.js'
 import { baseline } from './baseline.js'
 import { reexport } from './project.js'
 import type { Release } from './project.js'
@@ -172,4 +172,17 @@ const set10: Release = {
   ]
 }
 
-export const RELEASES: readonly Release[] = [baseline, set5, set7, set10]
+const set11: Release = {
+  ...set10,
+  commit: SET_11_RELEASE,
+  excluded: {
+    ...set10.excluded,
+    'integration/api/bundled-programs.test.ts': 'checks the build of its own repository',
+    'integration/long/docs/libp2p-versions.test.ts': 'packs the sources of its own repository',
+    'integration/long/runtimes/tools.test.ts': 'packs the sources of its own repository',
+    'integration/long/upgrade-quota.test.ts': OTHER_COMMIT,
+    'integration/long/upgrade-set-10.test.ts': OTHER_COMMIT
+  }
+}
+
+export const RELEASES: readonly Release[] = [baseline, set5, set7, set10, set11]
