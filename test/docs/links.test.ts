@@ -58,3 +58,12 @@ describe('links between pages of the documentation', () => {
     expect(broken).toEqual([])
   })
 })
+
+it('the sources that pages name by their path exist', async () => {
+  const named: string[] = []
+  for (const page of (await pages()).filter(page => !page.startsWith('examples'))) {
+    for (const [, path = ''] of (await readFile(root + page, 'utf8')).matchAll(/`(src\/[\w/.-]+\.ts)`/g)) named.push(path)
+  }
+  expect(named.length).toBeGreaterThan(50)
+  expect(named.filter(path => !existsSync(root + path))).toEqual([])
+})
