@@ -47,7 +47,7 @@ export const layers = {
     ]
   },
   'gateway': {
-    uses: ['machine', 'engine', 'recipes', 'api', 'protocol', 'access', 'net', 'kv-service', 'node'],
+    uses: ['machine', 'engine', 'recipes', 'api', 'protocol', 'access', 'net', 'handle', 'kv-service', 'node'],
     rooms: ['dashboard', '.', 'endpoints', 'gateway.ts', 'server.ts', 'index.ts']
   },
   'create-node.ts': { uses: ['libp2p', 'storage', 'formation', 'api', 'pool', 'net', 'node', 'gateway'] },

@@ -200,6 +200,7 @@ export class Client extends AdminHandle implements ClientApi {
         overdueMs: options?.overdueMs,
         onFailedAttempt: options?.onFailedAttempt,
         failsIfBusy: options?.failsIfBusy,
+        clusterId: options?.clusterId,
         at: this.#chosen(options?.peer),
         // Messages carry no id, so a retry could deliver this one twice.
         write: query.type === 'publish',

@@ -20,6 +20,8 @@ export interface Answer {
   readonly description: string
   /** Absent if there is no body. With several, the header `Accept` of the request decides. */
   readonly body?: Content | readonly Content[] | undefined
+  /** Headers of the response, with their meaning. */
+  readonly headers?: Readonly<Record<string, string>> | undefined
 }
 
 /** A request to an endpoint, as its handler gets it. */

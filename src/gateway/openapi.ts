@@ -64,10 +64,12 @@ function describeEndpoint ({ method, path, tag, summary, query, headers = {}, bo
   }
 }
 
-function describeAnswer (status: number, { description, body }: Answer): object {
+function describeAnswer (status: number, { description, body, headers }: Answer): object {
   if (body !== undefined) {
     const contents = [body].flat().map(each => contentOf(each, 'output'))
-    return { description, content: Object.assign({}, ...contents) as object }
+    const described = Object.entries(headers ?? {}).map(([name, text]) => [name, { description: text, schema: { type: 'string' } }])
+    const named = headers === undefined ? {} : { headers: Object.fromEntries(described) as object }
+    return { description, ...named, content: Object.assign({}, ...contents) as object }
   }
   return status < 400 ? { description } : { description, content: errorContent }
 }

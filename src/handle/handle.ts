@@ -100,6 +100,8 @@ export interface ProposeOptions extends WriteOptions {
   readonly last?: boolean
 }
 export interface AskOptions extends AbortOptions, Pick<ReadOptions, 'peer'> {
+  /** For a renewal through a client: see `ProposeOptions.clusterId`. */
+  readonly clusterId?: string | undefined
   /** Default: the timeout of the handle. */
   readonly timeoutMs?: number
   /** For a renewal: a client avoids a member that has not responded after this many ms, but accepts its response until the timeout. */
@@ -130,6 +132,8 @@ export abstract class KvHandle implements KeyValue, Recipes {
     traceCalls(this.prototype, ['lock', 'subscribe', 'watch'])
     traceCalls(Queue.prototype, ['pop', 'result'])
   }
+
+  static contextOf (handle: KvHandle): HandleContext { return handle.context }
 
   abstract readonly namespace: string
 
@@ -460,7 +464,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
   }
 }
 
-function noLease ({ namespace }: KvHandle, id: number): LeaseNotFoundError {
+export function noLease ({ namespace }: KvHandle, id: number): LeaseNotFoundError {
   return new LeaseNotFoundError(`There is no lease ${id} in ${namespace} (any more): it has expired or was revoked`)
 }
 

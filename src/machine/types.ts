@@ -144,6 +144,8 @@ export interface KvState {
   readonly revision: number
   /** The last applied log index. */
   readonly appliedIndex: number
+  /** The highest revision of the groups that this one has absorbed in merges, or 0. */
+  readonly absorbedRevision: number
   /** The quota and its usage. Undefined if there is none. */
   readonly quota: QuotaRecord | undefined
   /** Whether the leader must propose `quota-count`. */

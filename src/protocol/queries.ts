@@ -90,8 +90,10 @@ export interface Queries {
       | { readonly compacted: number }
       | { readonly compacted?: undefined, readonly changes: readonly KvChange[], readonly next: WatchPosition }
   }
-  /** The result has the same order as the request. */
-  keepAlive: { asks: { readonly leases: readonly number[] }, answer: readonly LeaseTtl[] }
+  /** The result has the same order as the request. With `bare`, the ids up to the absorbed revision count as ended. */
+  keepAlive: { asks: { readonly leases: readonly number[], readonly bare?: true }, answer: readonly LeaseTtl[] }
+  /** Asks the leader for the highest revision of the groups that its group has absorbed. 0 if there are none. */
+  absorbed: { asks: object, answer: number }
   leaseStatus: {
     asks: { readonly lease: number }
     answer: { readonly ttl: number, readonly remaining: number, readonly keys: readonly Uint8Array[], readonly holder?: string }
@@ -125,6 +127,7 @@ export const queryNames: Readonly<Record<QueryType, string>> = {
   rows: 'scan',
   changes: 'watch',
   keepAlive: 'keepAlive',
+  absorbed: 'the check of a lease',
   leaseStatus: 'timeToLive',
   leases: 'a list of leases',
   quota: 'quota',

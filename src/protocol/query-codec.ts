@@ -118,8 +118,10 @@ const changes: QueryCodec<'changes'> = {
 }
 
 const keepAlive: QueryCodec<'keepAlive'> = {
-  encodeRequest: ({ leases }) => ({ keepAlive: { leases: [...leases] } }),
-  decodeRequest: ({ keepAlive }) => keepAlive === undefined ? undefined : { type: 'keepAlive', leases: keepAlive.leases },
+  encodeRequest: ({ leases, bare }) => ({ keepAlive: { leases: [...leases], bare } }),
+  decodeRequest: ({ keepAlive }) => keepAlive === undefined || keepAlive.readAbsorbed === true
+    ? undefined
+    : { type: 'keepAlive', leases: keepAlive.leases, ...keepAlive.bare === true ? { bare: true } : {} },
   encodeResponse: leases => ({ leaseList: { leases: leases.map(({ id, ttl }) => ({ id, ttlMs: ttl })), more: false } }),
   decodeResponse: (response, peer, { leases }) => {
     const kept = requireField(response.leaseList, 'leases', peer).leases
@@ -128,6 +130,14 @@ const keepAlive: QueryCodec<'keepAlive'> = {
     if (!isSame) throw wrong(peer, 'other leases than requested')
     return kept.map(({ id, ttlMs }) => ({ id, ttl: ttlMs }))
   }
+}
+
+/** An older member responds without the number. Its group has none, because that needs command set 12. */
+const absorbed: QueryCodec<'absorbed'> = {
+  encodeRequest: () => ({ keepAlive: { leases: [], readAbsorbed: true } }),
+  decodeRequest: ({ keepAlive }) => keepAlive?.readAbsorbed === true ? { type: 'absorbed' } : undefined,
+  encodeResponse: absorbedRevision => ({ leaseList: { leases: [], more: false, absorbedRevision } }),
+  decodeResponse: (response, peer) => requireField(response.leaseList, 'leases', peer).absorbedRevision ?? 0
 }
 
 const leaseStatus: QueryCodec<'leaseStatus'> = {
@@ -237,7 +247,7 @@ export function decodeWaitAnswer<K extends WaitType> (answer: WaitAnswer, query:
 }
 
 export const queryCodecs: { readonly [K in QueryType]: QueryCodec<K> } = {
-  row, rowsOf, rows, changes, keepAlive, leaseStatus, leases, quota, publish, listen, items, unattended, updateWaits, pollWaits
+  row, rowsOf, rows, changes, keepAlive, absorbed, leaseStatus, leases, quota, publish, listen, items, unattended, updateWaits, pollWaits
 }
 
 /** Returns the query in a request, or undefined if the request is something else. */

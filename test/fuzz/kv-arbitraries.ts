@@ -75,6 +75,7 @@ const plainCommand: fc.Arbitrary<KvCommand> = fc.oneof(
   fc.record({ type: type('revoke'), leases: fc.array(lease, { maxLength: 6 }), expired: fc.constant(true), noted: fc.constant(true as const) }),
   fc.record({ type: type('compact'), revision: count }),
   fc.record({ type: type('raise'), revision: count }),
+  fc.record({ type: type('raise'), revision: count, absorbed: fc.constant(true as const) }),
   fc.record({ type: type('raise'), revision: count, sequences: fc.constant(true as const) }),
   fc.record({ type: type('require'), version: count }),
   fc.record({

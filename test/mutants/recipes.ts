@@ -289,6 +289,15 @@ export const recipes = [
       seeds: 100
     }
   ]),
+  ...inFile('src/node/merge/importer.ts', [
+    {
+      name: 'merge-forgets-lease-ids',
+      bug: "A merge does not keep the other group's last revision, so a bare id of that group renews or releases another holder's lease",
+      find: ', ...remembers ? { absorbed: true } : {} })',
+      replace: ' })',
+      caughtBy: 'test/node/merge/importer.test.ts'
+    }
+  ]),
   ...inFile('src/recipes/cron/plan.ts', [
     {
       name: 'next-tick-does-not-wait',

@@ -1,7 +1,8 @@
 import { z } from 'zod'
-import { NotFoundError } from '../../errors.js'
+import { LeaseNotFoundError, NotFoundError } from '../../errors.js'
 import { accepts } from '../accepts.js'
 import { namespaceEndpoint } from '../endpoint.js'
+import { handleFor, namesGroup } from '../holders.js'
 import {
   allowsWrite, etagOf, failedWrite, preconditionsOf, readAnswers, readConditions, respondToRead, writeConditions
 } from '../preconditions.js'
@@ -14,7 +15,7 @@ import { unreadableResult } from '../../protocol/kv-results.js'
 import { json, Reply } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { Preconditions } from '../preconditions.js'
-import type { Comparison, Incremented, Row, TxnOperation, TxnResult } from '../../api/api.js'
+import type { Client, Comparison, Incremented, Row, TxnOperation, TxnResult } from '../../api/api.js'
 import type { Duration } from '../../base/values.js'
 import type { RequestHead } from '../exchange.js'
 import type { ReplyHeaders } from '../reply.js'
@@ -51,7 +52,7 @@ const isUnconditional = ({ match, noneMatch }: Preconditions): boolean => match 
 
 /** Writes if the conditions hold. Otherwise, the error has the present ETag. */
 async function writeIf (
-  { client, signal }: NamespaceCall, conditions: Preconditions, key: Uint8Array, write: TxnOperation
+  { client, signal }: { client: Pick<Client, 'txn'>, signal: AbortSignal }, conditions: Preconditions, key: Uint8Array, write: TxnOperation
 ): Promise<TxnResult> {
   for (let revision = conditions.match === '*' ? undefined : conditions.match?.at(-1); ;) {
     const compare = comparisonsOf(key, conditions, revision)
@@ -104,16 +105,17 @@ export const kvEndpoints: readonly Endpoint[] = [
       lease: queryNumber(1).optional().describe('Delete the key when this lease ends'),
       ttl: ttl.describe('Delete the key after this time: ms, or a duration such as 10s')
     }),
-    headers: writeConditions,
+    headers: { ...writeConditions, ...namesGroup },
     body: 'bytes',
     answers: { 200: { description: 'The key is written', body: writtenSchema }, 412: conflict },
     handle: async call => {
       const key = keyOf(call)
-      const { client, body: value, query: { lease, ttl }, signal } = call
+      const { body: value, query: { lease, ttl }, signal } = call
       const conditions = preconditionsOf(call.request)
+      const client = lease === undefined ? call.client : await handleFor(call, lease, LeaseNotFoundError)
       const { revision } = isUnconditional(conditions)
         ? await client.set(key, value, { lease, ttl, signal })
-        : await writeIf(call, conditions, key, { type: 'set', key, value, lease, ttl })
+        : await writeIf({ client, signal }, conditions, key, { type: 'set', key, value, lease, ttl })
       return json({ revision }, 200, { etag: etagOf(revision) })
     }
   }),

@@ -2,14 +2,18 @@ import { z } from 'zod'
 import { LeaseNotFoundError } from '../../errors.js'
 import { checkMayWrite, checkStillValid } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
+import { fromGroup, handleFor, holderOptions, namesGroup, withGroup } from '../holders.js'
 import { HttpError } from '../http-errors.js'
 import { durationSchema, queryNumber, waitSchema } from '../schemas.js'
 import { firstNames, moreNames } from '../first-names.js'
+import { grantForHolder, groupOf, renewForHolder } from '../../handle/outside-holders.js'
+import { groupOfMark } from '../../recipes/shared/granting-group.js'
 import { lockState } from '../../recipes/lock/lock-state.js'
 import { numberOfKey, ownPrefix } from '../../recipes/shared/names.js'
 import { WaitOverError } from '../../recipes/lock/turns.js'
 import { noContent } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
+import type { Reply } from '../reply.js'
 import type { Lock } from '../../recipes/lock/lock.js'
 
 const tag = 'Locks and leases'
@@ -20,17 +24,26 @@ const ttl = durationSchema().prefault(10_000).describe('How long to hold without
 /** Maximum number of waiters that one response names. */
 const MAX_NAMED = 100
 
-/** Renews the lease of a lock that was just acquired, and returns its id. */
-async function handOver (call: NamespaceCall, lock: Lock): Promise<number> {
+/** Renews the lease of a lock that was just acquired, and responds with its id. */
+async function handOver (call: NamespaceCall, lock: Lock, ttl: number): Promise<Reply> {
   const { client, signal } = call
   checkStillValid(call)
   const id = numberOfKey(lock.key)
+  const clusterId = groupOfMark(lock.fence().key)
   // From here on, the caller renews the lease. This process stops doing so when the client is closed, after the response.
-  await client.leases.keepAlive(id, { signal }).catch((cause: unknown) => {
+  await renewForHolder(client, id, { clusterId, signal }).catch((cause: unknown) => {
     if (!(cause instanceof LeaseNotFoundError)) throw cause
     throw new LeaseNotFoundError(`The lock "${lock.name}" was lost as soon as it was acquired: use a longer ttl`, { cause })
   })
-  return id
+  return withGroup({ lease: id, token: lock.token, ttl }, clusterId)
+}
+
+/** Responds with the holders that `read` finds. Names their group, unless the client has moved meanwhile. */
+async function showHolders ({ client }: NamespaceCall, read: () => Promise<object>): Promise<Reply> {
+  const before = groupOf(client)
+  const body = await read()
+  const after = groupOf(client)
+  return withGroup(body, (before ?? after) === after ? after : undefined)
 }
 
 const contender = z.object({
@@ -53,12 +66,15 @@ export const lockEndpoints: readonly Endpoint[] = [
     path: '/v1/locks',
     tag,
     summary: 'List locks that are held',
-    answers: { 200: { description: 'At most 200 locks', body: z.object({ locks: z.array(state), more: moreNames.optional() }) } },
-    handle: async ({ client, signal }) => {
+    answers: {
+      200: { description: 'At most 200 locks', headers: fromGroup, body: z.object({ locks: z.array(state), more: moreNames.optional() }) }
+    },
+    handle: async call => await showHolders(call, async () => {
+      const { client, signal } = call
       const { names, more } = await firstNames(client, 'lock', { consistency: 'bounded', maxAge: '1s', signal })
       const locks = await Promise.all(names.map(async name => await lockState(client, name, signal)))
       return more ? { locks, more } : { locks }
-    }
+    })
   }),
   namespaceEndpoint({
     method: 'GET',
@@ -66,8 +82,11 @@ export const lockEndpoints: readonly Endpoint[] = [
     tag,
     summary: 'See who holds a lock',
     query: z.strictObject({ waiters: queryNumber(0, MAX_NAMED).optional().describe('Names the holder, and at most this many waiters') }),
-    answers: { 200: { description: 'The lock', body: state } },
-    handle: async ({ client, params, query, signal }) => await lockState(client, params.text('name'), signal, query.waiters)
+    answers: { 200: { description: 'The lock', headers: fromGroup, body: state } },
+    handle: async call => {
+      const { client, params, query, signal } = call
+      return await showHolders(call, async () => await lockState(client, params.text('name'), signal, query.waiters))
+    }
   }),
   namespaceEndpoint({
     method: 'POST',
@@ -81,6 +100,7 @@ export const lockEndpoints: readonly Endpoint[] = [
     answers: {
       200: {
         description: 'The lock is yours',
+        headers: fromGroup,
         body: z.object({
           lease: z.int(),
           token: z.int().describe('Fencing token: higher than those of all earlier holders'),
@@ -102,7 +122,7 @@ export const lockEndpoints: readonly Endpoint[] = [
         })
       if (lock === undefined) throw new HttpError(409, 'LockedError', `Others hold the lock "${name}"`)
       try {
-        return { lease: await handOver(call, lock), token: lock.token, ttl: body.ttl }
+        return await handOver(call, lock, body.ttl)
       } catch (error) {
         // The caller does not learn the lease, so nobody else would release the lock before its ttl is over.
         await lock[Symbol.asyncDispose]()
@@ -116,8 +136,11 @@ export const lockEndpoints: readonly Endpoint[] = [
     tag,
     summary: 'Create a lease. Keys that are written with it are deleted when it ends',
     body: z.strictObject({ ttl }),
-    answers: { 200: { description: 'The lease', body: lease } },
-    handle: async ({ client, body, signal }) => await client.leases.grant({ ...body, signal })
+    answers: { 200: { description: 'The lease', headers: fromGroup, body: lease } },
+    handle: async ({ client, body, signal }) => {
+      const { clusterId, ...granted } = await grantForHolder(client, { ...body, signal })
+      return withGroup(granted, clusterId)
+    }
   }),
   namespaceEndpoint({
     method: 'PUT',
@@ -125,10 +148,11 @@ export const lockEndpoints: readonly Endpoint[] = [
     tag,
     summary: 'Renew a lease, and the lock or the queue items that it holds',
     lane: 'renewals',
+    headers: namesGroup,
     answers: { 200: { description: 'The lease begins anew', body: lease }, 404: { description: 'The lease has ended' } },
-    handle: async ({ client, params, signal }) => {
-      const id = params.number('lease')
-      return { id, ...await client.leases.keepAlive(id, { signal }) }
+    handle: async call => {
+      const id = call.params.number('lease')
+      return { id, ...await renewForHolder(call.client, id, holderOptions(call)) }
     }
   }),
   namespaceEndpoint({
@@ -137,9 +161,12 @@ export const lockEndpoints: readonly Endpoint[] = [
     tag,
     summary: 'End a lease: delete its keys, release its lock, return its queue items',
     lane: 'endings',
+    headers: namesGroup,
     answers: { 204: { description: 'The lease has ended' }, 404: { description: 'It had ended already' } },
-    handle: async ({ client, params, signal }) => {
-      await client.leases.revoke(params.number('lease'), { signal })
+    handle: async call => {
+      const id = call.params.number('lease')
+      const { leases } = await handleFor(call, id, LeaseNotFoundError)
+      await leases.revoke(id, { signal: call.signal })
       return noContent()
     }
   })

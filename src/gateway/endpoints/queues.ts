@@ -1,9 +1,10 @@
 import { z } from 'zod'
-import { InvalidArgumentError, NotFoundError } from '../../errors.js'
+import { InvalidArgumentError, LockLostError, NotFoundError } from '../../errors.js'
 import { BODY_SHAPE } from '../body.js'
 import { checkMayWrite, checkStillValid } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { firstNames, moreNames } from '../first-names.js'
+import { fromGroup, handleFor, namesGroup, withGroup } from '../holders.js'
 import { newItemSchema, pushedSchema, pushQuery, toNewItem } from '../queue-schemas.js'
 import {
   bytesSchema, durationSchema, listOf, MAX_WAIT, optionalBytes, queryDuration, queryFlag, queryNumber, toBytesFields, waitSchema
@@ -13,6 +14,7 @@ import { DROP_REASONS } from '../../machine/kv/commands/result-codec.js'
 import { queueKeys } from '../../machine/kv/rules/queue-rows.js'
 import { describeItem } from '../../recipes/queue/queue-operations.js'
 import { purgeStates } from '../../recipes/queue/queue-purging.js'
+import { groupOfMark } from '../../recipes/shared/granting-group.js'
 import { noContent } from '../reply.js'
 import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { ListFinishedOptions, Queue, QueueEntry, QueueFailure, QueueItemStatus } from '../../recipes/queue/queue.js'
@@ -98,6 +100,11 @@ function queueToChange (call: NamespaceCall): Queue {
   const queue = call.client.queue(call.params.text('name'))
   checkMayWrite(call, queueKeys(queue.name).counters, `change the queue "${queue.name}"`)
   return queue
+}
+
+/** Returns the calls for the items that the caller has taken. Throws LockLostError if its token must be treated as ended. */
+async function takenBy (call: NamespaceCall<unknown, { token: number }>): Promise<Queue['taken']> {
+  return (await handleFor(call, call.body.token, LockLostError)).queue(call.params.text('name')).taken
 }
 
 /** Number of JSON values in the largest item of a batch. */
@@ -226,6 +233,7 @@ export const queueEndpoints: readonly Endpoint[] = [
     answers: {
       200: {
         description: 'The items, possibly none',
+        headers: fromGroup,
         body: z.object({
           token: z.int().optional().describe('Names the hold on these items, and rises with each'),
           items: z.array(item.extend({ key: details.shape.key, errors }))
@@ -238,7 +246,8 @@ export const queueEndpoints: readonly Endpoint[] = [
       if (!caller.isValid()) await Promise.all(items.map(async item => { await item.release({ untried: true }) }))
       checkStillValid({ caller })
       const taken = items.map(item => ({ ...toItemJson(item), key: item.key, errors: item.errors.map(toFailureJson) }))
-      return { token: items[0]?.token, items: taken }
+      const first = items.at(0)
+      return withGroup({ token: first?.token, items: taken }, first && groupOfMark(first.signal))
     }
   }),
   namespaceEndpoint({
@@ -247,11 +256,13 @@ export const queueEndpoints: readonly Endpoint[] = [
     lane: 'endings',
     tag,
     summary: 'Acknowledge items, which deletes them unless the queue keeps finished items',
+    headers: namesGroup,
     body: held.extend(bytesSchema('result', 'The result of a single item')),
     answers: settled,
-    handle: async ({ client, params, body, signal }) => {
+    handle: async call => {
+      const { body, signal } = call
       const result = optionalBytes(body, 'result')
-      return { items: await client.queue(params.text('name')).taken.ack(body.token, body.items, { result, signal }) }
+      return { items: await (await takenBy(call)).ack(body.token, body.items, { result, signal }) }
     }
   }),
   namespaceEndpoint({
@@ -259,14 +270,16 @@ export const queueEndpoints: readonly Endpoint[] = [
     path: '/v1/queues/{name}/progress',
     tag,
     summary: 'Report the progress of an item that you hold. The newest value is written at most twice a second',
+    headers: namesGroup,
     body: z.strictObject({
       token: held.shape.token,
       item: z.int().min(0).describe('Sequence of the item'),
       progress: z.unknown().describe('Any JSON value of at most 1,024 bytes')
     }),
     answers: { 204: { description: 'Done' }, 409: { description: 'The item is not held any more: another consumer may have it' } },
-    handle: async ({ client, params, body: { token, item, progress }, signal }) => {
-      await client.queue(params.text('name')).taken.progress(token, item, progress, { signal })
+    handle: async call => {
+      const { body: { token, item, progress }, signal } = call
+      await (await takenBy(call)).progress(token, item, progress, { signal })
       return noContent()
     }
   }),
@@ -302,10 +315,12 @@ export const queueEndpoints: readonly Endpoint[] = [
     lane: 'endings',
     tag,
     summary: 'Return items to their places in the queue',
+    headers: namesGroup,
     body: held.extend({ untried: z.boolean().default(false).describe('This attempt does not count') }),
     answers: settled,
-    handle: async ({ client, params, body: { token, items, untried }, signal }) => {
-      return { items: await client.queue(params.text('name')).taken.release(token, items, { untried, signal }) }
+    handle: async call => {
+      const { body: { token, items, untried }, signal } = call
+      return { items: await (await takenBy(call)).release(token, items, { untried, signal }) }
     }
   }),
   namespaceEndpoint({
@@ -314,6 +329,7 @@ export const queueEndpoints: readonly Endpoint[] = [
     lane: 'endings',
     tag,
     summary: 'Return an item to the queue, and keep the error of this attempt',
+    headers: namesGroup,
     body: z.strictObject({
       token: held.shape.token,
       item: z.int().min(0).describe('Sequence of the item'),
@@ -324,9 +340,10 @@ export const queueEndpoints: readonly Endpoint[] = [
       worker: z.string().optional().describe('Name of the consumer, which is kept with the error')
     }),
     answers: { 204: { description: 'Done' }, 409: { description: 'The item is not held any more: another consumer may have it' } },
-    handle: async ({ client, params, body: { token, item, error: message, stack, ...options }, signal }) => {
+    handle: async call => {
+      const { body: { token, item, error: message, stack, ...options }, signal } = call
       const error = stack === undefined ? message : { message, stack }
-      await client.queue(params.text('name')).taken.fail(token, item, error, { ...options, signal })
+      await (await takenBy(call)).fail(token, item, error, { ...options, signal })
       return noContent()
     }
   }),

@@ -1,13 +1,15 @@
 import { z } from 'zod'
 import { namespaceEndpoint } from '../endpoint.js'
 import { BODY_SHAPE } from '../body.js'
+import { holderOptions, namesGroup } from '../holders.js'
+import { scopeOfHolder } from '../../handle/outside-holders.js'
 import { newItemSchema, pushedSchema, toNewItem } from '../queue-schemas.js'
 import {
   bytesSchema, checkOpenKey, durationSchema, listOf, optionalBytes, requiredBytes, rowSchema, toBytesFields, toRowJson, writtenSchema
 } from '../schemas.js'
-import type { Endpoint } from '../endpoint.js'
+import type { Endpoint, NamespaceCall } from '../endpoint.js'
 import type { JsonShape } from '../../base/json-limits.js'
-import type { Comparison, TxnOperation, TxnOperationResult } from '../../api/api.js'
+import type { Comparison, TxnOperation, TxnOperationResult, TxnResult } from '../../api/api.js'
 
 const key = bytesSchema('key', 'The key')
 const ttl = durationSchema(z.int().min(1)).optional()
@@ -107,6 +109,40 @@ const openKey: typeof requiredBytes = (fields, name) => {
   return bytes
 }
 
+interface WholeTxn { readonly compare: Comparison[], readonly then: TxnOperation[], readonly else: TxnOperation[] }
+
+/** Stands for a lease that must be treated as ended. No lease has this id, so the group responds as for any lease that has ended. */
+const NO_LEASE = Number.MAX_SAFE_INTEGER
+
+/** Returns a transaction in which `change` has replaced each lease id. */
+function mapLeases (txn: WholeTxn, change: (id: number) => number): WholeTxn {
+  const inComparison = (given: Comparison): Comparison => {
+    const { lease } = given
+    if (lease === undefined) return given
+    if (typeof lease === 'number') return { ...given, lease: change(lease) }
+    const { is, not } = lease
+    const changed = { ...is === undefined ? {} : { is: change(is) }, ...not === undefined ? {} : { not: change(not) } }
+    return { ...given, lease: { ...lease, ...changed } }
+  }
+  const inOperation = (op: TxnOperation): TxnOperation => {
+    if (op.type === 'ack') return { ...op, item: { ...op.item, token: change(op.item.token) } }
+    return 'lease' in op && typeof op.lease === 'number' ? { ...op, lease: change(op.lease) } : op
+  }
+  return { compare: txn.compare.map(inComparison), then: txn.then.map(inOperation), else: txn.else.map(inOperation) }
+}
+
+function namesLease ({ compare, then, else: otherwise }: WholeTxn): boolean {
+  const hasLease = (part: Comparison | TxnOperation): boolean => 'item' in part || ('lease' in part && (part.lease ?? 0) !== 0)
+  return compare.some(hasLease) || then.some(hasLease) || otherwise.some(hasLease)
+}
+
+async function transact (call: NamespaceCall, txn: WholeTxn): Promise<TxnResult> {
+  const { client, signal } = call
+  if (!namesLease(txn)) return await client.txn(txn, { signal })
+  const { handle, hasEnded } = await scopeOfHolder(client, holderOptions(call))
+  return await handle.txn(mapLeases(txn, id => hasEnded(id) ? NO_LEASE : id), { signal })
+}
+
 function toResultJson (found: TxnOperationResult): z.output<typeof result> {
   if (found.type === 'scan') return { ...found, rows: found.rows.map(row => toRowJson(row)) }
   if (found.type === 'get') return { type: 'get', ...(found.row === undefined ? {} : { row: toRowJson(found.row) }) }
@@ -120,6 +156,7 @@ export const txnEndpoints: readonly Endpoint[] = [
     tag: 'Keys',
     summary: 'Execute "then" if all comparisons hold, otherwise "else", atomically',
     body: z.strictObject({ compare: listOf(comparison), then: listOf(operation), else: listOf(operation) }),
+    headers: namesGroup,
     needsBody: true,
     shapeOf: ({ limits }) => txnShape(limits.batch),
     answers: {
@@ -132,10 +169,11 @@ export const txnEndpoints: readonly Endpoint[] = [
       },
       409: { description: 'An item to acknowledge is not held any more. Nothing was written' }
     },
-    handle: async ({ body, client, signal }) => {
-      const { revision, succeeded, results } = await client.txn({
+    handle: async call => {
+      const { body } = call
+      const { revision, succeeded, results } = await transact(call, {
         compare: body.compare.map(toComparison), then: body.then.map(toOperation), else: body.else.map(toOperation)
-      }, { signal })
+      })
       return { revision, succeeded, results: results.map(toResultJson) }
     }
   })

@@ -111,13 +111,18 @@ export class MemberQueries {
       const arrivedAt = this.init.node.clock.now()
       if (sender !== undefined) this.init.workers.serves(sender.by)
       return await this.#atLeader(query, 'a keep-alive', options, async group => {
-        const kept = group.closed ? [] : await this.#keepAlive(query.leases, options, sender)
+        const kept = group.closed ? [] : await this.#keepAlive(query, options, sender)
         // No lease outlives its group, which may have closed meanwhile.
         if (group.closed) return query.leases.map(id => ({ id, ttl: 0 }))
         this.init.workers.kept(query.leases, arrivedAt)
         return kept
       })
     },
+    absorbed: async (query, options) => await this.#atLeader(query, queryNames.absorbed, options, async group => {
+      // This confirms the leader. It has applied every merge that is complete, so there is no need to wait for its backlog.
+      if (!group.closed) await this.init.kv.atLeader.leases.keepAlive([])
+      return this.#absorbedRevision
+    }),
     unattended: async (query, options) => {
       checkKey(queueKeys(query.queue).counters, this.init.options.limits)
       const here = async (): Promise<number> => await this.init.kv.queues?.unattendedFor(query.queue) ?? 0
@@ -254,15 +259,20 @@ export class MemberQueries {
     return rows
   }
 
-  async #keepAlive (leases: readonly number[], options: RequestOptions, sender: QuerySender | undefined): Promise<Answer<'keepAlive'>> {
+  get #absorbedRevision (): number { return this.init.kv.state?.absorbedRevision ?? 0 }
+
+  async #keepAlive (query: Query<'keepAlive'>, options: RequestOptions, sender: QuerySender | undefined): Promise<Answer<'keepAlive'>> {
+    const { leases, bare } = query
     if (sender !== undefined) {
       // A stale read is enough, because a leader has applied every write that was acknowledged.
       const { kv } = await this.init.kv.readable(STALE, options)
       await new LeaseRights(kv, this.init.access, sender.by).check(leases)
     }
-    const kept = await this.init.kv.atLeader.leases.keepAlive(leases)
+    const endedUpTo = bare === true ? this.#absorbedRevision : 0
+    // No lease has the id 0.
+    const kept = await this.init.kv.atLeader.leases.keepAlive(leases.map(id => id > endedUpTo ? id : 0))
     sender?.check()
-    return kept
+    return kept.map(({ ttl }, i) => ({ id: leases[i], ttl }))
   }
 
   async #leaseStatus (lease: number, options: RequestOptions): Promise<Answer<'leaseStatus'>> {

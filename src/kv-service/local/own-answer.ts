@@ -13,6 +13,7 @@ const COPIES: { readonly [K in QueryType]: (answer: Answer<K>) => Answer<K> } = 
     ? found
     : { ...found, changes: found.changes.map(({ revision, events }) => ({ revision, events: events.map(copyOfEvent) })) },
   keepAlive: kept => kept,
+  absorbed: revision => revision,
   leaseStatus: status => ({ ...status, keys: status.keys.map(copyOf) }),
   leases: page => page,
   quota: found => found,

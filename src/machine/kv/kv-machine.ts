@@ -22,6 +22,7 @@ import { KvTables, rowWithoutValue } from './store/kv-tables.js'
 import { NameIndex } from './rows/name-index.js'
 import { RowCache } from './rows/row-cache.js'
 import { decodeMeta } from './rows/kv-rows.js'
+import { ABSORBED_KEY, decodeAbsorbed } from './rules/absorbed-revision.js'
 import { LeaseTable } from './rules/lease-table.js'
 import { decodeLease, keyCountOf, leaseIdOf } from './rules/leases.js'
 import { quotaBudget } from './quota-budget.js'
@@ -57,6 +58,7 @@ import type { OrderedStore, StoreSnapshot, Vault } from '../../storage/index.js'
 import type { Entry, SnapshotMeta } from '../../raft/types.js'
 
 const EMPTY = new Uint8Array(0)
+const ABSORBED_NAME = cellName('answer', ABSORBED_KEY)
 const QUOTA_NAME = cellName('answer', QUOTA_KEY)
 /** Size from which on the history refers to a log entry. To copy a smaller one costs less than to read it before the log is compacted. */
 const REFERRED_ENTRY_BYTES = 1024
@@ -170,6 +172,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   #quota: Uint8Array | undefined
   #isQuotaNew = false
   #isQuotaChanged = false
+  #absorbedRevision = 0
   /** The compacted revision that observers know. */
   #reportedCompacted = 0
 
@@ -209,6 +212,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   set revision (revision: number) { this.#revision = revision }
   get compacted (): number { return this.#history.compacted }
   get history (): KvState['history'] { return this.#history }
+
+  get absorbedRevision (): number { return this.#absorbedRevision }
 
   get quota (): QuotaRecord | undefined { return this.#quota === undefined ? undefined : decodeQuota(this.#quota) }
 
@@ -258,10 +263,13 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       await this.#scrub(view, { pace: bytes => allowance?.take(bytes) ?? true })
     }
     await this.#loadLeases()
-    this.#loadQuota()
+    this.#loadRecords()
   }
 
-  #loadQuota (): void { this.#quota = this.cell(QUOTA_NAME, 'answer', QUOTA_KEY)?.value }
+  #loadRecords (): void {
+    this.#quota = this.cell(QUOTA_NAME, 'answer', QUOTA_KEY)?.value
+    this.#absorbedRevision = decodeAbsorbed(this.cell(ABSORBED_NAME, 'answer', ABSORBED_KEY)?.value)
+  }
 
   async #loadLeases (): Promise<void> {
     // There are no layers, because nothing is written before the machine is open.
@@ -393,6 +401,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     if (!exists && this.#isUnstored(name, cell)) this.#buffer.newest.forget(name)
     else this.#buffer.newest.set(name, cell)
     if (cell.table === 'lease') this.#setLease(leaseIdOf(cell.key), cell.value)
+    else if (cell.table === 'answer' && name === ABSORBED_NAME) this.#absorbedRevision = decodeAbsorbed(cell.value)
     else if (cell.table === 'answer' && name === QUOTA_NAME) {
       this.#isQuotaNew ||= this.#quota === undefined
       this.#isQuotaChanged = true
@@ -868,7 +877,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
         this.#buffer.reset(meta.index)
         this.#history.reset(restored.chunks, restored.revision, restored.compacted)
         this.#leases = restored.leases
-        this.#loadQuota()
+        this.#loadRecords()
         this.#tally = restored.tally
         this.#isTallied = true
         this.#deleteGenerations([old])

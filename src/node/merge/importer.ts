@@ -75,9 +75,11 @@ export async function importState (ports: ImporterPorts, onSplit: OnSplit): Prom
  * Raises the revision of this group above the last one of the other group, so that no fencing token is used twice. It also compacts history
  * up to there. A watch of the other group then gets a CompactedError and reads the state again, because its revision means nothing in this
  * group.
+ *
+ * @param remembers - whether this group's command set can store `above`, which tells the lease ids that both groups may have used
  */
-export async function raiseRevision ({ propose }: Pick<ImporterPorts, 'propose'>, above: number): Promise<void> {
-  await run(propose, { type: 'raise', revision: above + 1 })
+export async function raiseRevision ({ propose }: Pick<ImporterPorts, 'propose'>, above: number, remembers = true): Promise<void> {
+  await run(propose, { type: 'raise', revision: above + 1, ...remembers ? { absorbed: true } : {} })
 }
 
 /** Gives this group the limits of the other one. */

@@ -262,7 +262,8 @@ export class Merger {
       const limits = await this.#reader.quota(other, signal)
       if (limits !== undefined && !this.init.hasQuota()) await adoptQuota({ propose }, limits)
     }
-    await raiseRevision({ propose }, await this.#reader.lastRevision(other, signal))
+    const last = await this.#reader.lastRevision(other, signal)
+    await raiseRevision({ propose }, last, commandSetOf(group.status().configuration) >= NEEDED_SETS.absorbedRevisions)
   }
 
   #report (step: Step, clusterId: string, detail = STEP_TEXTS[step]): void {

@@ -26,6 +26,9 @@ export function onlyInGroup<T extends Uint8Array | AbortSignal> (mark: T, { clus
   return mark
 }
 
+/** Returns the group of a fence's key, or of a taken item's signal. */
+export const groupOfMark = (mark: Key | AbortSignal): string | undefined => groups.get(mark as object)
+
 /** Returns a copy of a key, whose comparison fails in any group but the lease's. */
 export const keyInGroup = (key: Key, lease: OfGroup): Uint8Array =>
   onlyInGroup(typeof key === 'string' ? Buffer.from(key) : copyOf(key), lease)

@@ -12,7 +12,7 @@ import { importState, raiseRevision } from '../../../src/node/merge/importer.js'
 import { lastWriter, progressKey, quarantineKey, quarantinePrefix } from '../../../src/node/merge/import-plan.js'
 import { queryCodecs } from '../../../src/protocol/query-codec.js'
 import { bytes, random } from '../../storage/support.js'
-import { entry, kvDelete, kvPut } from '../../machine/support.js'
+import { entry, kvDelete, kvPut, metaAt, pieces, stateOf } from '../../machine/support.js'
 import { PendingWrite } from '../../../src/protocol/pending-write.js'
 import type { ImporterPorts } from '../../../src/node/merge/importer.js'
 import type { OnSplit } from '../../../src/api/api.js'
@@ -24,7 +24,8 @@ const text = (value: Uint8Array | undefined): string | undefined => value === un
 
 /** The state machine of a group, with a log that only this test writes. */
 class Group {
-  readonly machine = new KvMachine({ store: new MemoryOrderedStore(), namespace: '/raft/t' })
+  readonly store = new MemoryOrderedStore()
+  readonly machine = new KvMachine({ store: this.store, namespace: '/raft/t' })
   index = 0
 
   static async open (): Promise<Group> {
@@ -516,6 +517,29 @@ describe('the revision of a group that takes over another one', () => {
     const before = winner.index
     await raiseRevision(winner.ports(loser), 2_500)
     expect(winner.index - before).toBeLessThan(3)
+  })
+
+  it('keeps the highest revision of the other groups, also in a snapshot and after a restart', async () => {
+    const { winner, loser } = await pair()
+    expect(winner.machine.absorbedRevision).toBe(0)
+    await raiseRevision(winner.ports(loser), 2_500)
+    await raiseRevision(winner.ports(loser), 70)
+    expect(winner.machine.absorbedRevision).toBe(2_500)
+    const restore = await loser.machine.prepareRestore(pieces(await stateOf(winner.machine), 1_000), metaAt(winner.index))
+    await restore.commit()
+    expect(loser.machine.absorbedRevision).toBe(2_500)
+    await winner.machine.flush()
+    await winner.machine.close()
+    const restarted = new KvMachine({ store: winner.store, namespace: '/raft/t' })
+    await restarted.open()
+    expect(restarted.absorbedRevision).toBe(2_500)
+  })
+
+  it('is raised with the old command in a group with older members', async () => {
+    const { winner, loser } = await pair()
+    await raiseRevision(winner.ports(loser), 2_500, false)
+    expect([winner.machine.compacted, winner.machine.absorbedRevision]).toEqual([2_501, 0])
+    expect(neededSet({ type: 'raise', revision: 5, absorbed: true })).toBe(12)
   })
 })
 

@@ -106,6 +106,7 @@ export class SimGroup {
         if (ttl > 0) this.extend(id, ttl)
         return { id, ttl }
       })
+      case 'absorbed': return 0
       case 'leaseStatus': return {
         ttl: this.kv.leases().get(query.lease) ?? 0, remaining: Math.max(0, (this.deadlines.get(query.lease) ?? 0) - this.clock.now()),
         keys: this.kv.rows().filter(row => row.lease === query.lease).map(({ key }) => key)

@@ -101,9 +101,9 @@ export type KvCommand = KvOp
   /**
    * Raises the revision of the group to `revision`, and compacts the history up to there. It never lowers either. This is for a group that
    * takes over the state of another one, whose revisions must not be used twice. With `sequences`, all queues also skip the sequences
-   * below `revision`.
+   * below `revision`. With `absorbed` instead, the state remembers that the other group may have used all lease ids below `revision`.
    */
-  | { readonly type: 'raise', readonly revision: number, readonly sequences?: true }
+  | { readonly type: 'raise', readonly revision: number, readonly sequences?: true, readonly absorbed?: true }
   /**
    * Says that the commands after it need at least this version of the command set. A member with an older one stops at it, because it would
    * refuse commands that the others carry out.

@@ -2,6 +2,7 @@ import { checkCommandSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { CLAIM_BYTES, MAX_OWNER_BYTES, MAX_REVOKED_LEASES, MAX_TIME } from '../commands/kv-types.js'
 import { readLimits, writeLimits } from '../commands/quota-codec.js'
 import { readLease, writeClaim } from '../commands/txn-codec.js'
+import { raiseAbsorbed } from '../rules/absorbed-revision.js'
 import { grant } from '../rules/leases.js'
 import { cancelTicket, joinWaitQueue } from '../rules/wait-queue.js'
 import { countForQuota, setQuota } from '../rules/quota.js'
@@ -80,14 +81,17 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
     run: (view, { revision }, context) => compact(view, revision, context)
   },
   raise: {
-    ...UPKEEP, set: ({ sequences }) => sequences === true ? NEEDED_SETS.sequenceFloor : 1, checksFirst: true, uses: importsState,
-    load: ONE_ITEM,
-    write: (out, { revision, sequences }) => out.byte(sequences === true ? 98 : 13).number(revision),
+    ...UPKEEP, checksFirst: true, uses: importsState, load: ONE_ITEM,
+    set: ({ sequences, absorbed }) =>
+      absorbed === true ? NEEDED_SETS.absorbedRevisions : sequences === true ? NEEDED_SETS.sequenceFloor : 1,
+    write: (out, { revision, sequences, absorbed }) => out.byte(absorbed === true ? 99 : sequences === true ? 98 : 13).number(revision),
     read: {
       13: input => ({ type: 'raise', revision: input.number() }),
-      98: input => ({ type: 'raise', revision: input.number(), sequences: true })
+      98: input => ({ type: 'raise', revision: input.number(), sequences: true }),
+      99: input => ({ type: 'raise', revision: input.number(), absorbed: true })
     },
-    run: (view, { revision, sequences }, context) => {
+    run: (view, { revision, sequences, absorbed }, context) => {
+      if (absorbed === true) raiseAbsorbed(view, revision - 1)
       if (sequences === true) raiseFloor(view, revision, revision)
       view.revision = Math.max(view.revision, revision)
       return compact(view, revision, context)

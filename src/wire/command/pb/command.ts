@@ -3576,6 +3576,8 @@ export namespace RowChange {
 
 export interface KeepAlive {
   leases: number[]
+  bare?: boolean
+  readAbsorbed?: boolean
 }
 
 export namespace KeepAlive {
@@ -3593,6 +3595,16 @@ export namespace KeepAlive {
             w.uint32(8)
             w.uint64Number(value)
           }
+        }
+
+        if (obj.bare != null) {
+          w.uint32(16)
+          w.bool(obj.bare)
+        }
+
+        if (obj.readAbsorbed != null) {
+          w.uint32(24)
+          w.bool(obj.readAbsorbed)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -3615,6 +3627,14 @@ export namespace KeepAlive {
               }
 
               obj.leases.push(reader.uint64Number())
+              break
+            }
+            case 2: {
+              obj.bare = reader.bool()
+              break
+            }
+            case 3: {
+              obj.readAbsorbed = reader.bool()
               break
             }
             default: {
@@ -3845,6 +3865,7 @@ export namespace Lease {
 export interface LeaseList {
   leases: Lease[]
   more: boolean
+  absorbedRevision?: number
 }
 
 export namespace LeaseList {
@@ -3867,6 +3888,11 @@ export namespace LeaseList {
         if ((obj.more != null && obj.more !== false)) {
           w.uint32(16)
           w.bool(obj.more)
+        }
+
+        if (obj.absorbedRevision != null) {
+          w.uint32(24)
+          w.uint64Number(obj.absorbedRevision)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -3896,6 +3922,10 @@ export namespace LeaseList {
             }
             case 2: {
               obj.more = reader.bool()
+              break
+            }
+            case 3: {
+              obj.absorbedRevision = reader.uint64Number()
               break
             }
             default: {
