@@ -15,7 +15,7 @@ import { recoverGroup } from '../../src/offline/recover.js'
 import { withSetAside } from '../../src/offline/set-aside-backup.js'
 import { restoreGroup } from '../../src/offline/restore.js'
 import { bytes, openLevel } from '../../test/storage/support.js'
-import type { RecoveryFacts } from '../../src/offline/recover.js'
+import type { Recovered, RecoveryFacts } from '../../src/offline/recover.js'
 import type { Cluster, Command, CreateNodeOptions, JoinOptions, RaftNode, Row, StateMachine } from '../../src/index.js'
 
 const NS = '/raft/orders'
@@ -367,9 +367,10 @@ describe('a group that works', () => {
 
     // As after a deploy to other machines, the retired node does not reach the present voters.
     await stop(b)
-    await recover('a')
+    const mistake = await recover('a') as Recovered
     const recovered = await start('a', 0, others.map(([node]) => node))
-    await Promise.all([...others.map(async ([, cluster]) => { await expectToStay(cluster) }), recovered.join(NS, options)])
+    const insisting = { ...options, clusterId: mistake.clusterId }
+    await Promise.all([...others.map(async ([, cluster]) => { await expectToStay(cluster) }), recovered.join(NS, insisting)])
     await others[0][1].barrier(soon())
 
     const [newcomer, joined] = await member('e', 0, [others[0][0]])

@@ -3,7 +3,8 @@ import { toString as bytesToString } from 'uint8arrays/to-string'
 import { fromString } from 'uint8arrays/from-string'
 import { InvalidArgumentError } from '../errors.js'
 import { prefixEnd } from '../base/bytes.js'
-import { isGroupOrigin } from '../base/group-origin.js'
+import { isClusterId, isGroupOrigin } from '../base/group-origin.js'
+import { joinAncestors, withoutAncestors } from '../formation/index.js'
 import { decodeRecord, encodeRecord } from './group-records.js'
 import type { GroupOrigin } from '../base/group-origin.js'
 import type { GroupRecord, MergeFacts } from '../formation/index.js'
@@ -115,9 +116,18 @@ export function encodePolicy ({ deleted, provisional, merge, admission, authoriz
 
 /** Returns the policy without the facts that no client needs, and that an old one cannot decode. */
 export function policyForClients ({ deleted: _deleted, machine: _machine, origin: _origin, ...policy }: Policy): Policy {
-  if (policy.record === undefined) return policy
-  const { removed, learners, absent } = policy.record
-  return { ...policy, record: { removed, learners, absent } }
+  const { merge, record } = policy
+  return {
+    ...policy,
+    ...(merge === undefined ? {} : { merge: withoutAncestors(merge) }),
+    ...(record === undefined ? {} : { record: { removed: record.removed, learners: record.learners, absent: record.absent } })
+  }
+}
+
+/** Returns the groups whose data a group with this policy contains, the oldest first. Before command set 12, only some are known. */
+export function ancestorsOf ({ merge, origin }: Policy): string[] {
+  const earlier = origin === undefined ? [] : [...origin.predecessors.map(({ clusterId }) => clusterId).reverse(), origin.from]
+  return joinAncestors(merge?.ancestors ?? [...earlier, ...merge?.absorbed ?? []])
 }
 
 /** @throws InvalidArgumentError if the text is not the result of {@link encodePolicy} in this version */
@@ -280,17 +290,21 @@ function readRule (value: unknown): RoleRule {
 }
 
 function readMerge (value: unknown): MergeFacts {
-  const { accepts, declines, absorbed, replaced, retired, ...rest } = Object(value) as Record<string, unknown>
+  const { accepts, declines, absorbed, replaced, retired, ancestors, awaited, ...rest } = Object(value) as Record<string, unknown>
   const isId = (id: unknown): id is string => typeof id === 'string' && /^[0-9a-f]{64}$/.test(id)
   const isList = (ids: unknown): ids is string[] => Array.isArray(ids) && ids.every(isId)
-  const isKnown = Object.keys(rest).length === 0 && (retired === undefined || isId(retired)) && (replaced === undefined || isList(replaced))
+  const isKnown = Object.keys(rest).length === 0 && (retired === undefined || isId(retired)) &&
+    (replaced === undefined || isList(replaced)) &&
+    [ancestors ?? [], awaited ?? []].every(ids => Array.isArray(ids) && ids.every(isClusterId))
   if (!isKnown || !isList(accepts) || !isList(declines) || !isList(absorbed)) {
     throw new InvalidArgumentError('The policy has facts about merging that this version does not know: upgrade this node')
   }
   return {
     accepts, declines, absorbed,
     ...(replaced === undefined ? {} : { replaced: replaced as string[] }),
-    ...(retired === undefined ? {} : { retired })
+    ...(retired === undefined ? {} : { retired }),
+    ...(ancestors === undefined ? {} : { ancestors: ancestors as string[] }),
+    ...(awaited === undefined ? {} : { awaited: awaited as string[] })
   }
 }
 

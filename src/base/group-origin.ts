@@ -25,12 +25,13 @@ export interface GroupOrigin {
 const MAX_PREDECESSORS = 8
 
 /** The data from which a restored group is made: its group, its last log index, and that group's own origin. */
-export interface OriginSource { readonly clusterId: string, readonly index: number, readonly origin?: GroupOrigin | undefined }
+export interface OriginSource extends Predecessor { readonly index: number, readonly origin?: GroupOrigin | undefined }
 
 /** Returns the origin of a new group. `ended`: the groups that its pool has ended, the most recent one last. */
 export function newOrigin (kind: GroupOrigin['kind'], source: OriginSource, at: number, ended: readonly string[] = []): GroupOrigin {
-  const { clusterId: from, index, origin } = source
-  const ancestors = kind === 'copy' ? [] : [{ clusterId: from, index }, ...origin?.predecessors ?? []]
+  const { clusterId: from, index, time, origin } = source
+  const last = { clusterId: from, index, ...kind === 'recovery' ? { time } : {} }
+  const ancestors = kind === 'copy' ? [] : [last, ...origin?.predecessors ?? []]
   const all = [...ended.toReversed().map(clusterId => ({ clusterId })), ...ancestors.filter(({ clusterId }) => !ended.includes(clusterId))]
   return { kind, from, at, predecessors: all.slice(0, MAX_PREDECESSORS) }
 }
@@ -45,6 +46,6 @@ export function isGroupOrigin (value: unknown): value is GroupOrigin {
 export const isClusterId = (value: unknown): value is string => typeof value === 'string' && /^[0-9a-f]{1,128}$/.test(value)
 
 function isPredecessor (value: unknown): boolean {
-  const { clusterId, index = 0 } = Object(value) as Record<string, unknown>
-  return isClusterId(clusterId) && Number.isSafeInteger(index) && (index as number) >= 0
+  const { clusterId, index = 0, time = 0 } = Object(value) as Record<string, unknown>
+  return isClusterId(clusterId) && [index, time].every(number => Number.isSafeInteger(number) && (number as number) >= 0)
 }

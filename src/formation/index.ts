@@ -9,9 +9,10 @@ export type { EntryPoint } from './pure/entries.js'
 export type { WitnessedPeer } from './pure/witnesses.js'
 export { GREETING_MS } from './pure/timings.js'
 export {
-  afterCancel, factsAfterImport, factsAfterOutliving, factsAfterYielding, factsOfRecovery, nextMergeFacts, nextStep, noMerge, prove,
-  WILLINGNESS
+  afterCancel, factsAfterImport, factsAfterOutliving, factsAfterYielding, factsOfRecovery, groupAtWork, nextMergeFacts, nextStep, noMerge,
+  prove, WILLINGNESS, withoutAncestors
 } from './pure/merge.js'
+export { joinAncestors } from './pure/ancestors.js'
 export type { GroupFacts, MergeFacts, Proven, Step, Willingness, Witness } from './pure/merge.js'
 export { GONE_ON_MS, hasGoneOn, verdictOn } from './pure/recovery.js'
 export type { Claimant, Verdict } from './pure/recovery.js'

@@ -1,4 +1,4 @@
-import { NamespaceDeletedError, RaftMeshError } from '../errors.js'
+import { ConflictError, NamespaceDeletedError, RaftMeshError } from '../errors.js'
 import { withHooks } from '../api/pool-hooks.js'
 import { isBookkeeping } from './bookkeeping.js'
 import { timeLimit } from '../base/async/signals.js'
@@ -36,7 +36,13 @@ export class DirectoryMember {
   async start ({ signal }: AbortOptions): Promise<void> {
     const remembered = await this.memory.get(ROLE)
     if (remembered === 'client' || (remembered === undefined && await this.#isFull())) await this.memory.set(ROLE, 'client')
-    else await this.#join({ signal }, remembered ?? 'founder')
+    else {
+      await this.#join({ signal }, remembered ?? 'founder').catch((error: unknown) => {
+        // The directory was recovered here without need, and the operator has chosen the one that works.
+        if (error instanceof ConflictError && this.identity.hasOption) this.wish('member')
+        else throw error
+      })
+    }
   }
 
   /** Calls `listener` with the directory's group if this node has joined it, and whenever it joins it again. */

@@ -75,6 +75,9 @@ export class DirectoryIdentity implements GroupBinding {
 
   async stop (): Promise<void> { await this.#steps.stop() }
 
+  /** Whether the options name a directory. */
+  get hasOption (): boolean { return this.options.clusterId !== undefined }
+
   isDeleted (id: string): boolean { return this.#deleted.has(id) }
 
   bind (id: string): void { if (!this.#deleted.has(id)) this.#set(id) }

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { afterCancel, factsAfterImport, loserOf, nextMergeFacts, nextStep, noMerge, prove } from '../../src/formation/pure/merge.js'
+import { afterCancel, factsAfterImport, groupAtWork, loserOf, nextMergeFacts, nextStep, noMerge, prove } from '../../src/formation/pure/merge.js'
+import { joinAncestors } from '../../src/formation/pure/ancestors.js'
 import type { GroupFacts, Witness } from '../../src/formation/pure/merge.js'
 
 const group = (clusterId: string, more: Partial<GroupFacts> = {}): GroupFacts => ({ clusterId, provisional: true, willingness: 'provisional', rules: '', ...noMerge, ...more })
@@ -65,6 +66,21 @@ describe('the proof of the committed state of a group', () => {
   it('uses the lowest willingness of its reports', () => {
     expect(prove('a', [says('p', { facts: group('a', { willingness: 'always' }) }), says('q')])?.facts.willingness).toBe('provisional')
   })
+
+  it('has the ancestors that any report names, because older versions name none', () => {
+    expect(prove('a', [says('p'), says('q', { facts: group('a', { ancestors: ['x'] }) })])?.facts.ancestors).toEqual(['x'])
+  })
+
+  it.each<[string, Array<Partial<GroupFacts>>, string | undefined]>([
+    ['a majority of the old group', [{}, {}], 'a'],
+    ['one of its three voters', [{}], undefined],
+    ['an old group that has retired', [{ retired: 'w' }, { retired: 'w' }], undefined],
+    ['a group that has absorbed it', [{ clusterId: 'w', absorbed: ['a'] }, { clusterId: 'w', absorbed: ['a'] }], 'w'],
+    ['one peer that says so', [{ clusterId: 'w', absorbed: ['a'] }], undefined],
+    ['a group that has nothing to do with it', [{ clusterId: 'w' }, { clusterId: 'w' }], undefined]
+  ])('tells a recovered node what follows from %s', (_, reports, working) => {
+    expect(groupAtWork('a', reports.map((facts, i) => says(voters[i], { facts: group('a', facts) })))).toBe(working)
+  })
 })
 
 /** A simulated group: all versions of its facts that were ever committed, and its data. */
@@ -107,19 +123,19 @@ class Exploration {
       if (this.writes && facts.provisional && facts.retired === undefined) yield changed(commit(own, { ...facts, provisional: false }))
       // An operator may cancel a merge at any time, also during the import.
       if (this.cancels) {
-        for (const clusterId of facts.accepts) yield changed(commit(own, { ...facts, ...afterCancel(facts, clusterId) }))
+        for (const clusterId of facts.accepts) yield changed(commit(own, { ...facts, awaited: undefined, ...afterCancel(facts, clusterId) }))
       }
       for (const [j, other] of groups.entries()) {
         if (i === j) continue
         for (const view of other.versions) {
           const committed = nextMergeFacts(facts, view)
-          if (committed !== undefined) yield changed(commit(own, { ...facts, ...committed }))
+          if (committed !== undefined) yield changed(commit(own, { ...facts, awaited: undefined, ...committed }))
           if (nextStep(facts, view) !== 'import') continue
           // Any leader can import the next part, each part once. It reads the current data of the other group.
           const parts = own.imported.get(view.clusterId) ?? 0
           const state = [...other.data].sort()
           if (parts < state.length) yield changed({ data: new Set([...own.data, state[parts]]), imported: new Map([...own.imported, [view.clusterId, parts + 1]]) })
-          else yield changed(commit(own, { ...facts, ...factsAfterImport(facts, view) }))
+          else yield changed(commit(own, { ...facts, awaited: undefined, ...factsAfterImport(facts, view) }))
         }
       }
     }
@@ -189,5 +205,43 @@ describe('a merge, with every order of steps, crashes and outdated views', () =>
     const accepted = { ...chain[0], ...nextMergeFacts(chain[0], chain[1]) }
     const retired = { ...chain[1], ...nextMergeFacts(chain[1], accepted) }
     expect(factsAfterImport(accepted, retired)?.absorbed).toEqual(['c', 'b'])
+  })
+})
+
+describe('relatives', () => {
+  const willing = (clusterId: string, more: Partial<GroupFacts> = {}): GroupFacts => established(clusterId, { willingness: 'always', ...more })
+
+  it.each<[string, GroupFacts[]]>([
+    ['a group and its restored backup', [willing('a'), willing('b', { ancestors: ['a'] })]],
+    ['two restores of one backup', [willing('a', { ancestors: ['x'] }), willing('b', { ancestors: ['x'] })]],
+    ['a winner and a restore of its loser', [willing('a', { absorbed: ['x'] }), willing('b', { ancestors: ['x'] })]]
+  ])('never merge: %s', (_, [a, b]) => {
+    expect([nextStep(a, b), nextStep(b, a), nextStep(b, { ...a, accepts: ['b'] })]).toEqual(['apart', 'apart', 'apart'])
+  })
+
+  it.each([['a', 'b', 'c'], ['b', 'a', 'c'], ['c', 'a', 'b']])('do not both end up in %s, a third group, in any order of steps', (third, x, y) => {
+    const exploration = new Exploration(false, checkSafe)
+    exploration.run([willing(third), willing(x, { ancestors: ['old'] }), willing(y, { ancestors: ['old'] })])
+    expect(exploration.ends.length).toBeGreaterThan(0)
+    for (const ends of exploration.ends) expect(ends.filter(({ retired }) => retired === undefined)).toHaveLength(2)
+  })
+
+  it('withdraw an accept, unless the other group has retired', () => {
+    const winner = willing('a', { accepts: ['b'], ancestors: ['x'] })
+    expect(nextStep(winner, willing('b', { ancestors: ['x'] }))).toBe('withdraw')
+    expect(nextStep(winner, willing('b', { ancestors: ['x'], retired: 'a' }))).toBe('import')
+  })
+
+  it('are not made by a group that both have accepted, and that one of them has absorbed', () => {
+    const waiting = group('a', { accepts: ['c'] })
+    expect(nextStep(waiting, group('b', { absorbed: ['c'], ancestors: ['c'] }))).toBe('accept')
+    expect(nextStep(waiting, group('b', { absorbed: ['c'], replaced: ['c'], ancestors: ['c'] }))).toBe('apart')
+  })
+
+  it('keep their oldest and their newest ancestors in a list that is too long', () => {
+    const ids = (name: string): string[] => Array.from({ length: 64 }, (_, i) => `${name}${i}`)
+    const joined = joinAncestors(ids('x'), ids('y'))
+    expect(joined).toHaveLength(64)
+    expect(joined).toEqual(expect.arrayContaining(['x0', 'y0', 'x63', 'y63']))
   })
 })

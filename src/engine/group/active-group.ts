@@ -568,6 +568,7 @@ export class ActiveGroup {
   #applied (entries: readonly Entry[], results: readonly Uint8Array[]): void {
     const { index, term } = entries[entries.length - 1]
     this.#counters.applied += entries.length
+    this.#init.onApplied?.(entries, this.#softState.leader === undefined ? undefined : this.#softState.term)
     if (this.#softState.role === 'leader') this.#latency.add(entries, this.#softState.term, this.#host.clock.wall())
     this.#core.applied(index)
     // A node may have thousands of busy groups. And entries that stay for seconds reach V8's old generation.

@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/async/clock.js'
 import type { HostedMachine } from '../../machine/types.js'
-import type { Configuration, RaftOptions } from '../../raft/types.js'
+import type { Configuration, Entry, RaftOptions } from '../../raft/types.js'
 import type { GroupStorage, OrderedStore } from '../../storage/types.js'
 import type { Network } from '../../wire/link/types.js'
 import type { GroupTimings, SnapshotPolicy } from './types.js'
@@ -140,6 +140,8 @@ export interface GroupInit {
    * reject.
    */
   readonly onMark?: (index: number) => Promise<void> | undefined
+  /** Called with each applied page of entries. `liveTerm`: the present term, if this member knows its leader. It must not throw. */
+  readonly onApplied?: (entries: readonly Entry[], liveTerm: number | undefined) => void
 }
 
 /** Fine enough to spread elections over time, and coarse enough to cost little. */

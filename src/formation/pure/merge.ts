@@ -1,3 +1,4 @@
+import { joinAncestors } from './ancestors.js'
 import type { Claimant } from './recovery.js'
 import type { Uptime } from './uptime.js'
 
@@ -32,7 +33,9 @@ export interface MergeFacts {
   /** The group into which this one has retired, in a merge or after a recovery. It never changes afterwards. */
   readonly retired?: string
   /** Groups whose data this one contains, the oldest first. Absent before command set 12. */
-  readonly ancestors?: readonly string[]
+  readonly ancestors?: readonly string[] | undefined
+  /** The ancestors of the groups in `accepts`. Absent before command set 12. */
+  readonly awaited?: readonly string[] | undefined
 }
 
 /**
@@ -59,8 +62,9 @@ export interface GroupFacts extends MergeFacts {
  * - `accept`, `decline`, `withdraw`, `retire`: commit the facts from {@link after}.
  * - `import`: import the other group's state, then commit the facts from {@link factsAfterImport}.
  * - `move`: the other group has this group's state, so its nodes join the other group.
+ * - `apart`: the groups would merge if they were not relatives.
  */
-export type Step = 'none' | 'accept' | 'decline' | 'withdraw' | 'retire' | 'import' | 'move'
+export type Step = 'none' | 'apart' | 'accept' | 'decline' | 'withdraw' | 'retire' | 'import' | 'move'
 
 /**
  * Limits on the number of groups remembered. In an open namespace anybody can invent groups, and these facts are sent with each change of
@@ -103,12 +107,27 @@ function wantedStep (own: GroupFacts, other: GroupFacts): Step {
     if (other.retired === own.clusterId || own.absorbed.includes(other.retired)) return accepted ? 'import' : 'accept'
     return accepted ? 'withdraw' : 'none'
   }
-  if (accepted) return other.declines.includes(own.clusterId) ? 'withdraw' : 'none'
+  if (accepted) return other.declines.includes(own.clusterId) || areRelatives(own, other) ? 'withdraw' : 'none'
   const loser = loserOf(own, other)
+  if (loser !== undefined && areRelatives(own, other)) return 'apart'
   const isAwaited = other.accepts.includes(own.clusterId)
   const declined = own.declines.includes(other.clusterId)
   if (loser === other.clusterId) return isAwaited && !declined ? 'decline' : other.declines.includes(own.clusterId) ? 'none' : 'accept'
   return loser === own.clusterId && isAwaited && !declined && own.accepts.length === 0 ? 'retire' : 'none'
+}
+
+/** Returns whether two groups contain data of the same group, or will once they have imported the third groups that they have accepted. */
+function areRelatives (a: GroupFacts, b: GroupFacts): boolean {
+  const own = new Set(familyOf(a, b))
+  return familyOf(b, a).some(id => own.has(id))
+}
+
+function familyOf ({ clusterId, ancestors = [], absorbed, accepts, awaited = [] }: GroupFacts, other: GroupFacts): string[] {
+  // Once the other group is accepted, `awaited` has its ancestors.
+  const coming = accepts.includes(other.clusterId) ? without(accepts, other.clusterId) : [...accepts, ...awaited]
+  // A group that both have accepted retires into only one of them. A group that was replaced may still run.
+  const hasMerged = (id: string): boolean => other.absorbed.includes(id) && other.replaced?.includes(id) !== true
+  return [clusterId, ...ancestors, ...absorbed, ...coming.filter(id => !hasMerged(id))]
 }
 
 /** Returns the facts that `own` commits for its next step, or undefined if it commits none. */
@@ -116,8 +135,9 @@ export function nextMergeFacts (own: GroupFacts, other: GroupFacts): MergeFacts 
   const facts = mergeFactsOf(own)
   const { accepts, declines } = facts
   switch (nextStep(own, other)) {
-    case 'accept': return { ...facts, accepts: [...accepts, other.clusterId] }
-    case 'withdraw': return { ...facts, accepts: without(accepts, other.clusterId) }
+    case 'accept':
+      return mergeFactsOf({ ...facts, accepts: [...accepts, other.clusterId], awaited: joinAncestors(own.awaited, other.ancestors) })
+    case 'withdraw': return afterCancel(facts, other.clusterId)
     case 'decline': return { ...facts, declines: [...declines, other.clusterId] }
     case 'retire': return { ...facts, retired: other.clusterId }
     default: return undefined
@@ -136,20 +156,30 @@ export function factsAfterYielding (own: MergeFacts, clusterId: string): MergeFa
   return own.retired !== undefined || own.declines.includes(clusterId) ? undefined : { ...mergeFactsOf(own), retired: clusterId }
 }
 
-function mergeFactsOf ({ accepts, declines, absorbed, replaced, retired }: MergeFacts): MergeFacts {
-  return { accepts, declines, absorbed, ...(replaced === undefined ? {} : { replaced }), ...(retired === undefined ? {} : { retired }) }
+function mergeFactsOf ({ accepts, declines, absorbed, replaced, retired, ancestors = [], awaited = [] }: MergeFacts): MergeFacts {
+  return {
+    accepts, declines, absorbed,
+    ...(replaced === undefined ? {} : { replaced }),
+    ...(retired === undefined ? {} : { retired }),
+    ...(ancestors.length === 0 ? {} : { ancestors }),
+    ...(awaited.length === 0 || accepts.length === 0 ? {} : { awaited })
+  }
 }
+
+/** Returns the facts without the fields that 0.3.0 and older refuse. */
+export function withoutAncestors (facts: MergeFacts): MergeFacts { return mergeFactsOf({ ...facts, ancestors: [], awaited: [] }) }
 
 /** Returns the facts that `own` commits once it has all of the other's state, or undefined if they are committed already. */
 export function factsAfterImport (own: GroupFacts, other: GroupFacts): MergeFacts | undefined {
   if (nextStep(own, other) !== 'import') return undefined
-  const { accepts, declines, absorbed, replaced } = own
-  return {
-    ...(replaced === undefined ? {} : { replaced }),
+  const { accepts, declines, absorbed, ancestors } = own
+  return mergeFactsOf({
+    ...own,
     accepts: without(accepts, other.clusterId),
     declines: without(declines, other.clusterId),
-    absorbed: [...new Set([...other.absorbed, ...absorbed, other.clusterId])].slice(-MAX_ABSORBED)
-  }
+    absorbed: [...new Set([...other.absorbed, ...absorbed, other.clusterId])].slice(-MAX_ABSORBED),
+    ancestors: joinAncestors(ancestors, [...other.ancestors ?? [], ...other.absorbed, other.clusterId])
+  })
 }
 
 /**
@@ -157,7 +187,7 @@ export function factsAfterImport (own: GroupFacts, other: GroupFacts): MergeFact
  * retired into this one, it has closed its log and waits, and {@link nextStep} accepts it again once it is reachable.
  */
 export function afterCancel ({ accepts, ...facts }: MergeFacts, clusterId: string): MergeFacts | undefined {
-  return accepts.includes(clusterId) ? { ...facts, accepts: without(accepts, clusterId) } : undefined
+  return accepts.includes(clusterId) ? mergeFactsOf({ ...facts, accepts: without(accepts, clusterId) }) : undefined
 }
 
 /** Returns the facts of a group that an operator puts in the place of `own`, which has lost its quorum. */
@@ -205,9 +235,21 @@ export function prove (clusterId: string, witnesses: readonly Witness[]): Proven
     if (!isMajority || !agreeing.every(other => sameCommitted(other, { voters, facts }))) continue
     // The leader's option decides, but it is not certain who leads. So the least willing voter counts.
     const willingness = WILLINGNESS[Math.min(...agreeing.map(other => WILLINGNESS.indexOf(other.facts.willingness)))]
-    return { configurationIndex, voters, witnesses: agreeing, facts: { ...facts, willingness } }
+    // Voters of older versions name no ancestors.
+    const ancestors = joinAncestors(...agreeing.map(other => other.facts.ancestors))
+    return { configurationIndex, voters, witnesses: agreeing, facts: { ...facts, willingness, ancestors } }
   }
   return undefined
+}
+
+/**
+ * Returns the cluster id of a group that makes the recovery of `clusterId` needless: that group itself if it has not retired, or one that
+ * has absorbed or replaced it. Undefined if the witnesses prove neither.
+ */
+export function groupAtWork (clusterId: string, witnesses: readonly Witness[]): string | undefined {
+  const groups = [...new Set(witnesses.map(({ facts }) => facts.clusterId))].flatMap(id => prove(id, witnesses)?.facts ?? [])
+  const working = groups.filter(({ retired }) => retired === undefined)
+  return (working.find(group => group.clusterId === clusterId) ?? working.find(({ absorbed }) => absorbed.includes(clusterId)))?.clusterId
 }
 
 function sameCommitted (a: Pick<Witness, 'voters' | 'facts'>, b: Pick<Witness, 'voters' | 'facts'>): boolean {

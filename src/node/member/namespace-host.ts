@@ -6,7 +6,7 @@ import { GREETING_MS } from '../../formation/index.js'
 import { damageIn, openGroupStorage, preloadGroup } from '../../storage/index.js'
 import { incarnationOf, peerIdOf } from '../../wire/index.js'
 import { resolvesWithin } from '../../base/async/deadlines.js'
-import { timeLimit } from '../../base/async/signals.js'
+import { LinkedSignal, timeLimit } from '../../base/async/signals.js'
 import { checkNotDeleted, storageOfChosenGroup } from './membership/chosen-group.js'
 import { Cluster } from './cluster.js'
 import { readDamageMark, writeDamageMark } from './damage/damage-mark.js'
@@ -21,6 +21,8 @@ import { MemberOperations } from './requests/member-operations.js'
 import { whyUnserved } from './requests/missing-voters.js'
 import { MemberState } from './member-state.js'
 import { Membership } from './membership/membership.js'
+import { checkRecovery } from './membership/recovery-check.js'
+import { readRecoveryMark } from '../restore/recovery-mark.js'
 import { Repair } from './damage/repair.js'
 import { Salvage } from './requests/salvage.js'
 import { SnapshotReads } from './requests/snapshot-reads.js'
@@ -215,7 +217,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
    * Loads the storage. Forming or joining a group goes on in the background, and reports by events.
    *
    * @throws StoreCorruptError if the data is damaged and cannot be repaired; also the reason why all peers refuse this node, such as a
-   * wrong key, if that is known soon
+   * wrong key, if that is known soon; ConflictError if the node was recovered, and another group is at work
    */
   async open (options: AbortOptions = {}): Promise<void> {
     const { store } = this.node
@@ -223,16 +225,10 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       throw new InvalidArgumentError('This node has no dataDir, so it can host no namespace: create it with one, or use client()')
     }
     await this.node.deletions?.opening(this.namespace)
-    const loading = this.node.openings.run(async () => {
-      // The node may have stopped while this namespace waited for its turn.
-      this.member.checkOpen()
-      try {
-        return await this.#load(store, options)
-      } catch (error) {
-        if (!(error instanceof StoreCorruptError)) throw error
-        return await this.#prepareRepair(error)
-      }
-    }, options.signal)
+    const loading = this.#load(store, options).catch(async (error: unknown) => {
+      if (!(error instanceof StoreCorruptError)) throw error
+      return await this.#prepareRepair(error)
+    })
     // A close waits for this, and then closes what was opened.
     this.#running = loading.then(() => {}, () => {})
     const storage = await loading.catch((error: unknown) => {
@@ -259,15 +255,35 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
 
   /** Loads the storage, and the group if this node has one. */
   async #load (store: OrderedStore, options: AbortOptions): Promise<GroupStorage> {
-    const forget = await preloadGroup(store, this.namespace)
-    try {
-      return await this.#loadPreloaded(store, options)
-    } finally {
-      forget()
-    }
+    const { storage, recovery } = await this.#inTurn(store, options, async () => {
+      const storage = await this.#loadStorage(store, options)
+      const recovery = await readRecoveryMark(storage)
+      if (recovery === undefined) await this.#resume(store, storage)
+      return { storage, recovery }
+    })
+    if (recovery === undefined) return storage
+    // Between two turns, because it takes seconds.
+    using linked = new LinkedSignal([this.member.signal, options.signal])
+    await checkRecovery(storage, recovery, { node: this.node, options: this.options, peers: this.membership.peers, signal: linked.signal })
+    await this.#inTurn(store, options, async () => { await this.#resume(store, storage) })
+    return storage
   }
 
-  async #loadPreloaded (store: OrderedStore, options: AbortOptions): Promise<GroupStorage> {
+  /** Runs `load` when it is this namespace's turn to read from the disk. */
+  async #inTurn<T> (store: OrderedStore, { signal }: AbortOptions, load: () => Promise<T>): Promise<T> {
+    return await this.node.openings.run(async () => {
+      // The node may have stopped while this namespace waited for its turn.
+      this.member.checkOpen()
+      const forget = await preloadGroup(store, this.namespace)
+      try {
+        return await load()
+      } finally {
+        forget()
+      }
+    }, signal)
+  }
+
+  async #loadStorage (store: OrderedStore, options: AbortOptions): Promise<GroupStorage> {
     const [{ clock, keyRings, newId }, { clusterId }] = [this.node, this.options]
     if (clusterId !== undefined) keyRings?.checkFree(Buffer.from(clusterId, 'hex'), this.namespace)
     const stored = await this.#openStorage(store)
@@ -276,7 +292,11 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     await checkNotDeleted(stored, this.options, this.node.deletions)
     const reopen = async (): Promise<GroupStorage> => await this.#openStorage(store)
     const warn = (message: string): void => { this.node.warn(message, 'chosenGroup') }
-    const storage = this.#storage = await storageOfChosenGroup(stored, { options: this.options, now: clock.wall(), newId, reopen, warn })
+    return this.#storage = await storageOfChosenGroup(stored, { options: this.options, now: clock.wall(), newId, reopen, warn })
+  }
+
+  /** Begins to answer peers, and opens the group if the storage has one. */
+  async #resume (store: OrderedStore, storage: GroupStorage): Promise<void> {
     this.member.groupId = storage.identity?.clusterId
     await this.membership.start(storage)
     // A node with an identity never forms again, or it could found a second group beside its own.
@@ -295,7 +315,6 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       // The only voter need not wait for another leader.
       if (voters.length === 1 && outgoing.length === 0) this.openGroup?.hurryElection(voters[0])
     }
-    return storage
   }
 
   /** Does the next step of this node's life in the namespace. If it fails, so does the handle. */

@@ -1,5 +1,6 @@
 import { logInfo } from '../../base/log.js'
 import { KvMachine, MachineAdapter } from '../../machine/index.js'
+import { isUpkeep } from '../../machine/kv/definitions/kv-command.js'
 import { closesLog, isDeleted } from '../../access/policy.js'
 import { isMember, peerPart, viewMembers } from '../../protocol/group-view.js'
 import { requireField } from '../../protocol/requests.js'
@@ -20,7 +21,7 @@ import type { Timer } from '../../base/async/clock.js'
 import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { Engine, GroupHandle, LeaderChange } from '../../engine/index.js'
 import type { ClockReading } from '../../kv-service/leader/member-clock.js'
-import type { MemberId } from '../../raft/types.js'
+import type { Entry, MemberId } from '../../raft/types.js'
 import type { GroupStorage, OrderedStore, StoreOp } from '../../storage/index.js'
 import type { BackupSchedule } from '../backups/backup-schedule.js'
 import type { MachineKindGuard } from './machine-kind.js'
@@ -29,6 +30,9 @@ import type { RoundPacerInit } from './requests/round-pacer.js'
 
 /** Number of election timeouts for which the first founder stands for election by itself. Later, Raft's own timeouts are enough. */
 const HURRY_TIMEOUTS = 5
+
+const isCommand = ({ kind }: Entry): boolean => kind === 'command'
+const isWriteToKv = (entry: Entry): boolean => isCommand(entry) && !isUpkeep(entry.data)
 
 /** The namespace that a group belongs to. Its parts outlive the group. */
 export interface GroupHost extends MemberParts {
@@ -67,7 +71,7 @@ export class OpenGroup {
 
   private constructor (
     private readonly host: GroupHost, readonly group: GroupHandle, readonly machine: KvMachine | MachineAdapter,
-    readonly storage: GroupStorage
+    readonly storage: GroupStorage, private readonly uptime: GroupUptime
   ) {
     const { member, node, membership: { peers }, log } = host
     this.scrubber = new Scrubber({ group, machine, storage, member, node, peers, log })
@@ -100,17 +104,18 @@ export class OpenGroup {
         checkConfiguration: host.machineKind?.check ?? (configuration => { checkBuiltIn(namespace, configuration) }),
         hasReaders: machine instanceof KvMachine ? () => kv.hasReaders : undefined,
         onMark: index => open?.scrubber.onMark(index),
+        onApplied: (entries, liveTerm) => { if (open !== undefined) open.#noteWork(entries, liveTerm) },
         retention: machine instanceof KvMachine ? () => retentionFor(machine.quota, options) : undefined,
         limits: { maxUncommittedBytes: limits.uncommitted, maxAppendBytes: limits.append }
-      }), machine, storage)
+      }), machine, storage, uptime)
     } finally {
       if (open === undefined) node.keyRings?.close(clusterId)
     }
-    open.#start(uptime, lastReading)
+    open.#start(lastReading)
   }
 
-  #start (uptime: GroupUptime, lastReading: ClockReading | undefined): void {
-    const { group, machine, host, host: { member, options } } = this
+  #start (lastReading: ClockReading | undefined): void {
+    const { group, machine, uptime, host, host: { member, options } } = this
     host.onOpened(this)
     if (machine instanceof KvMachine) host.kv.open(group, machine, lastReading)
     if (options.backups !== undefined) this.openBackups()
@@ -121,8 +126,6 @@ export class OpenGroup {
     })
     group.addEventListener('configuration', ({ detail: { index } }) => { if (this.#isCurrent) this.#onConfiguration(index) })
     group.addEventListener('failed', ({ detail }) => { if (this.#isCurrent) host.onGroupFailure(detail) })
-    const storeUptime = (): void => { if (this.#isWorking) void this.storeNotes(undefined) }
-    group.addEventListener('applied', () => { uptime.noteWork(storeUptime) })
     host.membership.opened(group, uptime)
     this.#beginCatchUp()
     // A leader that was announced before the membership was ready for it is announced again.
@@ -136,6 +139,7 @@ export class OpenGroup {
   stopWork (): void {
     this.#isWorking = false
     this.#electionTimer?.cancel()
+    this.uptime.stop()
     this.#endCatchUp()
     this.backups?.stop()
     this.backups = undefined
@@ -205,6 +209,14 @@ export class OpenGroup {
     }
     this.#electionTimer = clock.setTimer(group.status().configuration.voters.length === 1 ? 0 : heartbeatMs, stand)
   }
+
+  #noteWork (entries: readonly Entry[], liveTerm: number | undefined): void {
+    if (!this.#isWorking) return
+    const write = entries.findLast(this.machine instanceof KvMachine ? isWriteToKv : isCommand)
+    this.uptime.noteWork(write, write?.term === liveTerm, this.#storeUptime)
+  }
+
+  readonly #storeUptime = (): void => { void this.storeNotes(undefined) }
 
   /** Stores the uptime, and a reading of the clock. The write is not synced and may fail, because the group can do without both. */
   async storeNotes (reading: ClockReading | undefined): Promise<void> {

@@ -1,24 +1,28 @@
 import { equalBytes } from '../../base/bytes.js'
 import { Reader, Writer } from '../../base/codec.js'
-import { joinUptimes, noUptime, withoutHoles } from '../../formation/index.js'
+import { GONE_ON_MS, joinUptimes, noUptime, timeWithLeader, withoutHoles } from '../../formation/index.js'
 import { decodeStored } from '../../storage/index.js'
 import { decodeUptime, encodeUptime, MAX_ROUND_TRIP_MS } from '../../protocol/uptime-codec.js'
 import { monotonicTime } from '../../protocol/witnesses.js'
 import type { NodeContext } from '../context/node-context.js'
+import type { Timer } from '../../base/async/clock.js'
+import type { Entry } from '../../raft/types.js'
 import type { Uptime } from '../../formation/index.js'
 import type { GroupStorage, StoreOp } from '../../storage/index.js'
 
 const STORED_NAME = 'uptime'
 /** A group without a leader for at most this many election timeouts has had an election, and no outage. */
 const ELECTION_TIMEOUTS = 3
-/** Time from a change of the state until the record is stored, in ms. */
+/** Longest time from a change of the state until the record is stored, in ms. */
 const STORE_MS = 5_000
+const STORE_SLACK_MS = 100
 
 type UptimeStorage = Pick<GroupStorage, 'getStable' | 'identity' | 'namespace' | 'putStable'>
 
 /**
- * Records when a group had a leader, for the case that it meets a group that was recovered in its place. The record is not replicated.
- * Members ask each other for their records, and each stores its own after changes of the state and at an orderly stop.
+ * Records when a group had a leader and took its last write, for the case that it meets a group that was recovered in its place. The
+ * record is not replicated. Members ask each other for their records, and each stores its own after changes of the state and at an
+ * orderly stop.
  */
 export class GroupUptime {
   #past = noUptime
@@ -27,15 +31,17 @@ export class GroupUptime {
   /** End of that span. Undefined while there is a leader. */
   #until: number | undefined
   #lacksPast = false
-  #isStoreDue = false
+  /** Time of the last write of a caller. It is not in `#past`, because it changes with every write. */
+  #wroteAt = -Infinity
+  #storedAt = -Infinity
+  #due: { readonly at: number, readonly timer: Timer } | undefined
 
   constructor (private readonly node: Pick<NodeContext, 'clock' | 'pauses'>, private readonly electionMs: number) {}
 
   get record (): Uptime {
     const { clock, pauses } = this.node
-    if (this.#since === undefined) return this.#past
-    const holes = pauses?.list ?? []
-    return joinUptimes(this.#past, { ...noUptime, spans: withoutHoles({ from: this.#since, to: this.#until ?? clock.now() }, holes) })
+    const spans = this.#since === undefined ? [] : withoutHoles({ from: this.#since, to: this.#until ?? clock.now() }, pauses?.list ?? [])
+    return joinUptimes(this.#past, { ...noUptime, spans, wroteAt: this.#wroteAt })
   }
 
   /** Whether the group has a leader, or is probably electing one. */
@@ -69,7 +75,10 @@ export class GroupUptime {
   }
 
   /** Adds the record of another member. */
-  add (other: Uptime): void { this.#past = joinUptimes(this.#past, other) }
+  add (other: Uptime): void {
+    this.#past = joinUptimes(this.#past, other)
+    this.#wroteAt = Math.max(this.#wroteAt, other.wroteAt ?? -Infinity)
+  }
 
   /** Adds the record in the response of another member. `askedAt`: the time of the request. Members of older versions send none. */
   addResponse (bytes: Uint8Array | undefined, askedAt: number): void {
@@ -95,14 +104,40 @@ export class GroupUptime {
     })
   }
 
-  /** Call it when entries were applied. It calls `save` a few seconds later, so an idle group writes nothing. */
-  noteWork (save: () => void): void {
-    if (this.#isStoreDue) return
-    this.#isStoreDue = true
-    this.node.clock.setTimer(STORE_MS, () => {
-      this.#isStoreDue = false
+  /**
+   * Call it when entries were applied. `write`: the last of them that a caller has sent. `isLive`: the present leader appended it.
+   * It calls `save` at most every few seconds, and an idle group writes nothing.
+   */
+  noteWork (write: Pick<Entry, 'time'> | undefined, isLive: boolean, save: () => void): void {
+    const { clock } = this.node
+    const now = clock.now()
+    // Only the wall clock can tell the age of an entry that is applied late, as after a restart.
+    if (write !== undefined) this.#wroteAt = Math.max(this.#wroteAt, isLive ? now : monotonicTime(clock, write.time))
+    // The first write after a pause is stored at once. It may be the only one before all members crash.
+    this.#storeAt(write === undefined ? now + STORE_MS : Math.max(now, this.#storedAt + STORE_MS), save)
+  }
+
+  /** Cancels the next call of `save`. */
+  stop (): void {
+    this.#due?.timer.cancel()
+    this.#due = undefined
+  }
+
+  #storeAt (at: number, save: () => void): void {
+    if (this.#due !== undefined && this.#due.at <= at + STORE_SLACK_MS) return
+    const { clock } = this.node
+    this.stop()
+    const timer = clock.setTimer(at - clock.now(), () => {
+      this.#due = undefined
+      this.#storedAt = clock.now()
       save()
+      // A group can go on by idling after a write. The disk must say so, because all members may crash later.
+      const { record } = this
+      const written = record.spans.findLast(({ from }) => from <= this.#wroteAt)
+      const missingMs = written === undefined ? 0 : GONE_ON_MS - timeWithLeader(record, written.from)
+      if (missingMs > 0 && this.isWorking) this.#storeAt(clock.now() + missingMs + STORE_SLACK_MS, save)
     })
+    this.#due = { at, timer }
   }
 
   store (ops: StoreOp[], storage: UptimeStorage): void {

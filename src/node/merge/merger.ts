@@ -4,13 +4,13 @@ import { MembershipError } from '../../errors.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { hex } from '../../base/bytes.js'
 import {
-  factsAfterImport, factsAfterOutliving, factsAfterYielding, nextMergeFacts, nextStep, noMerge, WILLINGNESS
+  factsAfterImport, factsAfterOutliving, factsAfterYielding, nextMergeFacts, nextStep, noMerge, WILLINGNESS, withoutAncestors
 } from '../../formation/index.js'
 import { adoptQuota, importState, raiseRevision } from './importer.js'
 import { OtherGroupReader } from './other-group-reader.js'
 import { RecoveryClaims } from './recovery-claims.js'
 import { policyOf } from '../../access/policy-edits.js'
-import { digestOfRules, encodePolicy, setRole } from '../../access/policy.js'
+import { ancestorsOf, digestOfRules, encodePolicy, setRole } from '../../access/policy.js'
 import { peerPart } from '../../protocol/group-view.js'
 import { Witnesses } from '../../protocol/witnesses.js'
 import { LazySet } from '../../base/memory/lazy-collections.js'
@@ -114,7 +114,8 @@ export class Merger {
       return { clusterId, configurationIndex: 0, settled: false, voters: [], provisional: false, willingness: 0, ...none }
     }
     const { configuration, configurationIndex, configurationPending, leader } = group.status()
-    const { accepts, declines, absorbed, replaced = [], retired, provisional, willingness, rules } = this.#factsOf(group, configuration)
+    const facts = this.#factsOf(group, configuration)
+    const { accepts, declines, absorbed, replaced = [], retired, ancestors = [], provisional, willingness, rules } = facts
     const { from = '', founder, predecessors = [] } = policyOf(configuration).origin ?? {}
     const index = predecessors.find(({ clusterId }) => clusterId === from)?.index
     return {
@@ -128,7 +129,7 @@ export class Merger {
       declines: [...declines],
       absorbed: [...absorbed],
       replaced: [...replaced],
-      ancestors: [],
+      ancestors: [...ancestors],
       rules,
       hasLeader: leader !== undefined,
       majorities: this.#majorities,
@@ -149,6 +150,7 @@ export class Merger {
     const policy = policyOf(configuration)
     return {
       ...policy.merge ?? noMerge,
+      ancestors: ancestorsOf(policy),
       clusterId: hex(group.clusterId),
       provisional: policy.provisional === true,
       willingness: this.#willingness,
@@ -176,6 +178,7 @@ export class Merger {
     const { clusterId } = other.facts
     const step = nextStep(this.#factsOf(group, group.status().configuration), other.facts)
     if (step === 'move') return await this.#considerMove(group, other, signal)
+    if (step === 'apart') return this.#report(step, clusterId)
     if (step === 'none' || !this.init.isLeading()) return
     if ((step === 'accept' || step === 'retire') && !await this.#admits(other, signal)) return
     this.#report(step, clusterId)
@@ -215,7 +218,8 @@ export class Merger {
     await this.init.editPolicy(group, configuration => {
       const merge = change(this.#factsOf(group, configuration))
       const policy = readers.reduce((policy, peer) => setRole(policy, peer, new Uint8Array(0), 'read'), policyOf(configuration))
-      return merge === undefined ? undefined : encodePolicy({ ...policy, merge })
+      if (merge === undefined) return undefined
+      return encodePolicy({ ...policy, merge: commandSetOf(configuration) >= NEEDED_SETS.ancestors ? merge : withoutAncestors(merge) })
     })
   }
 
@@ -276,6 +280,7 @@ export class Merger {
 
 const STEP_TEXTS: Readonly<Record<Step, string>> = {
   none: 'nothing is to be done',
+  apart: 'both have data of the same earlier group, which a merge would repeat. So both stay until you decide',
   accept: 'this group takes over its state once it has retired',
   decline: 'this group is established now, and no longer gives way to it',
   withdraw: 'this group does not take over its state any more',

@@ -1,7 +1,7 @@
 import { hex } from '../../base/bytes.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { LazySet } from '../../base/memory/lazy-collections.js'
-import { isRemoved, emptyRecord, noMerge, verdictOn } from '../../formation/index.js'
+import { isRemoved, emptyRecord, hasGoneOn, noMerge, verdictOn } from '../../formation/index.js'
 import { policyOf } from '../../access/policy-edits.js'
 import { allMembers, peerPart } from '../../protocol/group-view.js'
 import type { GroupUptime } from './group-uptime.js'
@@ -59,26 +59,28 @@ export class RecoveryClaims {
   async respond (group: GroupHandle, other: Proven, signal: AbortSignal): Promise<ClaimResponse> {
     const { clusterId } = other.facts
     const { leader, configuration, committedConfiguration } = group.status()
-    const { declines, retired = clusterId } = mergeFactsIn(configuration)
+    const { declines, retired } = mergeFactsIn(configuration)
     if (declines.includes(clusterId)) return { step: 'stay', why: DECLINED }
     if (mergeFactsIn(committedConfiguration).retired === clusterId) return GIVE_WAY
     // Members of older versions decide each by itself. So does a group whose log is closed for another reason.
-    const decidesTogether = commandSetOf(configuration) >= NEEDED_SETS.recoveryVerdicts && retired === clusterId
+    const decidesTogether = commandSetOf(configuration) >= NEEDED_SETS.recoveryVerdicts && (retired ?? clusterId) === clusterId
     if (!decidesTogether && leader !== undefined && !sharesVoter(group, other)) this.#noteDeclined(clusterId)
     const fellows = this.#declined.has(clusterId) ? [] : await this.#askFellows(group, signal)
     if (fellows.some(({ facts }) => facts.declines.includes(clusterId))) this.#noteDeclined(clusterId)
     if (this.#declined.has(clusterId)) return this.#decline(this.#isBelieved(group, other), DECLINED)
     if (configuration.voters.length === 0) return await this.#respondAsNewcomer(group, other, fellows, signal)
+    if (fellows.some(({ facts, settled }) => settled && facts.retired === clusterId)) return GIVE_WAY
+    const uptime = this.init.uptime()
+    for (const fellow of fellows) if (fellow.uptime !== undefined) uptime.add(fellow.uptime)
+    const goesOn = retired === undefined && hasGoneOn(hex(group.clusterId), uptime.record, other.witnesses)
+    if (goesOn) return this.#decline(this.#isBelieved(group, other), GONE_ON)
     if (!decidesTogether) return this.#isBelieved(group, other) ? GIVE_WAY : UNPROVEN
     return await this.#decideTogether(group, other, fellows, signal)
   }
 
   async #decideTogether (group: GroupHandle, other: Proven, fellows: readonly Witness[], signal: AbortSignal): Promise<ClaimResponse> {
-    if (fellows.some(({ facts, settled }) => settled && facts.retired === other.facts.clusterId)) return GIVE_WAY
-    const uptime = this.init.uptime()
-    for (const fellow of fellows) if (fellow.uptime !== undefined) uptime.add(fellow.uptime)
     const verdict = await this.#verdictOn(group, other, signal)
-    const { isWorking } = uptime
+    const { isWorking } = this.init.uptime()
     if (verdict === undefined && !this.#isBelieved(group, other)) return isWorking ? { step: 'stay' } : UNPROVEN
     if (verdict === undefined && isWorking && !sharesVoter(group, other)) return this.#decline(true, WHY_STAY.unknown)
     // The group may have given way, because its leader knew that the removal came after the recovery.
@@ -164,6 +166,7 @@ const WHY_STAY = {
   'was-outside': bothStay('from a node that is no member any more'),
   unknown: bothStay('from a node that has no vote here, and this group works')
 }
+const GONE_ON = bothStay('which has gone on since then, and has taken writes')
 const DECLINED = bothStay('which has declined to give way')
 const CHOSEN = 'it replaces the group that the option clusterId (--cluster) has chosen. To join it instead, start without that option'
 const GIVE_WAY: ClaimResponse = {

@@ -2,6 +2,8 @@ import { UnavailableError } from '../../errors.js'
 import { hex } from '../../base/bytes.js'
 import { newOrigin } from '../../base/group-origin.js'
 import { decodePolicy, emptyPolicy } from '../../access/policy.js'
+import { allMembers, peerPart } from '../../protocol/group-view.js'
+import { putRecoveryMark } from './recovery-mark.js'
 import { highestRevision, storedEntries } from './stored-group.js'
 import { configurationEntry, firstConfiguration, POSITIONS, raiseEntry, startAbove, TERMS } from './restored-group.js'
 import type { StoredGroup } from './stored-group.js'
@@ -11,7 +13,7 @@ import type { StoreOp } from '../../storage/index.js'
 
 /**
  * Replaces a stored group by a new one with its whole log, in one batch. This node is the only member. `replaces`: cluster id of a group
- * whose members and clients move to the new one by themselves.
+ * whose members and clients move to the new one by themselves. The node then asks for that group before it first serves.
  */
 export async function foundFromCopy (
   { store, self, identity, now, ended, revision = 0 }: Founding, group: StoredGroup, replaces?: Uint8Array
@@ -23,9 +25,10 @@ export async function foundFromCopy (
   const time = Math.max(last.time, now)
   const entries: Entry[] = []
   const next = (): { index: number, term: number, time: number } => ({ index: last.index + entries.length + 1, term, time })
-  const { policy } = initial.configurations.at(-1)?.configuration ?? {}
+  const old = initial.configurations.at(-1)?.configuration
+  const { policy } = old ?? {}
   const { origin } = policy === undefined ? emptyPolicy : decodePolicy(policy)
-  const source = { clusterId: hex(storage.identity?.clusterId as Uint8Array), index: last.index, origin }
+  const source = { clusterId: hex(storage.identity?.clusterId as Uint8Array), index: last.index, time: last.time, origin }
   const recovered = { ...newOrigin('recovery', source, now, ended), ...(replaces === undefined ? {} : { founder: self }) }
   const configuration = firstConfiguration(self, identity, policy, replaces, recovered)
   entries.push(configurationEntry(next(), configuration))
@@ -37,6 +40,10 @@ export async function foundFromCopy (
   const ops: StoreOp[] = []
   // This node is the only member, so the whole log is committed by decision of the operator.
   storage.refound(ops, identity, { entries, hardState: { term, commit: last.index + entries.length } })
+  if (replaces !== undefined) {
+    const members = (old === undefined ? [] : allMembers(old)).map(peerPart).filter(peer => peer !== self)
+    putRecoveryMark(ops, storage, identity, { from: hex(replaces), members })
+  }
   await store.batch(ops, { sync: true })
 }
 

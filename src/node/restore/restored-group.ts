@@ -2,10 +2,10 @@ import { randomBytes } from 'node:crypto'
 import { hex } from '../../base/bytes.js'
 import { COMMAND_SET } from '../../base/command-set.js'
 import { InvalidArgumentError } from '../../errors.js'
-import { factsOfRecovery } from '../../formation/index.js'
+import { factsOfRecovery, joinAncestors, noMerge } from '../../formation/index.js'
 import { encodeKvCommand } from '../../machine/index.js'
 import { encodeConfiguration, makeConfiguration, MAX_POLICY_LENGTH } from '../../raft/configuration.js'
-import { decodePolicy, emptyPolicy, encodePolicy } from '../../access/policy.js'
+import { ancestorsOf, decodePolicy, emptyPolicy, encodePolicy } from '../../access/policy.js'
 import { memberId } from '../../wire/index.js'
 import type { GroupOrigin } from '../../base/group-origin.js'
 import type { Configuration, Entry } from '../../raft/types.js'
@@ -73,7 +73,8 @@ export function newIdentity (): GroupIdentity {
 export function firstConfiguration (
   peer: string, { incarnation }: GroupIdentity, policy: string | undefined, replaces?: Uint8Array, origin?: GroupOrigin
 ): Configuration {
-  const { admission, authorized, roles, machine, merge, record } = policy === undefined ? emptyPolicy : decodePolicy(policy)
+  const old = policy === undefined ? emptyPolicy : decodePolicy(policy)
+  const { admission, authorized, roles, machine, merge, record } = old
   const { removed = [] } = record ?? {}
   const rules = {
     // The others drop the messages of a member that is not on the allow-list.
@@ -84,8 +85,10 @@ export function firstConfiguration (
     ...(admission === undefined ? {} : { admission }),
     ...(replaces === undefined ? {} : { merge: factsOfRecovery(merge, hex(replaces)) })
   }
-  // The data must come back also if the rules leave no room for the origin.
-  const whole = encodePolicy({ ...rules, origin })
+  // The data may contain a part of each group that the old one had accepted.
+  const ancestors = origin && joinAncestors([...ancestorsOf(old), ...merge?.awaited ?? [], ...merge?.accepts ?? [], origin.from])
+  // The data must come back also if the rules leave no room for the origin and the ancestors.
+  const whole = encodePolicy({ ...rules, origin, ...ancestors && { merge: { ...rules.merge ?? noMerge, ancestors } } })
   const next = whole.length <= MAX_POLICY_LENGTH ? whole : encodePolicy(rules)
   return { ...makeConfiguration([memberId(peer, incarnation)]), policy: next, commandSet: COMMAND_SET }
 }

@@ -97,6 +97,18 @@ export function featureOf (command: KvCommand): string {
 /** Returns whether an encoded command is a put without a ttl, or a delete. */
 export const isPlainWrite = (bytes: Uint8Array): boolean => bytes[0] === PUT || bytes[0] === DELETE || bytes[0] === PUT_LEASED
 
+const UPKEEP_TAGS = new Set((['revoke', 'tick', 'date-tick', 'compact', 'quota-count'] as const).flatMap(type => {
+  return Object.keys(COMMANDS[type].read).map(Number)
+}))
+
+/** Returns whether an encoded command is of a kind that a leader also appends without any caller, such as the expiry of a lease. */
+export function isUpkeep (bytes: Uint8Array): boolean {
+  let at = 0
+  // A stamp has three numbers, and the last byte of each is below 0x80.
+  if (bytes[0] === STAMPED) for (let ends = 0; ends < 4 && at < bytes.length; at++) if (bytes[at] < 0x80) ends++
+  return UPKEEP_TAGS.has(bytes[at])
+}
+
 export function encodeKvCommand (command: KvCommand): Uint8Array {
   if (command.type === 'put' && (command.lease ?? 0) === 0 && command.ttl === undefined) return encodePut(command.key, command.value)
   // Pushes come in bursts, and are copied into a bundle like puts.

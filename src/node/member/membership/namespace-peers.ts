@@ -44,6 +44,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
   readonly #booked: BookedMembers | undefined
   #registration: Registration | undefined
   #stopWatching: (() => void) | undefined
+  #isStarted = false
   #isSettled = false
 
   constructor (private readonly init: NamespacePeersInit) {
@@ -53,7 +54,10 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
     this.#booked = node.addressBook?.enter(init.member.namespace)
   }
 
+  /** Begins to look for peers. Later calls do nothing. */
   start (): void {
+    if (this.#isStarted) return
+    this.#isStarted = true
     const { node, options: { keys, bootstrap, useDht } } = this.init
     node.exchange.enter(this)
     this.#stopWatching = keys?.onChange(() => { node.exchange.changed(this) })

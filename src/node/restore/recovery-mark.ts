@@ -1,0 +1,37 @@
+import { Reader, Writer } from '../../base/codec.js'
+import { decodeStored } from '../../storage/index.js'
+import type { GroupIdentity, GroupStorage, StoreOp } from '../../storage/index.js'
+
+/** The note that a recovery leaves on its node. While it exists, the recovered group has never served. */
+export interface RecoveryMark {
+  /** Cluster id of the old group, in hex. */
+  readonly from: string
+  /** Peer ids of the other members on the recovered disk. */
+  readonly members: readonly string[]
+  /** Cluster id of the group that was found at work: the old one, or one that has taken it over. Undefined if none was found so far. */
+  readonly working?: string | undefined
+}
+
+const NAME = 'recovery'
+
+/** Returns the mark of this incarnation, if it has one. */
+export async function readRecoveryMark (storage: GroupStorage): Promise<RecoveryMark | undefined> {
+  const stored = storage.identity === undefined ? undefined : await storage.getStable(NAME)
+  if (stored === undefined) return undefined
+  return decodeStored(storage.namespace, 'its note of the recovery', () => {
+    const body = new Reader(stored)
+    const [incarnation, from, working] = [body.text(), body.text(), body.text()]
+    const members: string[] = []
+    while (body.left > 0) members.push(body.text())
+    return incarnation === storage.identity?.incarnation ? { from, members, working: working === '' ? undefined : working } : undefined
+  })
+}
+
+/** Adds the write that stores the mark for `identity`. */
+export function putRecoveryMark (ops: StoreOp[], storage: GroupStorage, { incarnation }: GroupIdentity, mark: RecoveryMark): void {
+  const body = new Writer().text(incarnation).text(mark.from).text(mark.working ?? '')
+  for (const peer of mark.members) body.text(peer)
+  storage.putStable(ops, NAME, body.finish())
+}
+
+export function deleteRecoveryMark (ops: StoreOp[], storage: GroupStorage): void { storage.putStable(ops, NAME, undefined) }
