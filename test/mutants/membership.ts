@@ -105,7 +105,7 @@ export const membership = [
       bug: 'A group that was down during the recovery of its learner stays if it has a leader again',
       find: "return at === undefined ? undefined : 'was-down'",
       replace: 'return undefined',
-      caughtBy: 'recovery',
+      caughtBy: 'operator',
       seeds: 50
     },
     {
@@ -113,7 +113,7 @@ export const membership = [
       bug: 'A group that was working gives way to the needless recovery of one of its members',
       find: 'from <= at && at <= to',
       replace: 'from <= at && at <= to && from > to',
-      caughtBy: 'recovery',
+      caughtBy: 'operator',
       seeds: 50
     }
   ])

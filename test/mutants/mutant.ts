@@ -11,7 +11,7 @@ export interface Mutant {
   readonly find: string
   readonly replace: string
   /** The simulation suite that catches the bug, or the path of a test if no suite can. */
-  readonly caughtBy: 'core' | 'reads' | 'recovery' | 'nodes' | 'leases' | 'results' | 'platform' | 'homes' | `test/${string}.test.ts`
+  readonly caughtBy: 'core' | 'reads' | 'operator' | 'nodes' | 'leases' | 'results' | 'platform' | 'homes' | `test/${string}.test.ts`
   /** The suite must catch the bug in the seeds from 1 to this one. */
   readonly seeds?: number
 }

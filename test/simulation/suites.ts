@@ -198,14 +198,14 @@ export const suites: readonly Suite[] = [
     }
   },
   {
-    name: 'recovery',
-    // `npm test` runs a few in nodes/recovery/recovery.test.ts.
+    name: 'operator',
+    // `npm test` runs a few in nodes/operator/operator.test.ts.
     seeds: 0,
     longSeeds: 1_000,
     hangMs: HANG_MS,
     run: async seed => {
-      const [{ inMacrotask }, { runRecovery }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/recovery/run.js')])
-      return await inMacrotask(() => runRecovery(seed))
+      const [{ inMacrotask }, { runOperator }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/operator/run.js')])
+      return await inMacrotask(() => runOperator(seed))
     }
   }
 ]

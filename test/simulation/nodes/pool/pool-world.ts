@@ -67,8 +67,8 @@ export class PoolWorld extends World {
 
   override describe (): string { return super.describe() }
 
-  /** Starts a node and its pool, unless it runs or is lost. */
-  start (node: SimNode): void {
+  /** Starts a node and its pool, unless it runs or is lost. `opensAfterMs`: the time that its program takes until it opens the pool. */
+  start (node: SimNode, opensAfterMs = 0): void {
     if (node.up || this.lost.has(node)) return
     this.used.add(node)
     this.watch.started(node)
@@ -78,8 +78,10 @@ export class PoolWorld extends World {
     const founders = this.nodes.slice(0, FOUNDERS).map(({ peer }) => peer)
     const ports = simulatedPorts(this, node, POOL, host => { this.follow(node, host) })
     const { byName } = node.shared.pools
-    byName.set(POOL, undefined)
-    node.started.then(async () => await createPool(ports, POOL, {
+    const opening = (): void => { byName.set(POOL, undefined) }
+    if (opensAfterMs === 0) opening()
+    const due = opensAfterMs === 0 ? node.started : life.sleep(opensAfterMs).then(opening)
+    due.then(async () => await createPool(ports, POOL, {
       repairAfter: REPAIR_MS,
       zone: zones === undefined ? undefined : `z${index % zones}`,
       directory: { preset: 'local', bootstrap: index < FOUNDERS ? { mode: 'founders', founders } : { mode: 'join' } },

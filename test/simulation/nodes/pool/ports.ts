@@ -1,15 +1,14 @@
-import { resolveClientOptions, resolveJoinOptions } from '../../../../src/api/options.js'
+import { findingClient } from '../finding-client.js'
+import { resolveJoinOptions } from '../../../../src/api/options.js'
 import { InvalidArgumentError } from '../../../../src/errors.js'
-import { Client } from '../../../../src/client/client.js'
-import { ClientFinder } from '../../../../src/client/client-finder.js'
 import { NamespaceHost } from '../../../../src/node/member/namespace-host.js'
-import { signOwnJoin } from '../../../../src/net/peers/own-join.js'
 import { NodeAdoptionPorts } from '../../../../src/node/service/adoption-ports.js'
 import { knownDirectories } from '../../../../src/node/service/known-directories.js'
 import { poolMemory } from '../../../../src/node/service/pool-ports.js'
 import type { SimNode } from '../sim-node.js'
 import type { World } from '../world.js'
 import type { ClientOptions } from '../../../../src/api/api.js'
+import type { Client } from '../../../../src/client/client.js'
 import type { ClientInit } from '../../../../src/client/client-requests.js'
 import type { NodeContext } from '../../../../src/node/context/node-context.js'
 import type { PoolPorts } from '../../../../src/pool/ports.js'
@@ -18,17 +17,11 @@ import type { PoolPorts } from '../../../../src/pool/ports.js'
 export function simulatedPorts (world: World, node: SimNode, pool: string, onHost: (host: NamespaceHost) => void): PoolPorts {
   const { hosts, alive: life } = node
   const context: NodeContext = { ...node.shared, makeGuest: (namespace, clusterId, options, { trusts }) => client(namespace, options, { clusterId, trusts }) }
-  const { clock, random, newId, port, logger, store, deletions } = context
+  const { clock, random, logger, store, deletions } = context
   const log = logger.forComponent('pool')
 
   function client (namespace: string, given?: ClientOptions, guest?: Pick<ClientInit, 'clusterId' | 'trusts'>): Client {
-    const options = resolveClientOptions(given)
-    return new Client({
-      namespace, ...guest, options, port, clock, random, newId, log,
-      self: node.peer,
-      finder: (routing, group) => new ClientFinder(namespace, options.peers, context, routing, group, () => undefined, () => guest === undefined && hosts.has(namespace)),
-      signJoin: async (group, incarnation) => await signOwnJoin(context, namespace, group, incarnation)
-    })
+    return findingClient(node, context, namespace, given, guest)
   }
 
   /** The promises of a crashed process may still settle. They must not touch the hosts of the next one. */

@@ -1,0 +1,88 @@
+import { checkWrites, contentsOf, shows } from './data-promises.js'
+import { LOOK_MS, short } from './history.js'
+import { SETTLE_MS } from './operator-world.js'
+import { bringBack } from '../nemesis.js'
+import { Violation } from '../oracle.js'
+import type { OperatorWorld } from './operator-world.js'
+import type { SimNode } from '../sim-node.js'
+
+/** The operator decides once no node has changed its group for this long. */
+const PATIENCE_MS = 15_000
+const ALARM_MS = 45_000
+const CLIENTS_MS = 40_000
+
+/** The claim that all nodes, and the clients of the groups `of`, end in one group without help. */
+export interface Union { readonly promise: string, readonly of: readonly string[] }
+
+/**
+ * Connects all machines, and judges what the groups do by themselves. If several are left, the operator chooses one, and moves the other
+ * nodes with `clusterId`. Returns the group that is left.
+ */
+export function meet (world: OperatorWorld, union?: Union): string {
+  const { history, random } = world
+  world.trace('all machines reach each other')
+  world.mesh.healAll()
+  world.pass(2_000)
+  if (union !== undefined) world.until(union.promise, SETTLE_MS, () => groupsOf(world).length === 1)
+  awaitOneOrAlarm(world)
+  const working = (): string[] => groupsOf(world).filter(group => world.leaderOf(group) !== undefined)
+  world.until('some group works', SETTLE_MS, () => working().length > 0)
+  world.pass(LOOK_MS)
+  checkWrites(world, new Map(working().map(group => [group, contentsOf(world, group)])))
+
+  const chosen = random.pick(working())
+  const others = world.running.filter(node => world.hostOf(node)?.clusterId !== chosen)
+  if (others.length > 0) world.trace(`the operator chooses ${short(chosen)}`)
+  world.stop(others)
+  for (const node of [...others, ...world.refused]) world.start(node, { clusterId: chosen })
+  awaitMembers(world, chosen)
+  if (union !== undefined) awaitClients(world, union, chosen)
+
+  const contents = contentsOf(world, chosen)
+  const inherited = [...history.owed].flatMap(([group, writes]) => writes.filter(write => group === chosen || shows(contents, write)))
+  history.owed = new Map([[chosen, inherited]])
+  history.moves = []
+  return chosen
+}
+
+const groupsOf = (world: OperatorWorld): string[] => [...new Set(world.running.flatMap(node => world.hostOf(node)?.clusterId ?? []))]
+
+function awaitOneOrAlarm (world: OperatorWorld): void {
+  const { scheduler } = world
+  const places = (): string => world.running.map(node => world.hostOf(node)?.clusterId).join()
+  const isSilent = (node: SimNode): boolean => world.clusterOf(node).stats().otherGroups.length === 0
+  const endsAt = scheduler.now + 3 * SETTLE_MS
+  for (let [seen, since] = [places(), scheduler.now]; groupsOf(world).length > 1; world.pass(LOOK_MS)) {
+    if (places() !== seen) [seen, since] = [places(), scheduler.now]
+    if (scheduler.now > endsAt) throw new Violation('nodes come to rest', world.describe())
+    if (scheduler.now - since < PATIENCE_MS) continue
+    const silent = world.running.find(isSilent)
+    if (silent === undefined) return
+    if (scheduler.now - since > ALARM_MS) throw new Violation('two groups are never silent', `${silent.name} names no other group: ${world.describe()}`)
+  }
+}
+
+/** Waits until all nodes serve. The operator brings back removed nodes, and replaces those that ask for a person. */
+function awaitMembers (world: OperatorWorld, group: string): void {
+  const endsAt = world.scheduler.now + SETTLE_MS
+  const isIn = (node: SimNode): boolean => world.serves(node) && world.hostOf(node)?.clusterId === group
+  for (; !world.running.every(isIn) || world.leaderOf(group) === undefined; world.pass(LOOK_MS)) {
+    if (world.scheduler.now > endsAt) throw new Violation('all nodes join the group that is left', `${short(group)}: ${world.describe()}`)
+    for (const node of world.running) {
+      bringBack(node)
+      const { needsDecision } = world.clusterOf(node).stats()
+      if (needsDecision === undefined || isIn(node) || world.leaderOf(group) === undefined) continue
+      world.trace(`${node.name} is given up: ${needsDecision}`)
+      node.crash()
+    }
+  }
+}
+
+function awaitClients (world: OperatorWorld, { promise, of }: Union, group: string): void {
+  const left = (): string[] => world.crews.flatMap(({ clients }) => {
+    return [...clients].filter(([, { clusterId }]) => clusterId !== group && of.includes(clusterId as string)).map(([who]) => who)
+  })
+  for (const endsAt = world.scheduler.now + CLIENTS_MS; left().length > 0; world.pass(LOOK_MS)) {
+    if (world.scheduler.now > endsAt) throw new Violation(promise, `not in ${short(group)}: ${left().join(', ')}`)
+  }
+}

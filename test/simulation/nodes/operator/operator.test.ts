@@ -1,0 +1,33 @@
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { ProcessPauses } from '../../../../src/node/context/process-pauses.js'
+import { inMacrotask } from '../drain.js'
+import { runOperator } from './run.js'
+import type { Act, OperatorPlan, Recovery } from './plan.js'
+
+const DEPLOYMENT = { voters: 3, learners: 0, hasKey: false, hasOnSplit: false, clocksDiffer: true }
+const NEEDED: Recovery = {
+  kind: 'recovery', source: 'learner', outage: 'crash', hasSurvivors: false, loses: 'none', starts: 'first', isCutOff: true, insists: false,
+  again: 'no', isIdle: false, returnGapMs: 0, meanwhile: []
+}
+
+async function run (act: Act, plan: Partial<OperatorPlan> = {}, seed = 1): Promise<number> {
+  return (await inMacrotask(() => runOperator(seed, { ...DEPLOYMENT, ...plan, acts: [act] }))).acknowledged
+}
+
+afterEach(() => { vi.restoreAllMocks() })
+
+describe('old nodes and clients join a recovered group by themselves', () => {
+  it.each<[string, Partial<Recovery>, Partial<OperatorPlan>?]>([
+    ['the voters return, and elect a leader first', {}],
+    ['the voters return 12 s apart', { returnGapMs: 12_000, isCutOff: false }],
+    ['the only voter returns', {}, { voters: 1 }],
+    ['the voters remove the recovered node before they meet it', { meanwhile: ['removal'] }, { hasKey: true }],
+    ['the voters only idle for more than a minute', { isIdle: true, meanwhile: ['long-wait'] }],
+    ['frozen voters get messages long after they were sent', { outage: 'freeze', hasSurvivors: true, returnGapMs: 12_000 }, { learners: 1 }]
+  ])('if %s', async (_, act, plan) => { expect(await run({ ...NEEDED, ...act }, plan)).toBeGreaterThan(0) })
+
+  it('only because frozen voters notice their pause', async () => {
+    vi.spyOn(ProcessPauses.prototype, 'list', 'get').mockReturnValue([])
+    await expect(run({ ...NEEDED, outage: 'freeze' })).rejects.toThrow(/^old nodes and clients join/)
+  })
+})
