@@ -1,5 +1,6 @@
 import { damage } from './damage.js'
 import { election } from './election.js'
+import { groups } from './groups.js'
 import { membership } from './membership.js'
 import type { Mutant } from './mutant.js'
 import { clients, engine, formation, storage } from './nodes.js'
@@ -20,7 +21,8 @@ export const areas: ReadonlyArray<{ readonly title: string, readonly mutants: re
   { title: 'Damage', mutants: damage },
   { title: 'On top of the log', mutants: recipes },
   { title: 'Clients', mutants: clients },
-  { title: 'Formation', mutants: formation }
+  { title: 'Formation', mutants: formation },
+  { title: 'Between groups', mutants: groups }
 ]
 
 export const mutants: readonly Mutant[] = areas.flatMap(area => area.mutants)

@@ -2,6 +2,7 @@ import { fromString } from 'uint8arrays/from-string'
 import { short } from './history.js'
 import { findingClient } from '../finding-client.js'
 import { LeaseNotFoundError, RaftMeshError } from '../../../../src/errors.js'
+import { grantForHolder, renewForHolder, scopeOfHolder } from '../../../../src/handle/outside-holders.js'
 import type { OperatorWorld } from './operator-world.js'
 import type { SimNode } from '../sim-node.js'
 import type { Life } from '../life.js'
@@ -100,12 +101,12 @@ export class Crew {
     await lock.release()
   }
 
-  /** Knows only the number of its lease, as a caller of the HTTP gateway does. It also revokes a lease that it has lost. */
+  /** Calls as the HTTP gateway does for a holder, who may know only the number of its lease. It also revokes a lease that it has lost. */
   private async holdBareId (client: Client, who: string): Promise<void> {
     const { world } = this
-    const group = client.clusterId
-    const { id } = await client.leases.grant({ ttl: LEASE_MS })
-    if (client.clusterId === group) world.told.leaseHolders.set(`${group} ${id}`, who)
+    const { id, clusterId: group } = await grantForHolder(client, { ttl: LEASE_MS })
+    const options = this.random.chance(0.25) ? { clusterId: group } : {}
+    world.told.leaseHolders.set(`${group} ${id}`, who)
     const use = async (what: string, call: () => Promise<unknown>): Promise<void> => {
       const before = client.clusterId
       await call()
@@ -115,12 +116,13 @@ export class Crew {
     }
     for (let renewals = this.random.int(5, 60); renewals > 0; renewals--) {
       await this.think()
-      await use('renewed', async () => await client.leases.keepAlive(id)).catch((error: unknown) => {
+      await use('renewed', async () => await renewForHolder(client, id, options)).catch((error: unknown) => {
         if (error instanceof LeaseNotFoundError) renewals = 0
         unlessDocumented(error)
       })
     }
-    await use('revoked', async () => { await client.leases.revoke(id) })
+    const { handle, hasEnded } = await scopeOfHolder(client, options)
+    if (!hasEnded(id)) await use('revoked', async () => { await handle.leases.revoke(id) })
   }
 }
 

@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { ProcessPauses } from '../../../../src/node/context/process-pauses.js'
+import { GroupUptime } from '../../../../src/node/merge/group-uptime.js'
 import { inMacrotask } from '../drain.js'
 import { runOperator } from './run.js'
 import type { Act, OperatorPlan, Recovery } from './plan.js'
@@ -29,5 +30,16 @@ describe('old nodes and clients join a recovered group by themselves', () => {
   it('only because frozen voters notice their pause', async () => {
     vi.spyOn(ProcessPauses.prototype, 'list', 'get').mockReturnValue([])
     await expect(run({ ...NEEDED, outage: 'freeze' })).rejects.toThrow(/^old nodes and clients join/)
+  })
+})
+
+describe('a group that has gone on keeps its work', () => {
+  it.each<[string, Recovery['meanwhile'], Array<'addResponse' | 'store'>]>([
+    ['pass on their record', ['long-wait', 'rolling-crash'], ['addResponse', 'store']],
+    ['store their record', ['long-wait', 'crash-of-all'], ['store']]
+  ])('only because its members %s', async (_, meanwhile, methods) => {
+    await run({ ...NEEDED, meanwhile })
+    for (const method of methods) vi.spyOn(GroupUptime.prototype, method).mockReturnValue()
+    await expect(run({ ...NEEDED, meanwhile })).rejects.toThrow(/^no automatic step drops the work/)
   })
 })
