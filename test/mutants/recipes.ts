@@ -295,7 +295,8 @@ export const recipes = [
       bug: "A merge does not keep the other group's last revision, so a bare id of that group renews or releases another holder's lease",
       find: ', ...remembers ? { absorbed: true } : {} })',
       replace: ' })',
-      caughtBy: 'test/node/merge/importer.test.ts'
+      caughtBy: 'operator',
+      seeds: 50
     }
   ]),
   ...inFile('src/recipes/cron/plan.ts', [

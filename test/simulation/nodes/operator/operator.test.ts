@@ -23,7 +23,7 @@ describe('old nodes and clients join a recovered group by themselves', () => {
     ['the voters return 12 s apart', { returnGapMs: 12_000, isCutOff: false }],
     ['the only voter returns', {}, { voters: 1 }],
     ['the voters remove the recovered node before they meet it', { meanwhile: ['removal'] }, { hasKey: true }],
-    ['the voters only idle for more than a minute', { isIdle: true, meanwhile: ['long-wait'] }],
+    ['the voters only idle for more than a minute', { isIdle: true, meanwhile: ['long-wait'] }, { clocksDiffer: false }],
     ['frozen voters get messages long after they were sent', { outage: 'freeze', hasSurvivors: true, returnGapMs: 12_000 }, { learners: 1 }]
   ])('if %s', async (_, act, plan) => { expect(await run({ ...NEEDED, ...act }, plan)).toBeGreaterThan(0) })
 

@@ -106,7 +106,8 @@ export class Operator {
     if (isShelved) this.shelf = [...this.shelf, source]
     else if (act.starts === 'shelved') this.startRecovered(act, source, groups)
 
-    const hasGoneOn = history.ledMs(old, recoveredAt, scheduler.now) > SHORT_MS && !act.isIdle
+    // With wrong clocks, a member that restarts may take the writes in its log for new ones.
+    const hasGoneOn = history.ledMs(old, recoveredAt, scheduler.now) > SHORT_MS && (!act.isIdle || world.story.clocksDiffer)
     const isKnown = world.story.hasKey || !act.meanwhile.includes('removal')
     const mustJoin = wasDown && !hasGoneOn && isKnown && act.source !== 'retired' && rival === undefined && groups.length === 2 && world.serves(source)
     return mustJoin ? { promise: 'old nodes and clients join the recovered group by themselves', of: groups } : undefined
