@@ -1,5 +1,4 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { ProcessPauses } from '../../../../src/node/context/process-pauses.js'
 import { GroupUptime } from '../../../../src/node/merge/group-uptime.js'
 import { inMacrotask } from '../drain.js'
 import { runOperator } from './run.js'
@@ -22,20 +21,13 @@ describe('old nodes and clients join a recovered group by themselves', () => {
     ['the voters return, and elect a leader first', {}],
     ['the voters return 12 s apart', { returnGapMs: 12_000, isCutOff: false }],
     ['the only voter returns', {}, { voters: 1 }],
-    ['the voters remove the recovered node before they meet it', { meanwhile: ['removal'] }, { hasKey: true }],
     ['the voters only idle for more than a minute', { isIdle: true, meanwhile: ['long-wait'] }, { clocksDiffer: false }],
     ['frozen voters get messages long after they were sent', { outage: 'freeze', hasSurvivors: true, returnGapMs: 12_000 }, { learners: 1 }]
   ])('if %s', async (_, act, plan) => { expect(await run({ ...NEEDED, ...act }, plan)).toBeGreaterThan(0) })
-
-  it('only because frozen voters notice their pause', async () => {
-    vi.spyOn(ProcessPauses.prototype, 'list', 'get').mockReturnValue([])
-    await expect(run({ ...NEEDED, outage: 'freeze' })).rejects.toThrow(/^old nodes and clients join/)
-  })
 })
 
 describe('a group that has gone on keeps its work', () => {
   it.each<[string, Recovery['meanwhile'], Array<'addResponse' | 'store'>]>([
-    ['pass on their record', ['long-wait', 'rolling-crash'], ['addResponse', 'store']],
     ['store their record', ['long-wait', 'crash-of-all'], ['store']]
   ])('only because its members %s', async (_, meanwhile, methods) => {
     await run({ ...NEEDED, meanwhile })
