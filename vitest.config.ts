@@ -8,6 +8,7 @@ const RISKS = [
   'api/sessions.test.ts',
   'cli/job-control.test.ts',
   'gateway/gateway-roles.test.ts',
+  'membership/running-group.test.ts',
   'mesh/first-hours.test.ts',
   'mesh/old-hubs.test.ts',
   'overload/open-loop.test.ts',

@@ -182,14 +182,15 @@ export interface JoinOptions extends AbortOptions {
   encryptAtRest?: boolean | undefined
   /**
    * Cluster id, 64 hex digits: joins only this group. If this node has data of another group, that data is set aside first. Use it for one
-   * start, to give up a group that cannot merge by itself, for example because it has lost its majority. Default: the group that this node
-   * has data of, or else the one that it finds or founds.
+   * start, to give up a group that cannot merge by itself, for example because it has lost its majority. On a recovered node, the id
+   * of the recovered group insists on it, even if the old group works. Default: the group that this node has data of, or else the one that
+   * it finds or founds.
    */
   clusterId?: string | undefined
   /**
    * Lets this group merge with another established group of the same name, and decides about keys that both have set. Both groups merge
    * only if all of their members have this option. Without it, established groups are only reported, and groups that were founded a short
-   * while ago merge with `keep-both`. See docs/guide/two-groups.md.
+   * while ago merge with `keep-both`. A group never merges with a restore or recovery of its own data. See docs/guide/two-groups.md.
    */
   onSplit?: OnSplit | undefined
   /** Makes backups by itself. One of the members that have this option makes each. See docs/guide/backups.md. Default: none. */

@@ -54,7 +54,8 @@ export interface Recovered {
 
 /**
  * Makes a new group from the data of one member, after the group has lost its quorum for good. The node is its only member. The others set
- * their old data aside and join when they meet it, unless their group was working meanwhile: see `verdictOn`.
+ * their old data aside and join when they meet it, unless their group was working meanwhile: see `hasGoneOn` and `verdictOn`. At its
+ * first start, the node asks for the old group once more: see `checkRecovery`.
  *
  * The new group has everything that is in this node's log, also writes that were not acknowledged. It lacks writes that only lost members
  * had. It keeps the rules about who may join, read and write. Revisions go on far above the old ones, so that no fencing token is used

@@ -35,3 +35,10 @@ describe('appointed voters', () => {
     expect(encodePolicy(policyForClients(policy))).toBe('{"authorized":[],"roles":[],"members":{"removed":["B.1"]}}')
   })
 })
+
+it('the ancestors of a group are stored in the policy, and not sent to clients', () => {
+  const merge = { accepts: ['a'.repeat(64)], declines: [], absorbed: [] }
+  const policy = { ...emptyPolicy, merge: { ...merge, ancestors: ['b'.repeat(64)], awaited: ['c'.repeat(64)] } }
+  expect(decodePolicy(encodePolicy(policy))).toEqual(policy)
+  expect(encodePolicy(policyForClients(policy))).toBe(encodePolicy({ ...emptyPolicy, merge }))
+})

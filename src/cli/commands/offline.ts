@@ -40,6 +40,7 @@ async function runRecover (parsed: Parsed, { signal, output }: RunContext): Prom
     `The data as it was before is in ${recovered.copy}.`,
     'Start this node, and then the others one at a time. Keep their data: it may have writes that this node lacks.',
     `After each, run "raftmesh ready ${namespace}" there. It fails while that node sees two groups.`,
+    'At its first start, this node asks for the old group. It refuses to serve if that group works again.',
     'If it is a tenant of a pool, run "raftmesh pool recover" after the start. The pool then continues from this group'
   ])
   return 0
@@ -66,7 +67,8 @@ function outlook ({ role, decidesTogether }: RecoveryFacts): string[] {
   const split = 'Two groups then serve this name, and both grant locks, until you choose one: see docs/guide/two-groups.md.'
   if (role === 'none') return ['By its own disk, this node is no member. If the old group returns, it keeps its data.', split]
   const join = 'Old nodes that return join the new group, and set their data aside.'
-  if (decidesTogether) return [join, 'But the old group stays if it works right now out of reach, or has removed this node.', split]
+  const stays = 'But the old group stays if it works right now out of reach, has removed this node, or works again for a minute.'
+  if (decidesTogether) return [join, stays, split]
   return [
     join,
     'But this group was last used with raftmesh 0.2.0 or older. It stays if it has a leader when it meets the new group,',

@@ -3,6 +3,10 @@ import { CodecError } from '../../../src/base/codec.js'
 import { joinUptimes, MAX_SPANS, noUptime } from '../../../src/formation/index.js'
 import { GroupUptime } from '../../../src/node/merge/group-uptime.js'
 import { decodeUptime, encodeUptime } from '../../../src/protocol/uptime-codec.js'
+import { encodeKvCommand } from '../../../src/machine/index.js'
+import { isUpkeep } from '../../../src/machine/kv/definitions/kv-command.js'
+import { ManualClock } from '../support/manual-clock.js'
+import type { KvCommand } from '../../../src/machine/kv/commands/kv-types.js'
 import type { Clock } from '../../../src/base/async/clock.js'
 import type { Span } from '../../../src/formation/index.js'
 
@@ -83,5 +87,46 @@ describe('the uptime of a group', () => {
       if (length === bytes.length - 9) expect(decode()).toEqual({ ...uptime, wroteAt: 8 })
       else expect(decode).toThrow(CodecError)
     }
+  })
+})
+
+describe('the last write of a group', () => {
+  it('is no command that a leader appends by itself, with or without a stamp', () => {
+    const stamp = { now: 2 ** 40, wall: 128, term: 0 }
+    const kinds = (command: KvCommand): boolean[] => {
+      const bytes = encodeKvCommand(command)
+      return [isUpkeep(bytes), isUpkeep(encodeKvCommand({ type: 'stamped', stamp, command: bytes }))]
+    }
+    for (const command of [{ type: 'tick' }, { type: 'revoke', leases: [1], expired: true, noted: true }, { type: 'compact', revision: 1 }] as const) {
+      expect(kinds(command)).toEqual([true, true])
+    }
+    for (const command of [{ type: 'grant', ttl: 5_000 }, { type: 'put', key: Uint8Array.of(65), value: Uint8Array.of(65) }] as const) {
+      expect(kinds(command)).toEqual([false, false])
+    }
+  })
+
+  it('is dated by its entry if it is applied late', async () => {
+    const clock = new ManualClock()
+    const uptime = new GroupUptime({ clock, pauses: undefined }, 1_000)
+    const entry = { time: clock.wall() }
+    await clock.advance(30_000)
+    uptime.noteWork(entry, false, () => {})
+    expect(uptime.record.wroteAt).toBe(clock.now() - 30_000)
+    uptime.noteWork(entry, true, () => {})
+    expect(uptime.record.wroteAt).toBe(clock.now())
+  })
+
+  it('is stored at once, then every few seconds, and once more when the group has idled for its minute', async () => {
+    const clock = new ManualClock()
+    const uptime = new GroupUptime({ clock, pauses: undefined }, 1_000)
+    const [start, saves] = [clock.now(), [] as number[]]
+    const save = (): void => { saves.push(Math.floor((clock.now() - start) / 1_000)) }
+    uptime.follow(true)
+    for (let i = 0; i < 8; i++) {
+      uptime.noteWork({ time: 0 }, true, save)
+      await clock.advance(1_000)
+    }
+    await clock.advance(600_000)
+    expect(saves).toEqual([0, 5, 10, 60])
   })
 })

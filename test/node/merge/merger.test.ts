@@ -245,6 +245,33 @@ describe('a member that sees another group', () => {
       expect([member.merge?.declines, member.moved.mock.calls]).toEqual([[OTHER], []])
     })
 
+    it.each<[string, Partial<Uptime>, 'declines' | 'retires']>([
+      ['a minute and a write', { spans: [{ from: -MINUTE * 2, to: -MINUTE }], wroteAt: -MINUTE }, 'declines'],
+      ['a minute in two parts, and a write', { spans: [{ from: -MINUTE * 4, to: -MINUTE * 3.5 }, { from: -MINUTE, to: -MINUTE / 2 }], wroteAt: -MINUTE * 4 }, 'declines'],
+      ['less than a minute', { spans: [{ from: -MINUTE * 2, to: -MINUTE * 1.5 }], wroteAt: -MINUTE * 1.5 }, 'retires'],
+      ['minutes without a write', { spans: [{ from: -MINUTE * 4, to: -MINUTE }], wroteAt: -MINUTE * 6 }, 'retires']
+    ])('as the leader, decides by what another member knows of the time since the recovery: %s', async (_, uptime, outcome) => {
+      follow(own[0])
+      claim(others[0], { recoveredAt: -5 * MINUTE })
+      member.says([own[2]], OWN, { uptime: encoded(uptime) })
+      await member.look()
+      expect([member.merge?.declines, member.merge?.retired]).toEqual(outcome === 'declines' ? [[OTHER], undefined] : [[], OTHER])
+    })
+
+    it.each<[string, number | undefined, boolean]>([
+      ['stays if it has gone on after the last entry of the recovered disk', -5 * MINUTE, true],
+      ['moves if that disk had its last write', -MINUTE, false],
+      ['stays if the time of that entry is unknown too', undefined, true]
+    ])('without a leader or the time of the recovery, %s', async (_, lastEntry, stays) => {
+      await member.clock.advance(10 * MINUTE)
+      const now = member.clock.now()
+      member.uptime.add({ ...noUptime, spans: [{ from: now - 4 * MINUTE, to: now - MINUTE / 2 }], wroteAt: now - MINUTE })
+      const lastEntries = lastEntry === undefined ? [] : [{ clusterId: OWN, time: member.clock.wall() + lastEntry }]
+      member.says([others[0]], OTHER, { absorbed: [OWN], replaced: [OWN], voters: [others[0]], lastEntries })
+      await member.look()
+      expect(member.moved).toHaveBeenCalledTimes(stays ? 0 : 1)
+    })
+
     it('as the leader, gives way only after it has heard a majority', async () => {
       follow(own[0])
       for (const peer of own) member.answers.delete(peer)
@@ -318,6 +345,21 @@ describe('a member that sees another group', () => {
       await member.look()
       expect(member.moved).not.toHaveBeenCalled()
     })
+  })
+
+  it.each([[12, ['cc'.repeat(32)]], [11, undefined]])('records the ancestors of a group that it accepts only if all members know them: set %i', async (commandSet, awaited) => {
+    Object.assign(member, { commandSet, policy: encodePolicy({ authorized: [], roles: [] }) })
+    member.says(others, OTHER, { ancestors: ['cc'.repeat(32)] })
+    await member.look()
+    expect(member.merge).toEqual({ accepts: [OTHER], declines: [], absorbed: [], awaited })
+  })
+
+  it('does not merge with the source of a restore that an older version has made', async () => {
+    member.policy = encodePolicy({ authorized: [], roles: [], origin: { kind: 'copy', from: OTHER, at: 0, predecessors: [] } })
+    member.says(others, OTHER)
+    await member.look()
+    expect(member.commit).not.toHaveBeenCalled()
+    expect(member.merger.witness().ancestors).toEqual([OTHER])
   })
 
   it('lets an operator cancel a merge only if no member of the other group responds', async () => {
