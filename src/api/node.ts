@@ -337,7 +337,7 @@ export interface RaftNode extends AsyncDisposable, TypedEventTarget<RaftNodeEven
   /**
    * Returns whether the node serves all namespaces that it has joined, as `/ready` of the HTTP API does. It sends no request. It is false
    * before the first `join` of a node with a `dataDir`, during a `join`, until a member has caught up after its start, and from the
-   * beginning of a shutdown.
+   * beginning of a shutdown. A namespace of a pool counts only while this node's copy has lost touch with a group that goes on.
    */
   isReady: () => boolean
 }

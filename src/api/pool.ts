@@ -138,7 +138,7 @@ export interface PoolNode {
   readonly disk?: { readonly state: DiskStats['state'], readonly freeBytes: number, readonly reserveBytes: number } | undefined
   /** True while a write to its disk is overdue. Otherwise absent. */
   readonly diskStalled?: boolean | undefined
-  /** Number of its copies that have failed or are damaged. Absent if there are none. */
+  /** Number of its copies that have failed, are damaged, or have lost touch with their group. Absent if there are none. */
   readonly failedCopies?: number | undefined
   /** Why its store has failed. The node is not up then, although its program may run. Otherwise absent. */
   readonly failure?: string | undefined

@@ -103,7 +103,7 @@ export interface ClusterStats {
   readonly unreachable?: readonly string[] | undefined
   /** Names running nodes that this one cannot reach while it has no leader, with their addresses and what helps. Absent otherwise. */
   readonly missingPath?: string | undefined
-  /** A decision that a person must make before this node can continue, and how to make it. Absent if there is none. */
+  /** Why this member cannot get back to its group by itself, and what a person must do. Absent otherwise. */
   readonly needsDecision?: string | undefined
   /** The damage that has stopped this member, until it is repaired. Absent if there is none. */
   readonly damage?: string | undefined

@@ -2,10 +2,13 @@ import { backoffMs } from '../base/async/backoff.js'
 import { isError, messageOf, RemovedError } from '../errors.js'
 import { peerOf } from '../wire/link/member-id.js'
 import { RemovalInquiry } from './removal-inquiry.js'
+import { STRANDED } from './pure/stranded.js'
 import { Repeater } from '../base/async/repeater.js'
 import { limited, pause } from '../base/async/signals.js'
+import type { Contact } from './removal-inquiry.js'
 import type { MembersReport } from './request-members.js'
 import type { JoinerGroup, SignedJoin } from './types.js'
+import type { UnknownSenders } from './unknown-senders.js'
 import type { LazyAbortController } from '../base/async/lazy-abort-controller.js'
 import type { TaskLimit } from '../base/async/task-limit.js'
 import type { Turns } from '../base/async/turns.js'
@@ -36,6 +39,8 @@ export interface JoinerPorts {
   readonly members: (peer: string, options: { signal: AbortSignal }) => Promise<MembersReport>
   /** Returns whether the peer holds the namespace's key, or is on this member's own allow-list. */
   readonly isTrusted: (peer: string) => boolean
+  /** Returns the part that learns the present members from trusted peers. The group then calls its leader among them. */
+  readonly unknownSenders: () => Pick<UnknownSenders, 'confirms' | 'met'>
   /**
    * Called once when this member is out of the group for good. Either its own log has a committed configuration without it, or, when nobody
    * sends to it any more, a majority of the voters that it knows confirms the removal (see `judgeRemoval`). After that, the node must join
@@ -50,8 +55,8 @@ export interface JoinerPorts {
   /** Called with true when the group refuses this node because an operator removed it, and with false once the node may join again. */
   readonly onBarred: (barred: boolean) => void
   /**
-   * Reports that this member may have been removed, but that no trusted peer can confirm it, so a person has to decide. Called with
-   * undefined when there is nothing to decide.
+   * Reports that peers say that the group goes on, and that this member cannot get back to it without a person. Called with undefined
+   * when there is nothing to decide.
    */
   readonly onStranded: (why: string | undefined) => void
   /** Reports progress as text for people. */
@@ -70,9 +75,6 @@ const INQUIRY_MS = 500
 const ATTEMPT_MS = 10_000
 /** Maximum number of peers tried in one round. */
 const MAX_TRIED = 8
-const STRANDED = 'The voters that this member knows are gone. ' +
-  'Other peers say that the group continues without this member, but none of them can prove it. ' +
-  'If it is true, run "raftmesh leave --force" on this node and restart it: its data is set aside, and it joins as a new member'
 /** Longest back-off of a node that an operator removed. It should be back within seconds once it may return. */
 const BARRED_MS = 6_000
 
@@ -90,6 +92,8 @@ export class Joiner {
   #inquiries = 0
   #inquireAt = -Infinity
   #hint: string | undefined
+  /** The leader that the last inquiry has found and called, if this member has had none since. */
+  #called: string | undefined
   #suspected = false
   #isCheckDue = false
   #byHand = false
@@ -128,6 +132,7 @@ export class Joiner {
     // Record it now, not in the next check. This member may be added and removed again while a check is running. The next check would then
     // treat it as a node that never was a member, and ask to join with an incarnation that must not return.
     if (isIn(this.ports.group.status().configuration, this.ports.group.self)) this.#wasMember = true
+    if (!this.#seeksLeader) this.#called = undefined
     if (!this.#isRunning) return
     this.#attempts = 0
     this.#repeater.kick()
@@ -153,6 +158,19 @@ export class Joiner {
     this.#byHand = true
     this.changed()
   }
+
+  /**
+   * Call it with peers that host the namespace. One that this member does not know may be its leader. A quiet leader greets only when the
+   * link comes up, and the group may not have been open then.
+   */
+  noteHosts (hosts: readonly string[]): void {
+    if (!this.#seeksLeader) return
+    const known = this.ports.group.trustedPeers()
+    // A new member knows nobody whom it could ask.
+    if (known.size > 0) for (const peer of hosts) if (!known.has(peer)) this.ports.unknownSenders().met(peer)
+  }
+
+  get #seeksLeader (): boolean { return this.ports.group.status().leader === undefined }
 
   /** Does what is due now. Resolves with the ms until the next check. */
   async #check (stopping: LazyAbortController): Promise<number> {
@@ -253,11 +271,27 @@ export class Joiner {
     const found = await this.#inquiry.ask(signal, leader)
     this.#hint = found.leader ?? this.#hint
     if (found.verdict === 'removed') return this.#removed('the voters say that this member was removed')
-    const stranded = found.verdict === 'unproven' ? STRANDED : undefined
+    const stranded = found.verdict === 'unproven' ? STRANDED.removed : await this.#findBack(found.contact)
     this.ports.onStranded(stranded)
     if (stranded !== undefined) this.#report(stranded)
     if (found.reassured) this.#suspected = false
     return Math.max(LEADERLESS_MS, backoffMs(this.#inquiries++, { minMs: LEADERLESS_MS, maxMs: MAX_MS }, this.ports.random))
+  }
+
+  /**
+   * Gets in touch with the group, if this member has no leader. A quiet leader sends nothing by itself, and Raft calls only the members in
+   * its own log. Resolves with a text for people if that does not help.
+   */
+  async #findBack (contact: Contact | undefined): Promise<string | undefined> {
+    const called = this.#called
+    this.#called = undefined
+    if (contact === undefined || !this.#seeksLeader) return undefined
+    const { peer, leads, isUnproven } = contact
+    if (leads) this.#called = peer
+    const isMember = await this.ports.unknownSenders().confirms(peer)
+    if (!this.#seeksLeader) return undefined
+    if (!isMember && isUnproven) return leads ? STRANDED.unknownLeader(peer) : STRANDED.unknownMember(peer)
+    return peer === called && peer === this.#called ? STRANDED.silentLeader(peer) : undefined
   }
 
   #isOurs ({ clusterId }: MembersReport): boolean { return Buffer.compare(clusterId, this.ports.clusterId) === 0 }

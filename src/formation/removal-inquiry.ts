@@ -22,6 +22,16 @@ export interface Findings {
   readonly leader?: string
   /** The leader responded, and its committed configuration does not show that this member was removed. */
   readonly reassured: boolean
+  /** A peer that counts this member in, and leads or is a new member. A leader is preferred. */
+  readonly contact?: Contact | undefined
+}
+
+/** A peer through which a member without a leader may find back to its group. */
+export interface Contact {
+  readonly peer: string
+  readonly leads: boolean
+  /** No known member has a leader, and the peer proves nothing itself. So it may be lying. */
+  readonly isUnproven: boolean
 }
 
 /** Time after which unreachable voters count as gone for good. */
@@ -29,7 +39,10 @@ const GONE_MS = 30_000
 /** Maximum number of peers asked besides the voters. */
 const MAX_OTHERS = 16
 
-/** Finds out whether this member was removed while it received no messages. `judgeRemoval` decides which responses count. */
+/**
+ * Finds out why this member receives no messages: it was removed, or it has lost touch with its group. `judgeRemoval` decides which
+ * responses prove a removal.
+ */
 export class RemovalInquiry {
   #silentSince: number | undefined
 
@@ -68,7 +81,21 @@ export class RemovalInquiry {
     if (named !== undefined) await this.#ask([named], reports, signal)
     // A member may lag behind and know less than this one. Only the leader surely knows everything that is committed.
     const isCertain = [...reports].some(([peer, report]) => this.#leads(peer, report) && this.#saysRemoved(report))
-    return { verdict: isCertain ? judgeRemoval(evidence()) : 'member', ...this.#leaderOf(reports) }
+    return { verdict: isCertain ? judgeRemoval(evidence()) : 'member', ...this.#leaderOf(reports), contact: this.#contactIn(reports) }
+  }
+
+  #contactIn (reports: ReadonlyMap<string, MembersReport>): Contact | undefined {
+    const { group, isTrusted } = this.ports
+    const { committedConfiguration: { voters, outgoing, learners }, committedConfigurationIndex } = group.status()
+    const known = new Set([...voters, ...outgoing, ...learners].map(peerOf))
+    const current = [...reports].filter(([, { members, configurationIndex }]) =>
+      configurationIndex >= committedConfigurationIndex && members.some(member => isSame(member, group.self)))
+    const found = current.find(([peer, report]) => this.#leads(peer, report)) ??
+      current.find(([peer, { members }]) => !known.has(peer) && members.some(member => member.peer === peer))
+    if (found === undefined) return undefined
+    const [peer, report] = found
+    const isProven = isTrusted(peer) || [...reports].some(([other, { leader }]) => known.has(other) && leader !== undefined)
+    return { peer, leads: this.#leads(peer, report), isUnproven: !isProven }
   }
 
   async #ask (peers: readonly string[], reports: Map<string, MembersReport>, signal: AbortSignal): Promise<void> {

@@ -143,4 +143,5 @@ export interface JoinerGroup {
     RaftStatus,
     'configuration' | 'configurationPending' | 'committedConfiguration' | 'committedConfigurationIndex' | 'lastTerm' | 'leader'
   >
+  trustedPeers: () => ReadonlySet<string>
 }

@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import { LazyAbortController } from '../base/async/lazy-abort-controller.js'
+import { faultTolerance } from '../raft/quorum.js'
 import { memberId, peerOf } from '../wire/link/member-id.js'
 import { listsMembersOf, requestMembers } from './request-members.js'
 import { LazyMap, LazySet } from '../base/memory/lazy-collections.js'
@@ -19,8 +20,8 @@ export interface UnknownSendersGroup {
 export interface UnknownSendersPorts extends MembersPorts {
   readonly group: UnknownSendersGroup
   /**
-   * Returns other peers that may be trusted when no known member can be reached. All known members may have been replaced while this node
-   * was offline.
+   * Returns other peers that may be trusted when the known members that respond have no leader and are no majority. The rest may have been
+   * replaced while this node was offline.
    */
   readonly others: () => string[]
   /** Reports progress as text for people. */
@@ -28,6 +29,10 @@ export interface UnknownSendersPorts extends MembersPorts {
 }
 
 interface Sender { askAt: number, backoffMs: number }
+/** The peers that were asked, with their responses. */
+type Reports = Map<string, MembersReport | undefined>
+
+const namesLeader = (reports: Reports): boolean => [...reports.values()].some(report => report?.leader !== undefined)
 
 const MIN_MS = 100
 const MAX_MS = 10_000
@@ -57,11 +62,13 @@ export class UnknownSenders {
 
   constructor (private readonly ports: UnknownSendersPorts) {}
 
-  /** Call it when a message of an unknown sender was dropped. It may trigger a request for the list of members. */
-  met (member: MemberId): void {
+  /**
+   * Call it when a message of an unknown sender was dropped, or an unknown peer hosts the group. It may trigger a request for the list of
+   * members.
+   */
+  met (peer: string): void {
     const { clock } = this.ports
-    const peer = peerOf(member)
-    const sender = this.#met.get(peer) ?? this.#remember(peer)
+    const sender = this.#remember(peer)
     if (clock.now() < sender.askAt || this.#asking !== undefined || this.#timer !== undefined || this.#closing.aborted) return
     sender.backoffMs = Math.min(MAX_MS, sender.backoffMs * 2)
     sender.askAt = clock.now() + sender.backoffMs
@@ -87,11 +94,11 @@ export class UnknownSenders {
     this.#met.clear()
   }
 
-  /** Returns whether the peer is a member according to this node, or according to a member that this node knows. */
-  async trusts (peer: string): Promise<boolean> {
-    const { group } = this.ports
-    if (!group.trustedPeers().has(peer)) await this.ask()
-    return group.trustedPeers().has(peer)
+  /** Requests the list of members, and returns whether the peer is a member according to this node or a peer that it trusts. */
+  async confirms (peer: string): Promise<boolean> {
+    this.#remember(peer)
+    await this.ask()
+    return this.ports.group.trustedPeers().has(peer)
   }
 
   /** Requests the list of members from the members that this node knows. Never rejects. */
@@ -109,30 +116,38 @@ export class UnknownSenders {
   async #askAll (): Promise<void> {
     const { clock, others } = this.ports
     this.#askedAt = clock.now()
-    const known = this.#known()
-    let answered = 0
-    // After many deploys, most known members are gone, and any of the rest may be the only one that runs.
-    for (let from = 0; from < known.length && answered === 0 && !this.#closing.aborted; from += MAX_ASKED) {
-      answered = await this.#askEach(known.slice(from))
+    const reports: Reports = new Map()
+    // After many deploys, most known members are gone, and any of the rest may be the only one that runs. It may name more members.
+    while (!namesLeader(reports) && !this.#closing.aborted) {
+      const known = this.#known().filter(peer => !reports.has(peer))
+      if (known.length === 0) break
+      await this.#askEach(known, reports)
     }
-    if (answered > 0 || known.length === 0 || this.#closing.aborted) return
+    if (reports.size === 0 || this.#isConclusive(reports) || this.#closing.aborted) return
     // The senders first, because only a few are asked, and most nodes of a large pool have no copy of this group.
-    const rest = others().filter(peer => !known.includes(peer)).sort((a, b) => Number(this.#met.has(b)) - Number(this.#met.has(a)))
-    if (await this.#askEach(rest) > 0) {
-      this.ports.onProgress('no known member could be reached: another peer that serves the namespace sent the current list of members')
-    } else this.ports.onProgress('dropping Raft messages of an unknown peer: nobody could be reached who knows whether it is a member')
+    const rest = others().filter(peer => !reports.has(peer)).sort((a, b) => Number(this.#met.has(b)) - Number(this.#met.has(a)))
+    await this.#askEach(rest, reports)
+    this.ports.onProgress(rest.some(peer => reports.get(peer) !== undefined)
+      ? 'too few known members could be reached: another peer that serves the namespace sent the current list of members'
+      : 'ignoring an unknown peer: nobody could be reached who knows whether it is a member')
   }
 
-  /** Resolves with the number of peers that responded. */
-  async #askEach (peers: readonly string[]): Promise<number> {
+  /** Returns whether the known members speak for the group. A minority without a leader may have been away as long as this node. */
+  #isConclusive (reports: Reports): boolean {
+    const { self } = this.ports.group
+    const { voters } = this.ports.group.status().configuration
+    if (namesLeader(reports)) return true
+    if (voters.length === 0) return [...reports.values()].some(report => report !== undefined)
+    return faultTolerance(voters, voter => voter === self || reports.get(peerOf(voter)) !== undefined) >= 0
+  }
+
+  /** Asks the first of these peers, believes their responses, and adds them to `reports`. */
+  async #askEach (peers: readonly string[], reports: Reports): Promise<void> {
     setMaxListeners(0, this.#closing.signal)
-    const answers = await Promise.all(peers.slice(0, MAX_ASKED).map(async peer => await this.#askOne(peer)))
-    return answers.filter(answered => answered).length
-  }
-
-  async #askOne (peer: string): Promise<boolean> {
-    const report = await requestMembers(this.ports, peer, this.#closing.signal)
-    return report !== undefined && this.#believe(report)
+    await Promise.all(peers.slice(0, MAX_ASKED).map(async peer => {
+      const report = await requestMembers(this.ports, peer, this.#closing.signal)
+      reports.set(peer, report !== undefined && this.#believe(report) ? report : undefined)
+    }))
   }
 
   /**
@@ -159,6 +174,8 @@ export class UnknownSenders {
   }
 
   #remember (peer: string): Sender {
+    const known = this.#met.get(peer)
+    if (known !== undefined) return known
     // Drop the sender with the longest back-off: a new one may well be the new leader.
     if (this.#met.size >= MAX_SENDERS) this.#met.delete([...this.#met].reduce((a, b) => b[1].backoffMs > a[1].backoffMs ? b : a)[0])
     const sender = { askAt: -Infinity, backoffMs: MIN_MS }

@@ -17,8 +17,10 @@ export interface CopyCondition {
 export const WORKING: CopyCondition = { failure: undefined, isStuck: false }
 
 /** The part of a member that shows whether it works. */
-export type WatchedMember = Pick<Cluster, 'state'> & {
-  readonly stats: () => Pick<ClusterStats, 'appliedIndex' | 'catchUp' | 'configuration' | 'damage' | 'snapshotProgress' | 'storedIndex'>
+export type WatchedMember = Pick<Cluster, 'leader' | 'state'> & {
+  readonly stats: () => Pick<
+    ClusterStats, 'appliedIndex' | 'catchUp' | 'configuration' | 'damage' | 'needsDecision' | 'snapshotProgress' | 'storedIndex'
+  >
 }
 
 /** Finds out whether one copy on this node works, and whether one that does not work yet is getting there. */
@@ -40,18 +42,20 @@ export class CopyHealth {
   /** Call it when the data is dropped. */
   reset (): void { this.#failure = this.#progress = undefined }
 
-  /** Call it regularly. For a copy that works, it reads only the member's state. */
+  /** Call it regularly. For a copy that works, it reads only the member's state and leader. */
   look (member: WatchedMember | undefined, isArriving: boolean, patienceMs: number): CopyCondition {
     const state = member?.state()
     // A member with damaged data is `joining` while it repairs itself.
-    const stats = isArriving || this.#failure !== undefined || state === 'joining' ? member?.stats() : undefined
+    const isInDoubt = isArriving || this.#failure !== undefined || state === 'joining' || member?.leader() === undefined
+    const stats = isInDoubt ? member?.stats() : undefined
     const now = this.clock.now()
     const stepMs = Math.min(now - this.#lookedAt, MAX_STEP_MS)
     this.#lookedAt = now
     if (stats?.damage !== undefined) this.failed(stats.damage)
+    else if (stats?.needsDecision !== undefined) this.#failure = stats.needsDecision
     const votes = state !== 'failed' && state !== 'closed' && stats?.configuration.voters.some(voter => voter.startsWith(`${this.self}.`))
     const isCalm = now - this.#failedAt >= RECOVERED_MS
-    if (votes === true && isCalm) this.#failure = undefined
+    if (votes === true && isCalm && stats?.needsDecision === undefined) this.#failure = undefined
     if (this.#failure === undefined && (!isArriving || votes === true)) {
       this.#progress = undefined
       return WORKING

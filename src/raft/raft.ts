@@ -283,8 +283,8 @@ export class Raft implements Core {
   }
 
   callLeader (among?: readonly MemberId[]): void {
-    // The first term has no leader: the group is founded in it.
-    if (this.#s.term > 1) callLeader(this.#s, among)
+    // The first term has no leader: the group is founded in it. But a founder or a new member may learn of members from later terms.
+    if (this.#s.term > 1 || among !== undefined) callLeader(this.#s, among)
   }
 
   campaign (pre = true): void {

@@ -23,6 +23,8 @@ let told: string[]
 let signed: number
 let signedAt: number
 let trusted: (peer: string) => boolean
+let confirms: (peer: string) => Promise<boolean>
+let met: string[]
 let bars: boolean[]
 let settled: number
 let byHand: boolean
@@ -38,6 +40,8 @@ beforeEach(() => {
   told = []
   signed = 0
   trusted = () => false
+  confirms = async () => false
+  met = []
   bars = []
   settled = 0
   stranded = undefined
@@ -55,7 +59,7 @@ function start (role: 'voter' | 'learner' = 'voter', wasMember = false): { joine
     clusterId: CLUSTER,
     inquiries,
     joinings,
-    group: { self: 'X.1', status: () => statusOf(shape) },
+    group: { self: 'X.1', status: () => statusOf(shape), trustedPeers: () => new Set(shape.voters?.map(voter => voter.split('.')[0])) },
     role,
     wasMember,
     peers: () => peers,
@@ -69,6 +73,7 @@ function start (role: 'voter' | 'learner' = 'voter', wasMember = false): { joine
     },
     members: async peer => await members(peer),
     isTrusted: peer => trusted(peer),
+    unknownSenders: () => ({ confirms: async peer => await confirms(peer), met: peer => { met.push(peer) } }),
     onRemoved: () => { result.resolve('removed') },
     onSettled: () => { settled++ },
     onBarred: barred => { bars.push(barred) },
@@ -235,6 +240,85 @@ describe('Joiner', () => {
     const removed: MembersReport = { clusterId: CLUSTER, configurationIndex: 9, pending: false, term: 2, leader: 'A', members: [{ peer: 'A', incarnation: '1' }, { peer: 'B', incarnation: '1' }] }
 
     beforeEach(() => { shape = { voters: ['A.1', 'B.1', 'X.1'], leader: undefined, role: 'follower', configurationIndex: 4 } })
+
+    describe('after the other members were replaced', () => {
+      const moved: MembersReport = { ...removed, leader: 'D', members: ['D', 'E', 'X'].map(peer => ({ peer, incarnation: '1' })) }
+      const onlyD = (report: MembersReport) => async (peer: string): Promise<MembersReport> => {
+        if (peer !== 'D') throw new UnavailableError('out of reach')
+        return report
+      }
+      const follow = (joiner: Joiner): void => {
+        shape = { ...shape, leader: 'D.1' }
+        joiner.changed()
+      }
+
+      beforeEach(() => {
+        peers = ['A', 'B', 'D']
+        members = onlyD(moved)
+      })
+
+      it('checks an unknown host at once, but no known one, and none while it has a leader', () => {
+        const { joiner, abort } = start()
+        joiner.noteHosts(['A', 'D'])
+        follow(joiner)
+        joiner.noteHosts(['E'])
+        expect(met).toEqual(['D'])
+        abort.abort()
+      })
+
+      it('calls a leader that it can believe, and needs no person', async () => {
+        const { joiner, abort } = start()
+        confirms = async () => {
+          follow(joiner)
+          return true
+        }
+        await clock.advance(4_000)
+        expect([shape.leader, stranded]).toEqual(['D.1', undefined])
+        abort.abort()
+      })
+
+      it('calls again if the first call was lost, and then says that it does not follow', async () => {
+        const calls = vi.fn(async () => true)
+        confirms = calls
+        const { abort } = start()
+        await clock.advance(4_000)
+        expect([calls.mock.calls.length, stranded]).toEqual([1, undefined])
+        await clock.advance(4_000)
+        expect(calls).toHaveBeenCalledTimes(2)
+        expect(stranded).toMatch(/^The leader, node D, responds to requests, but this member does not follow it/)
+        abort.abort()
+      })
+
+      it('names a leader that it cannot believe, until that is out of reach', async () => {
+        const { abort } = start()
+        await clock.advance(4_000)
+        expect(stranded).toMatch(/reaches node D, which says that it leads.*"raftmesh leave --force"/)
+        members = async () => { throw new UnavailableError('out of reach') }
+        await clock.advance(15_000)
+        expect(stranded).toBeUndefined()
+        abort.abort()
+      })
+
+      it('does not advise to give up its vote while the new members have no leader', async () => {
+        members = onlyD({ ...moved, leader: undefined })
+        const { abort } = start()
+        await clock.advance(4_000)
+        expect(stranded).toMatch(/reaches node D, which says that it is a new member.*keep the data of this node/)
+        expect(stranded).not.toContain('leave')
+        abort.abort()
+      })
+
+      it.each<[string, Partial<MembersReport>]>([
+        ['with an older configuration', { configurationIndex: 3 }],
+        ['of another group', { clusterId: new Uint8Array(32).fill(2) }]
+      ])('ignores a leader %s', async (_which, wrong) => {
+        members = onlyD({ ...moved, ...wrong })
+        const { abort } = start()
+        await clock.advance(20_000)
+        expect(stranded).toBeUndefined()
+        abort.abort()
+      })
+    })
 
     it('believes the leader about its removal after a while', async () => {
       members = async () => removed

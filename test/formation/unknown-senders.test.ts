@@ -46,7 +46,7 @@ afterEach(() => { senders.close() })
 describe('an unknown peer', () => {
   it('is accepted as a member if a known member names it', async () => {
     answers = { B: report(7, 'A.1', 'B.1', 'D.1', 'X.1') }
-    senders.met('D.1')
+    senders.met('D')
     await quiet()
     expect(asked).toEqual(['A', 'B'])
     expect([...vouched]).toEqual([['A.1', 7], ['B.1', 7], ['D.1', 7]])
@@ -56,7 +56,7 @@ describe('an unknown peer', () => {
     const warn = vi.spyOn(process, 'emitWarning')
     voters = [...Array.from({ length: 20 }, (_, i) => `G${i}.1`), 'B.1', 'X.1']
     answers = { B: report(7, 'B.1', 'D.1', 'X.1') }
-    senders.met('D.1')
+    senders.met('D')
     await quiet()
     expect([vouched.get('D.1'), warn.mock.calls]).toEqual([7, []])
     warn.mockRestore()
@@ -65,7 +65,7 @@ describe('an unknown peer', () => {
   it('is not accepted by its own word or that of other peers while a known member responds', async () => {
     others = ['D', 'E']
     answers = { A: report(7, 'A.1', 'B.1'), D: report(99, 'D.1'), E: report(99, 'D.1') }
-    senders.met('D.1')
+    senders.met('D')
     await clock.advance(10_000)
     expect(asked).toEqual(['A', 'B'])
     expect(vouched.has('D.1')).toBe(false)
@@ -74,16 +74,35 @@ describe('an unknown peer', () => {
   it('is accepted if another peer names it and no known member is reachable', async () => {
     others = ['D']
     answers = { D: report(99, 'D.1', 'E.1', 'X.1') }
-    senders.met('D.1')
+    senders.met('D')
     await quiet()
     expect(asked).toEqual(['A', 'B', 'D'])
     expect(vouched.get('E.1')).toBe(99)
   })
 
+  it('is accepted if another peer names it, and the known members that respond are a minority without a leader', async () => {
+    voters = ['A.1', 'B.1', 'C.1', 'W.1', 'X.1']
+    others = ['D']
+    answers = { W: { ...report(7, ...voters), leader: undefined }, D: report(99, 'D.1', 'W.1', 'X.1') }
+    expect(await senders.confirms('D')).toBe(true)
+  })
+
+  it('is not accepted by its own word while a majority of the known voters responds without a leader', async () => {
+    others = ['D']
+    answers = { A: { ...report(7, ...voters), leader: undefined }, D: report(99, 'D.1', 'X.1') }
+    expect(await senders.confirms('D')).toBe(false)
+    expect(asked).toEqual(['A', 'B'])
+  })
+
+  it('is accepted if a known member without a leader names a newer member that knows it', async () => {
+    answers = { A: { ...report(8, 'A.1', 'C.1', 'X.1'), leader: undefined }, C: report(12, 'D.1', 'C.1', 'X.1') }
+    expect(await senders.confirms('D')).toBe(true)
+  })
+
   it('is asked before the many other peers that may be believed', async () => {
     others = [...Array.from({ length: 40 }, (_, i) => `P${i}`), 'D']
     answers = { D: report(99, 'D.1', 'E.1', 'X.1') }
-    senders.met('D.1')
+    senders.met('D')
     await quiet()
     expect(vouched.get('D.1')).toBe(99)
   })
@@ -94,7 +113,7 @@ describe('an unknown peer', () => {
     ['with an invalid member', { members: [{ peer: 'D', incarnation: '1' }, { peer: '', incarnation: '..' }] }]
   ])('is not accepted because of a report %s', async (_what, wrong) => {
     answers = { A: { ...report(7, 'D.1'), ...wrong } }
-    senders.met('D.1')
+    senders.met('D')
     await quiet()
     expect(vouched.size).toBe(0)
   })
@@ -104,7 +123,7 @@ describe('an unknown peer', () => {
     const meet = async (rounds: number, peer: (i: number) => string): Promise<number> => {
       const before = asked.length
       for (let i = 0; i < rounds; i++) {
-        senders.met(`${peer(i)}.1`)
+        senders.met(peer(i))
         await clock.advance(10)
       }
       return asked.length - before
@@ -120,15 +139,15 @@ describe('an unknown peer', () => {
   })
 
   it('is checked once at a time, and leaves no timer', async () => {
-    senders.met('D.1')
-    senders.met('E.1')
+    senders.met('D')
+    senders.met('E')
     expect(asked).toEqual(['A', 'B'])
     await quiet()
-    senders.met('E.1')
+    senders.met('E')
     expect(clock.pending).toBe(1)
     senders.close()
     expect(clock.pending).toBe(0)
-    senders.met('F.1')
+    senders.met('F')
     expect(asked).toEqual(['A', 'B'])
   })
 })
@@ -139,12 +158,12 @@ describe('a new node', () => {
   it('trusts no peer until it is added, and then the members that added it', async () => {
     others = ['D']
     answers = { D: report(99, 'D.1'), L: report(8, 'L.1', 'M.1') }
-    senders.met('D.1')
+    senders.met('D')
     await clock.advance(1_000)
     expect(asked).toEqual([])
     senders.introduced('J', report(7, 'L.1', 'X.1'))
     expect([...vouched]).toEqual([['L.1', 7]])
-    senders.met('M.1')
+    senders.met('M')
     await quiet()
     expect(asked).toEqual(['L', 'J'])
     expect(vouched.get('M.1')).toBe(8)
@@ -161,9 +180,8 @@ describe('a new node', () => {
 describe('trust', () => {
   it('includes members, and peers that members know', async () => {
     answers = { A: report(7, 'A.1', 'D.1') }
-    expect(await senders.trusts('A')).toBe(true)
-    expect(asked).toEqual([])
-    expect(await senders.trusts('D')).toBe(true)
-    expect(await senders.trusts('E')).toBe(false)
+    expect(await senders.confirms('A')).toBe(true)
+    expect(await senders.confirms('D')).toBe(true)
+    expect(await senders.confirms('E')).toBe(false)
   })
 })

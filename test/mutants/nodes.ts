@@ -346,6 +346,13 @@ export const formation = [
   ]),
   ...inFile('src/formation/joiner.ts', [
     {
+      name: 'returning-member-waits-for-greeting',
+      bug: 'A member that returns after all others were replaced waits for a quiet leader whose only greeting it has missed',
+      find: 'get #seeksLeader (): boolean { return this.ports.group.status().leader === undefined }',
+      replace: 'get #seeksLeader (): boolean { return false }',
+      caughtBy: 'test/formation/joiner.test.ts'
+    },
+    {
       name: 'leaving-member-never-asks',
       bug: 'A member whose uncommitted log removes it does not ask whether the removal was committed',
       find: 'if ((member || leaving) && leader !== self',

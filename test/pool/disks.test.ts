@@ -118,13 +118,24 @@ describe('the planner and the status', () => {
   })
 })
 
+describe('a copy without a leader', () => {
+  it('counts as failed only while it has lost touch with a group that goes on', () => {
+    const health = new CopyHealth({ now: () => 0 }, 'self')
+    const configuration = { voters: ['other.1', 'self.1'], outgoing: [], learners: [], learnersNext: [] }
+    const failureWith = (needsDecision: string | undefined): string | undefined => health.look({
+      state: () => 'candidate', leader: () => undefined, stats: () => ({ appliedIndex: 0, storedIndex: 0, configuration, needsDecision })
+    }, false, 10_000).failure
+    expect([undefined, 'why', undefined].map(failureWith)).toEqual([undefined, 'why', undefined])
+  })
+})
+
 describe('an arriving copy', () => {
   /** Returns after how many seconds it is stuck, or undefined if it never is within ten minutes. */
   function stuckAfter (statsAt: (second: number) => Partial<ReturnType<WatchedMember['stats']>>, isLooking = (_second: number) => true): number | undefined {
     let second = 0
     const health = new CopyHealth({ now: () => 1_000 * second }, 'self')
     const configuration = { voters: ['other.1'], outgoing: [], learners: ['self.1'], learnersNext: [] }
-    const member: WatchedMember = { state: () => 'follower', stats: () => ({ appliedIndex: 0, storedIndex: 0, configuration, ...statsAt(second) }) }
+    const member: WatchedMember = { state: () => 'follower', leader: () => undefined, stats: () => ({ appliedIndex: 0, storedIndex: 0, configuration, ...statsAt(second) }) }
     for (; second < 600; second++) if (isLooking(second) && health.look(member, true, 10_000).isStuck) return second
     return undefined
   }

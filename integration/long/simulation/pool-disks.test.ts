@@ -82,7 +82,9 @@ describe('a pool with faulty disks', () => {
       // The group becomes quiet.
       world.pass(10_000)
       world.start(away)
-      world.whenStatus('the copy follows', () => away.hosts.get('/raft/pool/a')?.leader !== undefined)
+      world.await('the copy follows', 5_000, async () => {
+        while (away.hosts.get('/raft/pool/a')?.leader === undefined) await world.sleep(50)
+      })
     })
   })
 

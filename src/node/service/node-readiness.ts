@@ -27,9 +27,19 @@ export function whyNotServing (cluster: Cluster): string | undefined {
   return cluster.leader() === undefined ? 'there is no leader' : memberInternals(cluster).catchingUp()
 }
 
-/** Adds the missing voters to the reason why a member does not serve. The result is only for those who may know the members. */
+/**
+ * Checks whether a member of a pool's group has lost touch with that group. Nothing else about these groups counts: copies come and go all
+ * the time, and a tenant without a majority must not take its nodes away from all other tenants.
+ */
+function whyStranded (cluster: Cluster | undefined): string | undefined {
+  const isStranded = cluster !== undefined && cluster.leader() === undefined && cluster.stats().needsDecision !== undefined
+  return isStranded ? 'this node has lost touch with the group' : undefined
+}
+
+/** Adds the cause to the reason why a member does not serve. The result is only for those who may know the members. */
 export function withFaults (why: string, cluster: Cluster | undefined): string {
-  const faults = cluster?.stats().faults ?? []
+  const { faults = [], needsDecision } = cluster?.stats() ?? {}
+  if (needsDecision !== undefined) return `${why}. ${needsDecision}`
   return faults.length === 0 ? why : `${why}: ${faults.join(', and ')}`
 }
 
@@ -52,10 +62,9 @@ export function whyNotReady (facts: ReadinessFacts): Unreadiness[] {
     ...opening.map(namespace => ({ namespace, why: POOL_NOT_OPEN })),
     ...open.filter(pool => pool.lacksDirectory)
       .map(({ name }) => ({ namespace: name, why: 'this node has not found the directory of the pool yet' })),
-    // The copies of a pool come and go all the time, and the node also answers without them.
-    ...namespaces.filter(namespace => !pools.manages(namespace)).flatMap(namespace => {
+    ...namespaces.flatMap(namespace => {
       const cluster = raft.joined(namespace)
-      const why = cluster === undefined ? NOT_JOINED : whyNotServing(cluster)
+      const why = pools.manages(namespace) ? whyStranded(cluster) : cluster === undefined ? NOT_JOINED : whyNotServing(cluster)
       return why === undefined ? [] : [{ namespace, why }]
     })
   ]

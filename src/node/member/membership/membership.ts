@@ -124,6 +124,7 @@ export class Membership {
     this.peers = new NamespacePeers({
       member, node, options,
       onDeletion: peer => { this.heardOfDeletion(peer) },
+      onOwnGroup: peer => { this.#current?.joiner?.noteHosts([peer]) },
       onOtherGroups: () => {
         onOtherGroups()
         this.merger.changed()
@@ -264,11 +265,13 @@ export class Membership {
       hasAsked: false, seniority: new Seniority(group.self, this.#foundedAt), uptime
     }
     group.addEventListener('liveness', () => { own.steward?.changed() })
-    group.addEventListener('unknown-sender', ({ detail }) => { this.#unknownSenders(own).met(detail) })
+    group.addEventListener('unknown-sender', ({ detail }) => { this.#unknownSenders(own).met(peerPart(detail)) })
     this.onConfiguration()
     const { origin } = this.access.policy ?? {}
     if (origin?.founder === peerPart(group.self)) uptime.noteRecovery(origin.at)
     this.#watchPaths()
+    const { candidates } = this.peers
+    own.joiner?.noteHosts(candidates.candidates().filter(peer => candidates.isNamed(peer)))
   }
 
   /**
@@ -485,6 +488,7 @@ export class Membership {
     this.init.node.health?.unwatch(this.#onNodeFacts)
     own.isStarted = false
     await own.joiner?.stop()
+    this.#strand(undefined)
     own.provisionalTimer.stop()
     own.commandSets?.close()
     // Both are made here if there are none yet, so that later events find closed ones.
@@ -632,6 +636,7 @@ export class Membership {
         return joined
       },
       isTrusted: peer => access.mayVouch(peer),
+      unknownSenders: () => this.#unknownSenders(own),
       onRemoved: () => { this.#onEnded(this.#winner) },
       onSettled: () => {
         own.joiner = undefined

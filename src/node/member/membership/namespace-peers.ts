@@ -1,4 +1,4 @@
-import { hex } from '../../../base/bytes.js'
+import { equalBytes, hex } from '../../../base/bytes.js'
 import { endsAtRelay } from '../../../net/peers/addresses.js'
 import { EncryptionKeyError, NamespaceDeletedError, UnknownNamespaceError } from '../../../errors.js'
 import { Candidates } from '../../../formation/index.js'
@@ -35,6 +35,8 @@ export interface NamespacePeersInit {
   readonly onOtherGroups: () => void
   /** Called when a peer reports that this node's group was deleted. */
   readonly onDeletion: (peer: string) => void
+  /** Called when a peer reports that it hosts this node's group. */
+  readonly onOwnGroup: (peer: string) => void
 }
 
 /** The peers of one namespace. What this node knows of peers in general exists once for all namespaces, in `net/peers/`. */
@@ -100,6 +102,8 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
   onHost (peer: string, clusterId: Uint8Array): void {
     this.otherGroups.heard(peer, clusterId)
     this.candidates.add(peer)
+    const own = this.clusterId()
+    if (own !== undefined && equalBytes(own, clusterId)) this.init.onOwnGroup(peer)
   }
 
   /** Another peer or the DHT names this one. The two must hear of each other, or they might found two groups. */

@@ -35,8 +35,8 @@ export function availabilityOf ({ route, member, membership, node }: Parts): Ava
   if (role === 'leader') return { ...counted, unreachable }
   // A member with a stalled disk does not notice the loss of its leader, so that leader's number may be old.
   if (follows) return { ...told !== undefined && told.faultTolerance < counted.faultTolerance ? told : counted, unreachable }
-  // Another member reaches a leader, so the group has a majority that this one does not see.
-  if (route.servedThrough !== undefined) return { unreachable }
+  // Another node reaches a leader or has other voters, so the group may have a majority that this member does not see.
+  if (route.servedThrough !== undefined || membership.stranded !== undefined) return { unreachable }
   if (counted.faultTolerance < 0) return { ...counted, unreachable }
   // A link does not prove that the group runs on that node. If no leader is elected in time, at least one vote is missing.
   return { faultTolerance: route.isCutOff ? -1 : undefined, faults: counted.faults, unreachable }

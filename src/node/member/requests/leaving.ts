@@ -10,7 +10,7 @@ export interface LeaveOptions {
   readonly force: boolean
 }
 
-type RemovalParts = Pick<MemberParts, 'log' | 'member' | 'node' | 'operations'>
+type RemovalParts = Pick<MemberParts, 'log' | 'member' | 'membership' | 'node' | 'operations'>
 
 /**
  * Has the group remove this member. Leadership is handed over first, and a learner that is catching up gets the time to take this member's
@@ -38,6 +38,8 @@ export async function requestRemoval (parts: RemovalParts, removed: Promise<void
   } catch (error) {
     const { configuration, leader } = group.status()
     if (leader !== undefined || !isVoter(configuration, group.self)) throw error
+    const { stranded } = parts.membership
+    if (stranded !== undefined) throw new NoLeaderError(`This node cannot leave ${namespace}. ${stranded}`, { cause: error })
     throw new NoLeaderError(`This node cannot leave ${namespace}, as the group has no leader: most of its voters may be out of reach. ` +
       'Start them, or leave with force and accept that they may never form a majority again', { cause: error })
   }

@@ -19,7 +19,7 @@ export interface VoterFacts {
   readonly mayShrinkFurther: boolean
   /** How long the oldest committed entry has waited to be applied, in ms. Default: 0. */
   readonly applyLagMs?: number | undefined
-  /** Set if peers say that the group goes on without this member, and a person must decide: the text for that person. */
+  /** Set if peers say that the group goes on, and this member needs a person to get back to it: the text for that person. */
   readonly stranded: string | undefined
   /** Peers that are known to run although this member does not reach them, and the text that says so. */
   readonly apart?: { readonly peers: readonly string[], readonly description: string } | undefined
@@ -44,7 +44,7 @@ export function explainVoters (facts: VoterFacts): string {
   }
   // Links between followers say nothing about the majority of a leader.
   if (leader !== undefined && leader !== self) return `the leader, ${describe?.(leader) ?? leader}, has not responded in time. Try again`
-  if (stranded !== undefined) return stranded
+  if (stranded !== undefined) return describe === undefined ? 'this member has lost touch with the group. Ask another' : stranded
   const halves = [configuration.voters, configuration.outgoing].filter(half => half.length > 0).map(half => half.map(peerPart))
   const voters = [...new Set(halves.flat())]
   const missing = voters.filter(peer => unreachable.includes(peer))

@@ -49,7 +49,8 @@ export async function whenReady (parts: Parts, options: WhenReadyOptions & { rea
       // The leader waits for a silent voter before it answers. If the end of this wait cuts that short, the error blames the wrong nodes.
       const { message } = error as Error
       const shortfall = knownShortfall(parts)
-      if (limitMs < requestMs) why = parts.membership.missingPath ?? shortfall ?? reported ?? unreachedVoters(parts) ?? message
+      if (parts.membership.stranded !== undefined) why = parts.membership.stranded
+      else if (limitMs < requestMs) why = parts.membership.missingPath ?? shortfall ?? reported ?? unreachedVoters(parts) ?? message
       else why = shortfall === undefined ? message : `${shortfall}. ${message}`
     }
     if (clock.now() >= endsAt) {
@@ -98,6 +99,7 @@ async function look (parts: Parts, timeoutMs: number, signal: AbortSignal | unde
   if (health?.isStalled === true) return notReady('the disk of this node does not finish its writes')
   const status = member.group?.status()
   if (status === undefined) return notReady(member.damage ?? parts.membership.withMissingPath('its group is forming'))
+  if (parts.membership.stranded !== undefined) return notReady(parts.membership.stranded)
   if (status.configurationPending || !isMember(status.configuration, status.id)) return notReady(whyJoining(parts))
   const encrypting = encryptionLeft(parts)
   if (encrypting !== undefined) return notReady(encrypting)
