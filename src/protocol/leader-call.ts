@@ -12,6 +12,8 @@ export interface RequestOptions {
   readonly elsewhere?: boolean
   /** See `ProposeOptions.clusterId`. */
   readonly clusterId?: string | undefined
+  /** Cluster id of this member's group when a peer's request arrived. The peer has chosen that group, so no other one serves it. */
+  readonly arrivedIn?: string | undefined
   /** See `RetryOptions.failsIfBusy`. */
   readonly failsIfBusy?: boolean
   /** False: reject with `NotLeaderError` on a follower, and forward nothing. */

@@ -265,6 +265,7 @@ export async function handleRequest (host: RequestHost | undefined, request: Inc
     // Any peer may claim that it has forwarded the request. The only effect is that it is not forwarded again.
     forwarded: request.forwarded && request.relayed !== true,
     asIntermediary: request.relayed === true,
+    arrivedIn: member.clusterId,
     // Set for members too, because the member that gets this next may know already that the caller was removed.
     origin: by
   }

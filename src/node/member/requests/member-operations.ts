@@ -113,7 +113,7 @@ export class MemberOperations {
     const attempt = async (ms: number): Promise<T> => {
       member.checkOpen()
       checkSameGroup(namespace, options.clusterId, member.clusterId)
-      this.#checkMember(elsewhere)
+      this.#checkMember(elsewhere, options.arrivedIn)
       const { group, leader } = member
       if (member.leading && group !== undefined) {
         const late = (): Error => notSeenToCommit(what, member, options)
@@ -305,9 +305,10 @@ export class MemberOperations {
     const startedAt = clock.now()
     const attempt = async (remainingMs: number): Promise<number> => {
       member.checkOpen()
-      this.#checkMember(options.elsewhere)
+      this.#checkMember(options.elsewhere, options.arrivedIn)
       route.check()
       const group = member.group ?? await member.whenGroup(remainingMs, options.signal)
+      this.#checkMember(false, options.arrivedIn)
       const callAt = clock.now()
       const reads = this.init.openGroup()?.reads ?? group
       const confirmed = lease && this.init.options.leaseReads ? group.readIndex({ lease }) : reads.readIndex()
@@ -510,8 +511,11 @@ export class MemberOperations {
     return member
   }
 
-  #checkMember (elsewhere: boolean | undefined): void {
+  #checkMember (elsewhere: boolean | undefined, arrivedIn: string | undefined): void {
     const { member } = this.init
+    if (arrivedIn !== undefined && arrivedIn !== member.clusterId) {
+      throw new NotMemberError(`This node has moved to another group of ${member.namespace} since the request arrived: ask again`)
+    }
     if (elsewhere === true && member.isGuest) throw new NotMemberError(`This node is not a member of ${member.namespace} now: ask another`)
   }
 }

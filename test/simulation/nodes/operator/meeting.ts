@@ -23,6 +23,7 @@ export function meet (world: OperatorWorld, union?: Union): string {
   world.trace('all machines reach each other')
   world.mesh.healAll()
   world.pass(2_000)
+  world.until('every node knows its group', SETTLE_MS, () => world.running.every(node => world.hostOf(node)?.clusterId !== undefined))
   if (union !== undefined) world.until(union.promise, SETTLE_MS, () => groupsOf(world).length === 1)
   awaitOneOrAlarm(world)
   const working = (): string[] => groupsOf(world).filter(group => world.leaderOf(group) !== undefined)

@@ -84,9 +84,12 @@ export class OperatorWorld extends World {
   /** Starts a node with the options of the deployment. `options` count for this start only. */
   start (node: SimNode, options: JoinOptions = {}): void {
     const { namespace, role } = this.programOf(node)
-    const { hasKey, hasOnSplit } = this.story
+    const { hasKey, hasOnSplit, removesSoon } = this.story
     node.wanted.set(namespace, this.plan.namespaces[namespace === NAME ? 0 : 1])
-    node.joinWith = { bootstrap: { mode: 'join' }, role, minVoters: 1, ...hasKey ? KEY : {}, ...hasOnSplit ? { onSplit: 'keep-both' } : {}, ...options }
+    node.joinWith = {
+      bootstrap: { mode: 'join' }, role, minVoters: 1,
+      ...hasKey ? KEY : {}, ...hasOnSplit ? { onSplit: 'keep-both' } : {}, ...removesSoon ? { replaceAfter: 20_000, removeAfter: 40_000 } : {}, ...options
+    }
     if (options.clusterId !== undefined) this.history.placed(node, options.clusterId)
     this.refused.delete(node)
     this.watch.started(node)

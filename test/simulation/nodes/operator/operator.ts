@@ -108,8 +108,9 @@ export class Operator {
 
     // With wrong clocks, a member that restarts may take the writes in its log for new ones.
     const hasGoneOn = history.ledMs(old, recoveredAt, scheduler.now) > SHORT_MS && (!act.isIdle || world.story.clocksDiffer)
-    const isKnown = world.story.hasKey || !act.meanwhile.includes('removal')
-    const mustJoin = wasDown && !hasGoneOn && isKnown && act.source !== 'retired' && rival === undefined && groups.length === 2 && world.serves(source)
+    // A group does not believe a node that a person has removed.
+    const isRemoved = act.source === 'retired' || act.meanwhile.includes('removal')
+    const mustJoin = wasDown && !hasGoneOn && !isRemoved && rival === undefined && groups.length === 2 && world.serves(source)
     return mustJoin ? { promise: 'old nodes and clients join the recovered group by themselves', of: groups } : undefined
   }
 

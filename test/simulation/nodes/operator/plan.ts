@@ -6,6 +6,8 @@ export interface OperatorPlan {
   readonly learners: number
   readonly hasKey: boolean
   readonly hasOnSplit: boolean
+  /** Whether groups remove an absent member within a long wait. */
+  readonly removesSoon: boolean
   /** Whether the clocks of the machines differ by up to two hours. No rule may compare them. */
   readonly clocksDiffer: boolean
   readonly acts: readonly Act[]
@@ -64,6 +66,7 @@ export function drawOperatorPlan (random: Random): OperatorPlan {
     hasKey: random.chance(0.5),
     hasOnSplit: random.chance(0.6),
     clocksDiffer: random.chance(0.5),
+    removesSoon: random.chance(0.4),
     acts
   }
 }
