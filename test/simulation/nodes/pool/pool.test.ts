@@ -31,9 +31,14 @@ describe('a pool under faults', () => {
       const { voters = [], outgoing = [] } = host?.group?.status().configuration ?? {}
       return host?.leading === false && voters.length === 2 && outgoing.length === 0 && voters.some(voter => voter.startsWith(node.peer))
     }
-    const lines: string[] = []
+    let lines: string[] = []
     const trace = (line: string): void => { lines.push(line) }
-    await inMacrotask(() => crashAtStep(2, { operation: 'recovery', crash: 'loss', step }, { trace }))
+    // In some seeds, the caller is the node that is lost, so its call never ends.
+    const firstCallEnds = (): boolean => lines.filter(line => line.includes(' the recovery'))[1]?.includes(' calls ') === false
+    for (let seed = 1; seed <= 8 && !firstCallEnds(); seed++) {
+      lines = []
+      await inMacrotask(() => crashAtStep(seed, { operation: 'recovery', crash: 'loss', step }, { trace }))
+    }
     expect(lines.filter(line => line.includes('does not have its copies yet') && line.includes('could not the recovery'))).toHaveLength(1)
   })
 })
