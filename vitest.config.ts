@@ -9,6 +9,7 @@ const RISKS = [
   'cli/job-control.test.ts',
   'gateway/gateway-roles.test.ts',
   'membership/running-group.test.ts',
+  'membership/claimed-clients.test.ts',
   'mesh/first-hours.test.ts',
   'mesh/old-hubs.test.ts',
   'overload/open-loop.test.ts',

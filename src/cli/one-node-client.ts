@@ -15,6 +15,7 @@ export function oneNodeClient (
     options: resolveClientOptions({ peers: [peerId], timeouts: { request: timeoutMs, attempt: timeoutMs }, encryptionKey }),
     port,
     self,
+    followsNode: true,
     clock: systemClock,
     random: Math.random,
     newId: () => randomBytes(8).toString('hex'),

@@ -118,6 +118,7 @@ export class ClientFinder implements PeerFinder {
 
   search (wanted?: PeerId | Multiaddr): void {
     this.#addSelf()
+    this.group.doubt()
     // A busy member may take long to respond to an exchange. The request itself need not wait for that.
     for (const name of this.known()) {
       const peer = peerIdOrNone(name)
@@ -247,7 +248,9 @@ export class ClientFinder implements PeerFinder {
       namespace: this.namespace, forwarded: false, timeoutMs, exchangePeers: {}
     }, { timeoutMs, signal, keys: this.keys() })
     if (peerList !== undefined && !this.group.met(peerList, peer)) {
-      if (!await this.group.follow(peer, { timeoutMs, signal, keys: this.keys() })) {
+      const relation = await this.group.follow(peer, { timeoutMs, signal, keys: this.keys() })
+      if (relation === 'claimant') throw new ForeignClusterError("is in a group that claims to replace this client's group")
+      if (relation === 'foreign') {
         const finding = `is in another group that is named ${this.namespace}, cluster ${hex(peerList.clusterId)}`
         this.routing.metForeign(new ForeignClusterError(`Peer ${peer.toString()} ${finding}, and no member of this client's group ` +
           'responds. To use the other group, for example after a restore, make a new client'))

@@ -5,6 +5,7 @@ import { RequestLostError } from '../wire/index.js'
 import { peerOfAddress } from '../net/peers/addresses.js'
 import { hasMarker, mayHideDeletion } from '../protocol/deletion.js'
 import { requireField } from '../protocol/requests.js'
+import type { ClaimCheck } from './claim-check.js'
 import type { ForeignClusterError } from '../errors.js'
 import type { GroupBinding } from '../api/pool-hooks.js'
 import type { ResolvedClientOptions } from '../api/options.js'
@@ -24,7 +25,18 @@ export interface ClientGroupInit {
   readonly trusts?: (peer: string) => boolean
   /** Called when a trusted peer has named the members. Peers that were members before may not be trusted any more. */
   readonly onChange?: () => void
+  /** Checks the claim of another group to have taken over this one. Default: the client follows at once. */
+  readonly claims?: ClaimCheck | undefined
 }
+
+/**
+ * How the group of a peer stands to a client.
+ *
+ * - `own`: it is the client's group, perhaps only since now.
+ * - `claimant`: it claims to have taken over the client's group, and the client stays for now.
+ * - `foreign`: it only has the same name.
+ */
+export type Relation = 'own' | 'claimant' | 'foreign'
 
 /** The peer hosts the namespace, but its group is still forming. */
 export class NotFormedError extends NoLeaderError { static override readonly name: string = 'NoLeaderError' }
@@ -38,7 +50,7 @@ export function trustedPeers ({ peers, trust }: Pick<ResolvedClientOptions, 'pee
 
 /**
  * The group that a client belongs to: the first one that it meets. The client stays with it, because another group under the same name does
- * not have the client's writes. It changes to another group only if that one has taken over the state.
+ * not have the client's writes. It changes to another group only if that one has taken over the state, and its own has ended.
  *
  * A cluster id proves nothing, because any peer can name it. So a client that trusts only certain peers believes those, and the members
  * that they name.
@@ -72,6 +84,7 @@ export class ClientGroup {
     const { binding } = this.#init
     if (binding !== undefined && binding.id !== this.#bound) {
       this.#bound = binding.id
+      this.#configurationIndex = -1
       this.#id = binding.id === undefined ? undefined : fromString(binding.id, 'base16')
     }
     return this.#id
@@ -93,6 +106,16 @@ export class ClientGroup {
     if (this.#init.binding === undefined) this.#id = id
     else this.#init.binding.bind(this.#hexId)
   }
+
+  /** Makes this the client's group. `clusterId` is in hex. */
+  moveTo (clusterId: string): void {
+    this.#bind(fromString(clusterId, 'base16'))
+    // Indexes of the old group's log mean nothing in the new one.
+    this.#configurationIndex = -1
+  }
+
+  /** Peer ids of the members, as the client has heard of them last. */
+  get members (): string[] { return [...this.#members] }
 
   /** Whether only certain peers are trusted. */
   get isPinned (): boolean { return this.#init.trusts !== undefined }
@@ -117,7 +140,7 @@ export class ClientGroup {
     if (this.id === undefined) this.#bind(clusterId)
     if (this.id === undefined || Buffer.compare(this.id, clusterId) !== 0) return false
     // An older list may contain a member that has been removed since. That member may even be the one that sent it.
-    if (!this.isPinned || configurationIndex < this.#configurationIndex || !this.trusts(from)) return true
+    if (configurationIndex < this.#configurationIndex || !this.trusts(from)) return true
     const members = new Set(peers.filter(({ member }) => member).map(({ peer }) => peer))
     // A node that is still joining does not know the members yet.
     if (members.size === 0) return true
@@ -151,27 +174,36 @@ export class ClientGroup {
     if (this.id === undefined) throw new NotFormedError(`Peer ${peer.toString()} is in a group of ${this.#init.namespace} that was deleted`)
   }
 
-  /**
-   * Called when a peer is in another group. Returns true if that group has taken over the state of this client's group. The client then
-   * belongs to it.
-   */
-  async follow (peer: PeerId, options: SendOptions): Promise<boolean> {
-    const { namespace, port } = this.#init
+  /** Called when a peer is in another group. Follows that group if it has taken over this client's group. */
+  async follow (peer: PeerId, options: SendOptions): Promise<Relation> {
+    const { namespace, port, claims } = this.#init
     const request = { namespace, forwarded: false, timeoutMs: options.timeoutMs, readGroupFacts: {} }
     const { groupFacts } = await port.request(peer, request, options)
     const { id } = this
-    if (groupFacts === undefined || id === undefined) return false
+    if (groupFacts === undefined || id === undefined) return 'foreign'
     // Another request of this client may have followed meanwhile.
-    if (Buffer.compare(id, groupFacts.clusterId) === 0) return true
+    if (Buffer.compare(id, groupFacts.clusterId) === 0) return 'own'
     if (!groupFacts.absorbed.includes(hex(id))) {
       if (groupFacts.clusterId.byteLength > 0) this.#otherId = hex(groupFacts.clusterId)
-      return false
+      return 'foreign'
     }
-    this.#bind(groupFacts.clusterId)
-    // Indexes of the old group's log mean nothing in the new one.
-    this.#configurationIndex = -1
-    return true
+    const other = hex(groupFacts.clusterId)
+    if (claims === undefined) this.moveTo(other)
+    else await claims.claimed(this, peer, this.describeClaim(peer))
+    return this.hexId === other ? 'own' : 'claimant'
   }
+
+  /** Returns the error message for a peer whose claim the client has not followed. */
+  describeClaim (peer: PeerId): string {
+    return `Peer ${peer.toString()} is in a group that claims to replace this client's group of ${this.#init.namespace}. The client ` +
+      'follows only once its own group has ended: try again, or see docs/guide/two-groups.md'
+  }
+
+  /** Whether the client is about to follow another group, and only waits whether its own members respond. */
+  get isLeaving (): boolean { return this.#init.claims?.isLeaving === true }
+
+  /** The client's group has failed it, so a claim that the client has not followed may be true by now. */
+  doubt (): void { this.#init.claims?.again(this) }
 
   async #ask (peer: PeerId, options: SendOptions): ReturnType<CommandPort['request']> {
     const { namespace, port } = this.#init

@@ -8,11 +8,13 @@ import { SearchSteps } from './search-steps.js'
 import { peerIdOrNone, peerOfAddress } from '../net/peers/addresses.js'
 import { limited, pause } from '../base/async/signals.js'
 import { commandSetOf, NEEDED_SETS } from '../base/command-set.js'
+import { ClaimCheck } from './claim-check.js'
 import { ClientGroup, NotFormedError, trustedPeers } from './client-group.js'
 import { ClientRouting } from './client-routing.js'
 import { deletedError } from '../protocol/deletion.js'
 import { peerTimeout, requireField } from '../protocol/requests.js'
 import { checkSameGroup, HandleClosedError, NoPeerError, RANK, rankOf, retryRequest } from '../protocol/retry.js'
+import { Witnesses } from '../protocol/witnesses.js'
 import { RequestLostError, UnreachableError } from '../wire/index.js'
 import type { ResolvedClientOptions } from '../api/options.js'
 import type { BacklogContext } from '../handle/backlog.js'
@@ -52,6 +54,10 @@ export interface ClientInit {
   readonly self?: string
   /** True: `port` reaches only this node, whichever peer a request is for. */
   readonly isLocal?: boolean
+  /** True: the client can use only one node, so it goes wherever that node has gone. */
+  readonly followsNode?: boolean
+  /** Returns the peers that this node has heard of in the namespace, if it joins that. */
+  readonly known?: (() => readonly string[]) | undefined
   readonly clock: Clock
   readonly random: () => number
   /** Returns 16 random hex digits, which nobody can guess. */
@@ -140,9 +146,18 @@ export class ClientRequests {
     setMaxListeners(0, this.#closing.signal)
     this.routing = new ClientRouting(clock, random, peer => this.#group.trusts(peer))
     this.#group = new ClientGroup({
-      namespace, port, clusterId, trusts, binding: options.binding, onChange: () => { this.routing.dropUntrusted() }
+      namespace, port, clusterId, trusts, binding: options.binding, claims: this.#makeClaimCheck(),
+      onChange: () => { this.routing.dropUntrusted() }
     })
     this.#finder = init.finder(this.routing, this.#group)
+  }
+
+  #makeClaimCheck (): ClaimCheck | undefined {
+    const { namespace, port, clock, log, followsNode, known = () => [], options: { keys, isForPool } } = this.init
+    // In a namespace of a pool, only the directory replaces a group, and its decision is final.
+    if (followsNode === true || isForPool === true) return undefined
+    const witnesses = new Witnesses({ namespace, clock, port, keys: () => keys })
+    return new ClaimCheck({ clock, witnesses, routing: this.routing, known, signal: this.signal, log })
   }
 
   /** Aborts when the client is closed. */
@@ -246,6 +261,11 @@ export class ClientRequests {
     const { signal, write = false, waitMs = 0, anyone = false, at, overdueMs } = options
     this.#checkOpen()
     this.#finder.used?.()
+    // A lone member of the old group would keep a write until the timeout, in the hope of a leader.
+    if (this.#group.isLeaving && at === undefined) {
+      throw new NoLeaderError(`Another group claims to replace this client's group of ${this.init.namespace}, and the client is ` +
+        'asking its members: try again')
+    }
     const known = overdueMs === undefined ? this.#pick(waitMs > 0, anyone, at) : this.routing.pickToRenew()
     const peer = known ?? await this.#find(remainingMs, signal, at)
     if (this.#group.id === undefined) {
@@ -313,7 +333,10 @@ export class ClientRequests {
   /** Follows the group of a peer if it has replaced this client's group. Otherwise returns the error for the refused request. */
   async #followNewGroup (peer: PeerId, refusal: ForeignClusterError, options: SendOptions): Promise<RaftMeshError | undefined> {
     try {
-      return await this.#group.follow(peer, options) ? undefined : refusal
+      const relation = await this.#group.follow(peer, options)
+      // No ForeignClusterError, which ends watches and consumers: the client may still follow.
+      if (relation === 'claimant') return new UnavailableError(this.#group.describeClaim(peer))
+      return relation === 'own' ? undefined : refusal
     } catch (cause) {
       return new UnavailableError(`Peer ${peer.toString()} is in another group of ${this.init.namespace}, and did not say whether that ` +
         `group has replaced this client's (${asError(cause).message}): try again`, { cause })
@@ -334,6 +357,8 @@ export class ClientRequests {
     try {
       await this.#group.learn(peer, { timeoutMs, signal, keys: this.init.options.keys })
       this.routing.served(peer)
+      // The client needs the addresses of the other members before this one fails.
+      if (peer.toString() !== this.init.self) this.#finder.refresh(peer)
     } catch (err) {
       this.#learn(peer, err, signal)
       this.#checkOpen()
@@ -363,6 +388,7 @@ export class ClientRequests {
       else this.routing.noLeader(peer)
     } else if (error instanceof UnknownNamespaceError || error instanceof ForeignClusterError) this.routing.failed(peer, true)
     else if (isFailure(error)) this.routing.failed(peer)
+    if (isFailure(error) || (error instanceof NotLeaderError && error.leader === undefined)) this.#group.doubt()
     if (error instanceof ForeignClusterError) this.routing.metForeign(error)
     else if (rankOf(error) === RANK.member) this.routing.groupResponded()
   }

@@ -35,6 +35,8 @@ interface PeerRecord {
   distrustedUntil: number
   /** Number of renewals whose response is overdue, and is still waited for. */
   overdue: number
+  /** Whether its group claims to have taken over the client's group. It gets no requests then. */
+  claims: boolean
   /** Error message of the last request, if it failed. */
   problem?: string
 }
@@ -90,6 +92,7 @@ export class ClientRouting {
       return
     }
     record.restsUntil = 0
+    record.claims = false
     this.#wake()
   }
 
@@ -117,6 +120,7 @@ export class ClientRouting {
     const record = this.#ensure(id)
     if (record === undefined) return
     record.serving = true
+    record.claims = false
     record.failures = 0
     record.restsUntil = 0
     record.problem = undefined
@@ -138,10 +142,24 @@ export class ClientRouting {
   /** A peer is in another group of the same name, which has not taken over the client's group. */
   metForeign (refusal: ForeignClusterError): void { this.#foreign = { refusal, until: this.clock.now() + FOREIGN_MS } }
 
+  /** The peer is in a group that claims to have taken over the client's group. It is not picked until it is {@link seen} again. */
+  claims (id: PeerId, problem: string): void {
+    const record = this.#ensure(id)
+    if (record === undefined) return
+    this.failed(id, true)
+    record.claims = true
+    record.problem = problem
+  }
+
+  claimants (): PeerId[] { return [...this.#records.values()].filter(record => record.claims).map(record => record.id) }
+
+  /** Returns all peers that the client knows. */
+  all (): PeerId[] { return [...this.#records.values()].map(record => record.id) }
+
   /** Returns the refusal of another group if only that group is left: every known peer has failed since the client's group responded. */
   onlyForeign (): ForeignClusterError | undefined {
     if (this.#foreign === undefined || this.clock.now() >= this.#foreign.until) return undefined
-    for (const { failedAfter } of this.#records.values()) if (failedAfter !== this.#responses) return undefined
+    for (const { failedAfter, claims } of this.#records.values()) if (!claims && failedAfter !== this.#responses) return undefined
     return this.#foreign.refusal
   }
 
@@ -150,6 +168,7 @@ export class ClientRouting {
     if (this.#leaderRecord?.key === leader.toString()) return
     const record = this.#ensure(leader)
     if (record === undefined) return
+    record.claims = false
     this.#leaderRecord = record
     this.#wake()
   }
@@ -245,7 +264,7 @@ export class ClientRouting {
     if (this.#current !== undefined && ready(this.#current)) return this.#current.id
     let best: PeerRecord | undefined
     for (const record of this.#records.values()) {
-      if (!ready(record)) continue
+      if (record.claims || !ready(record)) continue
       const isBetter = best === undefined || (record.serving === best.serving ? record.failures < best.failures : record.serving)
       if (isBetter) best = record
     }
@@ -263,7 +282,7 @@ export class ClientRouting {
   async change (ms: number, signal?: AbortSignal): Promise<void> {
     const now = this.clock.now()
     let wait = ms
-    for (const record of this.#records.values()) wait = Math.min(wait, Math.max(0, record.restsUntil - now))
+    for (const { claims, restsUntil } of this.#records.values()) if (!claims) wait = Math.min(wait, Math.max(0, restsUntil - now))
     await new Promise<void>((resolve, reject) => {
       const end = (): void => {
         timer.cancel()
@@ -286,7 +305,9 @@ export class ClientRouting {
     if (record === undefined) {
       if (!this.trusts(id)) return undefined
       if (this.#records.size >= MAX_PEERS) this.#dropWorst()
-      record = { id, key, serving: false, hosting: false, failures: 0, restsUntil: 0, busyUntil: 0, distrustedUntil: 0, overdue: 0 }
+      record = {
+        id, key, serving: false, hosting: false, claims: false, failures: 0, restsUntil: 0, busyUntil: 0, distrustedUntil: 0, overdue: 0
+      }
       this.#records.set(key, record)
     }
     return record

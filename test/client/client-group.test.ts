@@ -8,6 +8,7 @@ import { hex } from '../../src/base/bytes.js'
 import { MemberState } from '../../src/node/member/member-state.js'
 import { Client } from '../../src/client/client.js'
 import { resolveClientOptions } from '../../src/api/options.js'
+import { groupFacts } from './group-facts.js'
 import { RequestLostError } from '../../src/wire/index.js'
 import { ManualClock } from '../node/support/manual-clock.js'
 import { silentLog } from '../../src/base/log.js'
@@ -31,10 +32,10 @@ class Peer {
   answer (body: RequestBody): Response {
     if (body.exchangePeers !== undefined) {
       if (this.losing-- > 0) throw new RequestLostError('the connection was reset', true)
-      return { id: 1, peerList: { peers: [], configurationIndex: 0, clusterId: this.group ?? new Uint8Array(0) } }
+      return { id: 1, peerList: { peers: [{ peer: this.id.toString(), member: true, record: new Uint8Array(0), ageMs: 0 }], configurationIndex: 0, clusterId: this.group ?? new Uint8Array(0) } }
     }
-    if (body.readGroupFacts !== undefined) return { id: 1, groupFacts: { clusterId: this.group, absorbed: this.absorbed.map(id => hex(id)) } } as Response
-    if (body.ready !== undefined && this.group === body.clusterId) return { id: 1, readiness: { ready: true, faultTolerance: 1, why: '' } }
+    if (body.readGroupFacts !== undefined) return { id: 1, groupFacts: groupFacts(this.group, { absorbed: this.absorbed.map(id => hex(id)) }) }
+    if (body.ready !== undefined && String(this.group) === String(body.clusterId)) return { id: 1, readiness: { ready: true, faultTolerance: 1, why: '' } }
     if (body.clusterId === undefined || this.group === undefined || Buffer.compare(body.clusterId, this.group) !== 0) throw new ForeignClusterError('two groups have this name')
     this.written.push(body)
     return { id: 1, proposed: { index: 1, result: Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 0, 1), refused: [] } }
@@ -188,7 +189,8 @@ describe('a client with a list of peers', () => {
 describe('a group that a recovery or a merge has replaced', () => {
   it('does not fail a wait for readiness, even if the client learns of it at the end of one of its requests', async () => {
     const a = await makePeer(groupA)
-    const { clock, client } = setup([a], groupA)
+    const { clock, client } = setup([a])
+    await run(clock, client.set('k', 'v'))
     const answer = a.answer.bind(a)
     a.answer = body => {
       if (a.group === groupB) return answer(body)
@@ -202,13 +204,16 @@ describe('a group that a recovery or a merge has replaced', () => {
   })
 
   it('is followed by simultaneous requests, and none of them counts as a failure of the peer', async () => {
-    const a = await makePeer(groupB)
+    const a = await makePeer(groupA)
+    const { clock, client, routing } = setup([a])
+    await run(clock, client.set('k', 'v'))
+    a.group = groupB
     a.absorbed = [groupA]
-    const { clock, client, routing } = setup([a], groupA)
-    const failed = vi.spyOn(routing, 'failed')
+    const noted = vi.spyOn(routing, 'note')
     await run(clock, Promise.all([1, 2, 3].map(async n => await client.apply(Uint8Array.of(n)))))
-    expect(a.written.map(({ clusterId }) => clusterId)).toEqual([groupB, groupB, groupB])
-    expect(failed).not.toHaveBeenCalled()
+    expect(a.written.map(({ clusterId }) => clusterId)).toEqual([groupA, groupB, groupB, groupB])
+    expect(noted).not.toHaveBeenCalled()
+    expect(routing.pickAny()).toEqual(a.id)
   })
 
   it('is not called foreign by a node that still joins the new group, although it follows a leader already', async () => {

@@ -99,6 +99,15 @@ export const membership = [
       seeds: 1000
     }
   ]),
+  ...inFile('src/client/client-group.ts', [
+    {
+      name: 'client-follows-any-claim',
+      bug: 'A client leaves its working group for a needless recovery, without asking its members',
+      find: 'if (claims === undefined) this.moveTo(other)',
+      replace: 'if (claims === undefined || other.length > 0) this.moveTo(other)',
+      caughtBy: 'test/client/claim-check.test.ts'
+    }
+  ]),
   ...inFile('src/formation/pure/recovery.ts', [
     {
       name: 'returned-leader-stays',

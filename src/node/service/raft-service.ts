@@ -429,6 +429,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       namespace,
       clusterId: guest?.clusterId,
       trusts: guest?.trusts,
+      known: guest?.known,
       engine: node.engine,
       counters: this.#clientLoad,
       options: resolved,

@@ -1,0 +1,66 @@
+import { expect, it, vi } from 'vitest'
+import { generateEncryptionKey } from '../../../src/index.js'
+import { needlessRecovery, Scene, SOON } from './claimed-clients.js'
+
+it.each([
+  ['without a key', undefined],
+  ['with a key', generateEncryptionKey()]
+])('clients stay with their working group when a node that was recovered needlessly returns, %s', async (_, encryptionKey) => {
+  await needlessRecovery({ encryptionKey })
+})
+
+it('clients follow a needed recovery within one call, although a lone old member still responds', async () => {
+  await using scene = await Scene.open({ encryptionKey: generateEncryptionKey() })
+  await scene.found()
+  const clients = [await scene.client('pinned', 'a'), await scene.client('open', 'a', { trust: 'any' })]
+  await clients[0].set('key', 'kept')
+  await scene.cluster('c').barrier()
+  await scene.cutOff('a', 'b', 'c')
+  await scene.stop('b')
+  const recovered = await scene.recover('c')
+  const { clusterId } = scene.cluster('a')
+  // The clients reach both, but a does not hear of the new group.
+  await scene.network.partition([[scene.id('a')], [scene.id('c')]])
+
+  await Promise.all(clients.map(async (client, i) => { await client.set(`after/${i}`, await client.getText('key') ?? 'lost') }))
+  expect([await recovered.getText('after/0'), await recovered.getText('after/1')]).toEqual(['kept', 'kept'])
+  expect(scene.cluster('a').clusterId).toBe(clusterId)
+})
+
+it('a client that has stayed follows when its group is lost later', async () => {
+  await using scene = await Scene.open()
+  await scene.found()
+  const { clusterId } = scene.cluster('a')
+  const client = await scene.client('client', 'c')
+  await scene.cutOff('c')
+  const recovered = await scene.recover('c')
+  await scene.network.partition([])
+  await expect(client.stats({ member: scene.id('c') })).rejects.toThrow(/claims to replace/)
+  expect(client.clusterId).toBe(clusterId)
+
+  await Promise.all([scene.stop('a'), scene.stop('b')])
+  await vi.waitFor(() => { expect(client.clusterId).toBe(recovered.clusterId) }, SOON)
+  await client.set('key', 'new')
+  expect(await recovered.getText('key')).toBe('new')
+})
+
+it('the clients of both groups go on after a merge, and no call fails', async () => {
+  await using scene = await Scene.open()
+  const names = ['a', 'b']
+  await scene.cutOff(...names)
+  const members = await Promise.all(names.map(async name => await scene.join(name, { bootstrap: { mode: 'force' }, onSplit: 'keep-both' })))
+  const clients = await Promise.all(names.map(async name => await scene.client(`client of ${name}`, name)))
+  expect(clients[0].clusterId).not.toBe(clients[1].clusterId)
+
+  await scene.network.partition([])
+  const written: string[] = []
+  const limit = AbortSignal.timeout(SOON.timeout)
+  while (clients[0].clusterId !== clients[1].clusterId) {
+    limit.throwIfAborted()
+    for (const client of clients) {
+      await client.set(`key/${written.length}`, 'value')
+      written.push(`key/${written.length}`)
+    }
+  }
+  expect(await members[0].keys({ prefix: 'key/' })).toEqual(written.sort())
+})

@@ -1,0 +1,56 @@
+import { hasGoneOn, prove } from '../formation/index.js'
+import type { Witness } from '../formation/index.js'
+
+/** A member of 0.3.0 has a leader if its last span ends at most this long before the client has asked, in ms. */
+const SPAN_SLACK_MS = 1_000
+
+/** What a client has heard after another group claimed to have taken over its own. Cluster ids are in hex. */
+export interface Evidence {
+  /** Cluster id of the client's group. */
+  readonly own: string
+  /** Peer ids of the members of that group, as the client knew them last. */
+  readonly members: readonly string[]
+  /** The responses of trusted peers, in any group. At most one for each peer. */
+  readonly witnesses: readonly Witness[]
+  /** When the client began to ask, on its monotonic clock. */
+  readonly askedAt: number
+}
+
+export interface Successor {
+  readonly clusterId: string
+  /** False if only the silence of the members speaks for it. They may still respond, or be about to elect a leader. */
+  readonly isCertain: boolean
+}
+
+/** Returns the group that a client follows, or undefined if it stays with its own. */
+export function successorOf ({ own, members, witnesses, askedAt }: Evidence): Successor | undefined {
+  const fellows = witnesses.filter(({ facts }) => facts.clusterId === own)
+  const claimants = witnesses.filter(({ facts }) => facts.absorbed.includes(own))
+  const retired = fellows.find(({ facts, settled }) => settled && facts.retired !== undefined)?.facts.retired
+  if (retired !== undefined) {
+    const winner = claimants.find(({ facts }) => facts.clusterId === retired) ??
+      claimants.find(({ facts }) => facts.absorbed.includes(retired))
+    return winner === undefined ? undefined : { clusterId: winner.facts.clusterId, isCertain: true }
+  }
+  const works = fellows.some(fellow => hasLeader(fellow, askedAt)) || prove(own, fellows) !== undefined ||
+    claimants.some(({ majorities }) => majorities?.includes(own))
+  if (works) return undefined
+
+  // Several groups can have the claim, because any copy can be recovered. The one that most peers are in comes first.
+  const groups = [...new Set(claimants.map(({ facts }) => facts.clusterId))]
+    .map(clusterId => ({ clusterId, peers: claimants.filter(({ facts }) => facts.clusterId === clusterId) }))
+    .sort((a, b) => b.peers.length - a.peers.length)
+  // After a merge, the members that have moved no longer say that their group has retired.
+  const merged = groups.find(({ peers }) => {
+    return 2 * peers.filter(({ peer, facts }) => members.includes(peer) && facts.replaced?.includes(own) !== true).length > members.length
+  })
+  if (merged !== undefined) return { clusterId: merged.clusterId, isCertain: true }
+  const unopposed = groups.find(({ clusterId, peers }) => !fellows.some(({ facts, uptime }) => {
+    return facts.declines.includes(clusterId) || (uptime !== undefined && hasGoneOn(own, uptime, peers))
+  }))
+  return unopposed === undefined ? undefined : { clusterId: unopposed.clusterId, isCertain: false }
+}
+
+function hasLeader ({ hasLeader, uptime }: Witness, askedAt: number): boolean {
+  return hasLeader ?? (uptime?.spans.at(-1)?.to ?? -Infinity) >= askedAt - SPAN_SLACK_MS
+}
