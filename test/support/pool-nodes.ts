@@ -36,8 +36,12 @@ export class PoolNodes implements AsyncDisposable {
 
   dataDir (name: string): string { return join(this.directory, name) }
 
-  /** Starts a new node, or one that was stopped. */
-  async add (name: string, options?: PoolOptions): Promise<PoolNode> { return await this.#open(name, await this.#create(name), options) }
+  /** Starts a new node, or one that was stopped. It opens the pool when `beforeOpening` has resolved. */
+  async add (name: string, options?: PoolOptions, beforeOpening?: (node: RaftNode) => Promise<void>): Promise<PoolNode> {
+    const node = await this.#create(name)
+    await beforeOpening?.(node)
+    return await this.#open(name, node, options)
+  }
 
   async stop (name: string): Promise<void> {
     const { node } = this.get(name)

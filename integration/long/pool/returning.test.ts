@@ -1,0 +1,101 @@
+import { setTimeout as pause } from 'node:timers/promises'
+import { expect, it, vi } from 'vitest'
+import { runCli } from '../../support/cli-process.js'
+import { serveHttp } from '../../../src/gateway/index.js'
+import { generateEncryptionKey } from '../../../src/index.js'
+import { POOL, PoolNodes } from '../../../test/support/pool-nodes.js'
+import type { Cluster, RaftNode } from '../../../src/index.js'
+import type { RaftService } from '../../../src/node/service/raft-service.js'
+import type { PoolNode } from '../../../test/support/pool-nodes.js'
+
+const TIMEOUT = 180_000
+const WAIT = { timeout: 60_000 }
+const TENANT = `${POOL}/idle`
+
+const copyOn = ({ node }: PoolNode): Cluster => node.raft.joined(TENANT) as Cluster
+const engineOf = (node: RaftNode): NonNullable<RaftService['parts']['node']['engine']> => {
+  const { engine } = (node.raft as RaftService).parts.node
+  if (engine === undefined) throw new Error('the node has no engine')
+  return engine
+}
+
+/** Stops node a, moves the other two copies of a tenant from b and c to d and e, and waits until its group is quiet. */
+async function moveWithoutA (nodes: PoolNodes): Promise<void> {
+  await (await nodes.get('a').pool.open('idle')).set('plan', 'free')
+  await nodes.settled()
+  for (const name of ['d', 'e']) await nodes.add(name)
+  await vi.waitFor(() => { expect(nodes.get('b').node.raft.joined(POOL)?.members().filter(({ voter }) => voter)).toHaveLength(5) }, WAIT)
+  await nodes.settled()
+  const holders = [...nodes.running.values()].filter(({ node }) => node.raft.namespaces().includes(TENANT))
+  expect(holders.map(({ name }) => name).sort()).toEqual(['a', 'b', 'c'])
+  await nodes.stop('a')
+  await nodes.until(status => status.nodes.some(({ state }) => state === 'down'))
+  for (const name of ['b', 'c']) {
+    await nodes.get('d').pool.drain(name)
+    await vi.waitFor(async () => {
+      expect(nodes.get(name).node.raft.namespaces(), JSON.stringify(await nodes.get('d').pool.status())).not.toContain(TENANT)
+    }, WAIT)
+  }
+  await vi.waitFor(() => { expect(['d', 'e'].map(name => copyOn(nodes.get(name)).stats().quiesced)).toEqual([true, true]) }, WAIT)
+}
+
+it.each([['with', generateEncryptionKey()], ['without', undefined]])(
+  'a copy follows a quiet leader that it does not know and whose greeting it has missed, %s a key', async (_, encryptionKey) => {
+    await using nodes = await PoolNodes.start(['a', 'b', 'c'], { encryptionKey, repairAfter: '1h' })
+    await moveWithoutA(nodes)
+    const leader = ['d', 'e'].map(name => nodes.get(name)).find(node => copyOn(node).isLeader()) as PoolNode
+    const returned = await nodes.add('a', {}, async node => {
+      // The leader greets when the link comes up.
+      await leader.node.libp2p.dial(node.addresses())
+      await vi.waitFor(() => { expect(engineOf(leader.node).network.isUp(node.peerId.toString())).toBe(true) }, WAIT)
+      await pause(1_000)
+    })
+    await vi.waitFor(() => { expect(copyOn(returned)).toBeDefined() }, WAIT)
+    // The call has a limit, because the group also wakes now and then for other reasons.
+    await copyOn(returned).set('plan', 'pro', { signal: AbortSignal.timeout(15_000) })
+    expect(copyOn(returned).leader()?.toString()).toBe(leader.peer)
+    expect(await (await returned.pool.open('idle')).getText('plan')).toBe('pro')
+    expect(returned.node.isReady()).toBe(true)
+    await nodes.until(({ lackingCount, alarms }) => lackingCount + alarms.length === 0)
+  }, TIMEOUT)
+
+it('every signal says so while a copy does not follow the leader that it reaches', async () => {
+  await using nodes = await PoolNodes.start(['a', 'b', 'c'], { repairAfter: '1h' })
+  await (await nodes.get('a').pool.open('idle')).set('plan', 'free')
+  await nodes.settled()
+  const clusterId = copyOn(nodes.get('a')).clusterId
+  await nodes.stop('a')
+  const losses = ['b', 'c'].map(name => {
+    const { network } = engineOf(nodes.get(name).node)
+    const [send, others] = [network.send.bind(network), [...nodes.running.values()]]
+    return vi.spyOn(network, 'send').mockImplementation(frame => {
+      if (Buffer.from(frame.clusterId).toString('hex') !== clusterId || others.some(({ peer }) => frame.to.startsWith(peer))) send(frame)
+    })
+  })
+  const returned = await nodes.add('a')
+  const { node, pool } = returned
+  await using server = await serveHttp(node, { port: 0, secret: generateEncryptionKey(), pools: [POOL] })
+  const why = /responds to requests, but this member does not follow it/
+
+  const status = await nodes.until(({ alarms }) => alarms.some(alarm => why.test(alarm)))
+  expect(status.lacking).toEqual([{ name: 'idle', copies: 2, hasMajority: true }])
+  expect(node.isReady()).toBe(false)
+  expect((await fetch(`${server.url}/ready`)).status).toBe(503)
+  await expect(pool.ready({ timeout: 1_000 })).rejects.toThrow()
+  expect(await runCli(['status', '--data', nodes.dataDir('a')])).toMatchObject({ code: 1, out: expect.stringMatching(why) })
+  expect(await runCli(['ready', '--data', nodes.dataDir('a'), '--timeout', '3s'])).toMatchObject({ code: 1 })
+
+  for (const loss of losses) loss.mockRestore()
+  await nodes.until(({ lackingCount, alarms }) => lackingCount + alarms.length === 0)
+  expect(node.isReady()).toBe(true)
+}, TIMEOUT)
+
+it('a node stays ready for its other tenants while one has lost its majority', async () => {
+  await using nodes = await PoolNodes.start(['a', 'b', 'c'], { repairAfter: '1h' })
+  await (await nodes.get('a').pool.open('idle')).set('plan', 'free')
+  await nodes.settled()
+  for (const name of ['b', 'c']) await nodes.stop(name)
+  await expect(copyOn(nodes.get('a')).barrier()).rejects.toThrow()
+  await expect(copyOn(nodes.get('a')).barrier()).rejects.toThrow(/a majority of its voters is out of reach/)
+  expect(nodes.get('a').node.isReady()).toBe(true)
+}, TIMEOUT)
