@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { COMMAND_SET } from '../../src/base/command-set.js'
 import * as raftmesh from '../../src/index.js'
 import { joinAll, NAMESPACES, openFixture } from '../../test/compatibility/stored-data/set-10/node.js'
@@ -22,6 +22,15 @@ it.each(FIXTURES)('the fixture "%s" of command set 11 opens whole, and takes wri
 
 describe('a group that was recovered with command set 11', () => {
   const expected = expectedOf('recovered')
+
+  // The nodes compare the time of the recovery with their clock, which may be behind the one that wrote the fixtures.
+  beforeEach(() => {
+    const { now } = Date
+    const [{ time }] = (expected.content as { bare: [{ time: number }] }).bare
+    const offset = time + 60 * 60_000 - now()
+    const clock = vi.spyOn(Date, 'now').mockImplementation(() => now() + offset)
+    return () => { clock.mockRestore() }
+  })
 
   it('takes in a lost voter that returns, and moves to the newest command set', async () => {
     await using recovered = await openFixture(raftmesh, DATA, 'recovered')

@@ -180,6 +180,7 @@ const set11: Release = {
     'integration/api/bundled-programs.test.ts': 'checks the build of its own repository',
     'integration/long/docs/libp2p-versions.test.ts': 'packs the sources of its own repository',
     'integration/long/runtimes/tools.test.ts': 'packs the sources of its own repository',
+    'integration/long/wire/mdns.test.ts': 'replaces a dependency with a mock, which does not reach the build',
     'integration/long/upgrade-quota.test.ts': OTHER_COMMIT,
     'integration/long/upgrade-set-10.test.ts': OTHER_COMMIT
   }
