@@ -17,9 +17,11 @@ export const SOON = { timeout: 60_000, interval: 50 }
 
 export interface SceneOptions {
   readonly encryptionKey?: string
-  /** Returns the `createNode` of the version that a member runs. Default: this one. */
-  readonly versionOf?: (name: string) => typeof createNode
+  /** The members that run an earlier release, and its functions. */
+  readonly old?: { readonly names: readonly string[] } & Version
 }
+
+export interface Version { readonly createNode: typeof createNode, readonly recoverGroup: typeof recoverGroup }
 
 export class Scene implements AsyncDisposable {
   readonly network = new Network()
@@ -38,7 +40,7 @@ export class Scene implements AsyncDisposable {
   id (name: string): PeerId { return peerIdFromPrivateKey(this.#keys.get(name) as PrivateKey) }
 
   async join (name: string, options: JoinOptions = { bootstrap: { mode: 'expect', expect: 3 } }): Promise<Cluster> {
-    const node = await this.#start(name, this.options.versionOf?.(name) ?? createNode, join(this.directory, name))
+    const node = await this.#start(name, this.#versionOf(name).createNode, join(this.directory, name))
     await this.network.add(node)
     this.#clusters.set(name, await node.join(NS, { encryptionKey: this.options.encryptionKey, ...options }))
     return this.cluster(name)
@@ -85,7 +87,7 @@ export class Scene implements AsyncDisposable {
     }
     if (this.#clusters.size > 1) for (const cluster of this.#clusters.values()) await vi.waitFor(async () => { await cluster.barrier() }, SOON)
     const { keys } = resolveClientOptions({ encryptionKey: this.options.encryptionKey })
-    await recoverGroup({ dataDir: join(this.directory, name), namespace: NS, keys, confirm: async () => true })
+    await this.#versionOf(name).recoverGroup({ dataDir: join(this.directory, name), namespace: NS, keys, confirm: async () => true })
     const cluster = await this.join(name)
     await vi.waitFor(async () => { await cluster.barrier() }, SOON)
     return cluster
@@ -94,6 +96,11 @@ export class Scene implements AsyncDisposable {
   async [Symbol.asyncDispose] (): Promise<void> {
     await Promise.all([...this.#nodes.keys()].map(async name => { await this.stop(name) }))
     await rm(this.directory, { recursive: true, force: true })
+  }
+
+  #versionOf (name: string): Version {
+    const { old } = this.options
+    return old?.names.includes(name) === true ? old : { createNode, recoverGroup }
   }
 
   async #keyOf (name: string): Promise<PrivateKey> {
