@@ -10,6 +10,7 @@ const RISKS = [
   'gateway/gateway-roles.test.ts',
   'membership/running-group.test.ts',
   'membership/claimed-clients.test.ts',
+  'membership/recovered-leases.test.ts',
   'mesh/first-hours.test.ts',
   'mesh/old-hubs.test.ts',
   'overload/open-loop.test.ts',

@@ -1,4 +1,6 @@
-import { InvalidArgumentError, LeaseNotFoundError, LockLostError, ProtocolVersionError, UnavailableError } from '../errors.js'
+import {
+  InvalidArgumentError, LeaseNotFoundError, LockLostError, MembershipError, NotAuthorizedError, ProtocolVersionError, UnavailableError
+} from '../errors.js'
 import { forCaller, rethrowFor, traceCalls } from '../base/caller-stack.js'
 import { copyOf } from '../base/bytes.js'
 import { withSummary } from '../base/print-as.js'
@@ -15,6 +17,7 @@ import { sendToKnownGroup, txnForGroup } from './group-bound.js'
 import { jsonView } from './json/json-view.js'
 import { holdLease, keepLease } from './lease.js'
 import { holdingsOf } from '../recipes/shared/granting-group.js'
+import { NewerCommand } from '../recipes/shared/newer-command.js'
 import { Renewals } from '../recipes/shared/renewals.js'
 import { sendWithDates } from './dated-writes.js'
 import { checkCount } from '../api/kv-limits.js'
@@ -40,7 +43,7 @@ import type {
 } from '../recipes/key-value.js'
 import type { Incremented, IncrementOptions } from '../api/api.js'
 import type { RecipeContext } from '../recipes/shared/context.js'
-import type { Holding, OfGroup } from '../recipes/shared/granting-group.js'
+import type { ClaimedLease, Holding, OfGroup } from '../recipes/shared/granting-group.js'
 import type { NamedBarrier } from '../recipes/lock/barrier.js'
 import type { CronApi } from '../recipes/cron/types.js'
 import type { DoubleBarrier } from '../recipes/lock/double-barrier.js'
@@ -121,6 +124,8 @@ const WATCH_BYTES = 1 << 20
 const URGENT_MS = 250
 /** Maximum number of leases in one page of a list. */
 const LEASES_PAGE = 10_000
+
+const claimedGrant = new NewerCommand()
 
 /**
  * All operations of the built-in state machine, on top of a few that each handle provides: propose a command, and query the state. Members,
@@ -380,6 +385,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
       watchUrgently: async options => await this.#watch(options, this.context.clock.now() + URGENT_MS),
       waitForItems: async (wanted, signal) => await this.ask({ type: 'items', ...wanted, waitMs: this.pollMs }, { signal }),
       unattendedFor: async (queue, signal) => await this.ask({ type: 'unattended', queue }, { signal }),
+      hasClaim: async (lease, claim, signal) => await hasClaim(this, lease, claim, signal),
       keepLease: async (grant, options) => await keepLease(this.#leaseContext, grant, options),
       keepRenewing: lease => this.#leaseContext.renewals.keep(lease),
       run: (command, options) => {
@@ -408,12 +414,24 @@ export abstract class KvHandle implements KeyValue, Recipes {
     const leases: LeaseContext['leases'] = {
       keepAlive: async (id, options) => await this.leases.keepAlive(id, options),
       revoke: async (id, options) => { await revoke(signal.aborted ? base : this, id, options) },
-      grant: async ({ ttl, signal }) => {
-        const granted = await this.#grant('grant', encode(toGrant(ttl)), { signal }).catch(rethrowFor({ signal }))
-        return { id: writtenOf(granted).revision, ttl, clusterId: granted.clusterId }
-      }
+      grant: async ({ ttl, signal }) => ({ ...await this.#grantClaimed(ttl, signal), ttl })
     }
-    return this.#madeLeaseContext = { namespace, clock, log, signal, clusterId, renewals, leases, cleanUp }
+    return this.#madeLeaseContext = { namespace, clock, log, signal, clusterId, hasClaim: this.recipes.hasClaim, renewals, leases, cleanUp }
+  }
+
+  /** Grants a lease with a claim, or without one if the group lacks the command for that. */
+  async #grantClaimed (ttl: number, signal: AbortSignal | undefined): Promise<ClaimedLease> {
+    const { recipes } = this
+    const claim = claimedGrant.isRefused(recipes) ? undefined : recipes.newId() + recipes.newId()
+    const command = claim === undefined ? toGrant(ttl) : { ...toGrant(ttl), claim: Buffer.from(claim, 'hex') }
+    try {
+      const granted = await this.#grant('grant', encode(command), { signal })
+      return { id: writtenOf(granted).revision, clusterId: granted.clusterId, claim }
+    } catch (error) {
+      if (claim === undefined || !(error instanceof MembershipError)) throw forCaller(error, { signal })
+      claimedGrant.noteRefusal(recipes)
+      return await this.#grantClaimed(ttl, signal)
+    }
   }
 
   get #presentGroup (): () => string | undefined { return this.recipes.clusterId ?? noGroup }
@@ -466,6 +484,16 @@ export abstract class KvHandle implements KeyValue, Recipes {
 
 export function noLease ({ namespace }: KvHandle, id: number): LeaseNotFoundError {
   return new LeaseNotFoundError(`There is no lease ${id} in ${namespace} (any more): it has expired or was revoked`)
+}
+
+async function hasClaim (handle: KvHandle, lease: number, claim: string, signal: AbortSignal | undefined): Promise<boolean> {
+  try {
+    return (await handle.ask({ type: 'leaseStatus', lease, claim }, { signal })).hasClaim === true
+  } catch (error) {
+    // After a merge, the id may be that of a lease whose keys this peer may not read.
+    if (error instanceof NotAuthorizedError) return false
+    throw error
+  }
 }
 
 const answerOf = ({ result }: Proposed): KvAnswer => readResult(result)

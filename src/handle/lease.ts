@@ -3,13 +3,13 @@ import { checkOptions, checkSignal } from '../base/arguments.js'
 import { LazyAbortController } from '../base/async/lazy-abort-controller.js'
 import { whenAborted } from '../base/async/signals.js'
 import { isWorthRepeating, repeatCleanUp } from '../recipes/shared/clean-up.js'
-import { hasMoved } from '../recipes/shared/granting-group.js'
+import { giveUpInGroup, hasMoved } from '../recipes/shared/granting-group.js'
 import { startOfLease } from '../recipes/shared/late-grant.js'
 import { resolveTtl } from '../recipes/shared/lease-ttl.js'
 import { printAs } from '../base/print-as.js'
 import type { Timer } from '../base/async/clock.js'
 import type { CleanUpContext } from '../recipes/shared/clean-up.js'
-import type { GrantedLease, OfGroup } from '../recipes/shared/granting-group.js'
+import type { ClaimContext, ClaimedLease, GrantedLease, OfGroup } from '../recipes/shared/granting-group.js'
 import type { Grant, KeepOptions } from '../recipes/shared/late-grant.js'
 import type { Renewals } from '../recipes/shared/renewals.js'
 import type { LeaseOperations, LeaseOptions } from '../recipes/key-value.js'
@@ -23,17 +23,15 @@ export interface KeptLeases extends LeaseOperations {
   keepAlive: (id: number, options?: AbortOptions & { timeoutMs?: number }) => Promise<{ ttl: number }>
 }
 
-export interface LeaseContext extends Pick<CleanUpContext, 'clock' | 'log' | 'signal'> {
+export interface LeaseContext extends ClaimContext, Pick<CleanUpContext, 'clock' | 'log' | 'signal'> {
   /** For repeated revocations. It may outlive the handle, if that is a session. */
   readonly cleanUp: CleanUpContext
   readonly namespace: string
   readonly leases: Pick<KeptLeases, 'keepAlive'> & {
-    grant: (options: AbortOptions & { ttl: number }) => Promise<{ id: number, ttl: number } & OfGroup>
+    grant: (options: AbortOptions & { ttl: number }) => Promise<{ ttl: number } & ClaimedLease>
     revoke: (id: number, options: AbortOptions & OfGroup) => Promise<void>
   }
   readonly renewals: Renewals
-  /** Returns the cluster id of the group that the handle uses now. */
-  readonly clusterId?: () => string | undefined
 }
 
 /** Grants a lease, and keeps it alive. If the response of a grant is lost, that lease holds no keys, and expires. */
@@ -42,8 +40,8 @@ export async function holdLease (context: LeaseContext, options: LeaseOptions = 
   const requested = resolveTtl(options.ttl)
   return await retryHarmless(options.signal, async () => {
     const sentAt = context.clock.now()
-    const { id, ttl, clusterId } = await context.leases.grant({ signal: options.signal, ttl: requested })
-    return await keepLease(context, { id, ttl, clusterId, sentAt }, options)
+    const granted = await context.leases.grant({ signal: options.signal, ttl: requested })
+    return await keepLease(context, { ...granted, sentAt }, options)
   })
 }
 
@@ -75,6 +73,7 @@ export class HeldLease implements GrantedLease {
   readonly id: number
   readonly ttl: number
   readonly clusterId: string | undefined
+  readonly #claim: string | undefined
   /** Lazy, because most leases of locks end before anybody looks at their signal. */
   readonly #lost = new LazyAbortController()
   #until: number
@@ -86,7 +85,9 @@ export class HeldLease implements GrantedLease {
   #failure: unknown
   readonly #stopListening: (() => void) | undefined
 
-  constructor (private readonly context: LeaseContext, { id, ttl, clusterId, sentAt }: Grant, private readonly end?: KeepOptions['end']) {
+  constructor (private readonly context: LeaseContext, grant: Grant, private readonly end?: KeepOptions['end']) {
+    const { id, ttl, clusterId, claim, sentAt } = grant
+    this.#claim = claim
     this.id = id
     this.ttl = ttl
     this.clusterId = clusterId
@@ -147,11 +148,15 @@ export class HeldLease implements GrantedLease {
 
   async #revokeOnce (options: AbortOptions | undefined): Promise<void> {
     checkSignal(options, 'revoke')
-    const own = { signal: options?.signal, clusterId: this.clusterId }
-    const revoke = async (): Promise<void> => { await this.context.leases.revoke(this.id, own) }
-    const end = this.context.signal.aborted ? undefined : this.end
+    const { context, id } = this
+    const signal = options?.signal
+    const revoke = async (): Promise<void> => {
+      const lease = { id, clusterId: this.clusterId, claim: this.#claim }
+      await giveUpInGroup(context, lease, signal, async clusterId => { await context.leases.revoke(id, { signal, clusterId }) })
+    }
+    const end = context.signal.aborted ? undefined : this.end
     try {
-      await retryHarmless(own.signal, async () => { await (end?.(own, revoke) ?? revoke()) })
+      await retryHarmless(signal, async () => { await (end?.({ signal }, revoke) ?? revoke()) })
     } catch (error) {
       if (!(error instanceof LeaseNotFoundError)) throw error
     }

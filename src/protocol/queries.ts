@@ -95,8 +95,12 @@ export interface Queries {
   /** Asks the leader for the highest revision of the groups that its group has absorbed. 0 if there are none. */
   absorbed: { asks: object, answer: number }
   leaseStatus: {
-    asks: { readonly lease: number }
-    answer: { readonly ttl: number, readonly remaining: number, readonly keys: readonly Uint8Array[], readonly holder?: string }
+    asks: { readonly lease: number, readonly claim?: string | undefined }
+    /** `hasClaim`: the lease has the claim of the query. Older members never say so. */
+    answer: {
+      readonly ttl: number, readonly remaining: number, readonly keys: readonly Uint8Array[], readonly holder?: string,
+      readonly hasClaim?: true
+    }
   }
   leases: {
     asks: { readonly after: number, readonly limit: number }

@@ -141,14 +141,14 @@ const absorbed: QueryCodec<'absorbed'> = {
 }
 
 const leaseStatus: QueryCodec<'leaseStatus'> = {
-  encodeRequest: ({ lease }) => ({ leaseStatus: { lease } }),
-  decodeRequest: ({ leaseStatus }) => leaseStatus === undefined ? undefined : { type: 'leaseStatus', lease: leaseStatus.lease },
-  encodeResponse: ({ ttl, remaining, keys, holder }) => {
-    return { leaseState: { ttlMs: ttl, remainingMs: Math.floor(remaining), keys: keys as Bytes[], holder } }
+  encodeRequest: ({ lease, claim }) => ({ leaseStatus: { lease, claim } }),
+  decodeRequest: ({ leaseStatus }) => leaseStatus && { type: 'leaseStatus', lease: leaseStatus.lease, claim: leaseStatus.claim },
+  encodeResponse: ({ ttl, remaining, keys, holder, hasClaim }) => {
+    return { leaseState: { ttlMs: ttl, remainingMs: Math.floor(remaining), keys: keys as Bytes[], holder, hasClaim } }
   },
   decodeResponse: (response, peer) => {
-    const { ttlMs, remainingMs, keys, holder } = requireField(response.leaseState, 'the state of a lease', peer)
-    return { ttl: ttlMs, remaining: remainingMs, keys, holder }
+    const { ttlMs, remainingMs, keys, holder, hasClaim } = requireField(response.leaseState, 'the state of a lease', peer)
+    return { ttl: ttlMs, remaining: remainingMs, keys, holder, ...hasClaim === true ? { hasClaim } : {} }
   }
 }
 

@@ -64,6 +64,7 @@ const plainCommand: fc.Arbitrary<KvCommand> = fc.oneof(
   op, fc.record({ type: type('batch'), ops: fc.array(op, { maxLength: 8 }) }),
   fc.record({ type: type('txn'), compare: fc.array(compare, { maxLength: 4 }), then: fc.array(txnOp, { maxLength: 6 }), else: fc.array(txnOp, { maxLength: 4 }) }),
   fc.record({ type: type('grant'), ttl: count }),
+  fc.record({ type: type('grant'), ttl: count, claim: fc.uint8Array({ minLength: 16, maxLength: 16 }) }),
   fc.record({ type: type('revoke'), leases: fc.array(lease, { maxLength: 6 }), expired: fc.boolean() }),
   fc.record({
     type: type('line-join'), claim: fc.uint8Array({ minLength: 16, maxLength: 16 }), ttl: count, withValues: fc.boolean(), peer: fc.constantFrom('', 'peer'),

@@ -129,7 +129,7 @@ export class MemberQueries {
       return await this.#atLeader(query, queryNames.unattended, options, here)
     },
     leaseStatus: async (query, options, sender) => {
-      const status = await this.#atLeader(query, 'a look at a lease', options, async () => await this.#leaseStatus(query.lease, options))
+      const status = await this.#atLeader(query, 'a look at a lease', options, async () => await this.#leaseStatus(query, options))
       if (sender !== undefined) this.init.access.checkLeaseKeys(sender.by, 'read', query.lease, status.keys)
       return status
     },
@@ -275,7 +275,7 @@ export class MemberQueries {
     return kept.map(({ ttl }, i) => ({ id: leases[i], ttl }))
   }
 
-  async #leaseStatus (lease: number, options: RequestOptions): Promise<Answer<'leaseStatus'>> {
+  async #leaseStatus ({ lease, claim }: Query<'leaseStatus'>, options: RequestOptions): Promise<Answer<'leaseStatus'>> {
     const [time] = await this.init.kv.atLeader.leases.timeToLive([lease])
     // Not an error, because clients and followers would retry that until their timeout.
     if (time === undefined || time.ttl === 0) return { ttl: 0, remaining: 0, keys: [] }
@@ -284,7 +284,8 @@ export class MemberQueries {
     // Only the right to read its keys shows who holds a lease.
     const holder = keys.length === 0 ? undefined : holderName(kv.leaseOwner(lease), kv.leasePeer(lease))
     let bytes = 0
-    return { ttl: time.ttl, remaining: time.remaining, holder, keys: keys.filter(key => (bytes += key.byteLength) <= PAGE_BYTES) }
+    const status = { ttl: time.ttl, remaining: time.remaining, holder, keys: keys.filter(key => (bytes += key.byteLength) <= PAGE_BYTES) }
+    return claim !== undefined && claim === kv.leaseClaim(lease) ? { ...status, hasClaim: true } : status
   }
 
   /**

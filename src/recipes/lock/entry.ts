@@ -1,5 +1,6 @@
-import { LockLostError, MembershipError, NotAuthorizedError, UnknownOutcomeError } from '../../errors.js'
+import { MembershipError, NotAuthorizedError, UnknownOutcomeError } from '../../errors.js'
 import { retry } from '../../base/async/backoff.js'
+import { hex } from '../../base/bytes.js'
 import { isWorthRepeating, repeatCleanUp } from '../shared/clean-up.js'
 import { resolveTtl } from '../shared/lease-ttl.js'
 import { NewerCommand } from '../shared/newer-command.js'
@@ -72,7 +73,8 @@ class Join {
       throw new UnknownOutcomeError('The result of joining a line has no ticket: the peer may run an incompatible version')
     }
     const end = isDoubtful ? this.#cancelOnce.bind(this) : undefined
-    const lease = await this.context.keepLease({ id: own.lease, ttl: this.ttl, clusterId: answer.clusterId, sentAt }, { signal, end })
+    const grant = { id: own.lease, ttl: this.ttl, clusterId: answer.clusterId, claim: hex(this.#claim), sentAt }
+    const lease = await this.context.keepLease(grant, { signal, end })
     const tickets = others.sort((a, b) => a.createRevision - b.createRevision)
     return { lease, own, ahead: answer.succeeded ? { tickets, revision: answer.revision } : undefined }
   }
@@ -95,12 +97,11 @@ class Join {
     }
   }
 
+  /** Any group may get this command, because it names the ticket by its claim. */
   async #cancelOnce (options: AbortOptions, revoke: () => Promise<void>): Promise<void> {
     try {
       await this.context.run({ type: 'line-cancel', claim: this.#claim, ttl: CANCELLED_MS }, options)
     } catch (error) {
-      // The ticket has ended with its group.
-      if (error instanceof LockLostError) return
       if (!(error instanceof NotAuthorizedError)) throw error
       // A peer that has lost its role may still revoke its own lease.
       await revoke()

@@ -4,7 +4,7 @@ import { copyOf } from '../../base/bytes.js'
 import { untilSettled } from '../../base/async/signals.js'
 import { printAs } from '../../base/print-as.js'
 import { noteCleanUp } from '../shared/clean-up.js'
-import { keyInGroup } from '../shared/granting-group.js'
+import { hasMoved, keyInGroup } from '../shared/granting-group.js'
 import type { GrantedLease } from '../shared/granting-group.js'
 import type { Comparison, Lease, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -76,8 +76,10 @@ export class Ticket implements HeldPosition {
   async leave (options?: AbortOptions): Promise<void> {
     this.#check()
     if (this.#lost) {
-      // The group may still have the lease after an outage. The ticket would then block the waiters for another ttl.
-      void revokeSoon(this.context, this.lease)
+      // The group may still have the lease after an outage or a recovery. The ticket would then block the waiters for another ttl.
+      const revoking = revokeSoon(this.context, this.lease)
+      // An outage may go on, but a group that the handle has moved to responds.
+      if (hasMoved(this.lease, this.context.clusterId?.())) await revoking
       return
     }
     this.#ended.abort(() => new LockLostError(`${this.what} was released`))

@@ -8,7 +8,7 @@ import { ProgressWriter } from './queue-progress.js'
 import { attemptMsAfter, sendFailure } from './queue-requests.js'
 import { mayKeepResults, runAck, toAckResult } from './queue-results.js'
 import { isWorthRepeating, repeatCleanUp } from '../shared/clean-up.js'
-import { hasMoved, onlyInGroup } from '../shared/granting-group.js'
+import { giveUpInGroup, hasMoved, onlyInGroup } from '../shared/granting-group.js'
 import { isTransient } from '../shared/waiting.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { abortReason, LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
@@ -19,6 +19,7 @@ import type { FailOptions, QueueFailure } from './queue-failures.js'
 import type { Take } from './queue-requests.js'
 import type { Value } from '../key-value.js'
 import type { CommandOptions, RecipeContext } from '../shared/context.js'
+import type { ClaimedLease } from '../shared/granting-group.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 export interface ReleaseOptions extends AbortOptions {
@@ -103,6 +104,7 @@ type Settle = (options: Pick<CommandOptions, 'signal' | 'clusterId'>) => Promise
 export class VisibilityLease {
   readonly lease: number
   readonly clusterId: string | undefined
+  readonly claimed: ClaimedLease
   readonly keepsResults: boolean | undefined
   /** Lazy, because most handlers never look at their signal. */
   readonly #lost = new LazyAbortController()
@@ -122,6 +124,7 @@ export class VisibilityLease {
   constructor (readonly context: RecipeContext, readonly queue: string, take: Take, readonly ttl: number, sent: number) {
     this.lease = take.lease
     this.clusterId = take.clusterId
+    this.claimed = { id: take.lease, clusterId: take.clusterId, claim: take.claim }
     this.keepsResults = take.keepsResults
     for (const { sequence } of take.items) this.#open.add(sequence)
     this.#deadline = sent + ttl
@@ -398,7 +401,7 @@ export class TakenItem implements QueueItem {
     if (this.#acking !== undefined) await raceSignal(this.#acking.catch(() => { /* reported by ack() */ }), signal)
     if (this.#end !== undefined) return
     try {
-      await settle({ signal, clusterId: this.#visibility.clusterId })
+      await giveUpInGroup(this.#context, this.#visibility.claimed, signal, clusterId => settle({ signal, clusterId }))
     } catch (error) {
       if (error instanceof RaftMeshError && error.outcome === 'unknown') this.#isReturnUnknown = true
       if (!(error instanceof LockLostError)) throw error
@@ -449,12 +452,12 @@ export class TakenItem implements QueueItem {
   /** Returns the number of items that were still held. */
   async #sendAck (items: readonly TakenItem[]): Promise<number> {
     const { signal, clock, random } = this.#context
-    const { clusterId } = this.#visibility
     const sequences = items.map(({ sequence }) => sequence)
     const command = { type: 'queue-ack' as const, queue: this.queue, lease: this.token, items: sequences, result: this.#result }
     for (let tries = 0; ; tries++) {
       try {
-        const answer = await runAck(this.#context, command, { signal, attemptMs: attemptMsAfter(tries), clusterId })
+        const answer = await giveUpInGroup(this.#context, this.#visibility.claimed, signal,
+          clusterId => runAck(this.#context, command, { signal, attemptMs: attemptMsAfter(tries), clusterId }))
         return answer.type === 'counted' ? answer.count : items.length
       } catch (error) {
         const isHeld = this.#visibility.isSurelyHeld

@@ -32,6 +32,8 @@ export interface Take extends OfGroup {
   readonly items: readonly QueueItem[]
   /** The lease of the items, if there are any. */
   readonly lease: number
+  /** In hex. Undefined after a plain take. */
+  readonly claim?: string
   readonly revision: number
   /** A time before the lease was granted. */
   readonly sentAt: number
@@ -92,16 +94,16 @@ export async function sendTake (context: RecipeContext, request: TakeRequest): P
 async function sendClaimed (context: RecipeContext, request: TakeRequest): Promise<Take> {
   const { queue, limit, visibility, worker, insists, isLimited } = request
   const { clock, random, log, newId, signal } = context
-  const claim = Buffer.from(newId() + newId(), 'hex')
+  const claim = newId() + newId()
   const sentAt = clock.now()
   return await retry(async ({ count, doubt }) => {
-    const taker = { claim, repeated: doubt !== undefined, worker: workerName(context, worker) }
+    const taker = { claim: Buffer.from(claim, 'hex'), repeated: doubt !== undefined, worker: workerName(context, worker) }
     const command = { type: 'queue-take' as const, queue, limit, visibility, taker }
     const attemptMs = count + 1 >= TRIES && !insists() ? undefined : attemptMsAfter(count)
     const taken = await runExpecting(context, 'taken', command, { attemptMs, isLimited })
     const { items, revision, lease, clusterId, keepsResults = false } = taken
     const isOutdated = lease !== undefined && items.length === 0
-    return { items, revision, lease: lease ?? revision, clusterId, sentAt, isOutdated, keepsResults }
+    return { items, revision, lease: lease ?? revision, claim, clusterId, sentAt, isOutdated, keepsResults }
   }, {
     clock, random, signal, backoff: RETRY,
     check: (error, { count, doubt }) => {

@@ -10,6 +10,7 @@ import { idText } from './queue-listing.js'
 import { attemptMsAfter, sendTake } from './queue-requests.js'
 import { ConsumerWaiting } from './queue-waiting.js'
 import { hasRoomForCleanUp, isWorthRepeating, noteCleanUp, repeatCleanUp } from '../shared/clean-up.js'
+import { giveUpInGroup } from '../shared/granting-group.js'
 import { startOfLease } from '../shared/late-grant.js'
 import { retryTransient } from '../shared/waiting.js'
 import { LinkedSignal, untilSettled } from '../../base/async/signals.js'
@@ -119,11 +120,14 @@ export class Taker {
 
   /** Gives back the items of a take as soon as they are known. */
   #abandon (taking: Promise<Take>, visibility: number): void {
-    const giving = taking.then(async ({ items, lease, clusterId }) => {
+    const giving = taking.then(async ({ items, lease, clusterId, claim }) => {
       if (items.length === 0) return
       using linked = this.#limit(this.context.signal, GIVE_BACK_MS)
       const command = { type: 'queue-release' as const, queue: this.queue, lease, items: items.map(item => item.sequence), untried: true }
-      const release = async (options: CommandOptions): Promise<unknown> => await this.context.run(command, { ...options, clusterId })
+      const release = async (options: CommandOptions): Promise<void> => {
+        const send = async (clusterId: string | undefined): Promise<unknown> => await this.context.run(command, { ...options, clusterId })
+        await giveUpInGroup(this.context, { id: lease, clusterId, claim }, options.signal, send)
+      }
       if (!await this.#release(linked.signal, release)) return
       const what = `the return of items of queue ${this.queue}`
       repeatCleanUp(this.context, { what, ttl: visibility, attempt: async signal => await release({ signal }) })

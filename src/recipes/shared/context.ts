@@ -1,4 +1,4 @@
-import type { GrantedLease, OfGroup } from './granting-group.js'
+import type { ClaimContext, GrantedLease, OfGroup } from './granting-group.js'
 import type { Grant, KeepOptions } from './late-grant.js'
 import type { KeyValue, Watch, WatchOptions, WriteOptions } from '../key-value.js'
 import type { Clock } from '../../base/async/clock.js'
@@ -22,7 +22,7 @@ export interface ItemsWanted { readonly queue: string, readonly limit: number, r
 export type ItemsOutcome = 'take' | 'none' | 'declined'
 
 /** Everything that recipes may use: they access the namespace, the clock and randomness only through this. */
-export interface RecipeContext {
+export interface RecipeContext extends ClaimContext {
   readonly kv: KeyValue
   /**
    * Proposes a command for which `kv` has no method. If the group refuses it, throws the error that stands for the reason. The answer to a
@@ -48,8 +48,6 @@ export interface RecipeContext {
   readonly newId: () => string
   /** Peer id of this node, if known. */
   readonly self?: string
-  /** Returns the cluster id of the group that the handle uses now. */
-  readonly clusterId?: () => string | undefined
   /** The work that a shutdown of the node ends. */
   readonly work?: RunningWork | undefined
   readonly clock: Clock

@@ -1,3 +1,4 @@
+import { LeaseNotFoundError, LockLostError } from '../../errors.js'
 import { copyOf } from '../../base/bytes.js'
 import type { Key, Lease, Txn } from '../key-value.js'
 
@@ -15,6 +16,37 @@ export type GrantedLease = Lease & OfGroup
 /** Returns whether the handle now uses the group `present`, which is not the one of this lease. */
 export function hasMoved ({ clusterId }: OfGroup, present: string | undefined): boolean {
   return clusterId !== undefined && present !== undefined && clusterId !== present
+}
+
+/** `claim` is the random name under which the holder has asked for the lease, in hex. Undefined if the group was too old for that. */
+export interface ClaimedLease extends OfGroup { readonly id: number, readonly claim?: string | undefined }
+
+export interface ClaimContext {
+  /** Returns the cluster id of the group that the handle uses now. */
+  readonly clusterId?: () => string | undefined
+  /** Asks that group whether its lease with this id has this claim. */
+  readonly hasClaim?: (id: number, claim: string, signal: AbortSignal | undefined) => Promise<boolean>
+}
+
+/**
+ * Ends a lease, or the hold on its items, in the group that has granted it. If the handle has moved, does so in the new group if the
+ * lease there has the holder's claim, as it may after a recovery. The id alone proves nothing, because a recovery also commits entries that
+ * the old group has replaced by others. A group never uses an id twice, so the check cannot become outdated.
+ *
+ * @param send - sends only to the group `clusterId`
+ */
+export async function giveUpInGroup<T> (
+  context: ClaimContext, lease: ClaimedLease, signal: AbortSignal | undefined, send: (clusterId: string | undefined) => Promise<T>
+): Promise<T> {
+  try {
+    return await send(lease.clusterId)
+  } catch (error) {
+    const present = context.clusterId?.()
+    const isRefused = error instanceof LeaseNotFoundError || error instanceof LockLostError
+    if (!isRefused || lease.claim === undefined || !hasMoved(lease, present)) throw error
+    if (await context.hasClaim?.(lease.id, lease.claim, signal) !== true) throw error
+    return await send(present)
+  }
 }
 
 /** The keys of fences and the signals of taken items. A program that copies a comparison or an item still has the same key or signal. */

@@ -1,16 +1,16 @@
 import { RaftMeshError } from '../../errors.js'
-import type { OfGroup } from './granting-group.js'
+import type { ClaimedLease } from './granting-group.js'
 import type { LeaseOperations } from '../key-value.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Log } from '../../base/log.js'
 
 /** A lease that the group has granted, and the time at which its holder asked for it. */
-export interface Grant extends OfGroup { readonly id: number, readonly ttl: number, readonly sentAt: number }
+export interface Grant extends ClaimedLease { readonly ttl: number, readonly sentAt: number }
 
 export interface KeepOptions extends AbortOptions {
   /** Ends the lease in place of a revocation. It may be called again if its outcome is unknown. */
-  readonly end?: ((options: AbortOptions & OfGroup, revoke: () => Promise<void>) => Promise<void>) | undefined
+  readonly end?: ((options: AbortOptions, revoke: () => Promise<void>) => Promise<void>) | undefined
 }
 
 interface GrantContext { readonly clock: Clock, readonly log: Log, readonly leases: Pick<LeaseOperations, 'keepAlive'> }

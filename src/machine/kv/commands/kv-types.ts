@@ -82,8 +82,8 @@ export interface Stamp {
 export type KvCommand = KvOp
   | { readonly type: 'batch', readonly ops: readonly KvOp[] }
   | TxnCommand
-  /** Grants a lease for `ttl` milliseconds. Its id is the command's revision. */
-  | { readonly type: 'grant', readonly ttl: number }
+  /** Grants a lease for `ttl` milliseconds. Its id is the command's revision. It is refused if another lease has its claim. */
+  | { readonly type: 'grant', readonly ttl: number, readonly claim?: Uint8Array }
   /**
    * Ends leases in the given order, until they have more than {@link MAX_LEASE_KEYS} keys and results together, but at least one. The rest
    * stays for another revoke. Leases that don't exist are skipped. `expired`: the leader ended them because their time was over, not their

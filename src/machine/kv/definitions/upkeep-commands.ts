@@ -1,3 +1,4 @@
+import { hex } from '../../../base/bytes.js'
 import { checkCommandSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { CLAIM_BYTES, MAX_OWNER_BYTES, MAX_REVOKED_LEASES, MAX_TIME } from '../commands/kv-types.js'
 import { readLimits, writeLimits } from '../commands/quota-codec.js'
@@ -26,11 +27,20 @@ export function advancesClock (uses: Uses): void { uses.leader('advance the cloc
 /** The commands of leases, wait queues, the clock, the history and the quota. */
 export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandOf<T>, KvCommand> } = {
   grant: {
-    ...UPKEEP, set: 1, grantsLease: true, checksFirst: true, load: ONE_ITEM,
+    ...UPKEEP, set: ({ claim }) => claim === undefined ? 1 : NEEDED_SETS.claimedGrants, grantsLease: true, checksFirst: true,
+    load: ONE_ITEM,
     uses: uses => { uses.writer('grant leases') },
-    write: (out, { ttl }) => out.byte(6).number(ttl),
-    read: { 6: input => ({ type: 'grant', ttl: input.number() }) },
-    run: (view, { ttl }, context) => written(context, grant(view, ttl, context))
+    write: (out, { ttl, claim }) => (claim === undefined ? out.byte(6) : writeClaim(out.byte(100), claim)).number(ttl),
+    read: {
+      6: input => ({ type: 'grant', ttl: input.number() }),
+      100: input => ({ type: 'grant', claim: input.raw(CLAIM_BYTES), ttl: input.number() })
+    },
+    run: (view, { ttl, claim }, context) => {
+      if (claim === undefined) return written(context, grant(view, ttl, context))
+      // A claim names one lease.
+      if (view.leaseOfClaim(hex(claim)) !== undefined) return { ok: false, reason: 'not-held' }
+      return written(context, grant(view, ttl, context, { claim: hex(claim) }))
+    }
   },
   revoke: {
     ...UPKEEP, set: ({ noted }) => noted === true ? NEEDED_SETS.kvCommands : 1, load: ({ leases }) => endingLoad(leases.length),

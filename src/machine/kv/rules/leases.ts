@@ -12,7 +12,7 @@ export interface LeaseRecord {
   readonly keys: number
   /** The client that the lease counts for. Undefined for leases of members, and for those that an earlier version granted. */
   readonly owner?: string
-  /** Names the ticket or the take that the lease was granted for, in hex. See wait-queue.ts and queue-take.ts. */
+  /** A random name that only the holder knows, in hex. Unlike the id, it means the same in every group. */
   readonly claim?: string
   /** Only with a claim: the peer id that the sender of the command has named. It is shown to people, and decides nothing. */
   readonly peer?: string

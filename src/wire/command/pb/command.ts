@@ -3662,6 +3662,7 @@ export namespace KeepAlive {
 
 export interface LeaseStatus {
   lease: number
+  claim?: string
 }
 
 export namespace LeaseStatus {
@@ -3677,6 +3678,11 @@ export namespace LeaseStatus {
         if ((obj.lease != null && obj.lease !== 0)) {
           w.uint32(8)
           w.uint64Number(obj.lease)
+        }
+
+        if (obj.claim != null) {
+          w.uint32(18)
+          w.string(obj.claim)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -3695,6 +3701,10 @@ export namespace LeaseStatus {
           switch (tag >>> 3) {
             case 1: {
               obj.lease = reader.uint64Number()
+              break
+            }
+            case 2: {
+              obj.claim = reader.string()
               break
             }
             default: {
@@ -3956,6 +3966,7 @@ export interface LeaseState {
   remainingMs: number
   keys: Uint8Array[]
   holder?: string
+  hasClaim?: boolean
 }
 
 export namespace LeaseState {
@@ -3988,6 +3999,11 @@ export namespace LeaseState {
         if (obj.holder != null) {
           w.uint32(34)
           w.string(obj.holder)
+        }
+
+        if (obj.hasClaim != null) {
+          w.uint32(40)
+          w.bool(obj.hasClaim)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -4024,6 +4040,10 @@ export namespace LeaseState {
             }
             case 4: {
               obj.holder = reader.string()
+              break
+            }
+            case 5: {
+              obj.hasClaim = reader.bool()
               break
             }
             default: {

@@ -16,6 +16,14 @@ const cancel = (n: number): KvCommand => ({ type: 'line-cancel', claim: claim(n)
 let kv: MemoryKv
 beforeEach(() => { kv = new MemoryKv() })
 
+it('a grant with a claim needs set 12, and is refused if a lease has that claim', () => {
+  const grant: KvCommand = { type: 'grant', ttl: 100, claim: claim(7) }
+  expect([decodeKvCommand(encodeKvCommand(grant)), neededSet(grant)]).toEqual([grant, 12])
+  kv.apply(encodeKvCommand(grant), 0)
+  kv.apply(encodeKvCommand(grant), 0)
+  expect([...kv.leases().keys()]).toEqual([1])
+})
+
 describe('the commands of a line', () => {
   it('keep their encoding, and need set 4', () => {
     expect([...encodeKvCommand(join(7))]).toEqual([64, 0, ...claim(7), 100, 1, 1, 112, 3, 0, 97, 0, 7])
