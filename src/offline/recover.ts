@@ -10,6 +10,7 @@ import { peerOf } from '../wire/index.js'
 import { identityOf, openExistingStore } from './node-identity.js'
 import { foundFromCopy, lastEntry } from '../node/restore/from-copy.js'
 import { highestRevision, openStoredGroup } from '../node/restore/stored-group.js'
+import { readRecoveryMark } from '../node/restore/recovery-mark.js'
 import { newIdentity } from '../node/restore/restored-group.js'
 import { askMembers } from './ask-members.js'
 import { dataPath } from '../storage/directory/data-path.js'
@@ -124,6 +125,10 @@ async function checkLost (
   { namespace, keys, signal }: RecoverOptions, store: NodeStore, group: StoredGroup
 ): Promise<Pick<RecoveryFacts, 'clusterId' | 'voters' | 'reached'>> {
   const clusterId = hex(clusterIdOf(group))
+  if (await readRecoveryMark(group.storage) !== undefined) {
+    throw new ConflictError(`${namespace} was recovered on this node already, and has not served since: start the node. If it refuses, ` +
+      `the old group has worked again and has newer data. Recover one of that group's nodes, or insist with --cluster ${clusterId}`)
+  }
   const self = await identityOf(store)
   const { voters: current = [], outgoing = [], learners = [] } = group.initial.configurations.at(-1)?.configuration ?? {}
   const voters = [...new Set([...current, ...outgoing].map(peerOf))]

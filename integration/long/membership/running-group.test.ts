@@ -1,7 +1,9 @@
+import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { ConflictError, createNode, generateEncryptionKey } from '../../../src/index.js'
 import { spawnNode } from '../../../src/spawn/index.js'
-import { eventually, expectOrders, listen, Site, soon, takeOrders } from '../../support/site.js'
+import { CliNode, runCli } from '../../support/cli-process.js'
+import { eventually, expectOrders, listen, NS, Site, soon, takeOrders } from '../../support/site.js'
 import type { Cluster, RaftNode } from '../../../src/index.js'
 
 describe('a node that was recovered, and starts while the old group works', { timeout: 180_000 }, () => {
@@ -62,6 +64,30 @@ describe('a node that was recovered, and starts while the old group works', { ti
     await expectOrders(await site.join('a', ['c'], { clusterId: recovered }), recovered)
   })
 
+  it('ends "raftmesh start" only if the node has no other namespace', async () => {
+    await using site = await Site.open()
+    await site.outage()
+    await site.group(['a', 'b'])
+    const args = ['--join', String(site.node('a').addresses()[0]), '--namespace', NS]
+    const dataDir = join(site.directory, 'c')
+    expect(await runCli(['start', '--data', dataDir, ...args])).toMatchObject({ code: 1, err: expect.stringContaining('old group at work') })
+
+    const node = new CliNode(dataDir, [...args, '--namespace', '/raft/other', '--bootstrap-mode', 'force'])
+    try {
+      expect((await node.until(({ event }) => event === 'failed')).error).toMatch(/old group at work.*no other --namespace/)
+      expect((await runCli(['set', '/raft/other', 'key', 'value', '--data', dataDir])).code).toBe(0)
+      expect(await runCli(['status', '--data', dataDir])).toMatchObject({ code: 1, out: expect.stringContaining('old group at work') })
+    } finally {
+      await node.kill()
+    }
+  })
+
+  it('is not recovered a second time before it has served', async () => {
+    await using site = await Site.open()
+    const { recovered } = await site.outage()
+    await expect(site.recover('c')).rejects.toThrow(new RegExp(`recovered on this node already.*--cluster ${recovered}`))
+  })
+
   it('does the same for the directory of a pool', async () => {
     await using site = await Site.open()
     const [POOL, names] = ['/raft/tenants', ['a', 'b', 'c']]
@@ -87,6 +113,18 @@ describe('a node that was recovered, and starts while the old group works', { ti
     }
   })
 })
+
+it('the id of the old group, left in the options of a node that has moved, does not make it leave the recovered group', async () => {
+  await using site = await Site.open()
+  const { old, recovered } = await site.outage()
+  await takeOrders(await site.join('c'))
+  const a = await site.join('a', ['c'], { clusterId: old })
+  await eventually(() => { expect([a.clusterId, a.state()]).toEqual([recovered, 'follower']) })
+  await expectOrders(await site.join('a', ['c'], { clusterId: old }), recovered)
+  // The operator can still choose that group on purpose.
+  await site.join('a', ['c'])
+  expect((await site.join('a', [], { clusterId: old })).clusterId).toBe(old)
+}, 120_000)
 
 describe('groups with onSplit', { timeout: 120_000 }, () => {
   /** Leaves the backup `night`, and then finishes the jobs that it contains. */

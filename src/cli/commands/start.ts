@@ -1,6 +1,6 @@
 import { splitWarning } from '../../node/member/membership/split-warning.js'
 import { checkNamespace } from '../../api/validate.js'
-import { InvalidArgumentError, NamespaceDeletedError } from '../../errors.js'
+import { ConflictError, InvalidArgumentError, NamespaceDeletedError } from '../../errors.js'
 import { FORMS, parseSize } from '../../base/values.js'
 import { UsageError } from '../usage-error.js'
 import { onClusterFailure, whenNodeFails } from '../failure.js'
@@ -23,6 +23,8 @@ import type { Command, OptionSpec, Parsed, RunContext } from '../command.js'
 import type { Output } from '../output.js'
 import type * as NodeDescriptions from '../../net/peers/describe-node.js'
 import type { Multiaddr } from '@multiformats/multiaddr'
+
+const ONLY_THIS = 'For that one start, give no other --namespace'
 
 /** Runs a node until `signal` aborts or the node fails, then shuts down cleanly; returns the exit code. */
 export async function runStart (parsed: Parsed, { signal, output }: RunContext): Promise<number> {
@@ -97,18 +99,21 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   const isShared = namespaces.length > 1 || poolName !== undefined
   const joinNamespace = async (namespace: string): Promise<void> => {
     const onDeleted = (): void => { tell('deleted', { namespace }, () => [`${namespace}: deleted`]) }
+    const onFailure = (error: Error): void => {
+      failed = true
+      tell('failed', { namespace, error: error.message }, () => [`${namespace}: failed: ${errorText(error)}`])
+    }
     const own = isShared ? { ...options, [KEEP_FAILED as symbol]: true } : options
     const cluster = await node.join(namespace, own).catch((error: unknown) => {
-      if (!(error instanceof NamespaceDeletedError)) throw error
-      onDeleted()
+      if (error instanceof NamespaceDeletedError) onDeleted()
+      // A recovered namespace that refuses to serve must not stop the others.
+      else if (error instanceof ConflictError && isShared) onFailure(new ConflictError(`${error.message}. ${ONLY_THIS}`, { cause: error }))
+      else throw error
     })
     if (cluster === undefined) return
     cluster.addEventListener('deleted', onDeleted)
     report(cluster, tell, names)
-    onClusterFailure(cluster, error => {
-      failed = true
-      tell('failed', { namespace, error: error.message }, () => [`${namespace}: failed: ${errorText(error)}`])
-    })
+    onClusterFailure(cluster, onFailure)
   }
   const openPool = async (pool: string): Promise<void> => {
     await node.pool(pool, poolOptions)
@@ -122,6 +127,7 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
     throw new NamespaceDeletedError(`${namespaces.join(', ')} ${namespaces.length === 1 ? 'was' : 'were'} deleted. To use a name again, ` +
       'run "raftmesh drop-data" on each of its nodes, or start one with --bootstrap-mode force and the others with --cluster')
   }
+  if (poolName === undefined && relay === undefined && namespaces.every(namespace => node.raft.joined(namespace) === undefined)) return 1
   const failure = await Promise.race([whenNodeFails(node.raft), stopped])
   if (failure !== undefined) {
     // Also with --leave, the node stays a member: it continues with its data after a restart.

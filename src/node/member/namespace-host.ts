@@ -7,7 +7,7 @@ import { damageIn, openGroupStorage, preloadGroup } from '../../storage/index.js
 import { incarnationOf, peerIdOf } from '../../wire/index.js'
 import { resolvesWithin } from '../../base/async/deadlines.js'
 import { LinkedSignal, timeLimit } from '../../base/async/signals.js'
-import { checkNotDeleted, storageOfChosenGroup } from './membership/chosen-group.js'
+import { checkNotDeleted, noteOutdatedChoice, storageOfChosenGroup } from './membership/chosen-group.js'
 import { Cluster } from './cluster.js'
 import { readDamageMark, writeDamageMark } from './damage/damage-mark.js'
 import { MachineKindGuard } from './machine-kind.js'
@@ -37,6 +37,7 @@ import { checkNoPoolNames } from '../../pool/destruction.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
 import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { Log } from '../../base/log.js'
+import type { ChosenGroupPorts } from './membership/chosen-group.js'
 import type { ClusterHost } from './cluster.js'
 import type { GroupHost } from './open-group.js'
 import type { RequestHost } from './requests/command-handlers.js'
@@ -291,8 +292,11 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     options.signal?.throwIfAborted()
     await checkNotDeleted(stored, this.options, this.node.deletions)
     const reopen = async (): Promise<GroupStorage> => await this.#openStorage(store)
-    const warn = (message: string): void => { this.node.warn(message, 'chosenGroup') }
-    return this.#storage = await storageOfChosenGroup(stored, { options: this.options, now: clock.wall(), newId, reopen, warn })
+    return this.#storage = await storageOfChosenGroup(stored, { ...this.#choice(store), now: clock.wall(), newId, reopen })
+  }
+
+  #choice (store: OrderedStore): Pick<ChosenGroupPorts, 'options' | 'store' | 'warn'> {
+    return { options: this.options, store, warn: message => { this.node.warn(message, 'chosenGroup') } }
   }
 
   /** Begins to answer peers, and opens the group if the storage has one. */
@@ -471,6 +475,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     this.#phase = { name: 'loading' }
     const storage = await this.#openStorage(store)
     this.#storage = storage
+    await noteOutdatedChoice(storage, this.#choice(store))
     await this.membership.restart(storage)
     this.log('joins again as a new incarnation')
     await OpenGroup.open(this, storage)
