@@ -350,7 +350,8 @@ export const formation = [
       bug: 'A member that returns after all others were replaced waits for a quiet leader whose only greeting it has missed',
       find: 'get #seeksLeader (): boolean { return this.ports.group.status().leader === undefined }',
       replace: 'get #seeksLeader (): boolean { return false }',
-      caughtBy: 'test/formation/joiner.test.ts'
+      caughtBy: 'operator',
+      seeds: 100
     },
     {
       name: 'leaving-member-never-asks',

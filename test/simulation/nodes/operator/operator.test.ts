@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { ProcessPauses } from '../../../../src/node/context/process-pauses.js'
 import { GroupUptime } from '../../../../src/node/merge/group-uptime.js'
 import { inMacrotask } from '../drain.js'
 import { findingClient } from '../finding-client.js'
@@ -27,10 +28,16 @@ describe('old nodes and clients join a recovered group by themselves', () => {
     ['the voters idle for more than a minute, and remove the recovered node', { isIdle: true, meanwhile: ['long-wait'] }, { clocksDiffer: false, removesSoon: true }],
     ['frozen voters get messages long after they were sent', { outage: 'freeze', hasSurvivors: true, returnGapMs: 12_000 }, { learners: 1 }]
   ])('if %s', async (_, act, plan) => { expect(await run({ ...NEEDED, ...act }, plan)).toBeGreaterThan(0) })
+
+  it('only because frozen voters notice their pause', async () => {
+    vi.spyOn(ProcessPauses.prototype, 'list', 'get').mockReturnValue([])
+    await expect(run({ ...NEEDED, outage: 'freeze' })).rejects.toThrow(/^old nodes and clients join/)
+  })
 })
 
 describe('a group that has gone on keeps its work', () => {
   it.each<[string, Recovery['meanwhile'], Array<'addResponse' | 'store'>]>([
+    ['pass on their record', ['long-wait', 'rolling-crash'], ['addResponse', 'store']],
     ['store their record', ['long-wait', 'crash-of-all'], ['store']]
   ])('only because its members %s', async (_, meanwhile, methods) => {
     await run({ ...NEEDED, meanwhile })
