@@ -105,7 +105,8 @@ export const membership = [
       bug: 'A client leaves its working group for a needless recovery, without asking its members',
       find: 'if (claims === undefined) this.moveTo(other)',
       replace: 'if (claims === undefined || other.length > 0) this.moveTo(other)',
-      caughtBy: 'test/client/claim-check.test.ts'
+      caughtBy: 'operator',
+      seeds: 50
     }
   ]),
   ...inFile('src/formation/pure/recovery.ts', [

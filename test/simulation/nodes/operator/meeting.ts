@@ -8,6 +8,7 @@ import type { SimNode } from '../sim-node.js'
 
 /** The operator decides once no node has changed its group for this long. */
 const PATIENCE_MS = 15_000
+const ROUGH_MS = 8_000
 const ALARM_MS = 45_000
 const CLIENTS_MS = 40_000
 
@@ -20,6 +21,7 @@ export interface Union { readonly promise: string, readonly of: readonly string[
  */
 export function meet (world: OperatorWorld, union?: Union): string {
   const { history, random } = world
+  if (world.story.meetsRoughly) connectOneByOne(world)
   world.trace('all machines reach each other')
   world.mesh.healAll()
   world.pass(2_000)
@@ -44,6 +46,18 @@ export function meet (world: OperatorWorld, union?: Union): string {
   history.owed = new Map([[chosen, inherited]])
   history.moves = []
   return chosen
+}
+
+function connectOneByOne (world: OperatorWorld): void {
+  const { random, scheduler } = world
+  const machines = world.nodes.filter(({ up }) => up)
+  world.trace('the machines begin to find each other')
+  for (const [i, a] of machines.entries()) for (const b of machines.slice(i + 1)) scheduler.after(random.int(0, ROUGH_MS), () => { world.connect(a, b) })
+  world.pass(random.int(0, ROUGH_MS / 2))
+  const victim = random.chance(0.5) ? random.pick(world.running) : undefined
+  victim?.crash()
+  world.pass(ROUGH_MS / 2)
+  if (victim !== undefined) world.start(victim)
 }
 
 const groupsOf = (world: OperatorWorld): string[] => [...new Set(world.running.flatMap(node => world.hostOf(node)?.clusterId ?? []))]

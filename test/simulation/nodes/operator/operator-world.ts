@@ -26,7 +26,7 @@ export const NAME = '/raft/n1'
 export const DRILL = '/raft/n2'
 export const SETTLE_MS = 90_000
 /** Enough for three acts. */
-const NODES = 24
+const NODES = 28
 const CLIENTS = 8
 const WRITE_EVERY_MS = 2_000
 

@@ -8,7 +8,7 @@ import { runOperator } from './run.js'
 import type { Client } from '../../../../src/api/api.js'
 import type { Act, OperatorPlan, Recovery } from './plan.js'
 
-const DEPLOYMENT = { voters: 3, learners: 0, hasKey: false, hasOnSplit: false, removesSoon: false, clocksDiffer: true }
+const DEPLOYMENT = { voters: 3, learners: 0, hasKey: false, hasOnSplit: false, removesSoon: false, meetsRoughly: false, clocksDiffer: true }
 const NEEDED: Recovery = {
   kind: 'recovery', source: 'learner', outage: 'crash', hasSurvivors: false, loses: 'none', starts: 'first', isCutOff: true, insists: false,
   again: 'no', isIdle: false, returnGapMs: 0, meanwhile: []

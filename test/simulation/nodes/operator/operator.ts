@@ -187,7 +187,7 @@ export class Operator {
     if (original === 'down') for (const old of down) world.start(old)
   }
 
-  private found ({ size, mode }: Founding): Union | undefined {
+  private found ({ size, mode, third }: Founding): Union | undefined {
     const { world, random } = this
     const node = world.machine()
     this.separate(node)
@@ -196,8 +196,23 @@ export class Operator {
     for (let i = 1; i < size; i++) this.add(group, 'voter', true)
     this.hire(group)
     world.pass(random.int(4_000, 12_000))
-    const merges = world.story.hasOnSplit || world.clusterOf(node).stats().provisional === true
-    return merges ? { promise: 'groups that were founded apart merge', of: [this.group, group] } : undefined
+    const groups = [this.group, group]
+    if (third !== 'none') groups.push(this.startThird(third === 'restored' ? world.backUp(random.pick(groups)) : undefined))
+    const merges = world.story.hasOnSplit || (third === 'none' && world.clusterOf(node).stats().provisional === true)
+    return merges && third !== 'restored' ? { promise: 'groups that were founded apart merge', of: groups } : undefined
+  }
+
+  /** Founds or restores a group on a machine that reaches only its own clients, and returns its cluster id. */
+  private startThird (backup: Backup | undefined): string {
+    const { world } = this
+    const node = world.machine()
+    if (backup !== undefined) world.restore(node, backup)
+    world.cutOff([node])
+    world.startAndWait(node, { bootstrap: { mode: 'force' } })
+    const group = world.hostOf(node)?.clusterId as string
+    world.cutOff([node, world.hire(group)])
+    world.pass(this.random.int(4_000, 12_000))
+    return group
   }
 
   /** Restores a backup under another name, uses it, and keeps a backup of the result. */

@@ -8,6 +8,8 @@ export interface OperatorPlan {
   readonly hasOnSplit: boolean
   /** Whether groups remove an absent member within a long wait. */
   readonly removesSoon: boolean
+  /** Whether the machines find each other one by one at a meeting, and one of them may crash meanwhile. */
+  readonly meetsRoughly: boolean
   /** Whether the clocks of the machines differ by up to two hours. No rule may compare them. */
   readonly clocksDiffer: boolean
   readonly acts: readonly Act[]
@@ -53,7 +55,13 @@ export interface Restore {
 }
 
 /** Nodes that cannot reach the group found another one of its name. */
-export interface Founding { readonly kind: 'founding', readonly size: number, readonly mode: 'force' | 'auto' }
+export interface Founding {
+  readonly kind: 'founding'
+  readonly size: number
+  readonly mode: 'force' | 'auto'
+  /** A third group that reaches neither: founded too, or restored from a backup of one of the two. */
+  readonly third: 'none' | 'founded' | 'restored'
+}
 
 const EVENTS = ['election', 'rolling-restart', 'rolling-crash', 'restart-of-all', 'crash-of-all', 'partition', 'replacement', 'removal', 'long-wait'] as const
 export type Event = typeof EVENTS[number]
@@ -67,6 +75,7 @@ export function drawOperatorPlan (random: Random): OperatorPlan {
     hasOnSplit: random.chance(0.6),
     clocksDiffer: random.chance(0.5),
     removesSoon: random.chance(0.4),
+    meetsRoughly: random.chance(0.5),
     acts
   }
 }
@@ -74,7 +83,10 @@ export function drawOperatorPlan (random: Random): OperatorPlan {
 function drawAct (random: Random): Act {
   const kind = random.pick(['recovery', 'recovery', 'recovery', 'recovery', 'recovery', 'restore', 'restore', 'founding', 'founding', 'drill', 'absence', 'routine'] as const)
   if (kind === 'recovery') return drawRecovery(random)
-  if (kind === 'founding') return { kind, size: random.pick([1, 1, 3]), mode: random.pick(['force', 'auto'] as const) }
+  if (kind === 'founding') {
+    const third = random.pick(['none', 'none', 'founded', 'restored'] as const)
+    return { kind, size: random.pick([1, 1, 3]), mode: random.pick(['force', 'auto'] as const), third }
+  }
   if (kind === 'routine') return { kind, events: drawEvents(random) }
   if (kind !== 'restore') return { kind }
   const original = random.pick(['runs', 'runs', 'down', 'lost'] as const)
