@@ -13,6 +13,15 @@ export const groups: readonly Mutant[] = [
       seeds: 50
     }
   ]),
+  ...inFile('src/node/member/membership/recovery-check.ts', [
+    {
+      name: 'recovered-node-asks-nobody',
+      bug: 'A recovered node serves although it reaches the old group at work, which then gives way',
+      find: 'await findGroupAtWork(storage.namespace, mark, ports)',
+      replace: 'undefined',
+      caughtBy: 'test/simulation/nodes/operator/operator.test.ts'
+    }
+  ]),
   ...inFile('src/formation/pure/merge.ts', [
     {
       name: 'relatives-merge',

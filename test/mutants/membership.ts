@@ -123,8 +123,7 @@ export const membership = [
       bug: 'A group that was working gives way to the needless recovery of one of its members',
       find: 'from <= at && at <= to',
       replace: 'from <= at && at <= to && from > to',
-      caughtBy: 'operator',
-      seeds: 50
+      caughtBy: 'test/simulation/nodes/operator/operator.test.ts'
     }
   ])
 ]

@@ -34,7 +34,7 @@ export class History {
   /** The moves since the last meeting. */
   moves: Move[] = []
   readonly recoveries: RecoveryRecord[] = []
-  private readonly mergers: Array<Pick<Move, 'from' | 'to'>> = []
+  readonly allMoves: Move[] = []
   private readonly writes: Write[] = []
   /** The looks at which a group had a leader that reached a majority. */
   private readonly led = new Map<string, number[]>()
@@ -69,7 +69,7 @@ export class History {
     if (before !== undefined && before.group !== group) {
       const move = { node, from: before.group, to: group, servedAt: before.servedAt, revision: before.revision }
       this.moves.push(move)
-      this.mergers.push(move)
+      this.allMoves.push(move)
     }
     this.placed(node, group)
     if (served !== undefined) this.places.set(node, { group, ...served })
@@ -89,7 +89,7 @@ export class History {
 
   /** Returns the last recovery of the group `from` that has led to the group `to`, also through further recoveries and merges. */
   recoveryBetween (from: string, to: string): RecoveryRecord | undefined {
-    const steps = [...this.recoveries, ...this.mergers].filter(step => step.from !== from)
+    const steps = [...this.recoveries, ...this.allMoves].filter(step => step.from !== from)
     return this.recoveries.findLast(recovery => {
       const reached = new Set([recovery.to])
       for (const group of reached) for (const step of steps) if (step.from === group) reached.add(step.to)

@@ -4,6 +4,7 @@ import { GroupUptime } from '../../../../src/node/merge/group-uptime.js'
 import { inMacrotask } from '../drain.js'
 import { findingClient } from '../finding-client.js'
 import { NAME, OperatorWorld, SETTLE_MS } from './operator-world.js'
+import { Operator } from './operator.js'
 import { runOperator } from './run.js'
 import type { Client } from '../../../../src/api/api.js'
 import type { Act, OperatorPlan, Recovery } from './plan.js'
@@ -33,6 +34,20 @@ describe('old nodes and clients join a recovered group by themselves', () => {
     vi.spyOn(ProcessPauses.prototype, 'list', 'get').mockReturnValue([])
     await expect(run({ ...NEEDED, outage: 'freeze' })).rejects.toThrow(/^old nodes and clients join/)
   })
+})
+
+// The promises allow the loss of the first minute, so no oracle sees these cases.
+it.each<[string, Partial<Recovery>]>([
+  ['it was working during the recovery, and its members crash in turn', { source: 'voter', outage: 'none', meanwhile: ['rolling-crash'] }],
+  ['it was working during the recovery, and all its members crash', { outage: 'none', meanwhile: ['crash-of-all'] }],
+  ['the recovered node finds it at work', { starts: 'late', isCutOff: false }]
+])('no node leaves the old group by itself if %s', async (_, act) => {
+  const moves = await inMacrotask(() => {
+    const world = new OperatorWorld(1, { ...DEPLOYMENT, acts: [{ ...NEEDED, ...act }] }, {})
+    new Operator(world).run()
+    return world.history.allMoves.map(({ node }) => node.name)
+  })
+  expect(moves).toEqual([])
 })
 
 describe('a group that has gone on keeps its work', () => {
