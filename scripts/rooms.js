@@ -52,7 +52,7 @@ export const layers = {
   },
   'create-node.ts': { uses: ['libp2p', 'storage', 'formation', 'api', 'pool', 'net', 'node', 'gateway'] },
   'offline': {
-    uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'formation', 'backup', 'recipes', 'api', 'net', 'client', 'node', 'create-node.ts'],
+    uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'formation', 'backup', 'recipes', 'api', 'access', 'net', 'client', 'node', 'create-node.ts'],
     rooms: ['.', 'migration', 'format-1', 'inspect.ts', 'migrate.ts']
   },
   'handle-types.ts': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'engine', 'recipes', 'api'] },

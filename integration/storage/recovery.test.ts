@@ -248,7 +248,7 @@ describe('a group whose voters are all down while its learner is recovered', { t
     const told: RecoveryFacts[] = []
     const recovered = await recoverGroup({ dataDir: join(directory, 'learner'), namespace: NS, confirm: async facts => told.push(facts) > 0 })
     const warningFor = (facts: Partial<RecoveryFacts>): string => recoveryWarning(NS, { ...told[0], ...facts }).join(' ')
-    expect(warningFor({})).toMatch(/join the new group.*stays if it works right now out of reach, has removed this node, or works again for a minute/)
+    expect(warningFor({})).toMatch(/join the new group.*stays if it works right now out of reach, or has removed this node.*runs for a minute/)
     expect(warningFor({ decidesTogether: false })).toMatch(/stays if it has a leader.*because this node has no vote/)
     expect(warningFor({ role: 'none' })).toMatch(/no member. If the old group returns, it keeps its data/)
     // All nodes get new ports, so the two groups do not find each other.

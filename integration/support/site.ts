@@ -16,6 +16,8 @@ export const eventually = async (check: () => unknown): Promise<void> => { await
 /** Nodes with data directories by name. Each start takes a new port, so nodes meet only if the test introduces them. */
 export class Site implements AsyncDisposable {
   readonly #running = new Map<string, RaftNode>()
+  /** The addresses on which nodes listen at their next start, in place of a new port. */
+  readonly listen = new Map<string, string[]>()
 
   private constructor (readonly directory: string, readonly options: JoinOptions) {}
 
@@ -25,7 +27,8 @@ export class Site implements AsyncDisposable {
 
   async start (name: string, known: readonly string[] = [], create = createNode): Promise<RaftNode> {
     await this.stop(name)
-    const node = await create({ dataDir: join(this.directory, name), bootstrap: known.flatMap(other => this.node(other).addresses().map(String)) })
+    const bootstrap = known.flatMap(other => this.node(other).addresses().map(String))
+    const node = await create({ dataDir: join(this.directory, name), listen: this.listen.get(name), bootstrap })
     this.#running.set(name, node)
     return node
   }

@@ -1,6 +1,6 @@
 import { pause, untilSettled } from '../base/async/signals.js'
 import { peerIdOrNone } from '../net/peers/addresses.js'
-import { successorOf } from './successor.js'
+import { declinedGroups, successorOf } from './successor.js'
 import type { ClientGroup } from './client-group.js'
 import type { ClientRouting } from './client-routing.js'
 import type { Clock } from '../base/async/clock.js'
@@ -40,6 +40,8 @@ export class ClaimCheck {
   isLeaving = false
   #running: Promise<void> | undefined
   #endedAt = -Infinity
+  /** Cluster ids of the claimants that the client's group has declined. */
+  readonly #declined = new Set<string>()
 
   constructor (private readonly init: ClaimCheckInit) {}
 
@@ -82,7 +84,8 @@ export class ClaimCheck {
       // A pool may have bound the client to another group.
       if (group.hexId !== own) return
       const witnesses = [...heard.values()]
-      const successor = successorOf({ own, members: group.members, witnesses, askedAt })
+      for (const clusterId of declinedGroups(own, witnesses)) if (this.#declined.size < MAX_ASKED) this.#declined.add(clusterId)
+      const successor = successorOf({ own, members: group.members, witnesses, askedAt, declined: this.#declined })
       if (successor !== undefined && (successor.isCertain || round >= ROUNDS)) return this.#follow(group, successor.clusterId, witnesses)
       this.isLeaving = successor !== undefined
       for (const peer of routing.claimants()) if (heard.get(peer.toString())?.facts.absorbed.includes(own) === false) routing.seen(peer)
@@ -110,6 +113,7 @@ export class ClaimCheck {
   #follow (group: Group, clusterId: string, witnesses: readonly Witness[]): void {
     const { routing } = this.init
     group.moveTo(clusterId)
+    this.#declined.clear()
     for (const peer of routing.claimants()) routing.seen(peer)
     // The next request would otherwise wait for the members that are lost.
     const working = witnesses.find(({ facts, hasLeader }) => facts.clusterId === clusterId && hasLeader !== false)

@@ -14,6 +14,8 @@ export interface Evidence {
   readonly witnesses: readonly Witness[]
   /** When the client began to ask, on its monotonic clock. */
   readonly askedAt: number
+  /** The results of {@link declinedGroups} in earlier checks. The members that have said so may be paused or cut off now. */
+  readonly declined?: ReadonlySet<string>
 }
 
 export interface Successor {
@@ -23,7 +25,7 @@ export interface Successor {
 }
 
 /** Returns the group that a client follows, or undefined if it stays with its own. */
-export function successorOf ({ own, members, witnesses, askedAt }: Evidence): Successor | undefined {
+export function successorOf ({ own, members, witnesses, askedAt, declined }: Evidence): Successor | undefined {
   const fellows = witnesses.filter(({ facts }) => facts.clusterId === own)
   const claimants = witnesses.filter(({ facts }) => facts.absorbed.includes(own))
   const retired = fellows.find(({ facts, settled }) => settled && facts.retired !== undefined)?.facts.retired
@@ -40,15 +42,26 @@ export function successorOf ({ own, members, witnesses, askedAt }: Evidence): Su
   const groups = [...new Set(claimants.map(({ facts }) => facts.clusterId))]
     .map(clusterId => ({ clusterId, peers: claimants.filter(({ facts }) => facts.clusterId === clusterId) }))
     .sort((a, b) => b.peers.length - a.peers.length)
+  const areMost = (peers: readonly Witness[]): boolean => 2 * peers.filter(({ peer }) => members.includes(peer)).length > members.length
   // After a merge, the members that have moved no longer say that their group has retired.
-  const merged = groups.find(({ peers }) => {
-    return 2 * peers.filter(({ peer, facts }) => members.includes(peer) && facts.replaced?.includes(own) !== true).length > members.length
-  })
+  const merged = groups.find(({ peers }) => areMost(peers.filter(({ facts }) => facts.replaced?.includes(own) !== true)))
   if (merged !== undefined) return { clusterId: merged.clusterId, isCertain: true }
-  const unopposed = groups.find(({ clusterId, peers }) => !fellows.some(({ facts, uptime }) => {
-    return facts.declines.includes(clusterId) || (uptime !== undefined && hasGoneOn(own, uptime, peers))
-  }))
+  const opposed = declinedGroups(own, witnesses)
+  // An operator can still choose a group that was declined, and move the members there.
+  const unopposed = groups.find(({ clusterId, peers }) => {
+    return !opposed.includes(clusterId) && (declined?.has(clusterId) !== true || areMost(peers))
+  })
   return unopposed === undefined ? undefined : { clusterId: unopposed.clusterId, isCertain: false }
+}
+
+/** Returns the claimants to which the group `own` never gives way, because a member says that it has declined them or has gone on. */
+export function declinedGroups (own: string, witnesses: readonly Witness[]): string[] {
+  const fellows = witnesses.filter(({ facts }) => facts.clusterId === own)
+  const claimants = witnesses.filter(({ facts }) => facts.absorbed.includes(own))
+  return [...new Set(claimants.map(({ facts }) => facts.clusterId))].filter(clusterId => fellows.some(({ facts, uptime }) => {
+    const peers = claimants.filter(claimant => claimant.facts.clusterId === clusterId)
+    return facts.declines.includes(clusterId) || (uptime !== undefined && hasGoneOn(facts, uptime, peers))
+  }))
 }
 
 function hasLeader ({ hasLeader, uptime }: Witness, askedAt: number): boolean {

@@ -2,6 +2,7 @@ import { resolve } from 'node:path'
 import { hex } from '../base/bytes.js'
 import { commandSetOf, NEEDED_SETS } from '../base/command-set.js'
 import { ConflictError, StoreCorruptError } from '../errors.js'
+import { policyOf } from '../access/policy-edits.js'
 import { storedAddresses } from '../net/peers/address-book.js'
 import { makeConfiguration } from '../raft/configuration.js'
 import { isQuorum } from '../raft/quorum.js'
@@ -130,16 +131,19 @@ async function checkLost (
       `the old group has worked again and has newer data. Recover one of that group's nodes, or insist with --cluster ${clusterId}`)
   }
   const self = await identityOf(store)
-  const { voters: current = [], outgoing = [], learners = [] } = group.initial.configurations.at(-1)?.configuration ?? {}
+  const { configuration = makeConfiguration([]) } = group.initial.configurations.at(-1) ?? {}
+  const { voters: current, outgoing, learners } = configuration
   const voters = [...new Set([...current, ...outgoing].map(peerOf))]
   const known = await storedAddresses(store.store)
   const others = [...voters, ...learners.map(peerOf)].filter(peer => peer !== self)
   const members = new Map(others.map(peer => [peer, known.get(peer) ?? []]))
   const { reports, untold } = await askMembers({ namespace, keys, members, signal })
-  const recovered = reports.find(({ replaced }) => replaced.includes(clusterId))
+  const { declines = [] } = policyOf(configuration).merge ?? {}
+  const recovered = reports.find(report => report.replaced.includes(clusterId) && !declines.includes(report.clusterId))
   if (recovered !== undefined) {
     throw new ConflictError(`${namespace} was recovered already, as cluster ${recovered.clusterId}: ` +
-      'start this node, and it joins that group')
+      'start this node, and it joins that group. If its own group has gone on since then, it stays instead. To keep that work, ' +
+      'stop the nodes of the other group, and recover again')
   }
   const running = reports.filter(report => report.clusterId === clusterId)
   const runs = (peer: string): boolean => running.some(report => report.peer === peer)

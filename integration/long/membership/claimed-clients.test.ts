@@ -1,5 +1,6 @@
 import { expect, it, vi } from 'vitest'
 import { generateEncryptionKey } from '../../../src/index.js'
+import { listen } from '../../support/site.js'
 import { needlessRecovery, Scene, SOON } from './claimed-clients.js'
 
 it.each([
@@ -27,18 +28,24 @@ it('clients follow a needed recovery within one call, although a lone old member
   expect(scene.cluster('a').clusterId).toBe(clusterId)
 })
 
-it('a client that has stayed follows when its group is lost later', async () => {
+it('a client whose group has declined stays through an outage, and follows when the operator moves most members', async () => {
   await using scene = await Scene.open()
   await scene.found()
   const { clusterId } = scene.cluster('a')
   const client = await scene.client('client', 'c')
   await scene.cutOff('c')
   const recovered = await scene.recover('c')
+  const said = listen(scene.cluster('a'))
   await scene.network.partition([])
+  await vi.waitFor(() => { expect(said()).toContain('has declined to give way') }, SOON)
   await expect(client.stats({ member: scene.id('c') })).rejects.toThrow(/claims to replace/)
   expect(client.clusterId).toBe(clusterId)
 
   await Promise.all([scene.stop('a'), scene.stop('b')])
+  await expect(client.set('key', 'lost')).rejects.toMatchObject({ outcome: expect.any(String) })
+  expect([client.clusterId, await recovered.get('key')]).toEqual([clusterId, undefined])
+
+  await scene.join('a', { clusterId: recovered.clusterId })
   await vi.waitFor(() => { expect(client.clusterId).toBe(recovered.clusterId) }, SOON)
   await client.set('key', 'new')
   expect(await recovered.getText('key')).toBe('new')

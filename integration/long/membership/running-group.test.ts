@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { findFreePorts } from '../../../examples/shared/free-ports.js'
 import { ConflictError, createNode, generateEncryptionKey } from '../../../src/index.js'
 import { spawnNode } from '../../../src/spawn/index.js'
 import { CliNode, runCli } from '../../support/cli-process.js'
@@ -82,6 +83,22 @@ describe('a node that was recovered, and starts while the old group works', { ti
     }
   })
 
+  it('serves beside an earlier recovery that the old group has declined', async () => {
+    await using site = await Site.open()
+    const [a] = await site.group(['a', 'b', 'c'])
+    await a.ready({ timeout: 60_000 })
+    await site.stop('a', 'b', 'c')
+    const members = await site.group(['a', 'b'])
+    const first = await site.recover('c')
+    await takeOrders(members[0])
+    const said = members.map(listen)
+    await site.join('c', ['a'], { clusterId: first })
+    await eventually(() => { for (const text of said) expect(text()).toContain('has declined to give way') })
+    await site.stop('a', 'b')
+    const second = await site.recover('a')
+    await expectOrders(await site.join('a', ['c']), second)
+  })
+
   it('is not recovered a second time before it has served', async () => {
     await using site = await Site.open()
     const { recovered } = await site.outage()
@@ -113,6 +130,16 @@ describe('a node that was recovered, and starts while the old group works', { ti
     }
   })
 })
+
+it('a recovered node finds old nodes that return at their addresses, although they do not know its new one', async () => {
+  await using site = await Site.open()
+  const port = await findFreePorts()
+  for (const [i, name] of ['a', 'b'].entries()) site.listen.set(name, [`/ip4/127.0.0.1/tcp/${port + i}`])
+  const { recovered } = await site.outage()
+  await site.join('c')
+  const members = [await site.join('a'), await site.join('b')]
+  await eventually(() => { expect(members.map(cluster => cluster.clusterId)).toEqual([recovered, recovered]) })
+}, 120_000)
 
 it('the id of the old group, left in the options of a node that has moved, does not make it leave the recovered group', async () => {
   await using site = await Site.open()
@@ -163,6 +190,22 @@ describe('groups with onSplit', { timeout: 120_000 }, () => {
     await site.backup(await (await site.start('drill')).join('/raft/drill'), 'of the drill')
     await site.restore('of the drill', 'b')
     await expectApart(site, { a, b: await site.join('b') })
+  })
+
+  it('keep the data of a third group that has merged into an old group since its recovery', async () => {
+    await using site = await Site.open({ onSplit: 'keep-both' })
+    const { old } = await site.outage()
+    await site.join('c')
+    const [a] = await site.group(['a', 'b'])
+    // A provisional group always gives way.
+    const third = await site.join('third', [], { bootstrap: { mode: 'auto', timeout: 500 } })
+    await takeOrders(third)
+    await site.introduce('a', 'third')
+    await eventually(() => { expect(third.clusterId).toBe(old) })
+    const said = listen(a)
+    await site.introduce('a', 'c')
+    await eventually(() => { expect(said()).toContain('both stay until you decide') })
+    await expectOrders(a, old)
   })
 
   it('merge if they were founded apart, and the result merges with a backup of neither', async () => {

@@ -67,8 +67,9 @@ function outlook ({ role, decidesTogether }: RecoveryFacts): string[] {
   const split = 'Two groups then serve this name, and both grant locks, until you choose one: see docs/guide/two-groups.md.'
   if (role === 'none') return ['By its own disk, this node is no member. If the old group returns, it keeps its data.', split]
   const join = 'Old nodes that return join the new group, and set their data aside.'
-  const stays = 'But the old group stays if it works right now out of reach, has removed this node, or works again for a minute.'
-  if (decidesTogether) return [join, stays, split]
+  const stays = 'But the old group stays if it works right now out of reach, or has removed this node.'
+  const goesOn = 'It also stays if it returns, takes a write, and runs for a minute before it meets the new group.'
+  if (decidesTogether) return [join, stays, goesOn, split]
   return [
     join,
     'But this group was last used with raftmesh 0.2.0 or older. It stays if it has a leader when it meets the new group,',

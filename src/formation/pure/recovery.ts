@@ -44,21 +44,34 @@ export function verdictOn ({ founder, index, at }: Recovery, { members, lastInde
 
 /** What a member of a recovered group says about the groups that it replaces. Times are on the monotonic clock of the node that asks. */
 export interface Claimant {
+  readonly facts: { readonly absorbed: readonly string[], readonly ancestors?: readonly string[] | undefined }
   /** Absent unless the group was recovered with command set 11 or later. */
   readonly recovery?: Recovery | undefined
   /** For each earlier group, the time of its last entry on the recovered disk. Recoveries before command set 12 have left none. */
   readonly lastEntries?: ReadonlyArray<{ readonly clusterId: string, readonly at: number }> | undefined
 }
 
+/** A group, and the groups whose state it has. */
+interface Absorber { readonly clusterId: string, readonly absorbed: readonly string[] }
+
 /**
- * Returns whether the group `clusterId` has gone on since it was recovered: it has had a leader for a minute in all, and has committed a
- * write of a caller. If no claimant knows the time of the recovery, this counts from the last entry on the recovered disk. If that is
- * unknown too, the group's whole life counts.
+ * Returns whether a group has gone on since it was recovered: it has had a leader for a minute in all, and has committed a write of a
+ * caller. If no claimant knows the time of the recovery, this counts from the last entry on the recovered disk. If that is unknown too,
+ * the group's whole life counts.
+ *
+ * A group that has absorbed another one which the claimants lack has gone on at once, because that one's work may be of any age.
  */
-export function hasGoneOn (clusterId: string, uptime: Uptime, claimants: readonly Claimant[]): boolean {
+export function hasGoneOn ({ clusterId, absorbed }: Absorber, uptime: Uptime, claimants: readonly Claimant[]): boolean {
+  const contained = new Set(claimants.flatMap(({ facts }) => [...facts.absorbed, ...facts.ancestors ?? []]))
+  if (absorbed.some(id => !contained.has(id))) return true
   const measured = claimants.flatMap(({ recovery }) => recovery?.from === clusterId ? recovery.at ?? [] : [])
   const entries = claimants.flatMap(({ lastEntries = [] }) => lastEntries).filter(entry => entry.clusterId === clusterId)
   const times = measured.length > 0 ? measured : entries.map(({ at }) => at + APPLY_MS)
   const since = times.length > 0 ? Math.min(...times) : -Infinity
-  return (uptime.wroteAt ?? -Infinity) > since && timeWithLeader(uptime, since) >= GONE_ON_MS
+  const { spans, wroteAt = -Infinity } = uptime
+  // A process that blocks between its writes records pauses, and hardly any time with a leader. So gaps before the last write count too,
+  // but a single one is not enough.
+  const gaps = spans.slice(1).flatMap(({ from }, i) => spans[i].to > since && from <= wroteAt ? from - spans[i].to : [])
+  const busyMs = gaps.reduce((sum, gap) => sum + Math.min(gap, GONE_ON_MS / 2), 0)
+  return wroteAt > since && timeWithLeader(uptime, since) + busyMs >= GONE_ON_MS
 }

@@ -59,7 +59,8 @@ export function withoutHoles (span: Span, holes: readonly Span[]): Span[] {
   let { from } = span
   for (const hole of holes) {
     if (hole.to <= from || hole.from >= span.to) continue
-    if (hole.from > from) parts.push({ from, to: hole.from })
+    // The moment between two holes stays, because a busy process does its writes then.
+    if (hole.from >= from) parts.push({ from, to: hole.from })
     from = hole.to
   }
   return from <= span.to ? [...parts, { from, to: span.to }] : parts

@@ -45,6 +45,12 @@ export async function recordMembers (store: OrderedStore, namespace: string, gro
   return [{ type: 'put', key, value: Buffer.from(JSON.stringify({ ...group, replaced } satisfies Row)) }]
 }
 
+/** Returns the members of the groups that the present group of a namespace has lately replaced on this node. */
+export async function readReplacedMembers (store: OrderedStore, namespace: string, now: number): Promise<readonly string[]> {
+  const row = decode(await store.get(keyOf(digestOf(namespace))))
+  return row === undefined ? [] : replacedPeers(row, now)
+}
+
 /**
  * Returns the recorded members of `namespaces`, and the writes that delete the rows of all others. `peers` is undefined if a namespace has
  * no row, as when only an earlier version has opened it.

@@ -59,7 +59,7 @@ export class RecoveryClaims {
   async respond (group: GroupHandle, other: Proven, signal: AbortSignal): Promise<ClaimResponse> {
     const { clusterId } = other.facts
     const { leader, configuration, committedConfiguration } = group.status()
-    const { declines, retired } = mergeFactsIn(configuration)
+    const { declines, absorbed, retired } = mergeFactsIn(configuration)
     if (declines.includes(clusterId)) return { step: 'stay', why: DECLINED }
     if (mergeFactsIn(committedConfiguration).retired === clusterId) return GIVE_WAY
     // Members of older versions decide each by itself. So does a group whose log is closed for another reason.
@@ -72,7 +72,8 @@ export class RecoveryClaims {
     if (fellows.some(({ facts, settled }) => settled && facts.retired === clusterId)) return GIVE_WAY
     const uptime = this.init.uptime()
     for (const fellow of fellows) if (fellow.uptime !== undefined) uptime.add(fellow.uptime)
-    const goesOn = retired === undefined && hasGoneOn(hex(group.clusterId), uptime.record, other.witnesses)
+    const own = { clusterId: hex(group.clusterId), absorbed: [...absorbed, ...fellows.flatMap(({ facts }) => facts.absorbed)] }
+    const goesOn = retired === undefined && hasGoneOn(own, uptime.record, other.witnesses)
     if (goesOn) return this.#decline(this.#isBelieved(group, other), GONE_ON)
     if (!decidesTogether) return this.#isBelieved(group, other) ? GIVE_WAY : UNPROVEN
     return await this.#decideTogether(group, other, fellows, signal)

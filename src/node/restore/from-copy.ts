@@ -27,7 +27,7 @@ export async function foundFromCopy (
   const next = (): { index: number, term: number, time: number } => ({ index: last.index + entries.length + 1, term, time })
   const old = initial.configurations.at(-1)?.configuration
   const { policy } = old ?? {}
-  const { origin } = policy === undefined ? emptyPolicy : decodePolicy(policy)
+  const { origin, merge } = policy === undefined ? emptyPolicy : decodePolicy(policy)
   const source = { clusterId: hex(storage.identity?.clusterId as Uint8Array), index: last.index, time: last.time, origin }
   const recovered = { ...newOrigin('recovery', source, now, ended), ...(replaces === undefined ? {} : { founder: self }) }
   const configuration = firstConfiguration(self, identity, policy, replaces, recovered)
@@ -42,7 +42,7 @@ export async function foundFromCopy (
   storage.refound(ops, identity, { entries, hardState: { term, commit: last.index + entries.length } })
   if (replaces !== undefined) {
     const members = (old === undefined ? [] : allMembers(old)).map(peerPart).filter(peer => peer !== self)
-    putRecoveryMark(ops, storage, identity, { from: hex(replaces), members })
+    putRecoveryMark(ops, storage, identity, { from: hex(replaces), members, declined: merge?.declines ?? [] })
   }
   await store.batch(ops, { sync: true })
 }

@@ -23,7 +23,7 @@ export interface Leader { readonly value: Uint8Array, readonly token: number }
 export interface Leadership extends Held {
   /** Changes the value that observers see. Throws LockLostError if the leadership is lost. */
   proclaim: (value: Value, options?: AbortOptions) => Promise<void>
-  /** Ends the leadership, so that the next candidate leads. Does nothing if it is already lost. */
+  /** Ends the leadership, so that the next candidate leads. Does nothing if its lease has ended. */
   resign: (options?: AbortOptions) => Promise<void>
 }
 

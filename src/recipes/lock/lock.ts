@@ -13,7 +13,7 @@ export type LockOptions = TurnOptions
 
 /** A lock that this process holds. See {@link Held}. */
 export interface Lock extends Held {
-  /** Releases the lock to the next waiter. Does nothing if the lock is already lost. */
+  /** Releases the lock to the next waiter. Does nothing if its lease has ended. */
   release: (options?: AbortOptions) => Promise<void>
 }
 

@@ -22,7 +22,7 @@ class HeldPermit extends HeldTicket {
  * theirs.
  */
 export interface Permit extends Held {
-  /** Releases the permit to the next waiter. Does nothing if the permit is already lost. */
+  /** Releases the permit to the next waiter. Does nothing if its lease has ended. */
   release: (options?: AbortOptions) => Promise<void>
 }
 

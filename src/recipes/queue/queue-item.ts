@@ -74,7 +74,7 @@ export interface QueueItem extends QueueEntry {
   progress: (progress: unknown) => void
   /** Holds the item, and those that were taken with it, for another `visibility` ms. */
   extend: (options?: AbortOptions) => Promise<void>
-  /** Returns the item to its position in the queue for the next consumer. Does nothing if it is already lost. */
+  /** Returns the item to its position in the queue for the next consumer. Does nothing if its lease has ended. */
   release: (options?: ReleaseOptions) => Promise<void>
   /** Like `release`, and the item keeps the error. */
   fail: (error: unknown, options?: FailOptions) => Promise<void>

@@ -157,6 +157,7 @@ const set10: Release = {
   },
   edits: [
     searchOfDurations,
+    skip('integration/storage/recovery.test.ts', 'keeps its data if somebody recovers it', 'the recovered node refuses to serve beside the working group'),
     {
       file: 'integration/long/storage/permission-model.test.ts',
       from: "fileURLToPath(new URL('../../..', import.meta.url))",

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { CodecError } from '../../../src/base/codec.js'
-import { joinUptimes, MAX_SPANS, noUptime } from '../../../src/formation/index.js'
+import { hasGoneOn, joinUptimes, MAX_SPANS, noUptime } from '../../../src/formation/index.js'
 import { GroupUptime } from '../../../src/node/merge/group-uptime.js'
 import { decodeUptime, encodeUptime } from '../../../src/protocol/uptime-codec.js'
 import { encodeKvCommand } from '../../../src/machine/index.js'
@@ -40,6 +40,15 @@ describe('the uptime of a group', () => {
     paused.uptime.addResponse(other.at(520_000).encode(), 20_000)
     expect(paused.uptime.record.spans).toEqual([{ from: 0, to: 20_000 }])
   })
+
+  it.each([[10_000, 7, true], [10_000, 3, false], [100_000, 2, true], [3_600_000, 1, false]])(
+    'shows whether a process that blocks for %i ms before each of %i writes has gone on', (blockMs, writes, goneOn) => {
+      const { uptime, at } = member(0, 0, Array.from({ length: writes }, (_, i) => ({ from: i * blockMs, to: (i + 1) * blockMs })))
+      uptime.follow(true)
+      at(writes * blockMs).add({ ...noUptime, wroteAt: writes * blockMs })
+      const claimant = { facts: { absorbed: ['old'] }, recovery: { from: 'old', founder: 'c', index: 1, at: -1_000 } }
+      expect(hasGoneOn({ clusterId: 'old', absorbed: [] }, uptime.record, [claimant])).toBe(goneOn)
+    })
 
   it('takes only the certain part of a slow response, and nothing of a late one', () => {
     const bytes = encodeUptime({ ...noUptime, spans: [{ from: 0, to: 10_000 }] }, 20_000)

@@ -9,6 +9,7 @@ import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../../base/command-se
 import { isOfPool } from './chosen-group.js'
 import { CommandSets } from './command-sets.js'
 import { Departures } from './departures.js'
+import { callFormerMembers } from './former-members.js'
 import { GroupHealth, safetyFromWire, safetyOnWire } from './group-health.js'
 import { MissingPaths } from './missing-paths.js'
 import { memberPeers, NamespacePeers } from './namespace-peers.js'
@@ -22,6 +23,7 @@ import { ProvisionalTimer } from '../../merge/provisional-timer.js'
 import { allMembers, isMember, peerPart } from '../../../protocol/group-view.js'
 import { requireField } from '../../../protocol/requests.js'
 import { incarnationOf, peerIdOf } from '../../../wire/index.js'
+import type { Repeater } from '../../../base/async/repeater.js'
 import type { Log } from '../../../base/log.js'
 import type { FormationProgress } from './formation-events.js'
 import type { ChangeRequestOptions } from '../../../protocol/member-changes.js'
@@ -72,6 +74,8 @@ interface Incarnation {
   /** Created when they are first needed. Most members never lead, and get no message from an unknown sender. */
   steward?: Steward
   unknownSenders?: UnknownSenders
+  /** Exists only on the node that was recovered. */
+  formerMembers?: Repeater
   /** Peers that have reported that the group was deleted. */
   deletionWitnesses?: Set<string>
   isEnforcing: boolean
@@ -268,7 +272,10 @@ export class Membership {
     group.addEventListener('unknown-sender', ({ detail }) => { this.#unknownSenders(own).met(peerPart(detail)) })
     this.onConfiguration()
     const { origin } = this.access.policy ?? {}
-    if (origin?.founder === peerPart(group.self)) uptime.noteRecovery(origin.at)
+    if (origin?.founder === peerPart(group.self)) {
+      uptime.noteRecovery(origin.at)
+      own.formerMembers = callFormerMembers(this.init.node, this.peers, log)
+    }
     this.#watchPaths()
     const { candidates } = this.peers
     own.joiner?.noteHosts(candidates.candidates().filter(peer => candidates.isNamed(peer)))
@@ -488,6 +495,7 @@ export class Membership {
     this.init.node.health?.unwatch(this.#onNodeFacts)
     own.isStarted = false
     await own.joiner?.stop()
+    await own.formerMembers?.stop()
     this.#strand(undefined)
     own.provisionalTimer.stop()
     own.commandSets?.close()

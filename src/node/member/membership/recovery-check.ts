@@ -43,10 +43,11 @@ export async function checkRecovery (storage: GroupStorage, mark: RecoveryMark, 
   await (node.store as OrderedStore).batch(ops, { sync: true })
   if (working === undefined) return
   const found = working === mark.from ? 'its old group at work' : `that cluster ${working} has taken over its old group`
+  const risk = working === mark.from ? 'the old group then loses its later writes, or stays beside it' : 'there are two groups then'
   const option = binding === undefined ? 'clusterId (--cluster)' : 'directory.clusterId (--pool-cluster)'
   throw new ConflictError(`${storage.namespace} was recovered on this node, but the node has since found ${found}. So it does not serve ` +
     `the recovered data. To join the working group and set that data aside, start once with the option ${option} ${working}. ` +
-    `To insist on the recovered group, start once with ${own} instead: the working group then loses its later writes, or stays beside it`)
+    `To insist on the recovered group, start once with ${own} instead: ${risk}`)
 }
 
 /** Asks the former members, the peers that turn up meanwhile, and the voters that any of them names. */
@@ -72,7 +73,7 @@ async function findGroupAtWork (namespace: string, mark: RecoveryMark, ports: Re
       const known = [...new Set([...mark.members, ...named, ...peers.candidates.candidates()])].slice(0, MAX_ASKED)
       asking.push(Promise.allSettled(known.filter(peer => !pending.has(peer)).map(ask)))
       await pause(clock, ROUND_MS, signal)
-      const working = groupAtWork(mark.from, [...answers.values()])
+      const working = groupAtWork(mark.from, [...answers.values()].filter(({ facts }) => !mark.declined.includes(facts.clusterId)))
       if (working !== undefined) return working
     }
     return undefined
