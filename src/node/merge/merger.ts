@@ -81,7 +81,6 @@ export class Merger {
   /** Another group has come into sight, or has gone. */
   changed (): void {
     if (this.init.otherGroups().length > 0) this.#repeater.kick()
-    else this.#majorities = []
   }
 
   /** Calls `absorbed` once, with the cluster id of the group that has taken over the state of this node's group. */
@@ -132,7 +131,8 @@ export class Merger {
       ancestors: [...ancestors],
       rules,
       hasLeader: leader !== undefined,
-      majorities: this.#majorities,
+      // A look may end after its group has gone, and no further look follows then.
+      majorities: this.#majorities.filter(id => this.init.otherGroups().some(other => other.clusterId === id)),
       lastEntries: predecessors.flatMap(({ clusterId, time }) => time === undefined ? [] : [{ clusterId, time }]),
       uptime: this.init.uptime().encode(),
       ...(retired === undefined ? {} : { retired }),

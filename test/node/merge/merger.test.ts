@@ -45,6 +45,7 @@ class Member {
   commandSet = 10
   leader: string | undefined
   isLeading = true
+  isInSight = true
   readonly options: { keys?: KeyRing } = {}
   readonly stopping = new AbortController()
 
@@ -81,7 +82,7 @@ class Member {
           return { id: 1, groupFacts }
         }
       },
-      otherGroups: () => [{ clusterId: OTHER, peers: others.slice(0, 1) }],
+      otherGroups: () => this.isInSight ? [{ clusterId: OTHER, peers: others.slice(0, 1) }] : [],
       access: { checkJoin: this.checkJoin, holdsAll: () => true },
       stamp: command => command,
       hasQuota: () => false,
@@ -121,6 +122,19 @@ describe('a member that sees another group', () => {
     await member.look()
     expect(member.merge).toEqual({ accepts: [], declines: [], absorbed: [], retired: OTHER })
     expect(member.commit).toHaveBeenCalledTimes(1)
+  })
+
+  it('tells clients of its majority only while that group is in sight, also if it goes during a look', async () => {
+    member.says(others, OTHER, { accepts: [OWN] })
+    member.checkJoin.mockRejectedValue(new NotAuthorizedError('not on the list'))
+    await member.look()
+    expect(member.merger.witness().majorities).toEqual([OTHER])
+    member.checkJoin.mockImplementation(async () => {
+      member.isInSight = false
+      member.merger.changed()
+    })
+    await member.look()
+    expect(member.merger.witness().majorities).toEqual([])
   })
 
   it('does not merge with a group whose members it would not admit', async () => {
