@@ -56,7 +56,9 @@ function checkMove (world: OperatorWorld, move: Move, lost: readonly Write[]): v
   const recovery = history.recoveryBetween(from, to)
   if (recovery === undefined) throw new Violation(KEEPS_WORK, `${what}. Nobody has recovered that group`)
   const ledMs = history.ledMs(from, recovery.at, servedAt)
-  if (ledMs >= GONE_ON_MS && history.hasWritten(from, recovery.at, servedAt - STORE_MS)) {
+  // After a second recovery, only wall clocks tell the time of the first one, and the promise needs them to be right.
+  const isTimeKnown = recovery.to === to || !world.story.clocksDiffer
+  if (isTimeKnown && ledMs >= GONE_ON_MS && history.hasWritten(from, recovery.at, servedAt - STORE_MS)) {
     throw new Violation(KEEPS_WORK, `${what}. The group had a leader for ${ledMs} ms since the recovery`)
   }
   const missing = lackedAside(move, lost.filter(write => write.group === from && write.revision <= move.revision))

@@ -94,7 +94,6 @@ export class OperatorWorld extends World {
     this.refused.delete(node)
     this.watch.started(node)
     node.start()
-    if (!this.tracing) return
     const host = this.hostOf(node) as NamespaceHost
     host.formationEvents.open()
     host.cluster.addEventListener('formation', ({ detail: { phase, detail } }) => { if (phase === 'merging') this.trace(`${node.name}: ${detail}`) })

@@ -230,8 +230,7 @@ export class Operator {
   /** Replaces up to three members while one is away. That one returns at the meeting, or in a later act. */
   private replaceOthers (): void {
     const { world, random, group } = this
-    while (world.votersOf(this.leader()).length < 3 && world.nodesOf(group).length < 3) this.add(group)
-    world.until('three members vote', SETTLE_MS, () => world.nodesOf(group).length < 3 || world.votersOf(this.leader()).length >= 2)
+    for (let voters = world.votersOf(this.leader()).length; voters < 3; voters++) this.add(group)
     const [absent, ...others] = random.shuffle(world.nodesOf(group))
     world.stop([absent])
     for (const node of others.slice(0, 3)) this.replace(node)
