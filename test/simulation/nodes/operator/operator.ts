@@ -108,8 +108,9 @@ export class Operator {
 
     // With wrong clocks, a member that restarts may take the writes in its log for new ones.
     const hasGoneOn = history.ledMs(old, recoveredAt, scheduler.now) > SHORT_MS && (!act.isIdle || world.story.clocksDiffer)
-    // A group does not believe a node that a person has removed.
-    const isRemoved = act.source === 'retired' || act.meanwhile.includes('removal')
+    // A group does not believe a node that a person has removed. Nor one that it has removed itself, if a crash has cost the time of that.
+    const mayCrash = world.story.meetsRoughly || act.meanwhile.some(event => event === 'election' || event.includes('crash'))
+    const isRemoved = act.source === 'retired' || act.meanwhile.includes('removal') || (mayCrash && world.story.removesSoon && !this.isMember(source))
     const mustJoin = wasDown && !hasGoneOn && !isRemoved && rival === undefined && groups.length === 2 && world.serves(source)
     return mustJoin ? { promise: 'old nodes and clients join the recovered group by themselves', of: groups } : undefined
   }
@@ -304,6 +305,12 @@ export class Operator {
   private separate (node: SimNode): void {
     this.apart.push(node)
     this.world.cutOff(this.apart)
+  }
+
+  /** Whether a running node of the group lists this node as a member. */
+  private isMember (node: SimNode): boolean {
+    const { world } = this
+    return world.nodesOf(this.group).some(other => world.clusterOf(other).members().some(({ peer }) => peer.toString() === node.peer))
   }
 
   private leader (): SimNode {
