@@ -80,6 +80,8 @@ export function witnessOf (peer: string, message: GroupFacts, made: Span, clock:
   const facts = { ...merge, clusterId: hex(clusterId), provisional, willingness: WILLINGNESS[willingness] ?? 'never', rules }
   const uptime = message.uptime && decodeUptime(message.uptime, made)
   const recovery = message.recovery && { ...message.recovery, at: uptime?.recoveredAt }
-  const lastEntries = message.lastEntries.map(({ clusterId, time }) => ({ clusterId, at: monotonicTime(clock, time) }))
+  // A time in the future shows a wrong clock. It counts as unknown, or the old group would seem to have done nothing since.
+  const lastEntries = message.lastEntries.filter(({ time }) => time <= clock.wall())
+    .map(({ clusterId, time }) => ({ clusterId, at: monotonicTime(clock, time) }))
   return { peer, configurationIndex, settled, voters, facts, hasLeader, majorities, uptime, recovery, lastEntries }
 }

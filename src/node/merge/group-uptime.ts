@@ -15,7 +15,6 @@ const STORED_NAME = 'uptime'
 const ELECTION_TIMEOUTS = 3
 /** Longest time from a change of the state until the record is stored, in ms. */
 const STORE_MS = 5_000
-const STORE_SLACK_MS = 100
 
 type UptimeStorage = Pick<GroupStorage, 'getStable' | 'identity' | 'namespace' | 'putStable'>
 
@@ -123,19 +122,22 @@ export class GroupUptime {
     this.#due = undefined
   }
 
+  /** Whether the group is back from an outage, and still lacks its minute. Its idle time counts then, also if all members crash later. */
+  get #isGoingOn (): boolean {
+    const { record } = this
+    const written = record.spans.findLast(({ from }) => from <= this.#wroteAt)
+    return record.spans.length > 1 && written !== undefined && timeWithLeader(record, written.from) < GONE_ON_MS && this.isWorking
+  }
+
   #storeAt (at: number, save: () => void): void {
-    if (this.#due !== undefined && this.#due.at <= at + STORE_SLACK_MS) return
+    if (this.#due !== undefined && this.#due.at <= at) return
     const { clock } = this.node
     this.stop()
     const timer = clock.setTimer(at - clock.now(), () => {
       this.#due = undefined
       this.#storedAt = clock.now()
       save()
-      // A group can go on by idling after a write. The disk must say so, because all members may crash later.
-      const { record } = this
-      const written = record.spans.findLast(({ from }) => from <= this.#wroteAt)
-      const missingMs = written === undefined ? 0 : GONE_ON_MS - timeWithLeader(record, written.from)
-      if (missingMs > 0 && this.isWorking) this.#storeAt(clock.now() + missingMs + STORE_SLACK_MS, save)
+      if (this.#isGoingOn) this.#storeAt(clock.now() + STORE_MS, save)
     })
     this.#due = { at, timer }
   }

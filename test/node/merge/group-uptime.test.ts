@@ -125,17 +125,21 @@ describe('the last write of a group', () => {
     expect(uptime.record.wroteAt).toBe(clock.now())
   })
 
-  it('is stored at once, then every few seconds, and once more when the group has idled for its minute', async () => {
+  it.each([
+    ['', [], [0, 5, 10]],
+    [', and after an outage until the group has had its minute', [{ from: -9e6, to: -8e6 }], Array.from({ length: 13 }, (_, i) => 5 * i)]
+  ])('is stored at once, then every few seconds%s', async (_, spans, seconds) => {
     const clock = new ManualClock()
     const uptime = new GroupUptime({ clock, pauses: undefined }, 1_000)
     const [start, saves] = [clock.now(), [] as number[]]
     const save = (): void => { saves.push(Math.floor((clock.now() - start) / 1_000)) }
+    uptime.add({ ...noUptime, spans })
     uptime.follow(true)
     for (let i = 0; i < 8; i++) {
       uptime.noteWork({ time: 0 }, true, save)
       await clock.advance(1_000)
     }
     await clock.advance(600_000)
-    expect(saves).toEqual([0, 5, 10, 60])
+    expect(saves).toEqual(seconds)
   })
 })

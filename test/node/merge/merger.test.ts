@@ -275,6 +275,7 @@ describe('a member that sees another group', () => {
     it.each<[string, number | undefined, boolean]>([
       ['stays if it has gone on after the last entry of the recovered disk', -5 * MINUTE, true],
       ['moves if that disk had its last write', -MINUTE, false],
+      ['stays if a wrong clock has dated that entry in the future', 60 * MINUTE, true],
       ['stays if the time of that entry is unknown too', undefined, true]
     ])('without a leader or the time of the recovery, %s', async (_, lastEntry, stays) => {
       await member.clock.advance(10 * MINUTE)
