@@ -194,8 +194,9 @@ export class Operator {
     this.separate(node)
     world.startAndWait(node, { bootstrap: { mode } })
     const group = world.hostOf(node)?.clusterId as string
-    for (let i = 1; i < size; i++) this.add(group, 'voter', true)
+    // The programs make the first writes, as in the first group. So both groups give out the same lease ids.
     this.hire(group)
+    for (let i = 1; i < size; i++) this.add(group, 'voter', true)
     world.pass(random.int(4_000, 12_000))
     const groups = [this.group, group]
     if (third !== 'none') groups.push(this.startThird(third === 'restored' ? world.backUp(random.pick(groups)) : undefined))
