@@ -119,6 +119,8 @@ it.each(KINDS)('a member that joins the recovered group frees what it holds: %s'
   const member = await (await nodes.add(kind, 'member', { bootstrap: peers })).join(NS, LEARNER)
   const { ids, items, release } = await hold(member as Cluster, 'job')
   await stop()
+  // Until the member misses its leader, it believes that its group works, and would stay.
+  await vi.waitFor(() => { expect(member.leader()).toBeUndefined() }, WAIT)
   const cluster = await recover(nodes, 'a', port)
   await vi.waitFor(() => { expect([member.clusterId, member.members().length]).toEqual([cluster.clusterId, 2]) }, WAIT)
 
