@@ -30,7 +30,7 @@ export interface ClientGroupInit {
 }
 
 /**
- * How the group of a peer stands to a client.
+ * The relation of a peer's group to the client's group.
  *
  * - `own`: it is the client's group, perhaps only since now.
  * - `claimant`: it claims to have taken over the client's group, and the client stays for now.
@@ -202,7 +202,7 @@ export class ClientGroup {
   /** Whether the client is about to follow another group, and only waits whether its own members respond. */
   get isLeaving (): boolean { return this.#init.claims?.isLeaving === true }
 
-  /** The client's group has failed it, so a claim that the client has not followed may be true by now. */
+  /** Checks the open claims again. Call it when a request to the client's group fails, because that group may have ended. */
   doubt (): void { this.#init.claims?.again(this) }
 
   async #ask (peer: PeerId, options: SendOptions): ReturnType<CommandPort['request']> {

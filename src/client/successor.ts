@@ -4,7 +4,7 @@ import type { Witness } from '../formation/index.js'
 /** A member of 0.3.0 has a leader if its last span ends at most this long before the client has asked, in ms. */
 const SPAN_SLACK_MS = 1_000
 
-/** What a client has heard after another group claimed to have taken over its own. Cluster ids are in hex. */
+/** The facts by which a client judges another group's claim to replace its own. Cluster ids are in hex. */
 export interface Evidence {
   /** Cluster id of the client's group. */
   readonly own: string

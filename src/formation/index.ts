@@ -15,7 +15,7 @@ export {
 export { joinAncestors } from './pure/ancestors.js'
 export type { GroupFacts, MergeFacts, Proven, Step, Willingness, Witness } from './pure/merge.js'
 export { GONE_ON_MS, hasGoneOn, verdictOn } from './pure/recovery.js'
-export type { Claimant, Verdict } from './pure/recovery.js'
+export type { Verdict } from './pure/recovery.js'
 export { joinUptimes, MAX_REMOVALS, MAX_SPANS, noUptime, timeWithLeader, withoutHoles } from './pure/uptime.js'
 export type { Span, Uptime } from './pure/uptime.js'
 export { clusterIdOf } from './pure/proposal.js'

@@ -73,7 +73,7 @@ export class Witnesses {
 export const monotonicTime = (clock: Clock, wallTime: number): number => clock.now() - Math.max(0, clock.wall() - wallTime)
 
 /** `made`: the time from the request to the response. */
-export function witnessOf (peer: string, message: GroupFacts, made: Span, clock: Clock): Witness {
+function witnessOf (peer: string, message: GroupFacts, made: Span, clock: Clock): Witness {
   const { clusterId, configurationIndex, settled, voters, hasLeader, majorities, willingness, provisional, rules } = message
   const { accepts, declines, absorbed, replaced, retired, ancestors } = message
   const merge = { accepts, declines, absorbed, replaced, ancestors, ...(retired === undefined ? {} : { retired }) }

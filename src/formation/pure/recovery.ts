@@ -42,7 +42,7 @@ export function verdictOn ({ founder, index, at }: Recovery, { members, lastInde
   return lastIndex >= index ? 'was-outside' : undefined
 }
 
-/** What a member of a recovered group says about the groups that it replaces. Times are on the monotonic clock of the node that asks. */
+/** The report of a recovered group's member on the groups that it replaces. Times are on the monotonic clock of the node that asks. */
 export interface Claimant {
   readonly facts: { readonly absorbed: readonly string[], readonly ancestors?: readonly string[] | undefined }
   /** Absent unless the group was recovered with command set 11 or later. */

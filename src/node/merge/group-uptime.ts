@@ -30,7 +30,7 @@ export class GroupUptime {
   /** End of that span. Undefined while there is a leader. */
   #until: number | undefined
   #lacksPast = false
-  /** Time of the last write of a caller. It is not in `#past`, because it changes with every write. */
+  /** Time of the last write of a caller. A field of its own, so that a write need not copy `#past`. */
   #wroteAt = -Infinity
   #storedAt = -Infinity
   #due: { readonly at: number, readonly timer: Timer } | undefined
@@ -105,7 +105,7 @@ export class GroupUptime {
 
   /**
    * Call it when entries were applied. `write`: the last of them that a caller has sent. `isLive`: the present leader appended it.
-   * It calls `save` at most every few seconds, and an idle group writes nothing.
+   * It calls `save` at most every few seconds. An idle group calls it only while it completes its minute after an outage.
    */
   noteWork (write: Pick<Entry, 'time'> | undefined, isLive: boolean, save: () => void): void {
     const { clock } = this.node

@@ -92,7 +92,7 @@ describe('the uptime of a group', () => {
     expect(decodeUptime(bytes, { from: 10, to: 10 })).toEqual(uptime)
     for (let length = 0; length < bytes.length; length++) {
       const decode = (): unknown => decodeUptime(bytes.subarray(0, length), { from: 10, to: 10 })
-      // That record says nothing about writes, so they may have lasted as long as the leader.
+      // A record of 0.3.0 has no time of the last write, so the end of its last span counts as one.
       if (length === bytes.length - 9) expect(decode()).toEqual({ ...uptime, wroteAt: 8 })
       else expect(decode).toThrow(CodecError)
     }

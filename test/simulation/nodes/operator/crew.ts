@@ -16,7 +16,7 @@ const LEASE_MS = 30_000
 
 const text = new TextDecoder()
 
-/** What the callers of all crews were told about jobs, locks and leases. The keys begin with the cluster id. */
+/** The results that the callers of all crews got for jobs, locks and leases. The keys begin with the cluster id. */
 export class Told {
   /** When the acknowledgement of a job returned. */
   readonly finished = new Map<string, number>()

@@ -17,7 +17,7 @@ export interface OperatorPlan {
 
 export type Act = Recovery | Restore | Founding | { readonly kind: 'drill' | 'absence' } | { readonly kind: 'routine', readonly events: readonly Event[] }
 
-/** Somebody recovers one disk, with or without need. */
+/** The recovery of one disk, with or without need. */
 export interface Recovery {
   readonly kind: 'recovery'
   /** The node whose disk is recovered. A retired one was removed from the group before. */
@@ -44,7 +44,7 @@ export interface Recovery {
   readonly meanwhile: readonly Event[]
 }
 
-/** Somebody restores a backup under the name of the group. */
+/** The restore of a backup under the name of the group. */
 export interface Restore {
   readonly kind: 'restore'
   /** A new backup of the group, or any earlier one. That may be of a drill, or of a group that has ended. */
