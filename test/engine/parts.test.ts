@@ -160,6 +160,22 @@ describe('the ticker', () => {
     expect(two.at).toEqual([1_015, 1_040, 1_065, 1_090])
   })
 
+  it('lets go of a removed group, although no further tick comes', async () => {
+    const clock = new SimClock()
+    const ticker = new Ticker<ReturnType<typeof recorder>>(clock, 5)
+    const addAndRemove = (): WeakRef<object> => {
+      const item = recorder(clock)
+      ticker.add(item, 25, 0)
+      ticker.remove(item)
+      return new WeakRef(item)
+    }
+    const removed = addAndRemove()
+    await settle()
+    collectGarbage()
+    expect(removed.deref()).toBeUndefined()
+    expect(ticker.active).toBe(0)
+  })
+
   it('delays the first tick of a group on request, and keeps its phase', () => {
     const clock = new SimClock()
     const ticker = new Ticker<ReturnType<typeof recorder>>(clock, 5)

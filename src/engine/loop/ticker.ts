@@ -3,7 +3,8 @@ import type { Clock, Timer } from '../../base/async/clock.js'
 /** Called when a tick is due. */
 export interface Tickable { tickDue: () => void }
 
-interface Slot<T> { readonly item: T, readonly everyMs: number, due: number }
+/** `item` is undefined once it was removed. Its slot stays in the grid until a later tick, and must not keep it in memory. */
+interface Slot<T> { item: T | undefined, readonly everyMs: number, due: number }
 
 /**
  * Serves the ticks of all groups of a node with one timer.
@@ -38,11 +39,13 @@ export class Ticker<T extends Tickable> {
   }
 
   remove (item: T): void {
+    const slot = this.#slots.get(item)
+    if (slot !== undefined) slot.item = undefined
     this.#slots.delete(item)
   }
 
   stop (): void {
-    this.#slots.clear()
+    for (const item of this.#slots.keys()) this.remove(item)
     this.#grid.clear()
     this.#timer?.cancel()
     this.#timer = undefined
@@ -80,7 +83,7 @@ export class Ticker<T extends Tickable> {
     const due = cells.flatMap(cell => this.#grid.get(cell) ?? [])
     for (const cell of cells) this.#grid.delete(cell)
     for (const slot of due) {
-      if (this.#slots.get(slot.item) !== slot) continue
+      if (slot.item === undefined) continue
       this.#plan(slot, now)
       slot.item.tickDue()
     }
