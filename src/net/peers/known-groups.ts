@@ -48,9 +48,12 @@ export class KnownGroups {
   /** Returns the namespaces whose group this node knows. */
   namespaces (): string[] { return [...this.#reports.keys()] }
 
-  /** Names a group to peers from now on. An empty id says only that a group exists, and undefined that none is known. */
+  /**
+   * Names a group to peers from now on. An empty id says only that a group exists, and undefined that none is known. A node without a disk
+   * names none: it is only a client, and must not keep the nodes of a pool from a new start.
+   */
   tell ({ namespace, keys }: NamedGroup, id: string | undefined): void {
-    if (id === undefined) {
+    if (id === undefined || this.store === undefined) {
       this.#reports.delete(namespace)
       return
     }

@@ -458,7 +458,7 @@ export class PeerExchange {
   #isConnected ({ id }: Pick<Contact, 'id'>): boolean { return this.init.components.connectionManager.getConnections(id).length > 0 }
 }
 
-/** Whether the error means that the peer is only a client and hosts no namespace, because it does not support the protocol. */
+/** Whether the error means that the peer serves no requests. It has no disk, and does not listen or is older than version 0.4.0. */
 export function isOnlyClient (error: unknown): boolean {
   return error instanceof UnavailableError && isError(error.cause) && error.cause.name === 'UnsupportedProtocolError'
 }

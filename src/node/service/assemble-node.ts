@@ -160,15 +160,15 @@ export class AssembledNode {
   /** Loads what the node has stored about itself, and accepts peers. It opens no stream, because libp2p may still be starting. */
   async start (): Promise<void> {
     const { engine, deletions, backups, exchange, addressBook, space } = this.context
-    if (engine === undefined) return
-    engine.start()
+    engine?.start()
     await deletions?.start()
     await backups?.start()
     await exchange.known.load()
     await exchange.onDisk.load()
     await this.init.network.listen()
     await addressBook?.start()
-    await exchange.start()
+    // A node without namespaces only responds, so it need not follow its peers.
+    if (engine !== undefined) await exchange.start()
     space?.start()
   }
 

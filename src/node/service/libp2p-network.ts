@@ -27,6 +27,8 @@ export interface Libp2pNetworkInit extends
   Pick<IdleConnectionsInit, 'isNeeded' | 'namespaces'> {
   /** Undefined on a libp2p node of the program's own, whose connections raftmesh never closes. */
   readonly ownDht: OwnDht | undefined
+  /** Whether the node has a data directory. */
+  readonly hasDisk: boolean
   readonly keys: NamespaceKeys
   /** Returns the keys of a namespace that this node hosts. */
   readonly hostedKeys: (namespace: string) => KeyRing | undefined
@@ -127,9 +129,11 @@ export class Libp2pNetwork implements NodeNetwork {
 
   readonly ownRelays = (): readonly string[] => this.init.reservedRelays() ?? relaysOf(this.init.components.addressManager.getAddresses())
 
+  /** A node without a disk has no links. It serves requests if it listens, because others may then have it as their bootstrap node. */
   async listen (): Promise<void> {
-    await this.links.start()
-    await this.server.start()
+    const { hasDisk, components: { addressManager } } = this.init
+    if (hasDisk) await this.links.start()
+    if (hasDisk || addressManager.getListenAddrs().length > 0) await this.server.start()
   }
 
   async closeRequests (): Promise<void> {

@@ -13,7 +13,7 @@ import { Client } from '../../client/client.js'
 import { WeakMembers } from '../../base/memory/weak-members.js'
 import { RestingFinder } from '../../client/resting-finder.js'
 import { ClientFinder } from '../../client/client-finder.js'
-import { serve } from '../member/requests/command-handlers.js'
+import { serve, serveWithoutDisk } from '../member/requests/command-handlers.js'
 import { passingPool, PoolPassage } from './pool-passage.js'
 import { AssembledNode } from './assemble-node.js'
 import { Libp2pNetwork } from './libp2p-network.js'
@@ -209,7 +209,8 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     const { components, pools } = this
     const { logger } = components
     const init = this.#init
-    const poolOf = (name: string): ReturnType<typeof passingPool> => passingPool(pools.byName.get(name))
+    const hasDisk = store !== undefined
+    const poolOf = (name: string): ReturnType<typeof passingPool> => hasDisk ? passingPool(pools.byName.get(name)) : undefined
     const hostedKeys = (namespace: string): KeyRing | undefined => this.#hosts.get(namespace)?.options.keys
     const keys: NamespaceKeys = {
       // Requests that this node passes on are sealed with the key of their pool.
@@ -220,12 +221,13 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     const isOperator = (token: string): boolean => isSecret(token, init.operatorToken)
     const passage = new PoolPassage({ self: components.peerId.toString(), isOperator, poolOf })
     const handle: Running['serve'] = (request, sender) => {
+      if (!hasDisk) return serveWithoutDisk(node, request, sender)
       return request.passTo === undefined ? serve(this.#hosts, node, request, sender) : passage.pass(request, sender)
     }
     const { limits, advertise, entryPoints, balanceLeaders } = init
     const shared = { components, limits, entryPoints, clock: systemClock, random: Math.random, deadlines: new Deadlines(systemClock) }
     const network = new Libp2pNetwork({
-      ...shared, advertise, keys, hostedKeys, serve: handle, warn: logger.warn, ownDht: this.ownDht,
+      ...shared, advertise, hasDisk, keys, hostedKeys, serve: handle, warn: logger.warn, ownDht: this.ownDht,
       reservedRelays: () => this.relays?.reservedRelays,
       namespaces: () => this.#hosts.size,
       isNeeded: peer => node.exchange.sharesNamespace(peer.toString()) || [...this.#clients].some(client => client.uses(peer))

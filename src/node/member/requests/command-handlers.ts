@@ -214,6 +214,19 @@ const NAMESPACE_ROUTES: { readonly [F in Exclude<Field, keyof typeof NODE_ROUTES
 const NODE_FIELDS = Object.keys(NODE_ROUTES) as Array<keyof typeof NODE_ROUTES>
 const NAMESPACE_FIELDS = Object.keys(NAMESPACE_ROUTES) as Array<keyof typeof NAMESPACE_ROUTES>
 
+/** The requests with which nodes find each other. They need only this node's connections. */
+const DISCOVERY_FIELDS = new Set<Field>(['meet', 'findHosts', 'stopHosting', 'introduce', 'dialBack'])
+const NO_HOSTS: ReadonlyMap<string, RequestHost> = new Map()
+
+/** Like {@link serve}, on a node without a data directory. Its program has only clients, so peers get no access to those or their pools. */
+export async function serveWithoutDisk (node: ServingNode, request: Incoming, from: RequestSender): Promise<Answer> {
+  const field = NODE_FIELDS.find(name => request[name] !== undefined)
+  // After this error, nodes and clients of every version ask for the hosts of the namespace.
+  if (field === undefined) throw new UnknownNamespaceError('This node has no data directory, so it hosts no namespace: ask another')
+  if (DISCOVERY_FIELDS.has(field)) return await serve(NO_HOSTS, node, request, from)
+  throw new UnavailableError('This node has no data directory, so it only helps other nodes to find each other: ask another')
+}
+
 /** Carries out a request of a peer. It may be for any namespace of this node, or for none. */
 export async function serve (
   hosts: ReadonlyMap<string, RequestHost>, node: ServingNode, request: Incoming, from: RequestSender
