@@ -1,12 +1,18 @@
-import { asError, UnavailableError } from '../../errors.js'
+import { LinkedSignal, limited } from '../../base/async/signals.js'
+import { ClosedError, UnavailableError } from '../../errors.js'
+import { splitRouters } from '../../libp2p/content-routers.js'
+import { supports } from '../peers/probe.js'
 import { dhtDefect } from './dht-defect.js'
 import { isPublicDht } from './dht-protocol.js'
 import { NEAREST } from './distance.js'
+import { OtherRouter } from './other-router.js'
 import type { DhtPeers } from './dht-peers.js'
 import type { AddressKeeper } from '../peers/address-keeper.js'
 import type { RaftComponents } from '../peers/raft-components.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Routing } from '../../formation/index.js'
+import type { Log } from '../../base/log.js'
+import type { ContentRouter } from '../../libp2p/content-routers.js'
 import type { Kad } from '../../libp2p/kad.js'
 import type { Connection, Libp2pEvents, PeerId, RoutingOptions } from '@libp2p/interface'
 import type { QueryEvent } from '@libp2p/kad-dht'
@@ -16,14 +22,17 @@ import type { CID } from 'multiformats/cid'
 const RECENT_MS = 10_000
 /** Time after the start at which the settings of the DHT are checked, in ms. libp2p has chosen its mode by then. */
 const CHECK_MS = 3_000
+/** Time for a peer to answer whether it serves the DHT, in ms. */
+const ANSWER_MS = 10_000
 
 export interface DhtRoutingInit {
-  readonly components: Pick<RaftComponents, 'addressManager' | 'connectionManager' | 'contentRouting' | 'events' | 'peerId'>
+  readonly components: Pick<RaftComponents, 'addressManager' | 'connectionManager' | 'contentRouting' | 'events' | 'peerId' | 'peerStore'>
   /** Undefined if the node has other content routers, or none. */
   readonly kad: Kad | undefined
   readonly peers: Pick<DhtPeers, 'isDead' | 'isNear' | 'suspect'> | undefined
   readonly addresses: Pick<AddressKeeper, 'written'>
   readonly clock: Clock
+  readonly log: Log
   readonly warn: (message: string) => void
 }
 
@@ -38,7 +47,8 @@ class Tally {
 
 /**
  * Makes the queries of the DHT, and tells whether they have worked. libp2p's `provide` also resolves if no peer has stored the record, and
- * `findProviders` ends in the same way whether all peers have responded or none.
+ * `findProviders` ends in the same way whether all peers have responded or none. Only the mesh's DHT decides how a query ends.
+ * The program's other content routers get the same queries in the background.
  */
 export class DhtRouting implements Routing {
   onTurnover: (() => void) | undefined
@@ -46,9 +56,15 @@ export class DhtRouting implements Routing {
   #whole: { readonly peers: readonly PeerId[], readonly at: number } | undefined
   /** Connections whose peers are identified, and whether those serve the DHT. */
   readonly #identified = new WeakMap<Connection, boolean>()
+  /** Connections that were asked for the DHT's protocol. */
+  readonly #probed = new WeakSet<Connection>()
+  readonly #own: ContentRouter | undefined
+  readonly #others: readonly OtherRouter[]
+  /** The running queries. Each is aborted when the node turns out to be alone. */
+  readonly #queries = new Set<AbortController>()
+  readonly #stopping = new AbortController()
   /** Number of near peers that have connected since the last turnover. */
   #newcomers = 0
-  #hasRouters = true
   #hasWarned = false
   #timer: Timer | undefined
 
@@ -58,6 +74,7 @@ export class DhtRouting implements Routing {
     if (this.#identified.get(connection) === true) return
     const serves = kad === undefined || protocols.includes(kad.protocol)
     this.#identified.set(connection, serves)
+    this.#endIfAlone()
     if (!serves || (kad?.getMode() === 'server' && peers?.isNear(peerId) === false)) return
     const size = kad?.routingTable.size ?? connectionManager.getConnections().length
     if (++this.#newcomers < Math.min(NEAREST, size) / 2) return
@@ -65,34 +82,50 @@ export class DhtRouting implements Routing {
     this.onTurnover?.()
   }
 
-  constructor (private readonly init: DhtRoutingInit) {}
+  constructor (private readonly init: DhtRoutingInit) {
+    const { own, others } = splitRouters(init.components, init.kad)
+    this.#own = own
+    this.#others = others.map(router => new OtherRouter(router, init.clock, init.log))
+  }
 
   start (): void {
     const { components: { events }, kad, clock } = this.init
     events.addEventListener('peer:identify', this.#onIdentify)
+    events.addEventListener('connection:close', this.#endIfAlone)
     // A node that hosts nothing makes no query, but others depend on its DHT.
     if (kad !== undefined && !isPublicDht(kad.protocol)) this.#timer = clock.setTimer(CHECK_MS, () => { this.#hasDefect() })
   }
 
   stop (): void {
     this.init.components.events.removeEventListener('peer:identify', this.#onIdentify)
+    this.init.components.events.removeEventListener('connection:close', this.#endIfAlone)
+    this.#stopping.abort(new ClosedError('The node is stopping'))
+    for (const other of this.#others) other.stop()
     this.#timer?.cancel()
   }
 
   async announce (cid: CID, signal: AbortSignal): Promise<void> {
-    const { contentRouting } = this.init.components
-    const { stored, answered } = await this.#query(signal, async options => { await contentRouting.provide(cid, options) })
+    for (const other of this.#others) other.announce(cid)
+    const own = this.#own
+    if (own === undefined) return
+    const { stored, answered } = await this.#query(signal, async options => { await own.provide(cid, options) })
     if (answered.size > 0 && stored.size <= Math.min(NEAREST, answered.size) / 2) {
       throw new UnavailableError(`only ${stored.size} of ${answered.size} peers have taken the record`)
     }
   }
 
-  async withdraw (cid: CID): Promise<void> { if (this.#hasRouters) await this.init.components.contentRouting.cancelReprovide(cid) }
+  async withdraw (cid: CID): Promise<void> {
+    for (const other of this.#others) other.withdraw(cid)
+    await this.#own?.cancelReprovide(cid)
+  }
 
   async search (cid: CID, signal: AbortSignal, onFound: (peer: PeerId) => void): Promise<void> {
-    const { components: { contentRouting, peerId: self }, addresses } = this.init
+    const { components: { peerId: self }, addresses } = this.init
+    for (const other of this.#others) other.search(cid, peer => { if (!peer.equals(self)) onFound(peer) })
+    const own = this.#own
+    if (own === undefined) return
     await this.#query(signal, async options => {
-      for await (const { id } of contentRouting.findProviders(cid, options)) {
+      for await (const { id } of own.findProviders(cid, options)) {
         if (id.equals(self)) continue
         await addresses.written(id)
         onFound(id)
@@ -102,7 +135,7 @@ export class DhtRouting implements Routing {
 
   wholeMesh (): string[] | undefined {
     const { clock, components: { connectionManager }, peers } = this.init
-    if (!this.#hasRouters || this.#isAlone || this.#hasDefect()) return []
+    if (this.#own === undefined || this.#isAlone || this.#hasDefect()) return []
     if (this.#whole === undefined || clock.now() - this.#whole.at > RECENT_MS) return undefined
     const live = this.#whole.peers.filter(peer => peers?.isDead(peer) !== true)
     return live.every(peer => connectionManager.getConnections(peer).length > 0) ? live.map(String) : undefined
@@ -113,6 +146,26 @@ export class DhtRouting implements Routing {
     const { kad, components: { connectionManager } } = this.init
     if (kad !== undefined && kad.routingTable.size > 0) return false
     return connectionManager.getConnections().every(connection => this.#identified.get(connection) === false)
+  }
+
+  /** Ends the running queries if they wait for a first peer of the DHT, and no connected peer can become one. */
+  readonly #endIfAlone = (): void => {
+    const { kad, components: { connectionManager } } = this.init
+    if (this.#queries.size === 0 || kad === undefined || kad.routingTable.size > 0) return
+    if (this.#isAlone) for (const query of this.#queries) query.abort(new UnavailableError('the DHT has no peer'))
+    else for (const connection of connectionManager.getConnections()) void this.#probe(connection, kad.protocol)
+  }
+
+  /** Asks a peer for the DHT's protocol, because a peer without identify never names its protocols. */
+  async #probe (connection: Connection, protocol: string): Promise<void> {
+    if (this.#identified.has(connection) || this.#probed.has(connection)) return
+    this.#probed.add(connection)
+    const ask = async (signal: AbortSignal): Promise<boolean | undefined> => await supports(connection, protocol, signal)
+    const serves = await limited(this.init.clock, ANSWER_MS, this.#stopping.signal, ask)
+    if (serves === undefined) this.#probed.delete(connection)
+    if (serves !== false || this.#identified.has(connection)) return
+    this.#identified.set(connection, false)
+    this.#endIfAlone()
   }
 
   #hasDefect (): boolean {
@@ -132,14 +185,20 @@ export class DhtRouting implements Routing {
     const [tally, at] = [new Tally(), clock.now()]
     const dead = new Set<string>()
     const onProgress = ({ detail }: { detail?: unknown }): void => { this.#count(detail as QueryEvent | undefined, tally, dead) }
+    const query = new AbortController()
+    using ending = new LinkedSignal([signal, query.signal])
+    this.#queries.add(query)
     try {
+      this.#endIfAlone()
       // Without `isSelfQuery`, kad-dht waits for the first query for its own id, which begins after a second and waits for dead peers.
-      await run({ signal, onProgress, isSelfQuery: true } as RoutingOptions)
+      await run({ signal: ending.signal, onProgress, isSelfQuery: true } as RoutingOptions)
     } catch (error) {
-      if (asError(error).name === 'NoContentRoutersError') this.#hasRouters = false
+      query.signal.throwIfAborted()
       throw error
+    } finally {
+      this.#queries.delete(query)
     }
-    signal.throwIfAborted()
+    ending.signal.throwIfAborted()
     if (kad === undefined) return tally
     const { answered, failed, named } = tally
     const tried = answered.size + failed.size

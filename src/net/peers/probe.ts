@@ -8,10 +8,15 @@ const PROBE_PROTOCOL = '/raft/probe/1.0.0'
 
 /** Resolves with true when the peer has responded, and with false when the connection has closed or `signal` aborts. */
 export async function probe (connection: Connection, signal: AbortSignal): Promise<boolean> {
+  return await supports(connection, PROBE_PROTOCOL, signal) !== undefined
+}
+
+/** Resolves with whether the peer handles a protocol. Undefined if the connection has closed or `signal` aborts. */
+export async function supports (connection: Connection, protocol: string, signal: AbortSignal): Promise<boolean | undefined> {
   try {
-    (await connection.newStream(PROBE_PROTOCOL, { signal })).abort(new Error('only a probe'))
+    (await connection.newStream(protocol, { signal, runOnLimitedConnection: true })).abort(new Error('only a probe'))
     return true
   } catch (error) {
-    return (error as Error).name === 'UnsupportedProtocolError'
+    return (error as Error).name === 'UnsupportedProtocolError' ? false : undefined
   }
 }

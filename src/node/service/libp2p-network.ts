@@ -90,7 +90,7 @@ export class Libp2pNetwork implements NodeNetwork {
     const peers = this.#dhtPeers = kad === undefined || isPublicDht(kad.protocol)
       ? undefined
       : new DhtPeers({ kad, records: init.ownDht?.records, components, addresses, dialer, isReleased, namespaces, clock, log })
-    this.routing = new DhtRouting({ components, kad, peers, addresses, clock, warn: message => { init.warn(message, 'dht') } })
+    this.routing = new DhtRouting({ components, kad, peers, addresses, clock, log, warn: message => { init.warn(message, 'dht') } })
   }
 
   /** Starts the parts that look after addresses, paths and connections. A node that hosts no groups has them too. */

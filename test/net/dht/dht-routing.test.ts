@@ -4,6 +4,7 @@ import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import { TypedEventEmitter } from 'main-event'
 import { beforeEach, describe, expect, it } from 'vitest'
+import { silentLog } from '../../../src/base/log.js'
 import { rendezvousCids } from '../../../src/formation/index.js'
 import { DhtRouting } from '../../../src/net/dht/dht-routing.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
@@ -50,6 +51,7 @@ beforeEach(() => {
     peers: { isDead: peer => dead.includes(peer), isNear: peer => all.indexOf(peer) < 20, suspect: peer => { suspects.push(peer) } },
     addresses: { written: async () => {} },
     clock,
+    log: silentLog,
     warn: message => { warnings.push(message) }
   })
   routing.start()

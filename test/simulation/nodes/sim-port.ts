@@ -19,8 +19,9 @@ export function simulatedNetwork (world: World, node: SimNode, components: RaftC
   const { network: links, alive: life } = node
   const { routers } = world.mesh
   const connections = { opened: (peer: string) => new SimConnection(world, node, peer) } as unknown as CommandConnections
-  const addresses = new AddressKeeper(components, life.clock, components.logger.forComponent('raft'))
-  const routing = new DhtRouting({ components, addresses, clock: life.clock, kad: undefined, peers: undefined, warn: () => {} })
+  const log = components.logger.forComponent('raft')
+  const addresses = new AddressKeeper(components, life.clock, log)
+  const routing = new DhtRouting({ components, addresses, clock: life.clock, kad: undefined, peers: undefined, log, warn: () => {} })
   routing.start()
   return {
     links,
