@@ -16,6 +16,7 @@ import { compareGrowth } from './scenarios/growth.js'
 import { growthReport } from './scenarios/growth-report.js'
 import { enduranceTable, measureEndurance } from './scenarios/endurance.js'
 import { compareHosted, hostedReport } from './scenarios/hosted.js'
+import { compareFoundings, foundingsTable } from './mesh/foundings.js'
 import { measureMeshes } from './mesh/measure.js'
 import { meshReport } from './mesh/report.js'
 import { measureNamespaces, namespacesTable } from './scenarios/namespaces.js'
@@ -95,6 +96,8 @@ async function run (options: BenchOptions): Promise<void> {
   const mesh = options.parts.includes('mesh') ? await measureMeshes(options.mesh, say) : []
   if (mesh.length > 0) console.log(`\nMeshes in memory, in test time, idle for ${options.mesh.idleMinutes} min\n\n${meshReport(mesh)}`)
   if (mesh.some(({ faults }) => faults.length > 0)) process.exitCode = 1
+  const foundings = options.parts.includes('mesh') ? await compareFoundings(options, say) : []
+  if (foundings.length > 0) console.log(`\nFoundings with a key, median of ${options.rounds}, ${machine.cores} cores for everything\n\n${foundingsTable(foundings)}`)
 
   for (const operation of ['write', 'read'] as const) {
     if (!options.parts.includes(`${operation}s`)) continue
@@ -112,7 +115,7 @@ async function run (options: BenchOptions): Promise<void> {
   const { loads, failovers } = bench
   const report = {
     startedAt, machine, options, timeouts: TIMEOUTS, callers, loads, failovers, groups, namespaces, pool, planner, sizes, ranges, endurance, locks, queues,
-    growth, cold, distance, overload, hosted, calls, mesh
+    growth, cold, distance, overload, hosted, calls, mesh, foundings
   }
   await writeFile(path, JSON.stringify(report, (_, value: unknown) => value instanceof RegExp ? value.source : value, 2))
   console.log(`\nResults as JSON: ${relative(process.cwd(), path)}`)

@@ -1,4 +1,5 @@
 import type { ProfilerMethods } from '../../test/support/profiler.js'
+import type { BootstrapOptions } from '../../src/index.js'
 
 export interface ManyConfig {
   readonly dataDir: string
@@ -14,10 +15,10 @@ export interface JoinedAll {
 
 /** Methods of a node process that hosts many namespaces. */
 export interface ManyMethods extends ProfilerMethods {
-  /** Starts the node and resolves with its address. */
+  /** Starts a node and resolves with its address. The other methods use the node that was started last. */
   start: (config: ManyConfig) => Promise<string>
-  /** Joins all namespaces at once, and waits until each has a leader, for `timeoutMs` at most. */
-  join: (args: { namespaces: readonly string[], timeoutMs: number }) => Promise<JoinedAll>
+  /** Joins all namespaces at once, by default with `expect: 3`. Waits until each has a leader, for `timeoutMs` at most. */
+  join: (args: { namespaces: readonly string[], timeoutMs: number, bootstrap?: BootstrapOptions, encryptionKey?: string }) => Promise<JoinedAll>
   /** Resolves with the number of namespaces that this node leads. */
   led: (args: null) => Promise<number>
   /** Waits until each namespace has a leader that is not `peer`. Resolves with the wall time in ms at which the last one had. */

@@ -45,10 +45,10 @@ const methods: ManyMethods = {
     running = await createNode({ dataDir, listen: ['/ip4/127.0.0.1/tcp/0'], bootstrap: [...bootstrap] })
     return running.libp2p.getMultiaddrs()[0]?.toString() ?? ''
   },
-  join: async ({ namespaces, timeoutMs }) => {
+  join: async ({ namespaces, timeoutMs, ...options }) => {
     const began = performance.now()
     await Promise.all(namespaces.map(async namespace => {
-      clusters.set(namespace, await node().raft.join(namespace, { bootstrap: { mode: 'expect', expect: 3 } }))
+      clusters.set(namespace, await node().raft.join(namespace, { bootstrap: { mode: 'expect', expect: 3 }, ...options }))
     }))
     const missing = await untilAll(cluster => cluster.leader() !== undefined, timeoutMs)
     return { ms: performance.now() - began, missing }

@@ -2,6 +2,7 @@ import { parseArgs } from 'node:util'
 import { MIN_MESH_NODES } from '../mesh/api.js'
 import { MIN_POOL_SIZES, POOL_SIZES } from '../scenarios/pool.js'
 import { PEERS } from '../systems/peers.js'
+import type { Founding } from '../mesh/foundings.js'
 import type { MeshOptions } from '../mesh/measure.js'
 import type { PoolSizes } from '../scenarios/pool.js'
 import type { PeerName } from '../systems/peers.js'
@@ -41,6 +42,7 @@ export interface BenchOptions {
   readonly growth: { readonly orders: readonly number[], readonly values: readonly number[] }
   readonly pool: PoolSizes
   readonly mesh: MeshOptions
+  readonly foundings: readonly Founding[]
   /** `factors` are the offered rates, as multiples of the capacity. */
   readonly overload: { readonly operation: 'set' | 'push', readonly seconds: number, readonly factors: readonly number[] }
 }
@@ -51,6 +53,7 @@ const PARTS = [
 ] as const
 /** The parts that run by default. The others take a minute or more each. */
 export const DEFAULT_PARTS: readonly Part[] = ['callers', 'writes', 'reads', 'failover']
+const FOUNDINGS = '50:1,50:100,50:1000,3:1000,23:1:auto,23:60:auto'
 const COMPARED: readonly string[] = ['own', ...PEERS, 'bullmq', 'nats']
 
 export const help = `npm run bench [-- OPTIONS]
@@ -79,7 +82,7 @@ export const help = `npm run bench [-- OPTIONS]
                         overload    more writes than a group can do, beside a process that holds a lock, against etcd
                         hosted      members inside busy applications, with createNode and spawnNode, against etcd's Node client
                         calls       functions, messages, system calls, timers, promises and CPU time of one call
-                        mesh        connections, idle traffic and requests of a node and a client, in a small and a large mesh
+                        mesh        connections, idle traffic and requests of a node and a client, in a small and a large mesh, and founding times
   --load PATTERN      measure only the rows of callers, locks, queues, hosted and calls that match this regular expression
   --peers LIST        what to compare the client with: own,etcd,hashicorp-raft,bullmq,nats (default), some of them, or none. "own" is
                       the leader's own handle. etcd, hashicorp-raft and nats need Go, which builds them and their load. An etcd, or a
@@ -95,6 +98,8 @@ export const help = `npm run bench [-- OPTIONS]
   --repair-after N    seconds until a node counts as lost, for --only pool (default 10)
   --mesh-nodes LIST   sizes of the meshes for --only mesh (default 20,200, at least ${MIN_MESH_NODES}), or none
   --mesh-replicas N   number of replicas of one namespace for --only mesh (default 50), or none
+  --mesh-foundings L  foundings in real time for --only mesh, or none. Each is NODES:NAMESPACES for three founders with "expect", or
+                      NODES:NAMESPACES:auto for one founder (default ${FOUNDINGS})
   --mesh-minutes N    minutes of test time over which --only mesh averages the idle figures (default 30)
   --mesh-pings        for --only mesh: send libp2p's pings instead of adding their bytes. Takes several times as long
   --factors LIST      offered rates for --only overload, as multiples of the capacity (default 0.5,1,2,5)
@@ -173,12 +178,19 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
       idleMinutes: atLeast(1, values['mesh-minutes'], 30, 'mesh-minutes', 10_000),
       pings: values['mesh-pings'] === true
     },
+    foundings: values['mesh-foundings'] === 'none' ? [] : (values['mesh-foundings'] ?? FOUNDINGS).split(',').map(founding),
     pool: {
       nodes: atLeast(MIN_POOL_SIZES.nodes, values['pool-nodes'], POOL_SIZES.nodes, 'pool-nodes', 100),
       namespaces: atLeast(MIN_POOL_SIZES.namespaces, values['pool-names'], POOL_SIZES.namespaces, 'pool-names', 100_000),
       repairAfter: 1_000 * atLeast(1, values['repair-after'], POOL_SIZES.repairAfter / 1_000, 'repair-after', 3_600)
     }
   }
+}
+
+function founding (text: string): Founding {
+  const [, nodes, namespaces, auto] = /^(\d+):([1-9]\d*)(:auto)?$/.exec(text) as Array<string | undefined> | null ?? []
+  if (!(Number(nodes) >= 3)) throw new UsageError(`--mesh-foundings takes NODES:NAMESPACES or NODES:NAMESPACES:auto, with at least 3 nodes, got "${text}"`)
+  return { nodes: Number(nodes), namespaces: Number(namespaces), mode: auto === undefined ? 'expect' : 'auto' }
 }
 
 function pattern (text: string): RegExp {
@@ -208,6 +220,7 @@ interface Values {
   'repair-after'?: string
   'mesh-nodes'?: string
   'mesh-replicas'?: string
+  'mesh-foundings'?: string
   'mesh-minutes'?: string
   'mesh-pings'?: boolean
   factors?: string
@@ -244,6 +257,7 @@ function parse (argv: readonly string[]): { values: Values } {
         'repair-after': { type: 'string' },
         'mesh-nodes': { type: 'string' },
         'mesh-replicas': { type: 'string' },
+        'mesh-foundings': { type: 'string' },
         'mesh-minutes': { type: 'string' },
         'mesh-pings': { type: 'boolean' },
         factors: { type: 'string' },

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { compareFoundings, foundingsTable } from '../../../bench/mesh/foundings.js'
 import { measureMeshes } from '../../../bench/mesh/measure.js'
 import { meshReport } from '../../../bench/mesh/report.js'
 import { total } from '../../../bench/mesh/requests.js'
@@ -21,4 +22,10 @@ it('the part mesh forms each namespace, finds it, and counts what that costs', a
     expect(total(own, 'dht')).toBeGreaterThan(0)
   }
   expect(meshReport(results)).toMatch(/9 nodes[^]*3 replicas[^]*each look-up has succeeded/)
+})
+
+it('the part mesh measures the time and the CPU time of a founding', async () => {
+  const results = await compareFoundings({ foundings: [{ nodes: 5, namespaces: 10, mode: 'expect' }], baseline: undefined, rounds: 1, warmupSeconds: 0.1 }, () => {})
+  expect(results[0].raftmesh.cpuSeconds).toBeGreaterThan(0)
+  expect(foundingsTable(results)).toMatch(/10 in expect among 5 nodes\W+\d+\.\d\d/)
 })
