@@ -86,7 +86,7 @@ export class MemoryListener extends TypedEventEmitter<ListenerEvents> implements
     this.safeDispatchEvent('listening')
   }
 
-  getAddrs (): Multiaddr[] { return this.host.listener === this ? [multiaddr(`/ip4/${this.host.ip}/tcp/${PORT}`)] : [] }
+  getAddrs (): Multiaddr[] { return this.host.listener === this ? [multiaddr(`/ip4/${this.host.ownIp}/tcp/${PORT}`)] : [] }
   updateAnnounceAddrs (): void {}
 
   accept (connection: MemoryConnection, security: object): void {

@@ -4,6 +4,9 @@ import type { CreateNodeOptions, RaftNode } from '../../../src/index.js'
 import type { Raftmesh } from './checkout.js'
 import type { Host } from './network.js'
 
+/** Returns the option `listen` for a node on this host. */
+export function listenOn ({ ownIp }: Host): string[] { return [`/ip4/${ownIp}/tcp/${PORT}`] }
+
 export interface MeshNodeInit {
   readonly raftmesh: Raftmesh
   readonly name: string
@@ -50,13 +53,14 @@ export class MeshNode {
     const options = { ...this.init.options, ...changes }
     if (host !== undefined) {
       host.isKilled = false
-      if (options.dataDir !== undefined) options.listen ??= [`/ip4/${host.ip}/tcp/${PORT}`]
+      if (options.dataDir !== undefined) options.listen ??= listenOn(host)
       options.libp2p = { transports: [memoryTransport(host, encrypts)], ...options.libp2p }
     }
     this.#node = await raftmesh.createNode(options)
     this.stoppedAt = Infinity
     this.id = this.#node.peerId.toString()
     this.address = this.#node.addresses().at(0)?.toString() ?? ''
+    if (host !== undefined) this.address = this.address.replace(`/${host.ownIp}/`, `/${host.ip}/`)
   }
 
   /** Gives a stopped node another machine, and so another address. */

@@ -10,6 +10,7 @@ import { MemoryNetwork } from './network.js'
 import type { CreateNodeOptions } from '../../../src/index.js'
 import type { Raftmesh } from './checkout.js'
 import type { ClockOptions } from './clock.js'
+import type { Host } from './network.js'
 
 export interface MeshOptions extends ClockOptions {
   /**
@@ -48,14 +49,14 @@ export class Mesh {
   get running (): MeshNode[] { return this.nodes.filter(node => node.isRunning) }
 
   /** Starts a node that has a disk and listens. Its name must be new. */
-  async addNode (name: string, bootstrap: readonly MeshNode[] = [], options: CreateNodeOptions = {}): Promise<MeshNode> {
-    return await this.addClient(name, bootstrap, { dataDir: join(this.directory, name), ...options })
+  async addNode (name: string, bootstrap: readonly MeshNode[] = [], options: CreateNodeOptions = {}, host?: Host): Promise<MeshNode> {
+    return await this.addClient(name, bootstrap, { dataDir: join(this.directory, name), ...options }, host)
   }
 
   /** Starts a node that has no disk and does not listen, as the process of a client does. Its name must be new. */
-  async addClient (name: string, bootstrap: readonly MeshNode[], options: CreateNodeOptions = {}): Promise<MeshNode> {
+  async addClient (name: string, bootstrap: readonly MeshNode[], options: CreateNodeOptions = {}, host?: Host): Promise<MeshNode> {
     const { transport = 'memory', seed = 1 } = this.options
-    const host = transport === 'tcp' ? undefined : this.network.addHost()
+    if (transport !== 'tcp') host ??= this.network.addHost()
     const privateKey = await generateKeyPairFromSeed('Ed25519', createHash('sha256').update(`${seed}/${name}`).digest())
     const node = new MeshNode({
       raftmesh: this.raftmesh,

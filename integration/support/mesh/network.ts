@@ -13,7 +13,7 @@ export interface Traffic {
   bytesReceived: number
 }
 
-/** A machine with one address. The address is only a name: no socket is opened to it. */
+/** A machine. Its addresses are only names: no socket is opened to them. */
 export class Host {
   readonly traffic: Traffic = { dials: 0, dialed: 0, connections: 0, bytesSent: 0, bytesReceived: 0 }
   readonly connections = new Set<MemoryConnection>()
@@ -23,7 +23,8 @@ export class Host {
   isKilled = false
   #isOnline = true
 
-  constructor (readonly network: MemoryNetwork, readonly ip: string) {}
+  /** Other hosts see and reach this one at `ip`. It knows only `ownIp`. */
+  constructor (readonly network: MemoryNetwork, readonly ip: string, readonly ownIp: string) {}
 
   get isOnline (): boolean { return this.#isOnline }
 
@@ -47,10 +48,11 @@ export class Host {
 export class MemoryNetwork {
   readonly #hosts = new Map<string, Host>()
 
-  /** Adds a host with an address that no other has had. */
-  addHost (): Host {
+  /** Adds a host with an address that no other has had. A host in a cloud knows only a private address, at which all dials hang. */
+  addHost ({ isInCloud = false } = {}): Host {
     const count = this.#hosts.size
-    const host = new Host(this, `10.0.${Math.floor(count / 250)}.${count % 250 + 1}`)
+    const suffix = `${Math.floor(count / 250)}.${count % 250 + 1}`
+    const host = new Host(this, `10.0.${suffix}`, `${isInCloud ? '192.168' : '10.0'}.${suffix}`)
     this.#hosts.set(host.ip, host)
     return host
   }

@@ -1,5 +1,6 @@
 import { MINUTE, SECOND } from '../../../support/mesh/clock.js'
 import { FOUND, Group } from '../../../support/mesh/groups.js'
+import type { CreateNodeOptions } from '../../../../src/index.js'
 import type { Random } from '../../../../test/simulation/random.js'
 import type { MeshNode } from '../../../support/mesh/mesh-node.js'
 import type { Mesh } from '../../../support/mesh/mesh.js'
@@ -22,12 +23,15 @@ export class Population {
 
   constructor (private readonly mesh: Mesh, private readonly random: Random, private readonly log: (event: string) => void) {}
 
-  /** Starts two entry nodes that host nothing, three groups of three, and the traveller. */
-  async start (): Promise<void> {
+  /** The first member of each group. These nodes never stop. */
+  get veterans (): MeshNode[] { return this.#tenants.map(({ members }) => members[0]) }
+
+  /** Starts two entry nodes that host nothing, three groups of three, and the traveller. `veteranOptions` can add libp2p services. */
+  async start (veteranOptions: CreateNodeOptions = {}): Promise<void> {
     this.#entries.push(await this.mesh.addNode('entry-0'))
     this.#entries.push(await this.#add('entry', this.#entries[0]))
     for (const [i, name] of ['open', 'secret', 'other'].entries()) {
-      const members: MeshNode[] = []
+      const members = [await this.#add('member', this.#entries[i % 2], veteranOptions)]
       while (members.length < 3) members.push(await this.#add('member', this.#entries[(i + members.length) % 2]))
       this.#tenants.push({ members, group: await Group.found(this.mesh, `/raft/${name}`, members, this.#keyIf(name === 'secret')) })
     }
@@ -124,8 +128,8 @@ export class Population {
 
   #keyIf (isSecret: boolean): { encryptionKey?: string } { return isSecret ? { encryptionKey: this.mesh.raftmesh.generateEncryptionKey() } : {} }
 
-  async #add (kind: string, entry: MeshNode): Promise<MeshNode> {
-    return await this.mesh.addNode(`${kind}-${this.mesh.nodes.length}`, [entry])
+  async #add (kind: string, entry: MeshNode, options: CreateNodeOptions = {}): Promise<MeshNode> {
+    return await this.mesh.addNode(`${kind}-${this.mesh.nodes.length}`, [entry], options)
   }
 
   async #end (node: MeshNode, fate: Fate): Promise<void> {
