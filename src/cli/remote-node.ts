@@ -6,7 +6,7 @@ import { startNode } from '../create-node.js'
 import { endsAtRelay, isCircuit, namedPeer, peerOfAddress } from '../net/peers/addresses.js'
 import { nameResolver } from '../net/peers/dns-names.js'
 import { HOP_PROTOCOL } from '../net/relay/circuit.js'
-import { canAdvertise, COMMAND_PROTOCOL, namespaceProtocol } from '../wire/index.js'
+import { canAdvertise, COMMAND_PROTOCOL, namespaceProtocol, TRANSPORT_PROTOCOL } from '../wire/index.js'
 import { keyRing } from './key-file.js'
 import { commandLogger } from './logger.js'
 import { notHosted } from './local-node.js'
@@ -118,8 +118,11 @@ export class RemoteNode implements ReachedNode {
     const advice = protocols.includes(HOP_PROTOCOL)
       ? `. It is a relay: reach a member behind it with --peer ${String(this.peers[0])}/p2p-circuit/p2p/<peer id of the member>`
       : ''
-    throw new UnknownNamespaceError(`${notHosted(`The node ${this.peerId.toString()}`, namespace, others)}, ` +
-      `and perhaps others that have an encryption key${advice}`)
+    const node = `The node ${this.peerId.toString()}`
+    const finding = protocols.includes(TRANSPORT_PROTOCOL)
+      ? `${notHosted(node, namespace, others)}, and perhaps others that have an encryption key`
+      : `${node} has no data directory, so it does not host ${namespace}: name a member in --peer`
+    throw new UnknownNamespaceError(finding + advice)
   }
 
   /** Asks the named nodes which protocols they support. */
