@@ -1,10 +1,16 @@
+import { noise } from '@chainsafe/libp2p-noise'
+import { yamux } from '@chainsafe/libp2p-yamux'
+import { identify } from '@libp2p/identify'
+import { tcp } from '@libp2p/tcp'
+import { createLibp2p } from 'libp2p'
 import { describe, expect, it } from 'vitest'
-import { createNode, UnavailableError, UnknownNamespaceError } from '../../src/index.js'
+import { createNode, raft, UnavailableError, UnknownNamespaceError } from '../../src/index.js'
 import { resolveKeyRing } from '../../src/api/options.js'
 import { startNode } from '../../src/create-node.js'
 import { rendezvousDigests } from '../../src/formation/index.js'
 import { nodeRequest } from '../../src/protocol/requests.js'
 import { COMMAND_PROTOCOL, TRANSPORT_PROTOCOL } from '../../src/wire/index.js'
+import { runCli } from '../support/cli-process.js'
 import { LocalNodes } from '../support/local-nodes.js'
 import type { InProcessNode } from '../../src/create-node.js'
 import type { Cluster, CreateNodeOptions, RaftNode } from '../../src/index.js'
@@ -61,6 +67,12 @@ describe.concurrent('a node that listens, and has no data directory', () => {
     expect((await ask(visitor, hub, { introduce: { peer: member.peerId.toString() } })).introduction?.connected).toBe(true)
   })
 
+  it('tells the command line that it hosts nothing', async ({ expect }) => {
+    await using hub = await createNode({ listen })
+    const { code, err } = await runCli(['get', NAMESPACE, 'k', '--peer', String(hub.addresses()[0])])
+    expect([code, err]).toEqual([1, expect.stringContaining('has no data directory, so it does not host /raft/t')])
+  })
+
   it('refuses all other requests, also those of an operator, and reveals nothing of a pool that it uses', async ({ expect }) => {
     await using nodes = await LocalNodes.start(['member'])
     await nodes.all[0].pool(NAMESPACE, { directory: { bootstrap: { mode: 'force' } } })
@@ -86,4 +98,15 @@ describe.concurrent('a node that listens, and has no data directory', () => {
 it('a node that does not listen serves no requests', async () => {
   await using node = await createNode({})
   expect(node.libp2p.getProtocols()).not.toContain(COMMAND_PROTOCOL)
+})
+
+it.for([[listen], [[]]])("a program's own libp2p node serves requests while it runs, if it listens (%j)", async ([addresses]) => {
+  const node = await createLibp2p({
+    addresses: { listen: addresses }, transports: [tcp()], connectionEncrypters: [noise()], streamMuxers: [yamux()],
+    services: { identify: identify(), raft: raft() }
+  })
+  const served = (): string[] => node.getProtocols().filter(name => name.startsWith('/raft/'))
+  const whileRunning = served()
+  await node.stop()
+  expect([whileRunning, served()]).toEqual([addresses.length > 0 ? [COMMAND_PROTOCOL] : [], []])
 })

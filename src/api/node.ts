@@ -140,6 +140,7 @@ export interface CreateNodeOptions extends AbortOptions {
   /**
    * Multiaddrs to listen on, such as `/ip4/0.0.0.0/tcp/4001` for all networks of this machine. Default `/ip4/127.0.0.1/tcp/0`: only
    * programs on this machine can connect, at a free port that is chosen at each start. A node without `dataDir` does not listen by default.
+   * If it does, it can be the bootstrap node of others.
    * `[::]:4001` accepts only IPv6. List `0.0.0.0:4001` too for IPv4.
    * Required if a `bootstrap` address is on another machine. Every multiaddr may also be written as `host:port`, such as `0.0.0.0:4001`.
    */

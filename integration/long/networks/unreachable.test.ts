@@ -1,5 +1,12 @@
+import { spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { programPath } from '../../../test/support/program.js'
 import { PORT, RoutedNetwork } from '../../support/routed-network.js'
+import type { CreateNodeOptions } from '../../../src/index.js'
 import type { CliEvent, CliNode } from '../../support/cli-process.js'
 
 const missing = await RoutedNetwork.whyMissing()
@@ -51,4 +58,64 @@ describe.skipIf(missing !== undefined)(`homes without a relay${missing === undef
     for (const { detail } of told) expect(detail).toMatch(REMEDY)
     expect((await server.run('ready', NAMESPACE, '--timeout', '15s')).err).toMatch(REMEDY)
   }, 120_000)
+})
+
+/** Starts a hub without a data directory, and two homes that know only its address. Disposing stops the hub. */
+async function startWithoutDisk (
+  network: RoutedNetwork, kind: 'createNode' | 'spawnNode', options: CreateNodeOptions, homeArgs: string[]
+): Promise<AsyncDisposable & { homes: CliNode[] }> {
+  const host = await network.server('hub')
+  const hosts = [await network.home('home1'), await network.home('home2', { subnet: '192.168.2' })]
+  const args = [programPath('integration/long/networks/hub-process.js'), kind, JSON.stringify({ listen: [`0.0.0.0:${PORT}`], ...options })]
+  const hub = spawn(host.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] })
+  const closed = once(hub, 'close')
+  await Promise.race([once(hub.stdout, 'data'), closed.then(() => { throw new Error('the hub has ended') })])
+  return {
+    homes: hosts.map(home => network.start(home, '--join', `${host.publicAddress}:${PORT}`, '--namespace', NAMESPACE, ...homeArgs)),
+    [Symbol.asyncDispose]: async () => {
+      hub.stdin.end()
+      await closed
+    }
+  }
+}
+
+describe.skipIf(missing !== undefined)(`two homes whose hub has no data directory${missing === undefined ? '' : ` (skipped: ${missing})`}`, () => {
+  const key = randomBytes(32).toString('base64')
+  const keyArgs = async ({ directory }: RoutedNetwork): Promise<string[]> => {
+    await writeFile(join(directory, 'key'), key, { mode: 0o600 })
+    return ['--key-file', join(directory, 'key')]
+  }
+  const expectReasons = async (homes: CliNode[]): Promise<void> => {
+    for (const [i, home] of homes.entries()) expect((await home.until(says('cannot reach', await peerOf(homes[1 - i])))).detail).toMatch(REMEDY)
+  }
+
+  it('found no group, and say why', async () => {
+    await using network = await RoutedNetwork.open()
+    await using mesh = await startWithoutDisk(network, 'createNode', {}, [])
+    const { homes } = mesh
+    await homes[0].addresses()
+    // A node would give up on a silent peer after 70 s.
+    const { code } = await homes[0].run('ready', NAMESPACE, '--timeout', '80s')
+    expect(homes.flatMap(({ told }) => told.filter(({ phase }) => phase === 'founded'))).toEqual([])
+    expect(code).not.toBe(0)
+    await expectReasons(homes)
+
+    await homes[1].kill()
+    await homes[0].until(({ event }) => event === 'leader')
+  }, 240_000)
+
+  it('say why with a key and the mode expect, if the hub has a process of its own', async () => {
+    await using network = await RoutedNetwork.open()
+    await using mesh = await startWithoutDisk(network, 'spawnNode', {}, ['--expect', '2', ...await keyArgs(network)])
+    await expectReasons(mesh.homes)
+  }, 120_000)
+
+  it('found one group if the hub is a relay', async () => {
+    await using network = await RoutedNetwork.open()
+    const args = await keyArgs(network)
+    await using mesh = await startWithoutDisk(network, 'createNode', { relay: { encryptionKey: key } }, args)
+    await Promise.all(mesh.homes.map(async home => await home.until(({ event }) => event === 'leader')))
+    expect(await mesh.homes[0].run('set', NAMESPACE, 'k', 'v', '--timeout', '40s', ...args)).toMatchObject({ code: 0 })
+    expect(await mesh.homes[1].run('get', NAMESPACE, 'k', '--timeout', '40s', ...args)).toMatchObject({ code: 0, out: 'v' })
+  }, 180_000)
 })
