@@ -5,11 +5,14 @@ import { Namespace } from '../faults/namespace.js'
 import { enterScript } from '../faults/namespace-network.js'
 import { absent } from '../faults/probe.js'
 import { CliNode } from './cli-process.js'
+import { checkout } from './mesh/checkout.js'
 
 /** Port on which the nodes listen. */
 export const PORT = 4_001
 /** Reserved for documentation. No namespace has a route out of this network. */
 const INTERNET = '198.51.100'
+/** The command line of another built checkout, if the nodes are to run that. */
+const MAIN = checkout === '' ? undefined : join(checkout, 'dist/src/cli/main.js')
 
 /** A machine on a {@link RoutedNetwork}. */
 export interface Host {
@@ -68,6 +71,11 @@ export class RoutedNetwork implements AsyncDisposable {
     return await this.#host(name, machine, await this.#addRouter(machine, options))
   }
 
+  /** Adds a server as clouds rent them. It knows only its private address, and `port` of its public one leads to `PORT` there. */
+  async cloudServer (name: string, port = PORT): Promise<Host> {
+    return await this.home(name, { forward: port, subnet: `10.0.${this.#machines.size}` })
+  }
+
   /** Carries a machine to another home. Its connections go silent, and nobody is notified. */
   async move (host: Host, options: HomeOptions = {}): Promise<void> {
     const machine = this.#machines.get(host) as Namespace
@@ -84,7 +92,7 @@ export class RoutedNetwork implements AsyncDisposable {
 
   /** Runs `raftmesh start` on a machine. A second call for that machine uses the same data directory. */
   start (host: Host, ...args: string[]): CliNode {
-    const node = new CliNode(join(this.directory, host.name), ['--name', host.name, '--listen', `0.0.0.0:${PORT}`, ...args], host)
+    const node = new CliNode(join(this.directory, host.name), ['--name', host.name, '--listen', `0.0.0.0:${PORT}`, ...args], { ...host, main: MAIN })
     this.#nodes.push(node)
     return node
   }

@@ -104,6 +104,9 @@ export class Formation implements AsyncDisposable {
   /** Whether this node has loaded its record, and has neither promised to found a group nor learned of one. */
   get isUncommitted (): boolean { return this.#core?.isUncommitted === true }
 
+  /** See {@link FormationCore.givenUp}. Read it before `setFormed`. */
+  get givenUp (): string[] { return this.#core?.givenUp ?? [] }
+
   /** Describes what formation waits for, for messages. */
   get waitingFor (): string {
     const obstacle = this.#core?.waitingFor ?? ''

@@ -452,6 +452,15 @@ describe('before it founds a group, a node', () => {
     expect(node.waitingFor).toMatch(/waiting for S$/)
     play(node, 15_000, peer => { if (peer === 'X') node.absent(now, peer, node.question, { dormant: false, peers: ['S'] }) })
     expect(node.outcome).toMatchObject({ kind: 'founded' })
+    expect(node.givenUp).toEqual(['S'])
+  })
+
+  it('reports no peer as given up that has answered once', () => {
+    const node = alone()
+    node.absent(now, 'S', node.question, absence)
+    node.candidate(now, 'S')
+    play(node, 75_000, () => {})
+    expect([node.outcome?.kind, node.givenUp]).toEqual(['founded', []])
   })
 
   it('does not wait forever if a peer keeps inventing names', () => {

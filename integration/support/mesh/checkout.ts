@@ -6,7 +6,7 @@ import type * as Package from '../../../src/index.js'
 export type Raftmesh = typeof Package
 
 /** Another built checkout of raftmesh, on which the scenarios run in the place of this one. */
-const checkout = process.env['RAFTMESH_CHECKOUT'] ?? ''
+export const checkout = process.env['RAFTMESH_CHECKOUT'] ?? ''
 
 export async function loadRaftmesh (): Promise<Raftmesh> {
   return checkout === '' ? await import('../../../src/index.js') : await importFile<Raftmesh>(checkout, 'dist/src/index.js')

@@ -265,6 +265,9 @@ export class Contacts {
   /** Returns the peers that have data of a group on disk but don't run it. */
   dormant (): string[] { return [...this.#known].filter(([, known]) => known.dormant).map(([peer]) => peer).sort() }
 
+  /** Returns the peers from which nothing has ever come. */
+  unheard (): string[] { return [...this.#known].filter(([, known]) => known.heardAt === -Infinity).map(([peer]) => peer).sort() }
+
   /** Returns whether every known peer has answered or could not be reached. */
   get allTried (): boolean { return [...this.#known.values()].every(known => known.answered > 0 || known.failures > 0) }
 

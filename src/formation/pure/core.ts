@@ -60,6 +60,7 @@ export class FormationCore {
   #readyAt: number | undefined
   #failedProposals = 0
   #proposeAfter = -Infinity
+  #givenUp: readonly string[] = []
   #reportedContacts = ''
   #waitingFor = ''
   // Collected during the current step.
@@ -89,6 +90,9 @@ export class FormationCore {
   get question (): number { return this.#rollCall.question }
   /** Describes why formation is waiting, for messages. Empty if it only waits for its next step. */
   get waitingFor (): string { return this.#waitingFor }
+
+  /** The peers without which this node has proposed a set after its roll call, and from which it has never heard. */
+  get givenUp (): string[] { return this.#contacts.unheard().filter(peer => this.#givenUp.includes(peer)) }
 
   get isUncommitted (): boolean {
     return this.record.promise === undefined && this.#formed === undefined && this.#outcome?.kind !== 'join' && !this.#knowsGroup
@@ -435,6 +439,7 @@ export class FormationCore {
     if (answered?.proposer !== this.#member || at < this.#proposeAfter || !this.#entryQuorum(hasAnswered).reached) return
     this.#needsWitnesses = policy === AUTO && !this.#contacts.allAnswered(this.question)
     if (this.#needsWitnesses && !this.#witnesses.confirmAbsence(this.question)) return
+    this.#givenUp = this.#contacts.unheard()
     this.#offer(at, answered.founders)
   }
 

@@ -38,7 +38,7 @@ export interface DhtPeersInit {
   readonly records: DhtRecords | undefined
   readonly components: Pick<RaftComponents, 'connectionManager' | 'events' | 'peerId' | 'peerStore'>
   readonly addresses: Pick<AddressKeeper, 'keep' | 'note' | 'written'>
-  readonly dialer: Pick<PeerDialer, 'dialKnown'>
+  readonly dialer: Pick<PeerDialer, 'dialKnown' | 'dialNamed'>
   /** Returns whether both ends have agreed to close a connection. */
   readonly isReleased: (connection: Connection) => boolean
   /** Returns the number of namespaces on this node. */
@@ -260,8 +260,11 @@ export class DhtPeers {
 
   async #dial (peer: PeerId, addresses: readonly Multiaddr[] = []): Promise<Connection> {
     const key = peer.toString()
+    const { dialer } = this.init
+    // This node has observed its own peers itself. A question about each one that dies, and at each retry, would be wasted.
+    const isKnown = this.#seenAt.has(key) || addresses.length > 0
     const dial = this.#dials.get(key) ?? this.init.addresses.written(peer)
-      .then(async () => await this.init.dialer.dialKnown(peer, addresses))
+      .then(async () => await (isKnown ? dialer.dialKnown(peer, addresses) : dialer.dialNamed(peer)))
       .catch(async (error: Error) => {
         if (!(error instanceof ClosedError) && this.#connectionTo(peer) === undefined) await this.#lose(peer, addresses)
         throw error

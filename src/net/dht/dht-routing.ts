@@ -178,7 +178,10 @@ export class DhtRouting implements Routing {
     return kad?.routingTable.size === 0
   }
 
-  /** Rejects unless most of the peers that the query has tried have responded. Peers that were known to be dead do not count. */
+  /**
+   * Rejects unless most of the peers that the query has tried have responded. A peer that was lost before counts only while a response
+   * still names it. Nodes drop dead peers from their tables, so such a peer probably lives, and this node has no path to it.
+   */
   async #query (signal: AbortSignal, run: (options: RoutingOptions) => Promise<void>): Promise<Tally> {
     const { clock, kad } = this.init
     if (this.#isAlone) throw new UnavailableError('the DHT has no peer')
@@ -201,9 +204,11 @@ export class DhtRouting implements Routing {
     ending.signal.throwIfAborted()
     if (kad === undefined) return tally
     const { answered, failed, named } = tally
+    for (const peer of dead) if (named.has(peer)) failed.add(peer)
     const tried = answered.size + failed.size
-    if (answered.size <= tried / 2) throw new UnavailableError(`only ${answered.size} of ${tried} peers have responded`)
-    this.#whole = named.size < NEAREST ? { peers: [...named.values()], at } : undefined
+    const isComplete = answered.size > tried / 2
+    this.#whole = isComplete && named.size < NEAREST ? { peers: [...named.values()], at } : undefined
+    if (!isComplete) throw new UnavailableError(`only ${answered.size} of ${tried} peers have responded`)
     return tally
   }
 

@@ -5,9 +5,10 @@ import { DHT_PROTOCOL } from './dht-protocol.js'
 import { DhtRecords } from './dht-records.js'
 import type { DhtPeers } from './dht-peers.js'
 import type { Libp2pPatches } from '../../libp2p/patches.js'
-import type { AbortOptions, Connection, PeerInfo, PeerStore } from '@libp2p/interface'
+import type { AbortOptions, Connection, PeerId, PeerInfo, PeerStore } from '@libp2p/interface'
 import type { ConnectionManager } from '@libp2p/interface-internal'
 import type { KadDHT, KadDHTComponents } from '@libp2p/kad-dht'
+import type { Multiaddr } from '@multiformats/multiaddr'
 
 /** Time between two queries that only refresh the routing table, in ms. Each opens connections to about twenty peers. */
 const REFRESH_MS = 30 * 60_000
@@ -20,6 +21,8 @@ const CACHE_MS = 1_000
 export interface DhtUsers {
   readonly peers: Pick<DhtPeers, 'admit' | 'connect' | 'lacks' | 'suspect'>
   readonly onUse: (connection: Connection) => void
+  /** Returns the address at which this node itself has observed a peer, if the peer does not announce it. */
+  readonly seenAt: (peer: PeerId) => Multiaddr | undefined
 }
 
 /**
@@ -38,7 +41,7 @@ export class OwnDht {
     const replaced = {
       datastore: this.records = new DhtRecords(components),
       connectionManager: this.#connectionManager(components.connectionManager),
-      peerStore: peerStoreFor(components.peerStore),
+      peerStore: peerStoreFor(components.peerStore, peer => this.users?.seenAt(peer)),
       // kad-dht pings each peer before it adds that to its table.
       ping: { ping: this.#ping(components) }
     }
@@ -85,16 +88,29 @@ export class OwnDht {
 /** The methods of the peer store that kad-dht uses. It ignores the result of `merge`. */
 type KadPeerStore = Pick<PeerStore, 'all' | 'get' | 'getInfo'> & { merge: (...args: Parameters<PeerStore['merge']>) => Promise<void> }
 
-function peerStoreFor (stock: PeerStore): KadPeerStore {
+/**
+ * kad-dht takes the addresses in its responses from `get` and `getInfo`. They include the one at which this node has observed the peer. A
+ * server in a cloud knows only its private address, and in a large mesh, no node that the requester believes may be connected to it.
+ */
+function peerStoreFor (stock: PeerStore, seenAt: DhtUsers['seenAt']): KadPeerStore {
   const infos = new Map<string, Promise<PeerInfo>>()
+  const observed = (peer: PeerId, stored: readonly Multiaddr[]): Multiaddr[] => {
+    const address = seenAt(peer)
+    return address === undefined || stored.some(other => other.equals(address)) ? [] : [address]
+  }
   return {
     all: async (...args) => await stock.all(...args),
-    get: async (...args) => await stock.get(...args),
+    get: async (peer, options) => {
+      const row = await stock.get(peer, options)
+      const more = observed(peer, row.addresses.map(({ multiaddr }) => multiaddr)).map(multiaddr => ({ multiaddr, isCertified: false }))
+      return { ...row, addresses: [...more, ...row.addresses] }
+    },
     getInfo: async peer => {
       if (infos.size === 0) systemClock.setTimer(CACHE_MS, () => { infos.clear() })
       const info = infos.get(peer.toString()) ?? stock.getInfo(peer)
       infos.set(peer.toString(), info)
-      return await info
+      const { multiaddrs } = await info
+      return { id: peer, multiaddrs: [...observed(peer, multiaddrs), ...multiaddrs] }
     },
     // kad-dht tags the nearest peers that it has ever seen, so that libp2p redials them, and stores a row for one that died long ago
     // when it removes the tag. DhtPeers stays connected to the present ones.

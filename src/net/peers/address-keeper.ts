@@ -172,6 +172,8 @@ export class AddressKeeper {
     const highest = last !== undefined && last.seq > seq ? last.seq : seq
     put(this.#learned, key, { seq: highest, addresses: addresses.join(), until: now + RENEW_MS })
     this.#found.delete(key)
+    // The record has replaced the unsigned addresses. Behind a forwarded port, only such a one works, so the DHT may name it again.
+    this.#noted.delete(key)
     return true
   }
 

@@ -22,6 +22,8 @@ const MAX_ASKED = 3
 const ASK_AGAIN = { minMs: 1_000, maxMs: 10_000 }
 /** Maximum number of peers whose pause is remembered. */
 const MAX_PEERS = 4_096
+/** Questions in a minute that the DHT's dials may ask of one node. It serves three times as many, and the rest is left for members. */
+export const DHT_QUESTIONS = 200
 /** Timeout of a request, in ms. A dial back ends before it. */
 const TIMEOUT_MS = 8_000
 /** Requests in a minute that a node serves. */
@@ -64,6 +66,7 @@ export class Introductions implements Introducer {
   readonly #pauses = new Map<string, { readonly backoff: Backoff, until: number }>()
   readonly #believed = new Set<(peer: PeerId) => boolean>()
   readonly #rates: Record<keyof typeof INTRODUCTION_RATES, RateLimit>
+  readonly #dhtQuestions: RateLimit
 
   readonly #onIdentify = ({ detail: { peerId, connection, listenAddrs } }: Libp2pEvents['peer:identify']): void => {
     const peer = peerId.toString()
@@ -75,6 +78,7 @@ export class Introductions implements Introducer {
   constructor (private readonly init: IntroductionsInit) {
     const rates = Object.entries(INTRODUCTION_RATES).map(([name, perMinute]) => [name, new RateLimit(init.clock, perMinute)])
     this.#rates = Object.fromEntries(rates) as Record<keyof typeof INTRODUCTION_RATES, RateLimit>
+    this.#dhtQuestions = new RateLimit(init.clock, DHT_QUESTIONS)
   }
 
   start (): void { this.init.components.events.addEventListener('peer:identify', this.#onIdentify) }
@@ -89,11 +93,24 @@ export class Introductions implements Introducer {
 
   observed (peer: PeerId): Multiaddr[] { return this.#observed.of(peer.toString()) }
 
+  /** Returns the address at which this node itself has observed a peer. */
+  seenAt (peer: PeerId): Multiaddr | undefined { return this.#observed.by(this.init.components.peerId.toString(), peer.toString()) }
+
   async ask (peer: PeerId, onConnected: (middle: PeerId) => void): Promise<void> {
     const name = peer.toString()
     if (this.init.clock.now() < (this.#pauses.get(name)?.until ?? -Infinity)) return
     const middles = this.#middlesFor(peer)
     if (middles.length > 0) this.#pause(name)
+    await this.#question(middles, peer, onConnected)
+  }
+
+  /** It starts no pause, which would hold back a dial for a group. The DHT pauses its dials itself. */
+  async locate (peer: PeerId, onConnected: (middle: PeerId) => void): Promise<void> {
+    await this.#question(this.#middlesFor(peer).filter(middle => this.#dhtQuestions.take(middle.toString()) === 0), peer, onConnected)
+  }
+
+  async #question (middles: readonly PeerId[], peer: PeerId, onConnected: (middle: PeerId) => void): Promise<void> {
+    const name = peer.toString()
     await Promise.all(middles.map(async middle => {
       try {
         const { introduction } = await this.#send(middle, { introduce: { peer: name } })

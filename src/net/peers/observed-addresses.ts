@@ -42,7 +42,7 @@ function tcpEnd (address: Multiaddr): { family: string, host: string, port: stri
 
 /**
  * Keeps the addresses at which peers were observed, one for each observer. They stay in memory and out of libp2p's peer store, which would
- * write them to disk and pass them on in the DHT.
+ * pass on the reports of other nodes in the DHT.
  */
 export class ObservedAddresses {
   readonly #byPeer = new Map<string, Map<string, Multiaddr>>()
@@ -57,6 +57,8 @@ export class ObservedAddresses {
     if (reports.size > 0) this.#byPeer.set(peer, reports)
     dropOldest(this.#byPeer, MAX_PEERS)
   }
+
+  by (observer: string, peer: string): Multiaddr | undefined { return this.#byPeer.get(peer)?.get(observer) }
 
   /** Returns the addresses of a peer, the newest first. */
   of (peer: string): Multiaddr[] { return [...this.#byPeer.get(peer)?.values() ?? []].reverse() }

@@ -66,14 +66,18 @@ export interface Introducer {
   observed: (peer: PeerId) => Multiaddr[]
   /** Asks other nodes where they see a peer. Calls `onConnected` for each one that is connected to it. Never rejects. */
   ask: (peer: PeerId, onConnected: (middle: PeerId) => void) => Promise<void>
+  /** Like `ask`, for a peer that only the DHT wants. These questions have a budget of their own. */
+  locate: (peer: PeerId, onConnected: (middle: PeerId) => void) => Promise<void>
   askToDialBack: (peer: PeerId, middle: PeerId, signal: AbortSignal) => Promise<void>
 }
 
 /**
- * `any`: a connection on any path. `known`: one at given and stored addresses only. `direct`: one without a relay. `back`: a direct one, at
- * given and observed addresses only.
+ * `any`: a connection on any path. `known`: one at given, stored and observed addresses only. `named`: like `known`, but other nodes are
+ * asked where they see the peer. `direct`: one without a relay. `back`: a direct one, at given and observed addresses only.
  */
-type Goal = 'any' | 'known' | 'direct' | 'back'
+type Goal = 'any' | 'known' | 'named' | 'direct' | 'back'
+/** The goals that any connection meets. */
+const ANY_CONNECTION: readonly Goal[] = ['any', 'known', 'named']
 
 /** A running dial, which all callers with the same peer and goal share. */
 interface Dial {
@@ -104,7 +108,7 @@ export class PeerDialer implements Dialer {
 
   readonly #onUpdate = ({ detail: { peer } }: Libp2pEvents['peer:update']): void => {
     if (this.#dials.size === 0) return
-    for (const dial of this.#dialsOf(peer.id, ['any', 'known', 'direct'])) this.#add(dial, peer.addresses)
+    for (const dial of this.#dialsOf(peer.id, [...ANY_CONNECTION, 'direct'])) this.#add(dial, peer.addresses)
   }
 
   readonly #onConnection = ({ detail: connection }: Libp2pEvents['connection:open']): void => {
@@ -112,7 +116,7 @@ export class PeerDialer implements Dialer {
     const peer = connection.remotePeer
     this.#failures.delete(peer.toString())
     this.#taken.forget(peer.toString())
-    const goals: Goal[] = connection.direct ? ['any', 'known', 'direct', 'back'] : ['any', 'known']
+    const goals: readonly Goal[] = connection.direct ? [...ANY_CONNECTION, 'direct', 'back'] : ANY_CONNECTION
     for (const dial of this.#dialsOf(peer, goals)) this.#end(dial, connection)
   }
 
@@ -145,9 +149,14 @@ export class PeerDialer implements Dialer {
 
   async openAnother (peer: PeerId, options: AbortOptions = {}): Promise<Connection> { return await this.#dial(peer, 'any', options) }
 
-  /** Connects to a peer at its stored addresses and at these, and asks no other node for help. The DHT has other peers to choose from. */
+  /** Connects to a peer at its stored and observed addresses and at these, and asks no other node for help. */
   async dialKnown (peer: PeerId, addresses: readonly Multiaddr[]): Promise<Connection> {
     return usableConnections(this.getConnections(peer)).at(0) ?? await this.#dial(peer, 'known', { addresses })
+  }
+
+  /** Connects to a peer that the DHT has named. It has no peer dial back, because the DHT has other peers to choose from. */
+  async dialNamed (peer: PeerId): Promise<Connection> {
+    return usableConnections(this.getConnections(peer)).at(0) ?? await this.#dial(peer, 'named', {})
   }
 
   /** Opens a new connection without a relay. */
@@ -198,7 +207,7 @@ export class PeerDialer implements Dialer {
     const { connectionManager, peerRouting, peerStore } = this.components
     const { peer, goal, race, ended } = dial
     // The DHT and a namespace often hear of a peer at the same moment.
-    const isSecond = this.#dialsOf(peer, ['any', 'known']).length > 1
+    const isSecond = this.#dialsOf(peer, ANY_CONNECTION).length > 1
     const stored = goal === 'back' ? [] : await peerStore.get(peer).then(({ addresses }) => addresses, () => [])
     const isPending = stored.length > 0 && (isSecond || connectionManager.getDialQueue().some(({ peerId }) => peer.equals(peerId)))
     this.#add(dial, stored, isPending ? [this.#pendingPath()] : [])
@@ -227,15 +236,19 @@ export class PeerDialer implements Dialer {
   #introducedPaths (dial: Dial): Path[] {
     const { introducer } = this
     const { peer, goal, race } = dial
-    if (introducer === undefined || goal === 'known') return []
+    if (introducer === undefined) return []
     const observed = (): Path[] => introducer.observed(peer).flatMap(address => this.#pathTo(dial, address, RANK.observed))
+    if (goal === 'known' || goal === 'back') return observed()
     const onConnected = (middle: PeerId): void => {
       const open = async (signal: AbortSignal): Promise<void> => { await introducer.askToDialBack(peer, middle, signal) }
       // A relayed peer tries direct dials by itself.
       race.add([...observed(), ...goal === 'any' && introducer.canBeDialled ? [{ name: DIAL_BACK, rank: RANK.dialBack, open }] : []])
     }
-    const ask = async (): Promise<void> => { await untilSettled(this.clock, QUESTION_MS, introducer.ask(peer, onConnected)) }
-    return goal === 'back' ? observed() : [...observed(), { name: 'question', rank: RANK.question, open: ask }]
+    const ask = async (): Promise<void> => {
+      const answers = goal === 'named' ? introducer.locate(peer, onConnected) : introducer.ask(peer, onConnected)
+      await untilSettled(this.clock, QUESTION_MS, answers)
+    }
+    return [...observed(), { name: 'question', rank: RANK.question, open: ask }]
   }
 
   /** Gives the dial of another service a head start, so that there is only one connection if it works. */

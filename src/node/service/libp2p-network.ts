@@ -100,7 +100,7 @@ export class Libp2pNetwork implements NodeNetwork {
     for (const part of [this.addresses, this.directPaths, this.introductions, this.routing, peers]) stops.of(part)?.start()
     await stops.of(idle)?.start()
     if (ownDht === undefined || idle === undefined || peers === undefined) return
-    ownDht.users = { peers, onUse: idle.onUse }
+    ownDht.users = { peers, onUse: idle.onUse, seenAt: peer => this.introductions.seenAt(peer) }
     stops.add(() => { ownDht.users = undefined })
   }
 

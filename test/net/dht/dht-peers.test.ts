@@ -29,6 +29,8 @@ class World {
   readonly connections = new Map<string, Connection>()
   readonly released = new Set<Connection>()
   readonly dials: string[] = []
+  /** The dials that may ask other nodes for an address. */
+  readonly questions: string[] = []
   readonly peers: DhtPeers
   mode = 'server'
   namespaces = 0
@@ -53,10 +55,10 @@ class World {
       } as never,
       addresses: { keep: user => { this.kept = user }, note: async () => true, written: async () => {} },
       dialer: {
-        dialKnown: async peer => {
-          this.dials.push(peer.toString())
-          if (this.dead.has(peer.toString())) throw new Error('refused')
-          return this.connect(peer)
+        dialKnown: async peer => this.#dial(peer),
+        dialNamed: async peer => {
+          this.questions.push(peer.toString())
+          return this.#dial(peer)
         }
       },
       isReleased: connection => this.released.has(connection),
@@ -65,6 +67,12 @@ class World {
       log
     })
     this.peers.start()
+  }
+
+  #dial (peer: PeerId): Connection {
+    this.dials.push(peer.toString())
+    if (this.dead.has(peer.toString())) throw new Error('refused')
+    return this.connect(peer)
   }
 
   add (peer: PeerId): void {
@@ -168,6 +176,15 @@ describe('a peer whose connection ends', () => {
     world.kadEvents.safeDispatchEvent('peer', { detail: { id: a, multiaddrs: [multiaddr('/ip4/192.0.2.2/tcp/1')] } })
     expect((await world.peers.connect(a)).remotePeer).toBe(a)
   })
+})
+
+it('other nodes are asked about a peer that a query needs, and not about one that has died', async () => {
+  await world.peers.connect(a)
+  world.connect(b)
+  world.kill(b)
+  await world.clock.advance(HOUR)
+  expect(world.dialsOf(b)).toBeGreaterThan(1)
+  expect(world.questions).toEqual([a.toString()])
 })
 
 it('a node that does not listen stays connected to its nearest peers only while it hosts a namespace', () => {

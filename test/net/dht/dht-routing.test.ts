@@ -78,6 +78,18 @@ describe('a query', () => {
     await expect(search()).rejects.toThrow('only 0 of 0')
   })
 
+  it('fails while others name more lost peers than have responded, and is not the whole mesh then', async () => {
+    dead = [b, c]
+    script = [answers(a), ...fails(b), ...fails(c)]
+    await search()
+    expect(routing.wholeMesh()).toEqual([String(a)])
+    script = [answers(a, [b, c]), ...fails(b), ...fails(c)]
+    await expect(search()).rejects.toThrow('only 1 of 3 peers have responded')
+    expect(routing.wholeMesh()).toBeUndefined()
+    script = [answers(a, [b, all[3]]), answers(all[3]), ...fails(b), ...fails(c)]
+    await expect(search()).resolves.toBeUndefined()
+  })
+
   it('fails at once on a node without peers, which need not search', async () => {
     kad.routingTable.size = 0
     expect(routing.wholeMesh()).toBeUndefined()

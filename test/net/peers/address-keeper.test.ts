@@ -168,6 +168,13 @@ describe('the addresses of a peer', () => {
     await expectForHours(2, [String(one), `${String(two)} (not signed)`])
   })
 
+  it('return when the DHT names them after a signed record has replaced them', async () => {
+    await keeper.note(peer, [two])
+    await keeper.learn(peer, await signRecord(key, [one], 1n))
+    await keeper.note(peer, [one, two])
+    expect(await stored()).toEqual([String(one), `${String(two)} (not signed)`])
+  })
+
   it('return when the DHT names them after they have expired', async () => {
     await keeper.note(peer, [one])
     await pass(61)

@@ -3,7 +3,7 @@ import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { BusyError, InvalidArgumentError, NotAuthorizedError, UnknownNamespaceError } from '../../../src/errors.js'
-import { INTRODUCTION_RATES, Introductions } from '../../../src/net/peers/introductions.js'
+import { DHT_QUESTIONS, INTRODUCTION_RATES, Introductions } from '../../../src/net/peers/introductions.js'
 import { MAX_OBSERVED, observe, ObservedAddresses, parseObserved } from '../../../src/net/peers/observed-addresses.js'
 import { PeerDialer } from '../../../src/net/peers/peer-dialer.js'
 import { signRecord } from '../../../src/net/peers/peer-record.js'
@@ -131,6 +131,35 @@ describe('two nodes that are connected to a third one', () => {
     expect([a.world.tried(), b.world.tried()]).toEqual([[b.inner, b.outer, circuit], [a.inner, a.outer]])
     expect(a.world.connect(b.id, b.outer)).toBe(await opening)
     expect(sent).toEqual(['question', 'pass on', 'dial back'])
+  })
+
+  it('try the observed address for the DHT too, but no dial back', async () => {
+    const failing = a.dialer.dialNamed(b.id).catch((error: Error) => error.message)
+    await clock.advance(10_000)
+    expect(await failing).toContain(b.outer)
+    expect([a.world.tried(), sent]).toEqual([[b.inner, b.outer], ['question']])
+    const opening = a.dialer.dialKnown(b.id, [])
+    await clock.advance(250)
+    expect([a.world.tried().slice(2), sent]).toEqual([[b.inner, b.outer], ['question']])
+    expect(a.world.connect(b.id, b.outer)).toBe(await opening)
+  })
+
+  it('keep questions for their groups, however many dead peers the DHT names', async () => {
+    const gone = await newPeer()
+    for (let i = 0; i < INTRODUCTION_RATES.questions; i++) await a.introductions.locate(i === 0 ? b.id : gone, () => {})
+    expect(sent).toHaveLength(DHT_QUESTIONS)
+    const onConnected = vi.fn()
+    await a.introductions.ask(b.id, onConnected)
+    expect(onConnected).toHaveBeenCalledWith(middle.id)
+  })
+
+  it('offer only their own observations to the DHT', async () => {
+    await a.introductions.ask(b.id, () => {})
+    expect([a.introductions.observed(b.id).map(String), a.introductions.seenAt(b.id)]).toEqual([[b.outer], undefined])
+    const connection = { direction: 'inbound', remoteAddr: multiaddr(tcp('198.51.100.77', 50_123)) }
+    const detail = { peerId: b.id, connection, listenAddrs: [multiaddr(b.inner)] }
+    a.world.components.events.dispatchEvent(new CustomEvent('peer:identify', { detail }))
+    expect(String(a.introductions.seenAt(b.id))).toBe(tcp('198.51.100.77'))
   })
 
   it('ask nobody if the signed address answers, or if the peer listens only on loopback', async () => {

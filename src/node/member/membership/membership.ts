@@ -231,7 +231,11 @@ export class Membership {
     const isUnknown = mayHurry && await node.isUnknown()
     const waiting = node.formingNotice.begin(() => this.notFormed)
     const outcome = await this.#started.run({ signal, isUnknown }).finally(() => { waiting?.cancel() })
-    if (outcome.kind === 'founded') this.#foundedAt = node.clock.now()
+    if (outcome.kind === 'founded') {
+      this.#foundedAt = node.clock.now()
+      const hosts = this.#started.givenUp.filter(peer => this.peers.candidates.isNamed(peer))
+      if (hosts.length > 0) this.#paths.warnOfFounding(hosts)
+    }
     if (outcome.kind === 'join') {
       for (const peer of outcome.via) this.peers.candidates.add(peer)
       // Set before the state changes, because from then on members of that group serve this node's callers.

@@ -51,11 +51,17 @@ export class MissingPaths {
     if (gap === undefined) return undefined
     if ('apart' in gap) return `${gap.apart.map(peer => this.#describe(peer)).join(' and ')} cannot reach each other. ${REMEDY}`
     const { unreached } = gap
-    const named = unreached.slice(0, MAX_NAMED).map(({ peer }) => this.#describe(peer)).join(' and ')
-    const more = unreached.length > MAX_NAMED ? ` and ${unreached.length - MAX_NAMED} more` : ''
     const [they, have] = unreached.length === 1 ? ['It is', 'has'] : ['They are', 'have']
     const state = unreached.every(({ clusterId }) => clusterId !== undefined) ? `, and ${have} a group of this namespace` : ''
-    return `this node cannot reach ${named}${more}. ${they} connected to a bootstrap node of this node${state}. ${REMEDY}`
+    return `this node cannot reach ${this.#list(this.unreached)}. ${they} connected to a bootstrap node of this node${state}. ${REMEDY}`
+  }
+
+  /** Warns that this node founds a group without these peers, which others have named for the namespace. */
+  warnOfFounding (hosts: readonly string[]): void {
+    const { node, peers: { namespace } } = this.init
+    node.warn(`This node founds a group of ${namespace} without an answer from ${this.#list(hosts)}. Other nodes say that ` +
+      `${hosts.length === 1 ? 'it hosts' : 'they host'} the namespace. If such a node still runs, there may be two groups. ` +
+      REMEDY, 'dht')
   }
 
   set (gap: Gap | undefined): void {
@@ -122,6 +128,11 @@ export class MissingPaths {
   #whyDialFailed (peer: string): string | undefined {
     const failure = this.init.node.lastDialFailure(peer)
     return failure !== undefined && failure.addresses.length > 0 ? failure.reason : undefined
+  }
+
+  #list (peers: readonly string[]): string {
+    const named = peers.slice(0, MAX_NAMED).map(peer => this.#describe(peer)).join(' and ')
+    return peers.length > MAX_NAMED ? `${named} and ${peers.length - MAX_NAMED} more` : named
   }
 
   #describe (peer: string): string {
