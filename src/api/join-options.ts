@@ -31,7 +31,7 @@ export interface BootstrapOptions {
    * Who founds the group, if there is none yet:
    *
    * - `auto` (default): the nodes that are there after `threshold × timeout`, or this node alone after `timeout`.
-   * - `expect`: exactly `expect` nodes, as soon as they have found each other.
+   * - `expect`: exactly `expect` nodes, as soon as they have found each other and no group.
    * - `founders`: exactly the nodes in `founders`.
    * - `join`: never this node. It waits for a group.
    * - `force`: this node alone, at once. Another group of this name stays separate. Use it on one node only, to start again on purpose.
@@ -42,8 +42,9 @@ export interface BootstrapOptions {
   /** Peer ids of 1 to 9 founders. Only for the mode `founders`. */
   founders?: Array<PeerId | string> | undefined
   /**
-   * Whether this node must reach a majority of itself and its `bootstrap` addresses before it founds a group. It can be false only in the
-   * mode `expect`. That is safe if fewer than `2 × expect` nodes ever use this mode or `auto` for the namespace. Default true.
+   * Whether this node must reach a majority of itself and its `bootstrap` addresses, and search the DHT, before it founds a group. It can
+   * be false only in the mode `expect`. That is safe if fewer than `2 × expect` nodes ever use this mode or `auto` for the namespace.
+   * Default true.
    */
   waitForAddresses?: boolean | undefined
 }

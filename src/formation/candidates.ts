@@ -21,6 +21,8 @@ export class Candidates implements CandidateSource {
 
   isNamed (peer: string): boolean { return this.#found.get(peer) === true }
 
+  get hasNamed (): boolean { return [...this.#found.values()].includes(true) }
+
   onCandidate (listener: CandidateListener): () => void {
     this.#listeners.add(listener)
     return () => { this.#listeners.delete(listener) }

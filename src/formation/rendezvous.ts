@@ -4,6 +4,9 @@ import * as Digest from 'multiformats/hashes/digest'
 import { backoffMs } from '../base/async/backoff.js'
 import { defer } from '../base/async/deferred.js'
 import { LinkedSignal, limited } from '../base/async/signals.js'
+import { elapsed } from './pure/wording.js'
+import { QueryQueue } from './query-queue.js'
+import type { Lane, Query } from './query-queue.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 import type { Deadline, Deadlines } from '../base/async/deadlines.js'
 import type { Deferred } from '../base/async/deferred.js'
@@ -18,7 +21,7 @@ const SHA2_256 = 0x12
 const ANNOUNCE_MS = 20 * 60_000
 /** Timeout of one query. It is longer than the dial of a silent peer, which a query may have to wait for. */
 const QUERY_LIMIT_MS = 20_000
-/** Pauses after failed announcements. */
+/** Pauses after failed announcements, and after failed searches of a namespace that has a leader. */
 const ANNOUNCE_AGAIN = { minMs: 250, maxMs: 60_000 }
 /** Pauses between the searches of a namespace that has no leader. A node that comes later finds this one. */
 const SEARCH_AGAIN = { minMs: 1_000, maxMs: 15_000 }
@@ -33,16 +36,8 @@ const SETTLED_START_MS = 30_000
 const MAX_URGENT = 32
 /** Delay before all namespaces are announced again after a turnover of the peers. Peers that turn up together then cause only one. */
 const TURNOVER_PAUSE_MS = 250
-/** Maximum number of queries at the same time. Each one opens streams to several peers. */
-const AT_ONCE = 4
-/**
- * Namespaces without a group may start this many queries at once, and then one in each interval. A query costs several ms of CPU time, and
- * a node that joins a thousand namespaces finds the others of most of them through the peers that it is connected to.
- */
-const EAGER_BURST = 8
-const EAGER_SPACING_MS = 250
-/** Interval between two queries for namespaces that have a group. With more than a few, each one has its turn less often. */
-const SETTLED_SPACING_MS = 5_000
+/** Interval between the warnings of a founder whose search still fails. */
+const WARN_AGAIN_MS = 10 * 60_000
 
 /**
  * Returns the digests that stand for a namespace where its nodes meet.
@@ -69,6 +64,10 @@ export interface Routing {
   search: (cid: CID, signal: AbortSignal, onFound: (peer: PeerId) => void) => Promise<void>
   /** Returns all live peers of the DHT, if a query has just seen all of them and they are connected. Empty if no query can reach any. */
   wholeMesh: () => string[] | undefined
+  /** Returns the time before which queries do not count, because they did not know a bootstrap node that is connected now. */
+  countsSince: () => number
+  /** Returns whether this node has lost all its peers of the DHT without notice. The mesh may go on without it. */
+  isCutOff: () => boolean
   /** Called when half of this node's nearest peers are new or have restarted. The peers that keep its records have changed alike. */
   onTurnover: (() => void) | undefined
 }
@@ -93,32 +92,25 @@ export interface Seeker {
   readonly onFound: (peer: string) => void
   /** Called for each peer of a mesh that is so small that a founder asks all of it, in place of the DHT. */
   readonly onContact: (peer: string) => void
+  /** Returns whether this node has no group of the namespace, and has heard of no other node that serves it. */
+  readonly isAlone: () => boolean
+  /** Called when a founder goes on without a complete search, and again from time to time until one has worked. */
+  readonly onUnsearched: (problem: string, isRepeated: boolean) => void
 }
 
 /**
  * Announces the namespaces of a node in the DHT, and looks there for other nodes that serve them.
  *
- * All namespaces share one queue and a bounded rate. The first announcement of a group goes first, because a node that does not find the
- * group founds another one. Namespaces without a group come next. A namespace that has nothing to do costs an entry in a list, and no timer
- * of its own.
+ * All namespaces share one {@link QueryQueue}. A namespace that has nothing to do costs an entry in a list, and no timer of its own.
  */
 export class Rendezvous {
   readonly #registrations = new Set<Registration>()
-  /** Tasks that wait for their turn, the next one first. */
-  readonly #urgent = new Set<Task>()
-  readonly #eager = new Set<Task>()
-  readonly #settled = new Set<Task>()
-  /** First announcements of groups that have not succeeded yet, and the queries of founders, the oldest first. */
+  readonly #queue: QueryQueue
+  /** First announcements of groups that have not succeeded yet, the oldest first. */
   readonly #hurried = new Set<Task>()
-  #running = 0
-  #tokens = EAGER_BURST
-  #refilledAt: number
-  #settledAt = -Infinity
-  #timer: Timer | undefined
   #turnover: Timer | undefined
   /** The namespaces whose founding waits for a search. */
   readonly #confirming = new Set<Registration>()
-  readonly #stopping = new AbortController()
   readonly #onTurnover = (): void => {
     this.#turnover ??= this.init.clock.setTimer(TURNOVER_PAUSE_MS, () => {
       this.#turnover = undefined
@@ -129,9 +121,10 @@ export class Rendezvous {
   readonly #surroundings: Surroundings
 
   constructor (private readonly init: RendezvousInit) {
-    this.#refilledAt = init.clock.now()
+    this.#queue = new QueryQueue(init.clock, () => { this.#confirmByWholeMesh() })
     this.#surroundings = {
-      add: task => { this.#add(task) },
+      queue: this.#queue,
+      workedAt: -Infinity,
       hurry: task => { this.#hurry(task) },
       relax: task => { this.#hurried.delete(task) },
       isUrgent: task => this.#hurried.has(task),
@@ -146,8 +139,7 @@ export class Rendezvous {
 
   stop (): void {
     this.init.routing.onTurnover = undefined
-    this.#stopping.abort(new Error('the node is stopping'))
-    this.#timer?.cancel()
+    this.#queue.stop()
     this.#turnover?.cancel()
     for (const registration of [...this.#registrations]) registration.close()
   }
@@ -170,84 +162,13 @@ export class Rendezvous {
     if (this.#hurried.size <= MAX_URGENT) return
     const [oldest] = this.#hurried
     this.#hurried.delete(oldest)
-    if (this.#urgent.has(oldest)) this.#add(oldest)
-  }
-
-  #add (task: Task): void {
-    const queue = this.#hurried.has(task) ? this.#urgent : task.registration.isSettled ? this.#settled : this.#eager
-    if (queue.has(task)) return
-    // The namespace may have got or lost its leader while the task was waiting.
-    for (const other of [this.#urgent, this.#eager, this.#settled]) other.delete(task)
-    queue.add(task)
-    this.#pump()
-  }
-
-  /** Starts queries as far as the limits allow, and sets a timer for the next one. */
-  #pump (): void {
-    this.#timer?.cancel()
-    this.#timer = undefined
-    while (this.#running < AT_ONCE && !this.#stopping.signal.aborted) {
-      const now = this.init.clock.now()
-      this.#refill(now)
-      const task = this.#next(now)
-      if (task === undefined) break
-      this.#running++
-      void task.run(this.#stopping.signal).finally(() => {
-        this.#running--
-        this.#confirmByWholeMesh()
-        this.#pump()
-      })
-    }
-    const wait = this.#waitMs()
-    if (this.#running < AT_ONCE && wait < Infinity && !this.#stopping.signal.aborted) {
-      this.#timer = this.init.clock.setTimer(wait, () => { this.#pump() })
-    }
-  }
-
-  #next (now: number): Task | undefined {
-    if (this.#tokens >= 1) {
-      for (const task of this.#urgent) {
-        this.#urgent.delete(task)
-        if (task.registration.isClosed) continue
-        this.#tokens--
-        return task
-      }
-      for (const task of this.#eager) {
-        this.#eager.delete(task)
-        if (task.registration.isClosed) continue
-        if (task.registration.isSettled) {
-          this.#settled.add(task)
-          continue
-        }
-        this.#tokens--
-        return task
-      }
-    }
-    if (now - this.#settledAt < SETTLED_SPACING_MS) return undefined
-    for (const task of this.#settled) {
-      this.#settled.delete(task)
-      if (task.registration.isClosed) continue
-      this.#settledAt = now
-      return task
-    }
-    return undefined
-  }
-
-  #refill (now: number): void {
-    this.#tokens = Math.min(EAGER_BURST, this.#tokens + (now - this.#refilledAt) / EAGER_SPACING_MS)
-    this.#refilledAt = now
-  }
-
-  /** Time until the next queued query may start, in ms. Infinity if none is queued. */
-  #waitMs (): number {
-    const eager = this.#urgent.size + this.#eager.size > 0 ? Math.max(0, 1 - this.#tokens) * EAGER_SPACING_MS : Infinity
-    const settled = this.#settled.size > 0 ? Math.max(0, this.#settledAt + SETTLED_SPACING_MS - this.init.clock.now()) : Infinity
-    return Math.ceil(Math.min(eager, settled))
   }
 }
 
 interface Surroundings extends RendezvousInit {
-  readonly add: (task: Task) => void
+  readonly queue: QueryQueue
+  /** End of the last query of any namespace that has worked. */
+  workedAt: number
   /** Makes a task urgent, until `relax` is called or too many newer ones are. */
   readonly hurry: (task: Task) => void
   readonly relax: (task: Task) => void
@@ -256,8 +177,15 @@ interface Surroundings extends RendezvousInit {
   readonly confirming: Set<Registration>
 }
 
-/** A founder's wait for a search. `limit` runs from the start of its first query, because the turn of that may come much later. */
-interface Confirmation { readonly result: Deferred<string | undefined>, readonly limitMs: number, limit?: Deadline }
+/** A founder's wait for a search. */
+interface Confirmation {
+  readonly result: Deferred<undefined>
+  readonly limitMs: number
+  /** Start of the time limit. It moves on while this namespace waits for its turn behind queries that work. */
+  since: number
+  limit?: Deadline
+  hasBegun: boolean
+}
 
 /** One namespace in the {@link Rendezvous}. */
 export class Registration {
@@ -269,12 +197,18 @@ export class Registration {
   #headStart: Deadline | undefined
   #failures = 0
   #searches = 0
-  #isAnnounced = false
+  /** Start of the last announcement that has worked. */
+  #announcedAt = -Infinity
   /** The keys that the DHT would announce again each day by itself. */
   #provided: readonly CID[] = []
   /** Start of the last complete search that has followed an announcement. */
   #searchedAt = -Infinity
-  #problem = 'it has not ended'
+  /** Whether a search has been complete, or this node has asked the whole mesh. */
+  #hasSearched = false
+  /** The reason of the last failed query. */
+  #problem: string | undefined
+  /** Time of the last call of `onUnsearched`. */
+  #warnedAt: number | undefined
   #confirmation: Confirmation | undefined
   readonly #stopWatching: (() => void) | undefined
 
@@ -294,8 +228,30 @@ export class Registration {
     this.#stopWatching = seeker.keys?.onChange(() => { this.renew() })
   }
 
-  get isSettled (): boolean { return this.#isSettled }
   get isClosed (): boolean { return this.#isClosed }
+
+  /** Whether queries have failed and no search has been complete yet, so that there may be a group of which this node does not know. */
+  get lacksSearch (): boolean {
+    const { routing } = this.around
+    return !this.#hasSearched && this.#problem !== undefined && (routing.isCutOff() || routing.wholeMesh() === undefined)
+  }
+
+  get #isAnnounced (): boolean { return this.#announcedAt > -Infinity }
+
+  /** Whether the last announcement counts for a founder. */
+  get #isFindable (): boolean { return this.#isAnnounced && this.#announcedAt >= this.around.routing.countsSince() }
+
+  /** Returns the reason for which a task of this namespace waits in the queue. */
+  laneOf (task: Task): Lane | undefined {
+    if (this.#isClosed) return undefined
+    if (this.#confirmation !== undefined) return this.#confirmation.hasBegun ? 'continued' : 'awaited'
+    if (this.around.isUrgent(task)) return 'urgent'
+    if (this.#isSettled) return 'settled'
+    // In a small mesh, the connected peers know as much as the DHT.
+    const isFirstLook = !this.#hasSearched && this.#problem === undefined && this.seeker.isAlone()
+    if (!isFirstLook || this.around.routing.wholeMesh() !== undefined) return 'eager'
+    return this.#isAnnounced ? 'continued' : 'awaited'
+  }
 
   /**
    * Searches rarely once the namespace has a group with a leader (true), or often again (false). A group that was not announced yet is
@@ -319,25 +275,32 @@ export class Registration {
 
   /**
    * Resolves once this node has announced itself and then searched, so that of two founders the later one has found the earlier one. If
-   * that has not worked within `limitMs`, it resolves with the reason.
+   * that has not worked within `limitMs`, it calls `onUnsearched` and resolves too.
    */
-  async confirm (limitMs: number): Promise<string | undefined> {
+  async confirm (limitMs: number): Promise<void> {
     const { clock, routing, confirming } = this.around
-    if (this.#isClosed || clock.now() - this.#searchedAt <= RECENT_MS) return undefined
-    const { result } = this.#confirmation ??= { result: defer(), limitMs }
+    if (this.#isClosed || this.#searchedAt >= Math.max(clock.now() - RECENT_MS, routing.countsSince())) return
+    const waiting = this.#confirmation ??= { result: defer(), limitMs, since: clock.now(), hasBegun: false }
     confirming.add(this)
     const peers = routing.wholeMesh()
-    const task = this.#isAnnounced ? this.#searching : this.#announcing
+    const task = this.#isFindable ? this.#searching : this.#announcing
     if (peers !== undefined) this.confirmWith(peers)
-    else if (task.isRunning) this.#limitConfirmation()
-    else task.start()
-    return await result.promise
+    else {
+      this.#limit(waiting)
+      if (task.isRunning) waiting.hasBegun = true
+      else task.start()
+    }
+    await waiting.result.promise
   }
 
   /** Ends the wait of `confirm`, because these peers are the whole mesh. */
   confirmWith (peers: readonly string[]): void {
-    for (const peer of peers) this.seeker.onContact(peer)
-    this.#endConfirmation(undefined)
+    // A wait would delay every founding for hours after the only other node has crashed.
+    if (this.around.routing.isCutOff()) this.#giveUp('this node has lost all its peers of the DHT')
+    else {
+      for (const peer of peers) this.seeker.onContact(peer)
+      this.#complete()
+    }
   }
 
   close (): void {
@@ -349,27 +312,44 @@ export class Registration {
     this.#announcing.stop()
     this.#searching.stop()
     this.around.left(this)
-    this.#endConfirmation(undefined)
+    this.#endConfirmation()
     this.#provide([])
   }
 
-  /** Starts the time limit of a founder. Its remaining queries go first from now on. */
-  #limitConfirmation (): void {
-    const waiting = this.#confirmation
-    if (waiting === undefined || waiting.limit !== undefined) return
-    waiting.limit = this.around.deadlines.add(waiting.limitMs, () => { this.#endConfirmation(this.#problem) })
-    for (const task of [this.#announcing, this.#searching]) this.around.hurry(task)
+  #limit (waiting: Confirmation): void {
+    const { clock, deadlines, workedAt } = this.around
+    if (!waiting.hasBegun) waiting.since = Math.max(waiting.since, workedAt)
+    const left = waiting.since + waiting.limitMs - clock.now()
+    waiting.limit?.cancel()
+    if (left > 0) waiting.limit = deadlines.add(left, () => { this.#limit(waiting) })
+    else this.#giveUp(`${this.#problem ?? 'no query has ended'}, after ${elapsed(waiting.limitMs)}`)
   }
 
-  #endConfirmation (problem: string | undefined): void {
+  #giveUp (problem: string): void {
+    this.#hasSearched = false
+    this.#problem ??= problem
+    this.#warn(problem, false)
+    this.#endConfirmation()
+  }
+
+  #warn (problem: string, isRepeated: boolean): void {
+    this.#warnedAt = this.around.clock.now()
+    this.seeker.onUnsearched(problem, isRepeated)
+  }
+
+  #complete (): void {
+    this.#hasSearched = true
+    this.#warnedAt = undefined
+    this.#endConfirmation()
+  }
+
+  #endConfirmation (): void {
     const waiting = this.#confirmation
     if (waiting === undefined) return
     this.#confirmation = undefined
     this.around.confirming.delete(this)
-    this.around.relax(this.#searching)
-    if (!this.#isSettled || this.#isAnnounced) this.around.relax(this.#announcing)
     waiting.limit?.cancel()
-    waiting.result.resolve(problem)
+    waiting.result.resolve(undefined)
   }
 
   /** Withdraws the keys that are not among these. */
@@ -382,13 +362,14 @@ export class Registration {
   }
 
   async #announce (signal: AbortSignal): Promise<number> {
-    const { random, routing } = this.around
+    const { clock, random, routing } = this.around
+    const startedAt = clock.now()
     const cids = rendezvousCids(this.seeker.namespace, this.seeker.keys)
     this.#provide(cids)
     const isDone = await this.#query('announcement', cids, signal, async (cid, limit) => { await routing.announce(cid, limit) })
-    this.#isAnnounced ||= isDone
+    if (isDone) this.#announcedAt = startedAt
     // After a failure, the search may still find a group.
-    if (!this.#isSettled || (isDone && this.#headStart === undefined)) this.#searching.start()
+    if (!this.#isSettled || this.#warnedAt !== undefined || (isDone && this.#headStart === undefined)) this.#searching.start()
     if (!isDone) return backoffMs(this.#failures++, ANNOUNCE_AGAIN)
     this.#failures = 0
     this.around.relax(this.#announcing)
@@ -398,7 +379,7 @@ export class Registration {
   async #search (signal: AbortSignal): Promise<number> {
     const { clock, random, routing } = this.around
     const { namespace, keys, onFound } = this.seeker
-    const [startedAt, wasAnnounced] = [clock.now(), this.#isAnnounced]
+    const [startedAt, announcedAt] = [clock.now(), this.#announcedAt]
     let hasFound = false
     const isDone = await this.#query('search', rendezvousCids(namespace, keys), signal, async (cid, limit) => {
       await routing.search(cid, limit, peer => {
@@ -406,15 +387,16 @@ export class Registration {
         if (!this.#isClosed) onFound(peer.toString())
       })
     })
-    if (isDone && wasAnnounced) {
+    const isComplete = isDone && announcedAt > -Infinity && announcedAt >= routing.countsSince()
+    if (isComplete) {
       this.#searchedAt = startedAt
-      this.#endConfirmation(undefined)
-    }
+      this.#complete()
+    } else if (isDone && this.#isAnnounced && !this.#isFindable && !this.#announcing.isRunning) this.#announcing.start()
     // The next search follows the next announcement. Each one opens connections to twenty peers.
-    if (this.#isSettled) return ANNOUNCE_MS
+    if (this.#isSettled) return this.lacksSearch ? backoffMs(this.#searches++, ANNOUNCE_AGAIN) : ANNOUNCE_MS
     const pause = backoffMs(this.#confirmation === undefined ? this.#searches++ : 0, SEARCH_AGAIN)
     // The peers that were found name the others.
-    return Math.max(pause, hasFound && isDone && wasAnnounced ? SEARCH_AGAIN.maxMs : 0) * (0.75 + random() / 4)
+    return Math.max(pause, hasFound && isComplete ? SEARCH_AGAIN.maxMs : 0) * (0.75 + random() / 4)
   }
 
   /** Makes a query for each key, and returns whether all have worked. It waits for all, so that nothing continues in the background. */
@@ -422,20 +404,25 @@ export class Registration {
     what: string, cids: readonly CID[], signal: AbortSignal, run: (cid: CID, limit: AbortSignal) => Promise<void>
   ): Promise<boolean> {
     const { clock, log } = this.around
-    this.#limitConfirmation()
+    const waiting = this.#confirmation
+    if (waiting?.hasBegun === false) Object.assign(waiting, { hasBegun: true, since: Math.max(waiting.since, this.around.workedAt) })
     const results = await limited(clock, QUERY_LIMIT_MS, signal, async limit => {
       return await Promise.allSettled(cids.map(async cid => { await run(cid, limit) }))
     })
     const failure = results.find(result => result.status === 'rejected')
-    if (failure === undefined) return true
-    this.#problem = (failure.reason as Error).message
-    log('the %s of %s has failed: %s', what, this.seeker.namespace, this.#problem)
+    if (failure === undefined) {
+      this.around.workedAt = clock.now()
+      return true
+    }
+    const problem = this.#problem = (failure.reason as Error).message
+    log('the %s of %s has failed: %s', what, this.seeker.namespace, problem)
+    if (clock.now() - (this.#warnedAt ?? Infinity) >= WARN_AGAIN_MS && !this.#isClosed && this.lacksSearch) this.#warn(problem, true)
     return false
   }
 }
 
 /** A query that is repeated: it waits for its time, then for its turn, then runs. */
-class Task {
+class Task implements Query {
   #state: 'waiting' | 'queued' | 'running' = 'waiting'
   #deadline: Deadline | undefined
   #running: AbortController | undefined
@@ -443,7 +430,7 @@ class Task {
 
   /** `query` never rejects. It resolves with the pause before the next run, in ms. */
   constructor (
-    readonly registration: Registration, private readonly around: Surroundings,
+    private readonly registration: Registration, private readonly around: Surroundings,
     private readonly query: (signal: AbortSignal) => Promise<number>
   ) {}
 
@@ -456,13 +443,16 @@ class Task {
     }
     this.#deadline?.cancel()
     this.#state = 'queued'
-    this.around.add(this)
+    this.around.queue.add(this)
   }
+
+  lane (): Lane | undefined { return this.registration.laneOf(this) }
 
   get isRunning (): boolean { return this.#state === 'running' }
 
   stop (): void {
     this.#deadline?.cancel()
+    this.around.queue.remove(this)
     this.#running?.abort(new Error('the namespace was closed'))
   }
 

@@ -374,6 +374,43 @@ describe('before it founds a group, a node', () => {
     expect(node.outcome).toMatchObject({ kind: 'founded' })
   })
 
+  it('searches in the mode `expect` too, and says so', () => {
+    const node = alone({ usesDht: true, policy: 'expect:1', expect: 1 })
+    play(node, 5_000, () => {})
+    expect([node.record.promise, node.waitingFor]).toEqual([undefined, expect.stringContaining('search of the DHT')])
+    node.searched(now)
+    expect(node.outcome).toMatchObject({ kind: 'founded' })
+  })
+
+  it('waits for a peer that a late search finds, although that has answered the roll call before', () => {
+    const node = alone({ usesDht: true })
+    node.connected(now, 'P')
+    play(node, 65_000, peer => { node.absent(now, peer, node.question, absence) })
+    node.candidate(now, 'P')
+    node.searched(now)
+    play(node, 50_000, () => {})
+    expect(node.record.promise).toBeUndefined()
+  })
+
+  it('waits for a silent bystander during the search, and not again after it', () => {
+    const node = alone({ usesDht: true })
+    node.connected(now, 'U')
+    node.absent(now, 'U', node.question, absence)
+    play(node, 65_000, peer => { node.failed(now, peer) })
+    node.searched(now)
+    expect(node.outcome).toMatchObject({ kind: 'founded' })
+  })
+
+  it('searches again if an entry peer has answered only after the search began', () => {
+    const entries = ['X', 'Y'].map(peer => ({ address: `/${peer}`, peer, tried: true }))
+    const node = alone({ usesDht: true, entries: () => entries })
+    play(node, 15_000, peer => { if (peer === 'X') node.absent(now, peer, node.question, absence) })
+    node.absent(now, 'Y', node.question, absence)
+    expect([node.searched(now).search, node.record.promise]).toEqual([true, undefined])
+    node.searched(now)
+    expect(node.outcome).toMatchObject({ kind: 'founded' })
+  })
+
   describe('that cannot reach the peer P', () => {
     /** Plays a node whose entry peer X and other peer Y both name P. Returns the peers that it has asked as witnesses. */
     const among = (node: FormationCore, ms: number, statement: () => Array<{ peer: string }> | undefined, named = ['P']): string[] => {

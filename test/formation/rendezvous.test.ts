@@ -21,6 +21,8 @@ class FakeDht {
   lonely = false
   /** The result of `wholeMesh`. */
   whole: string[] | undefined
+  countsSince = -Infinity
+  isCutOff = false
   /** Length of a query, in ms. */
   delay = 0
   readonly provided: string[] = []
@@ -46,6 +48,8 @@ class FakeDht {
       this.done.push('search')
     },
     wholeMesh: () => this.whole,
+    countsSince: () => this.countsSince,
+    isCutOff: () => this.isCutOff,
     onTurnover: undefined
   }
 
@@ -65,12 +69,14 @@ let clock: ManualClock
 let deadlines: Deadlines
 let rendezvous: Rendezvous
 let found: string[]
+let warnings: string[]
 
 beforeEach(() => {
   dht = new FakeDht()
   clock = new ManualClock()
   deadlines = new Deadlines(clock)
   found = []
+  warnings = []
   rendezvous = new Rendezvous({ routing: dht.routing, clock, deadlines, random: generator(1), log: silent })
   rendezvous.start()
 })
@@ -81,12 +87,16 @@ afterEach(() => {
 
 /** Adds a namespace, and waits until it may use the DHT. */
 const enter = async (namespace = '/raft/test', keys?: KeyRing): Promise<Registration> => {
-  const place = rendezvous.enter({ namespace, keys, headStartMs: 1_000, onFound: peer => { found.push(peer) }, onContact: peer => { found.push(`contact ${peer}`) } })
+  const place = rendezvous.enter({ namespace, keys, headStartMs: 1_000, ...listening })
   await clock.advance(1_000)
   return place
 }
 const turnover = (): void => { dht.routing.onTurnover?.() }
-const deaf = { onFound: () => {}, onContact: () => {} }
+const deaf = { onFound: () => {}, onContact: () => {}, isAlone: () => false, onUnsearched: (problem: string) => { warnings.push(problem) } }
+const listening = { ...deaf, onFound: (peer: string) => { found.push(peer) }, onContact: (peer: string) => { found.push(`contact ${peer}`) } }
+const enterMany = (count: number, seeker = deaf): Registration[] => {
+  return Array.from({ length: count }, (_, i) => rendezvous.enter({ namespace: `/raft/${i}`, keys: undefined, headStartMs: 1_000, ...seeker }))
+}
 
 describe('the DHT key of a namespace', () => {
   it('is different for each namespace', () => {
@@ -108,7 +118,7 @@ describe('one namespace', () => {
   it('is announced and searched a second after it was joined, because most have a group by then', async () => {
     const other = await peerId()
     dht.providers = [other]
-    rendezvous.enter({ namespace: '/raft/test', keys: undefined, headStartMs: 1_000, onFound: peer => { found.push(peer) }, onContact: peer => { found.push(`contact ${peer}`) } })
+    rendezvous.enter({ namespace: '/raft/test', keys: undefined, headStartMs: 1_000, ...listening })
     turnover()
     await clock.advance(900)
     expect([dht.provided, dht.searched]).toEqual([[], []])
@@ -209,10 +219,10 @@ describe('one namespace', () => {
 })
 
 describe('a founder', () => {
-  /** Returns the outcomes of its wait: empty while it lasts. */
+  /** Returns the outcomes of its wait: empty while it lasts, and then the last warning, if there is one. */
   function confirm (place: Registration, limitMs = 60_000): Array<string | undefined> {
     const outcomes: Array<string | undefined> = []
-    void place.confirm(limitMs).then(outcome => outcomes.push(outcome))
+    void place.confirm(limitMs).then(() => outcomes.push(warnings.at(-1)))
     return outcomes
   }
 
@@ -244,11 +254,65 @@ describe('a founder', () => {
     dht.lonely = true
     const outcomes = confirm(await enter())
     await clock.advance(61_000)
-    expect(outcomes).toEqual(['no peer has responded'])
+    expect(outcomes).toEqual(['no peer has responded, after 60000 ms'])
+  })
+
+  it('goes on searching and warning after that, until a search has worked', async () => {
+    dht.lonely = true
+    const place = await enter()
+    confirm(place)
+    await clock.advance(61_000)
+    place.setSettled(true)
+    await clock.advance(12 * 60_000)
+    expect([warnings.length, place.lacksSearch]).toEqual([2, true])
+    dht.lonely = false
+    dht.providers = [await peerId()]
+    await clock.advance(70_000)
+    expect([place.lacksSearch, found.length > 0]).toEqual([false, true])
+    dht.lonely = true
+    await clock.advance(60 * 60_000)
+    expect([warnings.length, place.lacksSearch]).toEqual([2, false])
+  })
+
+  it('lacks no search if there is nobody to ask, but warns at once if it has lost all its peers', async () => {
+    dht.lonely = true
+    dht.whole = []
+    const place = await enter()
+    expect(place.lacksSearch).toBe(false)
+    await place.confirm(60_000)
+    expect(warnings).toEqual([])
+    dht.isCutOff = true
+    await place.confirm(60_000)
+    expect([warnings, place.lacksSearch]).toEqual([['this node has lost all its peers of the DHT'], true])
+  })
+
+  it('announces itself and searches again if its queries did not know a bootstrap node', async () => {
+    const place = await enter()
+    await clock.advance(10)
+    dht.countsSince = clock.now()
+    dht.done.length = 0
+    await Promise.all([place.confirm(60_000), clock.advance(10)])
+    expect(dht.done).toEqual(['announce', 'search'])
+  })
+
+  it('waits only once if no query of any namespace ends', async () => {
+    dht.delay = 60 * 60_000
+    const outcomes = enterMany(1_000).map(place => confirm(place))
+    await clock.advance(61_000)
+    expect(outcomes.flat()).toHaveLength(1_000)
+    expect(warnings).toHaveLength(1_000)
+  })
+
+  it('is not slowed down by a hundred others', async () => {
+    dht.delay = 100
+    const outcomes = enterMany(100).map(place => confirm(place))
+    await clock.advance(5_000)
+    expect(outcomes.flat()).toEqual(outcomes.map(() => undefined))
   })
 
   it('does not count the time for which its queries wait behind those of other namespaces', async () => {
-    const places = Array.from({ length: 200 }, (_, i) => rendezvous.enter({ namespace: `/raft/${i}`, keys: undefined, headStartMs: 1_000, ...deaf }))
+    dht.delay = 2_000
+    const places = enterMany(200)
     const outcomes = places.map(place => confirm(place, 10_000))
     await clock.advance(10 * 60_000)
     expect(outcomes).toEqual(places.map(() => [undefined]))
@@ -256,7 +320,7 @@ describe('a founder', () => {
 
   it('asks the whole mesh instead, as soon as the query of any namespace has seen it', async () => {
     dht.delay = 100
-    const others = Array.from({ length: 1_000 }, (_, i) => rendezvous.enter({ namespace: `/raft/${i}`, keys: undefined, headStartMs: 1_000, ...deaf }))
+    const others = enterMany(1_000)
     const outcomes = [...others, await enter()].map(place => confirm(place))
     dht.whole = ['hub']
     await clock.advance(500)
@@ -277,6 +341,15 @@ describe('a thousand namespaces', () => {
     await clock.advance(10 * 60_000)
     expect(new Set(dht.provided).size).toBe(1_000)
     expect(new Set(dht.searched).size).toBe(1_000)
+  })
+
+  it.each([[undefined, 1_000], [['hub'], 50]])('that know no other node search at once, unless the mesh is small: %j', async (whole, most) => {
+    dht.whole = whole
+    dht.delay = 10
+    enterMany(1_000, { ...deaf, isAlone: () => true })
+    await clock.advance(10_000)
+    expect(new Set(dht.provided).size).toBeLessThanOrEqual(most)
+    expect(new Set(dht.searched).size === 1_000).toBe(whole === undefined)
   })
 
   it('cause at most one query in five seconds when they have groups, with at most two timers', async () => {

@@ -75,8 +75,10 @@ export class Contacts {
   /** Last result of `alive`, and the time until which it holds. Dropped whenever a contact changes. */
   #alive: { readonly contacts: readonly Contact[], readonly until: number } | undefined
 
-  /** Number and time of the question of the last roll call. */
+  /** Number of the current question. */
   #question = 0
+  /** Number of the first question of the last roll call, and time of its last one. */
+  #firstQuestion = 0
   #askedAt = 0
 
   constructor (private readonly self: string, private readonly options: ContactsOptions) {}
@@ -90,6 +92,8 @@ export class Contacts {
     if (known === undefined) return
     this.#involve(now, known)
     if (known.failures + known.absences === 0) return
+    // It may have joined the namespace since it has answered this roll call.
+    if (known.absences > 0 && this.#question > 0) known.answered = Math.min(known.answered, this.#question - 1)
     known.nextAt = Math.min(known.nextAt, now)
     known.failures = known.absences = 0
   }
@@ -170,13 +174,17 @@ export class Contacts {
     if (known === undefined) return
     known.failures++
     known.failedIn = Math.max(known.failedIn, question)
-    const isSkipped = this.#bystanders.has(known) && known.failedIn >= this.#question
+    const isSkipped = this.#bystanders.has(known) && known.failedIn >= this.#firstQuestion
     known.nextAt = isSkipped ? Infinity : now + this.#backOff(known.failures)
   }
 
-  /** Makes all peers due now that have not answered this question yet. */
-  askAll (now: number, question: number): void {
+  /**
+   * Makes all peers due now that have not answered this question yet. `isRepeat`: the question continues a roll call, which does not wait
+   * for a silent bystander twice.
+   */
+  askAll (now: number, question: number, isRepeat = false): void {
     this.#question = question
+    if (!isRepeat) this.#firstQuestion = question
     this.#askedAt = now
     for (const known of this.#known.values()) if (known.answered < question) known.nextAt = Math.min(known.nextAt, now)
   }
@@ -241,7 +249,7 @@ export class Contacts {
     return [...this.#known].filter(([, known]) => {
       if (known.answered >= question) return false
       // A bystander is not polled, so its silence before the roll call means nothing.
-      if (this.#bystanders.has(known)) return known.failedIn < question && now < this.#askedAt + this.options.patience
+      if (this.#bystanders.has(known)) return known.failedIn < this.#firstQuestion && now < this.#askedAt + this.options.patience
       if (now - Math.max(known.heardAt, known.knownSince) >= this.options.patience) return false
       return known.contact !== undefined || now < hearsayUntil
     }).map(([peer]) => peer).sort()
@@ -300,7 +308,7 @@ export class Contacts {
     if (known === undefined) return undefined
     known.heardAt = now
     this.#bystanders.delete(known)
-    known.failures = 0
+    known.failures = known.failedIn = 0
     known.answered = Math.max(known.answered, question ?? 0)
     return known
   }

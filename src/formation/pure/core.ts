@@ -40,7 +40,7 @@ export const MAX_CONTACTS = 256
  *    two sets without a common node are possible only if their nodes could not hear of each other for `patience`.
  * 3. **In `auto`, a node does not give up on a silent peer that is connected to one of its entry peers** and wants the namespace.
  * 4. **A node founds nothing while one of its entry peers refuses it**, unless that peer says that it has no group.
- * 5. **In `auto`, a node announces itself in the DHT and then searches there, before its roll call.** So of two nodes that share no peer,
+ * 5. **A node announces itself in the DHT and then searches there, and asks the peers that it finds.** So of two nodes that share no peer,
  *    the later one finds the earlier one.
  */
 export class FormationCore {
@@ -170,7 +170,7 @@ export class FormationCore {
 
   /** Call it when the search of `Effects.search` has ended. */
   searched (now: number): Effects {
-    this.#rollCall.searched()
+    this.#rollCall.searched(this.#clock.advance(now))
     return this.#step(now)
   }
 
@@ -423,8 +423,7 @@ export class FormationCore {
       if (obstacle === undefined) this.#waitingFor = ''
       return
     }
-    if (policy === AUTO && this.options.usesDht === true && !this.#rollCall.hasSearched()) return
-    const { peers, ms } = this.#rollCall.awaited(at)
+    const { peers, isSearching, ms } = this.#rollCall.awaited(at)
     if (peers.length > 0) {
       // The limit does not hold for a peer that exists.
       if (policy === AUTO && this.#witnesses.unreached(at, 0).length > 0) this.#waitingFor = ''
@@ -432,6 +431,10 @@ export class FormationCore {
         const limit = elapsed(this.options.patience)
         this.#wait(`founding a group as soon as all known peers have answered, or after ${limit}; waiting for ${names(peers)}`)
       }
+      return
+    }
+    if (isSearching) {
+      if (ms >= this.options.moment) this.#wait('founding a group as soon as the search of the DHT has shown that there is none')
       return
     }
     const hasAnswered = (peer: string): boolean => this.#rollCall.hasAnswered(peer)

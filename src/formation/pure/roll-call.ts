@@ -7,16 +7,21 @@ interface Call { readonly question: number, readonly since: number, readonly hea
  * Asks all known peers once more before a group is founded. Each must respond to a request that was sent after the roll call began. Earlier
  * responses don't count, because the peer may have met others since. A silent peer delays founding by at most `patience`, and so does a
  * silent entry address, whose peer may not be known.
+ *
+ * The search of the DHT runs at the same time, so that both wait for the same silent peers only once. The roll call ends after it.
  */
 export class RollCall {
   #question = 1
   #call: Call | undefined
-  /** The search of the DHT that comes before a roll call in `auto`. */
   #search: 'wanted' | 'running' | 'done' | undefined
+  /** The entry peers that were in touch when the search began. */
+  #searchedWith: readonly string[] = []
   /** The entry addresses that may still answer, each with the time until which a roll call waits for it. */
   #pending = new Map<string, { readonly isSilent: boolean, readonly until: number }>()
 
-  constructor (private readonly contacts: Contacts, private readonly options: Pick<CoreOptions, 'entries' | 'moment' | 'patience'>) {}
+  constructor (
+    private readonly contacts: Contacts, private readonly options: Pick<CoreOptions, 'entries' | 'moment' | 'patience' | 'usesDht'>
+  ) {}
 
   /** Call it at each step. A first dial gets a moment, because a distant node accepts it only after nearer ones have answered. */
   noteEntries (at: number): void {
@@ -35,9 +40,6 @@ export class RollCall {
     if (this.#search !== 'running') this.#search = undefined
   }
 
-  /** Returns whether the DHT has been searched for this roll call, and asks for that if not. */
-  hasSearched (): boolean { return (this.#search ??= 'wanted') === 'done' }
-
   /** Returns whether a search must begin now. Call {@link searched} when it has ended. */
   takeSearch (): boolean {
     if (this.#search !== 'wanted') return false
@@ -45,32 +47,49 @@ export class RollCall {
     return true
   }
 
-  searched (): void { this.#search = 'done' }
+  /** The peers that the search has found get their full time, however late it has ended. */
+  searched (at: number): void {
+    this.#search = 'done'
+    if (this.#call !== undefined) this.#call = { ...this.#call, hearsayUntil: at + this.options.patience }
+  }
+
+  /** Returns whether the search of this roll call has yet to end. Asks for one if there was none, or if it has missed an entry peer. */
+  #isSearching (): boolean {
+    if (this.options.usesDht !== true) return false
+    if (this.#search === 'wanted' || this.#search === 'running') return true
+    const entries = this.options.entries().flatMap(({ peer }) => peer !== undefined && this.contacts.isInTouch(peer) ? [peer] : [])
+    const missed = entries.filter(peer => !this.#searchedWith.includes(peer))
+    if (this.#search === 'done' && missed.length === 0) return false
+    this.#searchedWith = this.#search === 'done' ? [...this.#searchedWith, ...missed] : entries
+    this.#search = 'wanted'
+    return true
+  }
 
   /**
    * Starts a roll call if there is none. Returns the peers that have not responded yet, and how long it has been waiting. It is complete
-   * when `peers` is empty.
+   * when `peers` is empty and the search has ended.
    */
-  awaited (at: number): { readonly peers: readonly string[], readonly ms: number } {
+  awaited (at: number): { readonly peers: readonly string[], readonly isSearching: boolean, readonly ms: number } {
     const { patience } = this.options
-    this.#call ??= this.#begin(at, at + patience)
+    this.#call ??= this.#begin(at, at + patience, false)
+    const isSearching = this.#isSearching()
     const { question, since, hearsayUntil } = this.#call
     const addresses = [...this.#pending].flatMap(([address, { until }]) => at < until ? [address] : [])
     const peers = [...this.contacts.awaited(at, question, hearsayUntil), ...addresses]
     // A silent peer was given up after a long wait, so the other responses may be outdated. Ask once more, without waiting for peers that
     // are only known by hearsay.
-    if (peers.length === 0 && at - since >= patience / 2 && hearsayUntil > since) {
-      this.#call = this.#begin(at, at)
+    if (peers.length === 0 && !isSearching && at - since >= patience / 2 && hearsayUntil > since) {
+      this.#call = this.#begin(at, at, true)
       return this.awaited(at)
     }
-    return { peers, ms: at - since }
+    return { peers, isSearching, ms: at - since }
   }
 
   hasAnswered (peer: string): boolean { return this.#call !== undefined && this.contacts.hasAnswered(peer, this.#call.question) }
 
-  #begin (at: number, hearsayUntil: number): Call {
+  #begin (at: number, hearsayUntil: number, isRepeat: boolean): Call {
     this.#question++
-    this.contacts.askAll(at, this.#question)
+    this.contacts.askAll(at, this.#question, isRepeat)
     return { question: this.#question, since: at, hearsayUntil }
   }
 }

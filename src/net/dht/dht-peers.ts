@@ -102,6 +102,9 @@ export class DhtPeers {
   /** Returns whether the peer has just failed to answer. */
   isDead (peer: PeerId): boolean { return this.#lost.isAvoided(peer.toString()) }
 
+  /** Whether a peer that this node had relied on is gone without notice. */
+  get hasVanishedPeers (): boolean { return this.#lost.hasVanished }
+
   /** Returns a connection for a request of the DHT. The dial outlasts `signal`, because its result tells whether the peer lives. */
   async connect (peer: PeerId, signal?: AbortSignal): Promise<Connection> {
     if (this.isDead(peer)) throw new UnavailableError(`${peer.toString()} did not answer a moment ago`)

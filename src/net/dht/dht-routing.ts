@@ -1,6 +1,7 @@
 import { LinkedSignal, limited } from '../../base/async/signals.js'
 import { ClosedError, UnavailableError } from '../../errors.js'
 import { splitRouters } from '../../libp2p/content-routers.js'
+import { peerIdOf } from '../../wire/index.js'
 import { supports } from '../peers/probe.js'
 import { dhtDefect } from './dht-defect.js'
 import { isPublicDht } from './dht-protocol.js'
@@ -29,8 +30,10 @@ export interface DhtRoutingInit {
   readonly components: Pick<RaftComponents, 'addressManager' | 'connectionManager' | 'contentRouting' | 'events' | 'peerId' | 'peerStore'>
   /** Undefined if the node has other content routers, or none. */
   readonly kad: Kad | undefined
-  readonly peers: Pick<DhtPeers, 'isDead' | 'isNear' | 'suspect'> | undefined
+  readonly peers: Pick<DhtPeers, 'hasVanishedPeers' | 'isDead' | 'isNear' | 'suspect'> | undefined
   readonly addresses: Pick<AddressKeeper, 'written'>
+  /** Returns the peer ids of this node's bootstrap nodes. */
+  readonly bootstrapPeers: () => readonly string[]
   readonly clock: Clock
   readonly log: Log
   readonly warn: (message: string) => void
@@ -58,6 +61,8 @@ export class DhtRouting implements Routing {
   readonly #identified = new WeakMap<Connection, boolean>()
   /** Connections that were asked for the DHT's protocol. */
   readonly #probed = new WeakSet<Connection>()
+  /** For the connections to bootstrap nodes, the start of the first query that knew of that node. */
+  readonly #knownSince = new WeakMap<Connection, number>()
   readonly #own: ContentRouter | undefined
   readonly #others: readonly OtherRouter[]
   /** The running queries. Each is aborted when the node turns out to be alone. */
@@ -136,9 +141,34 @@ export class DhtRouting implements Routing {
   wholeMesh (): string[] | undefined {
     const { clock, components: { connectionManager }, peers } = this.init
     if (this.#own === undefined || this.#isAlone || this.#hasDefect()) return []
-    if (this.#whole === undefined || clock.now() - this.#whole.at > RECENT_MS) return undefined
+    if (this.#whole === undefined || this.#whole.at < Math.max(clock.now() - RECENT_MS, this.countsSince())) return undefined
     const live = this.#whole.peers.filter(peer => peers?.isDead(peer) !== true)
     return live.every(peer => connectionManager.getConnections(peer).length > 0) ? live.map(String) : undefined
+  }
+
+  countsSince (): number { return Math.max(...this.#entries().map(connection => this.#knownSince.get(connection) ?? Infinity)) }
+
+  isCutOff (): boolean { return this.#isAlone && this.init.peers?.hasVanishedPeers === true }
+
+  /** Returns the connections to the bootstrap nodes that may serve the DHT. */
+  #entries (): Connection[] {
+    const { kad, bootstrapPeers, components: { connectionManager } } = this.init
+    const connections = kad === undefined ? [] : bootstrapPeers().flatMap(peer => connectionManager.getConnections(peerIdOf(peer)))
+    return connections.filter(connection => this.#identified.get(connection) !== false)
+  }
+
+  /** Throws if a query has seen only a few peers, and not each bootstrap node. New nodes may reach each other before the mesh. */
+  #checkEntries ({ named, failed }: Tally, at: number, protocol: string): void {
+    const isKnown = ({ remotePeer: peer }: Connection): boolean => {
+      return named.size >= NEAREST || named.has(peer.toString()) || failed.has(peer.toString()) || this.init.peers?.isDead(peer) === true
+    }
+    const fresh = this.#entries().filter(connection => !this.#knownSince.has(connection))
+    for (const connection of fresh) {
+      if (isKnown(connection)) this.#knownSince.set(connection, at)
+      else void this.#probe(connection, protocol)
+    }
+    const missed = fresh.find(connection => !isKnown(connection))?.remotePeer
+    if (missed !== undefined) throw new UnavailableError(`the bootstrap node ${missed.toString()} is not in the DHT's table`)
   }
 
   /** Whether this node has no peer to ask. A query would hang until it has one. */
@@ -206,9 +236,10 @@ export class DhtRouting implements Routing {
     const { answered, failed, named } = tally
     for (const peer of dead) if (named.has(peer)) failed.add(peer)
     const tried = answered.size + failed.size
-    const isComplete = answered.size > tried / 2
-    this.#whole = isComplete && named.size < NEAREST ? { peers: [...named.values()], at } : undefined
-    if (!isComplete) throw new UnavailableError(`only ${answered.size} of ${tried} peers have responded`)
+    this.#whole = undefined
+    if (answered.size <= tried / 2) throw new UnavailableError(`only ${answered.size} of ${tried} peers have responded`)
+    this.#checkEntries(tally, at, kad.protocol)
+    if (named.size < NEAREST) this.#whole = { peers: [...named.values()], at }
     return tally
   }
 

@@ -65,6 +65,8 @@ export class LostPeers {
     return loss?.isAvoided === true && this.clock.now() - loss.failedAt < Math.min(AVOID_MS, pauseOf(loss))
   }
 
+  get hasVanished (): boolean { return [...this.#losses.values()].some(({ wasKnown, hasLeft }) => wasKnown && !hasLeft) }
+
   /** Returns the time since a peer was lost, in ms. Infinity if it was not, or is forgotten. */
   ageMs (peer: string): number { return this.clock.now() - (this.#losses.get(peer)?.since ?? -Infinity) }
 

@@ -7,6 +7,8 @@ import type { GroupHandle } from '../../engine/index.js'
 const PHASES = 6
 const MIN_MS = 60_000
 const LOOK_AGAIN_MS = 5_000
+/** Longest time for which a missing search keeps a group provisional. Such a group gives way to any other. */
+const MAX_UNSEARCHED_MS = 10 * 60_000
 
 export interface ProvisionalTimerInit {
   readonly clock: Clock
@@ -15,6 +17,8 @@ export interface ProvisionalTimerInit {
   readonly isProvisional: () => boolean
   /** Whether another group with the same name is in sight. */
   readonly hasRival: () => boolean
+  /** Whether this node has tried in vain to search the DHT for such a group. */
+  readonly lacksSearch: () => boolean
   readonly editPolicy: EditPolicy
   /** Returns how long to wait before the change, in ms. Most groups of a node become established at the same time. */
   readonly takeTurn: () => number
@@ -22,12 +26,14 @@ export interface ProvisionalTimerInit {
 
 /**
  * Ends the time in which a group is provisional. The leader does this with a committed change of the policy, so that all members agree on
- * it. The group stays provisional while another group of the same name is in sight.
+ * it. The group stays provisional while another group of the same name is in sight, and for a while if it cannot search for one.
  */
 export class ProvisionalTimer {
   #timer: Timer | undefined
+  readonly #openedAt: number
+  #lackedSearch = false
 
-  constructor (private readonly init: ProvisionalTimerInit) {}
+  constructor (private readonly init: ProvisionalTimerInit) { this.#openedAt = init.clock.now() }
 
   /** `leading`: whether this member leads the group now. */
   lead (group: GroupHandle, leading: boolean): void {
@@ -46,7 +52,11 @@ export class ProvisionalTimer {
 
   #end (group: GroupHandle): void {
     this.#timer = undefined
-    if (this.init.hasRival()) this.#wait(group, LOOK_AGAIN_MS)
+    const lacksSearch = this.init.lacksSearch()
+    // The nodes that a search has just found need a moment to report their group.
+    const awaitsSearch = (lacksSearch || this.#lackedSearch) && this.init.clock.now() - this.#openedAt < MAX_UNSEARCHED_MS
+    this.#lackedSearch = lacksSearch
+    if (awaitsSearch || this.init.hasRival()) this.#wait(group, LOOK_AGAIN_MS)
     else {
       this.#timer = this.init.clock.setTimer(this.init.takeTurn(), () => {
         this.#timer = undefined

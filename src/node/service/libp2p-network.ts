@@ -75,9 +75,9 @@ export class Libp2pNetwork implements NodeNetwork {
     const self = { peer: peerId.toString() }
     const port = this.port = new CommandStreams(connections, deadlines, peerId, async body => await serve(body, self), init.hostedKeys)
     const addresses = this.addresses = new AddressKeeper(components, clock, log)
+    const bootstrapPeers = (): string[] => init.entryPoints?.().flatMap(({ peer }) => peer ?? []) ?? []
     this.introductions = dialer.introducer = new Introductions({
-      components, addresses, dialer, port, clock, random, log,
-      bootstrapPeers: () => init.entryPoints?.().flatMap(({ peer }) => peer ?? []) ?? [],
+      components, addresses, dialer, port, clock, random, log, bootstrapPeers,
       isMember: peer => links.isMember(peer)
     })
     const leave = (relayed: Connection): void => { for (const user of [connections, links]) user.leave(relayed) }
@@ -90,7 +90,8 @@ export class Libp2pNetwork implements NodeNetwork {
     const peers = this.#dhtPeers = kad === undefined || isPublicDht(kad.protocol)
       ? undefined
       : new DhtPeers({ kad, records: init.ownDht?.records, components, addresses, dialer, isReleased, namespaces, clock, log })
-    this.routing = new DhtRouting({ components, kad, peers, addresses, clock, log, warn: message => { init.warn(message, 'dht') } })
+    const warn = (message: string): void => { init.warn(message, 'dht') }
+    this.routing = new DhtRouting({ components, kad, peers, addresses, bootstrapPeers, clock, log, warn })
   }
 
   /** Starts the parts that look after addresses, paths and connections. A node that hosts no groups has them too. */

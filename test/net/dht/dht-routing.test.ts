@@ -19,12 +19,16 @@ const answers = (from: PeerId, closer: PeerId[] = []): object => ({ name: 'PEER_
 const stores = (from: PeerId): object => ({ name: 'PEER_RESPONSE', messageName: 'ADD_PROVIDER', from, closer: [] })
 const fails = (peer: PeerId): object[] => [{ name: 'DIAL_PEER', peer }, { name: 'QUERY_ERROR', from: peer }]
 
+const connections = new Map(all.map(remotePeer => [remotePeer, { remotePeer }]))
+const connectionTo = (peer: PeerId): object | undefined => connections.get(peer)
+
 let clock: ManualClock
 let events: TypedEventEmitter<never>
 let script: object[]
 let connected: PeerId[]
 let dead: PeerId[]
 let suspects: PeerId[]
+let entries: PeerId[]
 let warnings: string[]
 let kad: { protocol: string, getMode: () => string, peerInfoMapper: typeof passthroughMapper, routingTable: { size: number } }
 let routing: DhtRouting
@@ -32,7 +36,7 @@ let routing: DhtRouting
 beforeEach(() => {
   clock = new ManualClock()
   events = new TypedEventEmitter()
-  ;[script, connected, dead, suspects, warnings] = [[], [a, b], [], [], []]
+  ;[script, connected, dead, suspects, entries, warnings] = [[], [a, b], [], [], [], []]
   kad = { protocol: '/raft/kad/1.0.0', getMode: () => 'server', peerInfoMapper: passthroughMapper, routingTable: { size: 2 } }
   const play = ({ onProgress }: { onProgress: (event: object) => void }): void => { for (const detail of script) onProgress({ detail }) }
   const addresses = (): unknown[] => [multiaddr('/ip4/10.0.0.1/tcp/4001')]
@@ -41,14 +45,15 @@ beforeEach(() => {
       peerId: self,
       events,
       addressManager: { getAddresses: addresses, getListenAddrs: addresses },
-      connectionManager: { getConnections: (peer?: PeerId) => connected.filter(other => peer?.equals(other) ?? true).map(remotePeer => ({ remotePeer })) },
+      connectionManager: { getConnections: (peer?: PeerId) => connected.filter(other => peer?.equals(other) ?? true).map(connectionTo) },
       contentRouting: {
         provide: async (_cid: unknown, options: never) => { play(options) },
         findProviders: async function * (_cid: unknown, options: never) { play(options) }
       }
     } as never,
     kad: kad as never,
-    peers: { isDead: peer => dead.includes(peer), isNear: peer => all.indexOf(peer) < 20, suspect: peer => { suspects.push(peer) } },
+    bootstrapPeers: () => entries.map(String),
+    peers: { get hasVanishedPeers () { return dead.length > 0 }, isDead: peer => dead.includes(peer), isNear: peer => all.indexOf(peer) < 20, suspect: peer => { suspects.push(peer) } },
     addresses: { written: async () => {} },
     clock,
     log: silentLog,
@@ -142,4 +147,28 @@ it.each([
   await clock.advance(5_000)
   routing.wholeMesh()
   expect(warnings).toEqual(warning === undefined ? [] : [expect.stringMatching(warning)])
+})
+
+it('a query of a small mesh counts only if it knew each connected bootstrap node', async () => {
+  entries = [a, c]
+  script = [answers(a, [b]), answers(b)]
+  await search()
+  expect(routing.wholeMesh()).toEqual([a, b].map(String))
+  await clock.advance(100)
+  connected = [a, b, c]
+  expect(routing.wholeMesh()).toBeUndefined()
+  await expect(search()).rejects.toThrow(`the bootstrap node ${c} is not in the DHT's table`)
+  script = [...script, answers(c)]
+  await search()
+  expect([routing.wholeMesh(), routing.countsSince()]).toEqual([[a, b, c].map(String), clock.now()])
+})
+
+it('a node is cut off only if it has no peer left, and some have vanished', () => {
+  dead = [c]
+  expect(routing.isCutOff()).toBe(false)
+  connected = []
+  kad.routingTable.size = 0
+  expect(routing.isCutOff()).toBe(true)
+  dead = []
+  expect(routing.isCutOff()).toBe(false)
 })

@@ -14,6 +14,7 @@ interface Setup {
   group: GroupHandle,
   changeMembers: ReturnType<typeof vi.fn>,
   others: unknown[],
+  search: { isMissing: boolean },
   state: { policy: string }
 }
 
@@ -22,6 +23,7 @@ function setup (): Setup {
   const state = { policy: encodePolicy(provisionalPolicy) }
   const others: unknown[] = []
   const turn = { ms: 0 }
+  const search = { isMissing: false }
   const changeMembers = vi.fn(async (_changes: unknown, { policy }: { policy: string }) => { state.policy = policy })
   const group = { changeMembers } as unknown as GroupHandle
   const provisionalTimer = new ProvisionalTimer({
@@ -30,6 +32,7 @@ function setup (): Setup {
     takeTurn: () => turn.ms,
     isProvisional: () => decodePolicy(state.policy).provisional === true,
     hasRival: () => others.length > 0,
+    lacksSearch: () => search.isMissing,
     editPolicy: async (group, edit) => {
       await editAsLeader({
         namespace: '/raft/t',
@@ -40,7 +43,7 @@ function setup (): Setup {
       }, group, edit)
     }
   })
-  return { turn, clock, provisionalTimer, group, changeMembers, others, state }
+  return { turn, clock, provisionalTimer, group, changeMembers, others, search, state }
 }
 
 describe('a provisional group', () => {
@@ -79,6 +82,28 @@ describe('a provisional group', () => {
     expect(changeMembers).not.toHaveBeenCalled()
     others.pop()
     await clock.advance(5_000)
+    expect(changeMembers).toHaveBeenCalledTimes(1)
+  })
+
+  it('stays provisional without a search of the DHT, until the nodes that a search finds have had time to answer', async () => {
+    const { clock, provisionalTimer, group, changeMembers, search } = setup()
+    search.isMissing = true
+    provisionalTimer.lead(group, true)
+    await clock.advance(299_999)
+    search.isMissing = false
+    await clock.advance(4_000)
+    expect(changeMembers).not.toHaveBeenCalled()
+    await clock.advance(2_000)
+    expect(changeMembers).toHaveBeenCalledTimes(1)
+  })
+
+  it('is established after ten minutes without a search', async () => {
+    const { clock, provisionalTimer, group, changeMembers, search } = setup()
+    search.isMissing = true
+    provisionalTimer.lead(group, true)
+    await clock.advance(599_000)
+    expect(changeMembers).not.toHaveBeenCalled()
+    await clock.advance(2_000)
     expect(changeMembers).toHaveBeenCalledTimes(1)
   })
 

@@ -21,7 +21,7 @@ export function simulatedNetwork (world: World, node: SimNode, components: RaftC
   const connections = { opened: (peer: string) => new SimConnection(world, node, peer) } as unknown as CommandConnections
   const log = components.logger.forComponent('raft')
   const addresses = new AddressKeeper(components, life.clock, log)
-  const routing = new DhtRouting({ components, addresses, clock: life.clock, kad: undefined, peers: undefined, log, warn: () => {} })
+  const routing = new DhtRouting({ components, addresses, clock: life.clock, kad: undefined, peers: undefined, bootstrapPeers: () => [], log, warn: () => {} })
   routing.start()
   return {
     links,

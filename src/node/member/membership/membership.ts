@@ -259,7 +259,8 @@ export class Membership {
       editPolicy: this.editPolicy,
       phaseMs: bootstrap.timeout,
       isProvisional: () => this.provisional,
-      hasRival: () => this.peers.otherGroups.list.length > 0
+      hasRival: () => this.peers.otherGroups.list.length > 0,
+      lacksSearch: () => this.peers.lacksSearch
     })
     const commandSets = commandSetOf(group.status().committedConfiguration) >= COMMAND_SET
       ? undefined
@@ -583,7 +584,7 @@ export class Membership {
       },
       meet: async (peer, limits) => await node.exchange.meet(peer, { namespace, keys: options.keys }, limits),
       witness: async (peer, limits) => await node.exchange.witness(peer, this.peers, limits),
-      search: options.useDht ? this.peers.search : undefined,
+      search: options.useDht && options.bootstrap.waitForAddresses !== false ? this.peers.search : undefined,
       onGap: gap => { (gap === undefined ? this.#missingPaths : this.#paths)?.set(gap) },
       onRefusingEntry: () => { node.formingNotice.lasts('refusal', this.notFormed) },
       entryPoints: () => options.bootstrap.waitForAddresses === false ? [] : node.entryPoints?.() ?? [],

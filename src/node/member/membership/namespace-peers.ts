@@ -70,17 +70,23 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
       // Much shorter than the time after which a node may found a group without the others.
       headStartMs: Math.min(MAX_HEAD_START_MS, bootstrap.timeout / 4),
       onFound: peer => { this.onNamed(peer, true) },
-      onContact: peer => { if (!this.candidates.has(peer)) this.onContact(peer) }
+      onContact: peer => { if (!this.candidates.has(peer)) this.onContact(peer) },
+      isAlone: () => this.clusterId() === undefined && !this.candidates.hasNamed,
+      onUnsearched: (problem, isRepeated) => {
+        const [state, risk] = isRepeated
+          ? ['still fails', 'would not notice a second group']
+          : ['has not worked', 'goes on without it, and may found a second group if there is one elsewhere']
+        node.warn(`The search for ${this.namespace} in the DHT ${state} (${problem}). This node ${risk}: ` +
+          'check that the nodes can dial each other', 'dht')
+      }
     })
   }
 
   /** See `FormationPorts.search`. */
-  readonly search = async (limitMs: number): Promise<void> => {
-    const problem = await this.#registration?.confirm(limitMs)
-    if (problem === undefined) return
-    this.init.node.warn(`The search for ${this.namespace} in the DHT has not worked for ${limitMs / 1_000} s (${problem}). This node ` +
-      'goes on without it, and may found a second group if there is one elsewhere: check that the nodes can dial each other', 'dht')
-  }
+  readonly search = async (limitMs: number): Promise<void> => { await this.#registration?.confirm(limitMs) }
+
+  /** See {@link Registration.lacksSearch}. */
+  get lacksSearch (): boolean { return this.#registration?.lacksSearch === true }
 
   close (): void {
     this.#stopWatching?.()

@@ -1,0 +1,32 @@
+import { describe, expect, it } from 'vitest'
+import { runScenario } from '../../support/mesh/scenario.js'
+import type { FoundingTimes } from './founding-time-process.js'
+import type { Joined } from './join-and-lock.js'
+import type { UnsearchedResult } from './unsearched-process.js'
+
+it.for([{ mode: 'expect', seed: 1 }, { mode: 'founders', seed: 2 }])('three more replicas in the mode $mode join their group, which their entry node does not know', async (settings, { signal }) => {
+  expect(await runScenario<Joined>('replicas', settings, signal)).toEqual({ groups: 1, lockHolders: 1 })
+})
+
+it('60 namespaces form about as fast as one, among 23 nodes', async ({ signal }) => {
+  const { usualSeconds, seconds } = await runScenario<FoundingTimes>('founding-time', { nodes: 23, namespaces: 60 }, signal)
+  expect(seconds).toBeLessThan(1.5 * usualSeconds)
+})
+
+it.for([0, 5])('a founding waits only once for 10 of 30 nodes that fall silent %i s after its start', async (after, { signal }) => {
+  const { usualSeconds, seconds } = await runScenario<FoundingTimes>('founding-time', { nodes: 30, namespaces: 1, silent: { nodes: 10, after } }, signal)
+  // The patience is six formation phases.
+  expect(seconds).toBeLessThan(7.5 * usualSeconds)
+})
+
+describe('a node that founds a group although its search has failed', () => {
+  it('warns, and merges with the first group if the DHT works again within ten minutes', async ({ signal }) => {
+    expect(await runScenario<UnsearchedResult>('unsearched', { mode: 'auto', minutes: 5 }, signal))
+      .toEqual({ warnings: [1, 1], wasProvisional: true, end: { groups: 1, alarms: 0, keys: ['first', 'second'] } })
+  })
+
+  it.for(['auto', 'expect'])('warns again in the mode %s, and both groups raise the alarm if the DHT works again later', async (mode, { signal }) => {
+    expect(await runScenario<UnsearchedResult>('unsearched', { mode, minutes: 13 }, signal))
+      .toEqual({ warnings: [1, 2], wasProvisional: false, end: { groups: 2, alarms: 2, keys: ['second'] } })
+  })
+})

@@ -1,0 +1,15 @@
+import { expect, it } from 'vitest'
+import { QueryQueue } from '../../src/formation/query-queue.js'
+import { ManualClock } from './clock.js'
+import type { Lane } from '../../src/formation/query-queue.js'
+
+it.each<[Lane, number, number]>([['awaited', 0, 16], ['awaited', 100, 4], ['eager', 0, 4]])('of %s queries, with timers that are %i ms late, %i run at once', async (lane, lateMs, most) => {
+  const clock = new ManualClock()
+  const late = { now: () => clock.now(), setTimer: (ms: number, fire: () => void) => clock.setTimer(ms + lateMs, fire) }
+  const queue = new QueryQueue(late, () => {})
+  let running = 0
+  for (let i = 0; i < 100; i++) queue.add({ lane: () => lane, run: async () => { await new Promise(() => { running++ }) } })
+  await clock.advance(10_000)
+  queue.stop()
+  expect([running, clock.pending]).toEqual([most, 0])
+})
