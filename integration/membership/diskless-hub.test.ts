@@ -1,9 +1,12 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { identify } from '@libp2p/identify'
 import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { createNode, raft, UnavailableError, UnknownNamespaceError } from '../../src/index.js'
 import { resolveKeyRing } from '../../src/api/options.js'
 import { startNode } from '../../src/create-node.js'
@@ -109,4 +112,19 @@ it.for([[listen], [[]]])("a program's own libp2p node serves requests while it r
   const whileRunning = served()
   await node.stop()
   expect([whileRunning, served()]).toEqual([addresses.length > 0 ? [COMMAND_PROTOCOL] : [], []])
+})
+
+it('a libp2p node serves the namespaces of its service with a disk, beside services without one', async () => {
+  const dataDir = await mkdtemp(join(tmpdir(), 'raftmesh-services-'))
+  const node = await createLibp2p({
+    addresses: { listen }, transports: [tcp()], connectionEncrypters: [noise()], streamMuxers: [yamux()],
+    services: { identify: identify(), before: raft(), member: raft({ dataDir }), after: raft() }
+  })
+  onTestFinished(async () => {
+    await node.stop()
+    await rm(dataDir, { recursive: true, force: true })
+  })
+  await (await node.services.member.join(NAMESPACE, { bootstrap: { mode: 'force' } })).set('key', 'value')
+  await using other = await createNode({ bootstrap: node.getMultiaddrs() })
+  expect(await other.client(NAMESPACE).keys()).toEqual(['key'])
 })

@@ -1,4 +1,6 @@
-import { AdvertisedNamespaces, CommandConnections, CommandServer, LinkManager, PartialFrames, peerIdOf } from '../../wire/index.js'
+import {
+  AdvertisedNamespaces, COMMAND_PROTOCOL, CommandConnections, CommandServer, LinkManager, PartialFrames, peerIdOf
+} from '../../wire/index.js'
 import { carryingRelay, relaysOf } from '../../net/peers/relays.js'
 import { AddressKeeper } from '../../net/peers/address-keeper.js'
 import { DirectPaths } from '../../net/peers/direct-paths.js'
@@ -37,6 +39,9 @@ export interface Libp2pNetworkInit extends
   /** Returns the relays at which this node has a reservation. Undefined on a node without the relay service. */
   readonly reservedRelays: () => readonly string[] | undefined
 }
+
+/** The registrars at which a service without a disk serves requests. A second service on that libp2p node takes over if it has a disk. */
+const servedWithoutDisk = new WeakSet<object>()
 
 /** The network of a node on libp2p. */
 export class Libp2pNetwork implements NodeNetwork {
@@ -132,9 +137,15 @@ export class Libp2pNetwork implements NodeNetwork {
 
   /** A node without a disk has no links. It serves requests if it listens, because others may then have it as their bootstrap node. */
   async listen (): Promise<void> {
-    const { hasDisk, components: { addressManager } } = this.init
-    if (hasDisk) await this.links.start()
-    if (hasDisk || addressManager.getListenAddrs().length > 0) await this.server.start()
+    const { hasDisk, components: { addressManager, registrar } } = this.init
+    if (hasDisk) {
+      await this.links.start()
+      if (servedWithoutDisk.delete(registrar)) await registrar.unhandle(COMMAND_PROTOCOL)
+    } else {
+      if (addressManager.getListenAddrs().length === 0 || registrar.getProtocols().includes(COMMAND_PROTOCOL)) return
+      servedWithoutDisk.add(registrar)
+    }
+    await this.server.start()
   }
 
   async closeRequests (): Promise<void> {
