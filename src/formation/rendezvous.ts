@@ -4,6 +4,7 @@ import * as Digest from 'multiformats/hashes/digest'
 import { backoffMs } from '../base/async/backoff.js'
 import { defer } from '../base/async/deferred.js'
 import { LinkedSignal, limited } from '../base/async/signals.js'
+import { GREETING_MS } from './pure/timings.js'
 import { elapsed } from './pure/wording.js'
 import { QueryQueue } from './query-queue.js'
 import type { Lane, Query } from './query-queue.js'
@@ -319,10 +320,12 @@ export class Registration {
   #limit (waiting: Confirmation): void {
     const { clock, deadlines, workedAt } = this.around
     if (!waiting.hasBegun) waiting.since = Math.max(waiting.since, workedAt)
-    const left = waiting.since + waiting.limitMs - clock.now()
+    // On a busy machine, a query that works can take longer than a short formation phase.
+    const limitMs = this.#problem === undefined ? Math.max(waiting.limitMs, GREETING_MS) : waiting.limitMs
+    const left = waiting.since + limitMs - clock.now()
     waiting.limit?.cancel()
     if (left > 0) waiting.limit = deadlines.add(left, () => { this.#limit(waiting) })
-    else this.#giveUp(`${this.#problem ?? 'no query has ended'}, after ${elapsed(waiting.limitMs)}`)
+    else this.#giveUp(`${this.#problem ?? 'no query has ended'}, after ${elapsed(limitMs)}`)
   }
 
   #giveUp (problem: string): void {
@@ -416,6 +419,7 @@ export class Registration {
     }
     const problem = this.#problem = (failure.reason as Error).message
     log('the %s of %s has failed: %s', what, this.seeker.namespace, problem)
+    if (this.#confirmation !== undefined) this.#limit(this.#confirmation)
     if (clock.now() - (this.#warnedAt ?? Infinity) >= WARN_AGAIN_MS && !this.#isClosed && this.lacksSearch) this.#warn(problem, true)
     return false
   }

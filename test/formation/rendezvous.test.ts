@@ -257,6 +257,13 @@ describe('a founder', () => {
     expect(outcomes).toEqual(['no peer has responded, after 60000 ms'])
   })
 
+  it.each([[false, undefined], [true, 'no peer has responded, after 600 ms']])('with a short limit waits for slow queries until one fails (%s)', async (lonely, outcome) => {
+    Object.assign(dht, { lonely, delay: 2_000 })
+    const outcomes = confirm(enterMany(1)[0], 600)
+    await clock.advance(lonely ? 2_100 : 4_100)
+    expect(outcomes).toEqual([outcome])
+  })
+
   it('goes on searching and warning after that, until a search has worked', async () => {
     dht.lonely = true
     const place = await enter()
