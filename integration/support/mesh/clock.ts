@@ -33,6 +33,7 @@ export class TestClock {
   readonly #timers = new TimerQueue(() => this.now())
   readonly #dilation: number
   #skipped = 0
+  #wallSteps = 0
   /** Least time by which the clock moves on, in ms, and the time until which it does so. */
   #stride = { ms: 0, until: 0 }
 
@@ -65,6 +66,9 @@ export class TestClock {
     await this.sleep(ms)
   }
 
+  /** Sets the wall clock of all nodes ahead, or back. Timers and `performance.now` do not notice, as after a suspension on Linux. */
+  stepWall (ms: number): void { this.#wallSteps += ms }
+
   /** Checks a condition ten times a second. Returns false if it does not hold within `limitMs`. */
   async until (condition: () => boolean | Promise<boolean>, limitMs: number): Promise<boolean> {
     for (const end = this.now() + limitMs; !await condition(); await this.sleep(100)) if (this.now() >= end) return false
@@ -90,7 +94,7 @@ export class TestClock {
 
   #replaceClocks (): void {
     const origin = Date.now() - this.now()
-    const wall = (): number => Math.floor(origin + this.now())
+    const wall = (): number => Math.floor(origin + this.#wallSteps + this.now())
     performance.now = () => this.now()
     Date.now = wall
     globalThis.Date = new Proxy(Date, { construct: (target, args, derived) => Reflect.construct(target, args.length === 0 ? [wall()] : args, derived) as Date })

@@ -1,5 +1,6 @@
 import { MemoryDatastore } from 'datastore-core'
 import { Key } from 'interface-datastore'
+import { systemClock } from '../../base/async/clock.js'
 import { peerIdOrNone } from '../peers/addresses.js'
 import { NEAREST } from './distance.js'
 import type { AbortOptions, PeerId, PeerStore } from '@libp2p/interface'
@@ -11,6 +12,8 @@ const MAX_RECORDS = 16_384
 const MAX_BYTES = 1_024
 /** Maximum number of providers in a response. A search ends at twenty, so dead ones could otherwise hide the others. */
 export const MAX_NAMED = NEAREST - 1
+/** Age up to which kad-dht's sweep does not see a record, in ms. It judges by the wall clock, which may step ahead by days. */
+const FRESH_MS = 24 * 60 * 60_000
 /** Prefix by which kad-dht reads the providers of one key. */
 const PROVIDERS_OF_KEY = /\/provider\/[^/]+$/
 /** Name of a provider record: that prefix, and the provider's peer id. */
@@ -32,8 +35,8 @@ export interface ProviderWatch {
  * peers change.
  */
 export class DhtRecords extends MemoryDatastore {
-  /** Keys of all records, the oldest first. */
-  readonly #keys = new Set<string>()
+  /** Keys of all records with their monotonic times, the oldest first. */
+  readonly #keys = new Map<string, number>()
   /** The providers of each key by its prefix, the oldest record first. */
   readonly #providers = new Map<string, Set<string>>()
   /** Number of records of each provider. */
@@ -48,13 +51,14 @@ export class DhtRecords extends MemoryDatastore {
 
   /**
    * Names the live providers of a key first, and of those the ones that have announced themselves last. A shorter validity would
-   * not do, because a node with thousands of namespaces needs hours to renew all its records. kad-dht's hourly sweep sees all records, and
-   * deletes them after two days.
+   * not do, because a node with thousands of namespaces needs hours to renew all its records. kad-dht's hourly sweep deletes them after
+   * two days.
    */
   override async * query (query: Query, options?: AbortOptions): AsyncGenerator<Pair> {
     const { prefix = '' } = query
     if (!PROVIDERS_OF_KEY.test(prefix)) {
-      yield * super.query(query, options)
+      const isOld = ({ key }: Pair): boolean => systemClock.now() - (this.#keys.get(key.toString()) ?? Infinity) >= FRESH_MS
+      yield * super.query(prefix.endsWith('/provider') ? { ...query, filters: [isOld, ...query.filters ?? []] } : query, options)
       return
     }
     const providers = [...this.#providers.get(prefix) ?? []].reverse()
@@ -79,7 +83,7 @@ export class DhtRecords extends MemoryDatastore {
     if (value.byteLength > MAX_BYTES) throw new RangeError(`The DHT record has ${value.byteLength} bytes, at most ${MAX_BYTES} are allowed`)
     const name = key.toString()
     this.delete(key)
-    this.#keys.add(name)
+    this.#keys.set(name, systemClock.now())
     const [, prefix, peer] = PROVIDER_RECORD.exec(name) ?? []
     if (prefix !== undefined) {
       this.#providers.set(prefix, (this.#providers.get(prefix) ?? new Set<string>()).add(peer))
@@ -87,7 +91,7 @@ export class DhtRecords extends MemoryDatastore {
       if (!this.#isSelf(peer)) this.#watch?.onProvider(peer)
     }
     if (this.#keys.size > MAX_RECORDS) {
-      const [oldest] = this.#keys
+      const [oldest] = this.#keys.keys()
       this.delete(new Key(oldest))
     }
     return super.put(key, value, options) as Key

@@ -2,7 +2,9 @@ import { CODE_P2P } from '@multiformats/multiaddr'
 import { Repeater } from '../../base/async/repeater.js'
 import { dropOldest } from '../../base/drop-oldest.js'
 import { asError } from '../../errors.js'
+import { extendAges } from '../../libp2p/peer-store-ages.js'
 import { peerIdOf } from '../../wire/index.js'
+import { ClockSteps } from './clock-steps.js'
 import { MAX_ADDRESSES, readRecord, signRecord } from './peer-record.js'
 import { rewriteAddresses } from './stored-addresses.js'
 import type { SignedAddresses } from './peer-record.js'
@@ -15,7 +17,7 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 
 /** Time after which the addresses of a peer are written again, in ms. The peer store forgets them after an hour. */
 const RENEW_MS = 20 * 60_000
-/** Time between two looks for peers that are due, in ms. It is short, because the wall clock jumps when a machine wakes up. */
+/** Time between two looks for peers that are due, in ms. */
 const LOOK_MS = 60_000
 /** Time between two passes over the peer store, in ms. */
 const SWEEP_MS = 30 * 60_000
@@ -48,6 +50,9 @@ type KeeperComponents = Pick<RaftComponents, 'addressManager' | 'connectionManag
  *
  * A signed record replaces all other addresses. Otherwise anybody could name many wrong addresses for a member, and libp2p, which dials 25
  * at most, would never reach the right one.
+ *
+ * The peer store expires by the wall clock. After a step of that clock, the keeper renews all addresses at once. The peer store's ages grow
+ * by the step, so that no read before the renewal misses an address or deletes a row.
  */
 export class AddressKeeper {
   readonly #learned = new Map<string, Learned>()
@@ -58,6 +63,8 @@ export class AddressKeeper {
   /** The last task for each peer that has one. */
   readonly #tasks = new Map<string, Promise<unknown>>()
   readonly #users = new Set<AddressUser>()
+  readonly #steps: ClockSteps
+  #restoreAges: (() => void) | undefined
   #own: { readonly addresses: string, readonly record: Promise<Uint8Array> } | undefined
   #upkeep: Repeater | undefined
   #sweptAt = -Infinity
@@ -65,13 +72,22 @@ export class AddressKeeper {
   // An address may be about to expire when its peer connects.
   readonly #onIdentify = ({ detail: { peerId } }: Libp2pEvents['peer:identify']): void => { void this.#renewIfDue(peerId.toString()) }
 
-  constructor (private readonly libp2p: KeeperComponents, private readonly clock: Clock, private readonly log: Log) {}
+  constructor (private readonly libp2p: KeeperComponents, private readonly clock: Clock, private readonly log: Log) {
+    this.#steps = new ClockSteps(clock)
+  }
 
   start (): void {
     this.libp2p.events.addEventListener('peer:identify', this.#onIdentify)
     this.#sweptAt = this.clock.now() - SWEEP_MS + LOOK_MS
     const onError = (error: unknown): void => { this.log.error('could not remove old peers from the peer store: %e', error) }
     this.#upkeep = new Repeater(this.clock, async stopping => await this.#attend(stopping.signal), onError, LOOK_MS)
+    this.#steps.onStep = () => {
+      for (const cache of [this.#renewedAt, this.#noted]) cache.clear()
+      for (const [peer, learned] of this.#learned) this.#learned.set(peer, { ...learned, until: -Infinity })
+      // Later, because the peer store may be in the middle of a read.
+      queueMicrotask(() => { this.#upkeep?.kick() })
+    }
+    this.#restoreAges = extendAges(this.libp2p.peerStore, ageMs => this.#steps.aheadMs(ageMs))
     this.#upkeep.kick()
   }
 
@@ -79,6 +95,7 @@ export class AddressKeeper {
     this.libp2p.events.removeEventListener('peer:identify', this.#onIdentify)
     await this.#upkeep?.stop()
     await Promise.allSettled(this.#tasks.values())
+    this.#restoreAges?.()
   }
 
   /** Keeps the addresses of the peers that `user` names, for as long as this node runs. */
@@ -110,8 +127,7 @@ export class AddressKeeper {
     try {
       await this.#inTurn(key, async () => {
         await rewriteAddresses(this.libp2p, peer, stored => {
-          const { addresses = [], peerRecordEnvelope } = stored ?? {}
-          return { addresses: [...addresses, ...news.map(multiaddr => ({ multiaddr, isCertified: false }))], peerRecordEnvelope }
+          return { addresses: [...stored?.addresses ?? [], ...news.map(multiaddr => ({ multiaddr, isCertified: false }))] }
         })
       })
     } catch (error) {
@@ -146,7 +162,8 @@ export class AddressKeeper {
     const addresses = this.libp2p.addressManager.getAddresses()
     const text = addresses.join()
     if (this.#own?.addresses !== text) {
-      const seq = BigInt(Math.floor(this.clock.wall()))
+      // Peers ignore a record that seems older than one from before a step back.
+      const seq = BigInt(Math.floor(this.#steps.highestWall()))
       this.#own = { addresses: text, record: signRecord(this.libp2p.privateKey, addresses, seq) }
     }
     return await this.#own.record
@@ -186,7 +203,8 @@ export class AddressKeeper {
       newest = given === undefined || (own !== undefined && own.seq > given.seq) ? own : given
       if (newest === undefined) return { addresses: stored?.addresses ?? [] }
       const addresses = newest.addresses.map(multiaddr => ({ multiaddr, isCertified: true }))
-      return { addresses: [...addresses, ...this.#dialled(stored)], peerRecordEnvelope: envelopes[newest === given ? 0 : 1] }
+      const others = newest === own && isOfProgram(stored) ? stored?.addresses ?? [] : this.#dialled(stored)
+      return { addresses: [...addresses, ...others], peerRecordEnvelope: envelopes[newest === given ? 0 : 1] }
     })
     put(this.#renewedAt, peer.toString(), this.clock.wall())
     return newest
@@ -202,7 +220,8 @@ export class AddressKeeper {
   }
 
   async #attend (stopping: AbortSignal): Promise<number> {
-    const { connectionManager, peerStore } = this.libp2p
+    const { connectionManager } = this.libp2p
+    this.#steps.check()
     const connected = connectionManager.getConnections().map(({ remotePeer }) => remotePeer.toString())
     for (const peer of new Set([...connected, ...[...this.#users].flatMap(user => [...user.peers()])])) {
       stopping.throwIfAborted()
@@ -211,10 +230,28 @@ export class AddressKeeper {
     for (const peer of this.#renewedAt.keys()) if (this.#isDue(peer)) this.#renewedAt.delete(peer)
     if (this.clock.now() - this.#sweptAt >= SWEEP_MS) {
       this.#sweptAt = this.clock.now()
-      // The peer store deletes an expired row only when it reads it.
-      await peerStore.forEach(() => { stopping.throwIfAborted() })
+      await this.#sweep(stopping)
     }
     return LOOK_MS
+  }
+
+  /**
+   * The peer store deletes an expired row only when it reads it. `forEach` does that without the row's lock, and would delete the new row
+   * of a peer that has just returned. So a filter holds back all rows, and `has` reads those that may have expired.
+   */
+  async #sweep (stopping: AbortSignal): Promise<void> {
+    const { peerStore } = this.libp2p
+    const old: PeerId[] = []
+    const collect = ({ id, addresses }: Peer): boolean => {
+      stopping.throwIfAborted()
+      if (addresses.length === 0) old.push(id)
+      return false
+    }
+    await peerStore.all({ filters: [collect] })
+    for (const id of old) {
+      stopping.throwIfAborted()
+      await peerStore.has(id)
+    }
   }
 
   #isDue (peer: string): boolean { return Math.abs(this.clock.wall() - (this.#renewedAt.get(peer) ?? -Infinity)) >= RENEW_MS }
@@ -240,6 +277,11 @@ export class AddressKeeper {
       if (this.#tasks.get(peer) === running) this.#tasks.delete(peer)
     }
   }
+}
+
+/** Returns whether a peer is known not to run raftmesh. The program may need all its addresses. */
+function isOfProgram (stored: Peer | undefined): boolean {
+  return stored !== undefined && stored.protocols.length > 0 && !stored.protocols.some(name => name.startsWith('/raft/'))
 }
 
 function withoutPeer (address: Multiaddr, peer: string): Multiaddr {

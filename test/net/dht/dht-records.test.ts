@@ -1,7 +1,8 @@
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { Key } from 'interface-datastore'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
+import { systemClock } from '../../../src/base/async/clock.js'
 import { DhtRecords } from '../../../src/net/dht/dht-records.js'
 
 const [self, ...peers] = await Promise.all(Array.from({ length: 31 }, async () => peerIdFromPrivateKey(await generateKeyPair('Ed25519'))))
@@ -39,4 +40,15 @@ it('names live providers before lost ones, the newest first, and too few to end 
   expect(records.hasProvider(names[0])).toBe(true)
   records.delete(keyOf(names[0]))
   expect(records.hasProvider(names[0])).toBe(false)
+})
+
+it('shows a record to the sweep of kad-dht only after a day of monotonic time', async () => {
+  const records = new DhtRecords({ peerId: self, peerStore: { has: async () => true } })
+  using now = vi.spyOn(systemClock, 'now').mockReturnValue(0)
+  records.put(new Key('/dht/provider/place/old'), Uint8Array.of(1))
+  now.mockReturnValue(25 * 60 * 60_000)
+  records.put(new Key('/dht/provider/place/new'), Uint8Array.of(1))
+  const swept: string[] = []
+  for await (const { key } of records.query({ prefix: '/dht/provider' })) swept.push(key.baseNamespace())
+  expect(swept).toEqual(['old'])
 })

@@ -1,17 +1,18 @@
 import '../../../src/base/polyfill.js'
 import { generateKeyPair } from '@libp2p/crypto/keys'
-import { peerIdFromPrivateKey } from '@libp2p/peer-id'
+import { peerIdFromPrivateKey, peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { AddressKeeper } from '../../../src/net/peers/address-keeper.js'
 import { MAX_ADDRESSES, readRecord, signRecord } from '../../../src/net/peers/peer-record.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
-import type { Connection, Libp2pEvents, PeerStore, TypedEventTarget } from '@libp2p/interface'
+import type { Connection, Libp2pEvents, Peer, PeerStore, TypedEventTarget } from '@libp2p/interface'
 
 const [own, key, other] = await Promise.all(Array.from({ length: 3 }, async () => await generateKeyPair('Ed25519')))
 const peer = peerIdFromPrivateKey(key)
 const address = (n: number): ReturnType<typeof multiaddr> => multiaddr(`/ip4/192.0.2.1/tcp/${n}`)
+const HOUR = 60 * 60_000
 const [one, two] = [address(1), address(2)]
 
 let clock: ManualClock
@@ -46,6 +47,13 @@ async function pass (minutes: number): Promise<void> {
     await clock.advance(60_000)
     await keeper.written(peer)
   }
+}
+
+/** Moves the clocks, and fires no timer. */
+function step (wallMs: number, monotonicMs = 0): void {
+  vi.setSystemTime(Date.now() + wallMs)
+  const [wall, now] = [clock.wall.bind(clock), clock.now.bind(clock)]
+  Object.assign(clock, { wall: () => wall() + wallMs, now: () => now() + monotonicMs })
 }
 
 describe('the address of a peer that another peer reports', () => {
@@ -153,10 +161,8 @@ describe('the addresses of a peer', () => {
     keeper.keep({ peers: () => [peer.toString()], recordOf: () => record })
     keeper.start()
     await expectForHours(2, [String(one)])
-    const sleepMs = 10 * 60 * 60_000
-    vi.setSystemTime(Date.now() + sleepMs)
-    const wall = clock.wall.bind(clock)
-    vi.spyOn(clock, 'wall').mockImplementation(() => wall() + sleepMs)
+    step(10 * HOUR)
+    await peerStore.delete(peer)
     await expectForHours(1, [String(one)])
   })
 
@@ -183,16 +189,77 @@ describe('the addresses of a peer', () => {
     expect(await stored()).toEqual([`${String(one)} (not signed)`])
   })
 
-  it('are written without the loss of a change that comes at the same moment', async () => {
+  it.each([
+    ['steps ahead by an hour', HOUR, 0], ['steps ahead by a day', 24 * HOUR, 0], ['was not read for a day', 24 * HOUR, 24 * HOUR],
+    ['steps back by a day', -24 * HOUR, 0]
+  ])('stay with their row when the wall clock %s, and those of other peers still expire', async (_, wallMs, monotonicMs) => {
+    const stranger = peerIdFromPrivateKey(other)
+    await peerStore.consumePeerRecord(await signRecord(key, [one], 1n))
+    await peerStore.merge(peer, { protocols: ['/x'], tags: { mine: { value: 7 } } })
+    connections = [{ remotePeer: peer, direction: 'inbound' }]
+    keeper.start()
+    await pass(15)
+    await keeper.note(stranger, [two])
+    const save = vi.spyOn(peerStore, 'save')
+    step(wallMs, monotonicMs)
+    expect(await peerStore.get(peer)).toMatchObject({ addresses: [{ multiaddr: one }], protocols: ['/x'], tags: new Map([['mine', { value: 7 }]]) })
+    await clock.advance(0)
+    await keeper.written(peer)
+    expect(save).toHaveBeenCalledTimes(1)
+    expect(await keeper.note(stranger, [two])).toBe(true)
+    await expectForHours(2, [String(one)])
+    expect((await peerStore.get(stranger)).addresses).toEqual([])
+  })
+
+  it('all stay if it does not run raftmesh, also with a record that raftmesh cannot read', async () => {
+    await peerStore.consumePeerRecord(await signRecord(key, [one], 1n))
+    await peerStore.merge(peer, { protocols: ['/x'], multiaddrs: [two] })
+    connections = [{ remotePeer: peer, direction: 'inbound' }]
+    keeper.start()
+    await expectForHours(1, [String(one), `${String(two)} (not signed)`])
+    const peerRecordEnvelope = new Uint8Array(5_000)
+    await peerStore.patch(peer, { peerRecordEnvelope })
+    await pass(21)
+    expect((await peerStore.get(peer)).peerRecordEnvelope).toEqual(peerRecordEnvelope)
+  })
+
+  it('are written without the loss of an RSA key', async () => {
+    const rsa = await generateKeyPair('RSA', 1_024)
+    const id = peerIdFromString(peerIdFromPrivateKey(rsa).toString())
+    await peerStore.save(id, { publicKey: rsa.publicKey })
+    await keeper.note(id, [one])
+    expect((await peerStore.get(id)).id.publicKey?.equals(rsa.publicKey)).toBe(true)
+  })
+
+  it('are not swept away if it returns while the sweep reads its expired row', async () => {
+    await peerStore.merge(peer, { protocols: ['/old'] })
+    vi.setSystemTime(Date.now() + 7 * HOUR)
+    const { datastore } = (peerStore as unknown as { store: { datastore: { _all: () => Iterable<unknown> | AsyncIterable<unknown> } } }).store
+    const rows = [...datastore._all() as Iterable<unknown>]
+    const read = vi.spyOn(datastore, '_all').mockImplementation(async function * () {
+      await peerStore.merge(peer, { protocols: ['/new'] })
+      yield * rows
+    })
+    keeper.start()
+    await pass(2)
+    expect(read).toHaveBeenCalled()
+    expect((await peerStore.get(peer)).protocols).toEqual(['/new'])
+  })
+
+  it('are written without undoing a change that comes at the same moment, not even briefly', async () => {
     await keeper.learn(peer, await signRecord(key, [one], 1n))
+    const rows: Peer[] = []
+    events.addEventListener('peer:update', ({ detail }) => { rows.push(detail.peer) })
     const save = peerStore.save.bind(peerStore)
     vi.spyOn(peerStore, 'save').mockImplementationOnce(async (...args) => {
-      await peerStore.merge(peer, { tags: { mine: { value: 7 } } })
-      return await save(...args)
+      const changing = peerStore.merge(peer, { protocols: ['/x'], tags: { mine: { value: 7, ttl: 5_000 } }, metadata: { name: Uint8Array.of(1) } })
+      return (await Promise.all([save(...args), changing]))[0]
     })
     await keeper.learn(peer, await signRecord(key, [two], 2n))
     expect(await stored()).toEqual([String(two)])
-    expect([...(await peerStore.get(peer)).tags.keys()]).toEqual(['mine'])
+    expect(rows.map(({ protocols, tags, metadata }) => [...protocols, ...tags.keys(), ...metadata.keys()].join())).toEqual(['/x,mine,name', '/x,mine,name'])
+    await pass(1)
+    expect((await peerStore.get(peer)).tags.size).toBe(0)
   })
 })
 
@@ -208,6 +275,15 @@ describe('the address record for other peers', () => {
     const get = vi.spyOn(peerStore, 'get')
     await Promise.all([keeper.recordOf(peer.toString()), keeper.recordOf(peer.toString())])
     expect(get).toHaveBeenCalledTimes(1)
+  })
+
+  it('of this node is newer than its last one, although the wall clock has stepped back', async () => {
+    const seq = async (): Promise<bigint> => readRecord(peerIdFromPrivateKey(own), await keeper.own())?.seq ?? 0n
+    const before = await seq()
+    await pass(1)
+    step(-HOUR)
+    listening = [address(10)]
+    expect(await seq()).toBeGreaterThan(before)
   })
 
   it('of this node contains its current addresses', async () => {
