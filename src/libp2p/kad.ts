@@ -14,10 +14,14 @@ export interface Kad extends TypedEventTarget<{ peer: CustomEvent<PeerInfo> }> {
   }
 }
 
-/** Returns the kad-dht among the services of a node, if there is one. Of several, it returns the one with this protocol. */
-export function findKad (components: object, protocol: string): Kad | undefined {
-  const all = Object.values((components as { components?: object }).components ?? {}).filter(isKad)
-  return all.find(kad => kad.protocol === protocol) ?? all.at(0)
+/** Returns the kad-dhts among the services of a node. */
+export function findKads (components: object): Kad[] {
+  return Object.values((components as { components?: object }).components ?? {}).filter(isKad)
+}
+
+/** Returns whether the routing table of a kad-dht has a peer. */
+export function hasInTable (kad: Kad, peer: PeerId): boolean {
+  return [...kad.routingTable.kb.toIterable()].some(({ peerId }) => peerId.equals(peer))
 }
 
 function isKad (service: unknown): service is Kad {

@@ -1,10 +1,11 @@
 import { byteStream } from '@libp2p/utils'
 import { backoffMs } from '../base/async/backoff.js'
-import { limited } from '../base/async/signals.js'
+import { limited, pause } from '../base/async/signals.js'
 import { asError, ClosedError } from '../errors.js'
 import { bytesReceived } from '../libp2p/bytes-received.js'
 import { COMMAND_PROTOCOL, unhandle } from '../wire/index.js'
 import { probe } from './peers/probe.js'
+import { servesProgram } from './peers/program-streams.js'
 import type { RaftComponents } from './peers/raft-components.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 import type { Connection, Logger, PeerId, Stream } from '@libp2p/interface'
@@ -22,6 +23,8 @@ const IDLE_MS_PER_NAMESPACE = 500
 /** Pauses between the questions to a peer that needs the connection. */
 const ASK_AGAIN = { minMs: 30_000, maxMs: 10 * 60_000 }
 const ANSWER_MS = 5_000
+/** Time between two checks whether new streams have agreed on their protocols, in ms. */
+const NEGOTIATION_MS = 50
 /** Number of looks without received data after which a connection is probed, and after which it is closed. libp2p pings every 10 s. */
 const PROBE_LOOKS = 3
 const SILENT_LOOKS = 9
@@ -127,8 +130,9 @@ export class IdleConnections {
     const bytes = bytesReceived(connection)
     use.silentLooks = bytes === use.bytes && !hasOwnStream(connection) ? use.silentLooks + 1 : 0
     use.bytes = bytes
-    if (use.silentLooks >= SILENT_LOOKS) connection.abort(new Error('the connection has gone silent'))
-    else if (use.silentLooks % PROBE_LOOKS === PROBE_LOOKS - 1) {
+    if (use.silentLooks >= SILENT_LOOKS && !servesProgram(connection, this.init.clock)) {
+      connection.abort(new Error('the connection has gone silent'))
+    } else if (use.silentLooks % PROBE_LOOKS === PROBE_LOOKS - 1) {
       void probe(connection, this.#stopping.signal).then(hasAnswered => { if (hasAnswered) use.silentLooks = 0 })
     }
   }
@@ -143,7 +147,8 @@ export class IdleConnections {
     const { clock, namespaces, isNeeded } = this.init
     const use = this.#useOf(connection)
     this.#noteUse(connection, use)
-    return !use.isKept && clock.now() - use.usedAt >= IDLE_MS + namespaces() * IDLE_MS_PER_NAMESPACE && !isNeeded(connection.remotePeer)
+    if (use.isKept || servesProgram(connection, clock)) return false
+    return clock.now() - use.usedAt >= IDLE_MS + namespaces() * IDLE_MS_PER_NAMESPACE && !isNeeded(connection.remotePeer)
   }
 
   async #release (connection: Connection, use: Use): Promise<void> {
@@ -151,10 +156,13 @@ export class IdleConnections {
     const isAgreed = await limited(clock, ANSWER_MS, this.#stopping.signal, async signal => {
       const stream = await connection.newStream(RELEASE_PROTOCOL, { signal })
       try {
-        return (await byteStream(stream).read({ bytes: 1, signal })).get(0) === 1
+        if ((await byteStream(stream).read({ bytes: 1, signal })).get(0) !== 1) return false
       } finally {
         stream.abort(new Error('the question is over'))
       }
+      // A stream that is just being opened may be the program's.
+      while (connection.streams.some(({ protocol }) => protocol === '')) await pause(clock, NEGOTIATION_MS, signal)
+      return true
     })
     if (!isAgreed || !this.#isIdle(connection)) return
     use.releasedUntil = clock.now() + LOOK_MS

@@ -6,6 +6,7 @@ import { chooseProviders } from '../../libp2p/kad.js'
 import { peerIdOf, usableConnections } from '../../wire/index.js'
 import { storedPeer } from '../peers/stored-addresses.js'
 import { MAX_NAMED } from './dht-records.js'
+import { DHT_PROTOCOL } from './dht-protocol.js'
 import { distanceFrom, isNear, isWanted, NEAREST } from './distance.js'
 import { LostPeers } from './lost-peers.js'
 import type { DhtRecords, ProviderState } from './dht-records.js'
@@ -137,6 +138,8 @@ export class DhtPeers {
 
   /** A node that only has clients needs only some peers to begin its own queries with. */
   #isWanted (distance: Distance, others: readonly Distance[]): boolean {
+    // A DHT that the program has made keeps all its live peers.
+    if (this.init.records === undefined) return true
     return this.#isSought ? isWanted(distance, others) : others.length < NEAREST / 2
   }
 
@@ -153,7 +156,9 @@ export class DhtPeers {
   async #nameable (providers: readonly PeerId[]): Promise<PeerId[]> {
     const { peerId: self, peerStore } = this.init.components
     const isLive = (peer: PeerId): number => Number(peer.equals(self) || this.#connectionTo(peer) !== undefined)
-    const first = providers.toSorted((a, b) => isLive(b) - isLive(a)).slice(0, MAX_NAMED)
+    // A DHT with another protocol also has the program's own keys.
+    const most = this.init.kad.protocol === DHT_PROTOCOL ? MAX_NAMED : Infinity
+    const first = providers.toSorted((a, b) => isLive(b) - isLive(a)).slice(0, most)
     const areStored = await Promise.all(first.map(async peer => await peerStore.has(peer)))
     return first.filter((_, i) => areStored[i])
   }

@@ -1,6 +1,7 @@
 import { isPeerId, KEEP_ALIVE, peerDiscoverySymbol } from '@libp2p/interface'
 import { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
 import { systemClock } from '../../base/async/clock.js'
+import { findKads, hasInTable } from '../../libp2p/kad.js'
 import { DHT_PROTOCOL } from './dht-protocol.js'
 import { DhtRecords } from './dht-records.js'
 import type { DhtPeers } from './dht-peers.js'
@@ -38,10 +39,11 @@ export class OwnDht {
   constructor (private readonly isServer: boolean, private readonly patches: Libp2pPatches) {}
 
   readonly service = (components: KadDHTComponents): KadDHT => {
+    const isInOtherDht = (peer: PeerId): boolean => findKads(components).some(kad => kad.protocol !== DHT_PROTOCOL && hasInTable(kad, peer))
     const replaced = {
       datastore: this.records = new DhtRecords(components),
       connectionManager: this.#connectionManager(components.connectionManager),
-      peerStore: peerStoreFor(components.peerStore, peer => this.users?.seenAt(peer)),
+      peerStore: peerStoreFor(components.peerStore, peer => this.users?.seenAt(peer), isInOtherDht),
       // kad-dht pings each peer before it adds that to its table.
       ping: { ping: this.#ping(components) }
     }
@@ -92,7 +94,7 @@ type KadPeerStore = Pick<PeerStore, 'all' | 'get' | 'getInfo'> & { merge: (...ar
  * kad-dht takes the addresses in its responses from `get` and `getInfo`. They include the one at which this node has observed the peer. A
  * server in a cloud knows only its private address, and in a large mesh, no node that the requester believes may be connected to it.
  */
-function peerStoreFor (stock: PeerStore, seenAt: DhtUsers['seenAt']): KadPeerStore {
+function peerStoreFor (stock: PeerStore, seenAt: DhtUsers['seenAt'], isInOtherDht: (peer: PeerId) => boolean): KadPeerStore {
   const infos = new Map<string, Promise<PeerInfo>>()
   const observed = (peer: PeerId, stored: readonly Multiaddr[]): Multiaddr[] => {
     const address = seenAt(peer)
@@ -115,7 +117,10 @@ function peerStoreFor (stock: PeerStore, seenAt: DhtUsers['seenAt']): KadPeerSto
     // kad-dht tags the nearest peers that it has ever seen, so that libp2p redials them, and stores a row for one that died long ago
     // when it removes the tag. DhtPeers stays connected to the present ones.
     merge: async (peer, data, options) => {
-      if (!Object.keys(data.tags ?? {}).some(name => name.startsWith(KEEP_ALIVE))) await stock.merge(peer, data, options)
+      const tags = Object.entries(data.tags ?? {})
+      if (tags.some(([name]) => name.startsWith(KEEP_ALIVE))) return
+      // All kad-dhts of a node tag the peers of their tables under one name.
+      if (!tags.some(([, tag]) => tag === undefined) || !isInOtherDht(peer)) await stock.merge(peer, data, options)
     }
   }
 }

@@ -1,6 +1,7 @@
 import { Backoff } from '../../base/async/backoff.js'
 import { asError } from '../../errors.js'
 import { COMMAND_PROTOCOL, usableConnections } from '../../wire/index.js'
+import { servesProgram } from './program-streams.js'
 import { relaysOf } from './relays.js'
 import { isCircuit } from './addresses.js'
 import type { PeerDialer } from './peer-dialer.js'
@@ -143,7 +144,7 @@ export class DirectPaths {
       this.#leaveRelays(relayed, present)
       if (!present.some(carriesRaft)) return
       for (const idle of present.filter(({ direct, streams }) => !direct && streams.length === 0)) {
-        idle.close().catch((error: unknown) => { idle.abort(asError(error)) })
+        if (!servesProgram(idle, this.init.clock)) idle.close().catch((error: unknown) => { idle.abort(asError(error)) })
       }
     })
   }

@@ -17,7 +17,9 @@ export async function rewriteAddresses (
   let stored: Peer | undefined
   let chosen: StoredAddresses | undefined
   const choice = (): StoredAddresses => chosen ??= choose(stored)
-  const onUpdate = ({ detail: { peer } }: Libp2pEvents['peer:update']): void => { if (peer.id.equals(id)) [stored, chosen] = [peer, undefined] }
+  const onUpdate = ({ detail: { peer } }: Libp2pEvents['peer:update']): void => {
+    if (peer.id.equals(id)) [stored, chosen] = [peer, undefined]
+  }
   events.addEventListener('peer:update', onUpdate)
   try {
     const read = await storedPeer(peerStore, id)

@@ -3,6 +3,7 @@ import { limited, pause, untilSettled } from '../../base/async/signals.js'
 import { asError } from '../../errors.js'
 import { bytesReceived } from '../../libp2p/bytes-received.js'
 import { probe } from '../peers/probe.js'
+import { servesProgram } from '../peers/program-streams.js'
 import { isDirect, newestDirect } from './circuit.js'
 import type { RelayContext } from './relay-context.js'
 import type { Connection, PeerId } from '@libp2p/interface'
@@ -122,7 +123,7 @@ export class ConnectionWatch {
     if (await staysSilent()) {
       log('the connection to %p has gone silent, and is closed', connection.remotePeer)
       connection.abort(new Error('the connection has gone silent'))
-    } else if (second?.isDialed === true && connection.status === 'open') {
+    } else if (second?.isDialed === true && connection.status === 'open' && !servesProgram(second.connection, clock)) {
       await second.connection.close()
     }
   }

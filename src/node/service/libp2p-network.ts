@@ -5,10 +5,11 @@ import { carryingRelay, relaysOf } from '../../net/peers/relays.js'
 import { AddressKeeper } from '../../net/peers/address-keeper.js'
 import { DirectPaths } from '../../net/peers/direct-paths.js'
 import { Introductions } from '../../net/peers/introductions.js'
+import { watchProgramStreams } from '../../net/peers/program-streams.js'
 import { PeerDialer } from '../../net/peers/peer-dialer.js'
-import { findKad } from '../../libp2p/kad.js'
+import { findKads } from '../../libp2p/kad.js'
 import { DhtPeers } from '../../net/dht/dht-peers.js'
-import { DHT_PROTOCOL, isPublicDht } from '../../net/dht/dht-protocol.js'
+import { isPublicDht, meshDht } from '../../net/dht/dht-protocol.js'
 import { DhtRouting } from '../../net/dht/dht-routing.js'
 import { IdleConnections } from '../../net/idle-connections.js'
 import { CommandStreams } from '../../net/command-port.js'
@@ -90,7 +91,7 @@ export class Libp2pNetwork implements NodeNetwork {
     this.server = new CommandServer(components, serve, { ...requests, partial, keys, maxStreams: limits.streams })
     this.advertised = new AdvertisedNamespaces(init.advertise, [this.server, links])
     const idle = this.idle = init.ownDht && this.#makeIdleConnections()
-    const kad = findKad(components, DHT_PROTOCOL)
+    const kad = meshDht(findKads(components))
     const isReleased = (connection: Connection): boolean => idle?.isReleased(connection) === true
     const peers = this.#dhtPeers = kad === undefined || isPublicDht(kad.protocol)
       ? undefined
@@ -103,6 +104,7 @@ export class Libp2pNetwork implements NodeNetwork {
   async startUpkeep (stops: Stops): Promise<void> {
     const { idle, init: { ownDht } } = this
     const peers = this.#dhtPeers
+    stops.add(watchProgramStreams(this.init.components.registrar, this.init.clock))
     for (const part of [this.addresses, this.directPaths, this.introductions, this.routing, peers]) stops.of(part)?.start()
     await stops.of(idle)?.start()
     if (ownDht === undefined || idle === undefined || peers === undefined) return

@@ -37,7 +37,7 @@ class World {
   watch!: ProviderWatch
   kept!: AddressUser
 
-  constructor () {
+  constructor (isMadeByProgram = false) {
     const routingTable = Object.assign(this.tableEvents, {
       kb: { toIterable: () => [...this.table].map(peer => ({ peerId: peerIdOf(peer) })) },
       add: async (peer: PeerId) => { this.add(peer) },
@@ -46,7 +46,7 @@ class World {
     const getConnections = (peer?: PeerId): Connection[] => [...this.connections.values()].filter(({ remotePeer }) => peer?.equals(remotePeer) ?? true)
     this.peers = new DhtPeers({
       kad: Object.assign(this.kadEvents, { protocol: '/kad', getMode: () => this.mode, routingTable }) as never,
-      records: { follow: (watch: ProviderWatch) => { this.watch = watch }, hasProvider: (peer: string) => this.providers.has(peer) } as never,
+      records: isMadeByProgram ? undefined : { follow: (watch: ProviderWatch) => { this.watch = watch }, hasProvider: (peer: string) => this.providers.has(peer) } as never,
       components: {
         peerId: self,
         events: this.events,
@@ -237,6 +237,14 @@ describe('in a mesh of 400 nodes', () => {
     await world.clock.advance(MINUTE)
     expect([world.connections.size, world.dials.length]).toEqual([NEAREST, length])
     expect(world.table.size).toBeLessThan(70)
+  })
+
+  it('a DHT that the program has made keeps all its live peers', async () => {
+    world.peers.stop()
+    world = new World(true)
+    for (const peer of all) world.add(peer)
+    await world.clock.advance(MINUTE)
+    expect(world.table.size).toBe(all.length)
   })
 
   it('a node notices the end of all its peers within seconds, also of those that were not connected', async () => {

@@ -1,9 +1,10 @@
 import { beforeEach, expect, it } from 'vitest'
 import { DirectPaths } from '../../../src/net/peers/direct-paths.js'
 import { PeerDialer } from '../../../src/net/peers/peer-dialer.js'
+import { watchProgramStreams } from '../../../src/net/peers/program-streams.js'
 import { DialWorld, newPeer } from '../support/dial-world.js'
 import type { Log } from '../../../src/base/log.js'
-import type { Connection } from '@libp2p/interface'
+import type { Connection, StreamMiddleware } from '@libp2p/interface'
 
 const [self, peer, relay, otherRelay] = await Promise.all([newPeer(), newPeer(), newPeer(), newPeer()])
 const DIRECT = '/ip4/192.168.1.2/tcp/4001'
@@ -56,6 +57,21 @@ it('a relayed connection takes no new requests once there is a direct one, and i
   relayed.streams.pop()
   await world.pass(60_000)
   expect([relayed.status, direct.status, world.dials.length, world.clock.pending]).toEqual(['closed', 'open', 1, 0])
+})
+
+it('a relayed connection stays for as long as the program opens short streams on it', async () => {
+  let watch: StreamMiddleware | undefined
+  watchProgramStreams({ use: (middleware: StreamMiddleware) => { watch = middleware } } as never, world.clock)
+  const relayed = world.connect(peer, CIRCUIT)
+  world.connect(peer, DIRECT, { streams: [LANE] })
+  const stream = async (protocol: string): Promise<void> => {
+    await watch?.(Object.assign(new EventTarget(), { protocol }) as never, relayed, () => {})
+    await world.pass(60_000)
+  }
+  for (let i = 0; i < 10; i++) await stream('/shop/chat/1.0.0')
+  expect(relayed.status).toBe('open')
+  for (let i = 0; i < 6; i++) await stream('/ipfs/ping/1.0.0')
+  expect(relayed.status).toBe('closed')
 })
 
 it('direct connections cost no timer, and the relayed ones of other services are left alone', async () => {
