@@ -12,6 +12,7 @@ export type Trouble = 'none' | 'empty DHT' | 'failing router' | 'hanging router'
 
 export interface OtherRoutersSettings {
   readonly trouble: Trouble
+  readonly mode: 'auto' | 'founders'
   readonly hasHub: boolean
   /** Without it, the node has no DHT of raftmesh. */
   readonly hasDht: boolean
@@ -41,7 +42,7 @@ async function connectBarePeer (mesh: Mesh, { node }: MeshNode): Promise<void> {
   await node.libp2p.dial(bare.getMultiaddrs())
 }
 
-await playScenario(async ({ trouble, hasHub, hasDht }: OtherRoutersSettings): Promise<OtherRoutersResult> => {
+await playScenario(async ({ trouble, mode, hasHub, hasDht }: OtherRoutersSettings): Promise<OtherRoutersResult> => {
   const [calls, warnings] = [new Set<string>(), new Set<string>()]
   process.on('warning', warning => { warnings.add(String((warning as NodeJS.ErrnoException).code)) })
   const mesh = await Mesh.create()
@@ -57,7 +58,7 @@ await playScenario(async ({ trouble, hasHub, hasDht }: OtherRoutersSettings): Pr
     const founder = await mesh.addNode(`founder, ${kind}`, hubs, { libp2p: { contentRouters, services } } as unknown as CreateNodeOptions)
     if (kind === 'peer without identify') await connectBarePeer(mesh, founder)
     const start = mesh.clock.now()
-    const cluster = await founder.node.join('/raft/orders')
+    const cluster = await founder.node.join('/raft/orders', { bootstrap: mode === 'auto' ? { mode } : { mode, founders: [founder.id] } })
     await cluster.set('key', 'value', { signal: AbortSignal.timeout(5 * MINUTE) })
     const seconds = (mesh.clock.now() - start) / SECOND
     await mesh.clock.sleep(MINUTE)

@@ -6,6 +6,7 @@ import { afterEach, expect, it } from 'vitest'
 import { rendezvousCids } from '../../../src/formation/index.js'
 import { createNode } from '../../../src/index.js'
 import type { CreateNodeOptions, RaftNode } from '../../../src/index.js'
+import type { Kad } from '../../../src/libp2p/kad.js'
 import type { KadDHT } from '@libp2p/kad-dht'
 
 const NS = '/raft/orders'
@@ -63,4 +64,19 @@ it.each([
   await living.libp2p.contentRouting.provide(cid, soon())
   const later = await start(hub, { listen: [] })
   await expect.poll(async () => await providersAt(hub, later), { timeout: 20_000 }).toEqual([living.peerId.toString()])
+})
+
+it('a peer that leaves the table keeps the tag of kad-dht only while a second DHT has it', async () => {
+  const second = kadDHT({ protocol: '/shop/kad/1.0.0', datastorePrefix: '/shop', clientMode: false, peerInfoMapper: passthroughMapper })
+  const options = { libp2p: { services: { second } } } as unknown as CreateNodeOptions
+  const hub = await start(undefined, options)
+  const peers = [await start(hub, options), await start(hub)]
+  const tables = ['dht', 'second'].map(name => (hub.libp2p.services[name] as Kad).routingTable)
+  await expect.poll(() => tables.map(({ size }) => size), { timeout: 60_000 }).toEqual([2, 1])
+  const untagged = new Set<string>()
+  hub.libp2p.addEventListener('peer:update', ({ detail: { peer, previous } }) => {
+    if (previous?.tags.has('kad-peer') === true && !peer.tags.has('kad-peer')) untagged.add(peer.id.toString())
+  })
+  for (const { peerId } of peers) await tables[0].remove(peerId)
+  expect([...untagged]).toEqual([peers[1].peerId.toString()])
 })
