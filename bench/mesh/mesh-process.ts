@@ -1,7 +1,7 @@
 /** Runs one mesh under the test clock, which needs a process of its own. The argument is a MeshPlan as JSON. */
 import { Mesh } from '../../integration/support/mesh/mesh.js'
 import { Meter } from './meter.js'
-import { imitatePings, measurePingBytes } from './pings.js'
+import { measurePingBytes } from './pings.js'
 import { showProgress } from './progress.js'
 import { Scenario } from './scenario.js'
 import type { MeshMessage, MeshPlan } from './api.js'
@@ -14,7 +14,7 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => { 
 
 const plan = JSON.parse(process.argv[2]) as MeshPlan
 const mesh = await Mesh.create()
-if (!plan.pings) imitatePings(mesh)
+if (!plan.pings) mesh.imitatePings()
 const meter = new Meter(mesh.clock, plan.pings ? 0 : await measurePingBytes(mesh))
 const say = (progress: string): void => { send({ progress }) }
 showProgress(mesh, meter, say)

@@ -5,19 +5,11 @@ import type { CreateNodeOptions } from '../../src/index.js'
 
 export const WITHOUT_PINGS: CreateNodeOptions = { libp2p: { connectionMonitor: { enabled: false } } }
 
-const PING_MS = 10 * SECOND
 const MEASURE_MS = MINUTE
 
 /** Returns the bytes per second that pings add to one connection, in both directions together. */
 export async function measurePingBytes (mesh: Mesh): Promise<number> {
   return await idleBytesOfPair(mesh, 'pinging', {}) - await idleBytesOfPair(mesh, 'quiet', WITHOUT_PINGS)
-}
-
-/** Lets each connection count as heard from, as its pings would. Otherwise raftmesh would probe it. */
-export function imitatePings (mesh: Mesh): void {
-  setInterval(() => {
-    for (const { host } of mesh.running) for (const { socket } of host.connections) socket.bytesRead++
-  }, PING_MS)
 }
 
 async function idleBytesOfPair (mesh: Mesh, name: string, options: CreateNodeOptions): Promise<number> {

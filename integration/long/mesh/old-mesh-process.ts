@@ -1,4 +1,4 @@
-// A dozen nodes run for many hours, while nodes come and go. It logs each event to stderr.
+// Two dozen nodes run for many hours, while nodes come and go. It logs each event to stderr.
 import { Random } from '../../../test/simulation/random.js'
 import { HOUR, realNow, SECOND } from '../../support/mesh/clock.js'
 import { Mesh } from '../../support/mesh/mesh.js'
@@ -14,6 +14,8 @@ export interface OldMeshSettings {
   readonly visitMinutes: number
   /** Step in which idle time passes. Repeat a failure with a smaller one, to see whether the steps cause it. */
   readonly stepSeconds: number
+  /** Whether libp2p's pings are sent or imitated. */
+  readonly pings: boolean
 }
 
 export interface OldMeshResult {
@@ -22,8 +24,8 @@ export interface OldMeshResult {
   readonly samples: Sample[]
 }
 
-await playScenario(async ({ hours, seed, visitMinutes, stepSeconds }: OldMeshSettings): Promise<OldMeshResult> => {
-  const mesh = await Mesh.create({ seed })
+await playScenario(async ({ hours, seed, visitMinutes, stepSeconds, pings }: OldMeshSettings): Promise<OldMeshResult> => {
+  const mesh = await Mesh.create({ seed, pings })
   const { clock } = mesh
   const random = new Random(seed)
   const start = clock.now()

@@ -1,5 +1,5 @@
 import { MINUTE } from './clock.js'
-import type { Cluster } from '../../../src/index.js'
+import type { BootstrapOptions, Cluster, Lock } from '../../../src/index.js'
 import type { MeshNode } from './mesh-node.js'
 import type { Mesh } from './mesh.js'
 
@@ -7,6 +7,7 @@ import type { Mesh } from './mesh.js'
 export const FOUND = 'found'
 /** A key that only the first group of a namespace has. */
 const MARK = 'mark'
+const LOCK = 'lock'
 /** Calls have no time limit of their own while a group forms. */
 const LIMIT_MS = 3 * MINUTE
 
@@ -39,6 +40,23 @@ export class Group {
       return cluster.clusterId === this.clusterId ? mark : undefined
     })
   }
+
+  /** Lets nodes join at the same time, read from the group that they end up in, and try to take its lock. A member must hold that. */
+  async joinWhileLocked (nodes: readonly MeshNode[], bootstrap: BootstrapOptions): Promise<string> {
+    const outcomes = await Promise.all(nodes.map(async member => {
+      try {
+        const cluster = await member.node.join(this.namespace, { ...this.options, bootstrap })
+        const lock = await cluster.tryLock(LOCK, { signal: AbortSignal.timeout(LIMIT_MS) })
+        return lock === undefined ? await this.join(member) : 'a second holder of the lock'
+      } catch (error) {
+        return String(error)
+      }
+    }))
+    return [...new Set(outcomes)].join('; ')
+  }
+
+  /** Takes the lock of the group on a member. */
+  async lock (member: MeshNode): Promise<Lock> { return await this.on(member).lock(LOCK, { signal: AbortSignal.timeout(LIMIT_MS) }) }
 
   /** Reads from the group with a new client on a node that runs already. */
   async readOn ({ node }: MeshNode): Promise<string> {

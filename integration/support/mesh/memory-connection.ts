@@ -52,6 +52,11 @@ export class MemoryConnection extends AbstractMultiaddrConnection {
     this.#other.#flushSoon()
   }
 
+  /** Counts as heard from if a ping would arrive. */
+  imitatePing (): void {
+    if (this.#host.isOnline && this.#other.#host.isOnline && this.#other.#isOpen) this.socket.bytesRead++
+  }
+
   sendData (data: Uint8ArrayList): SendResult {
     // A copy, because the sender may use its buffers again.
     this.#unsent.push(data.slice())

@@ -4,13 +4,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys'
 import { loadRaftmesh } from './checkout.js'
-import { TestClock } from './clock.js'
+import { SECOND, TestClock } from './clock.js'
 import { MeshNode } from './mesh-node.js'
 import { MemoryNetwork } from './network.js'
 import type { CreateNodeOptions } from '../../../src/index.js'
 import type { Raftmesh } from './checkout.js'
 import type { ClockOptions } from './clock.js'
 import type { Host } from './network.js'
+
+const PING_MS = 10 * SECOND
 
 export interface MeshOptions extends ClockOptions {
   /**
@@ -26,6 +28,13 @@ export interface MeshOptions extends ClockOptions {
    * @default 1
    */
   readonly seed?: number
+  /**
+   * Whether libp2p pings each connection from both ends every ten seconds. That takes most of the real time of a large mesh. Without
+   * them, the mesh calls `imitatePings`.
+   *
+   * @default true
+   */
+  readonly pings?: boolean
 }
 
 /** Real nodes in one process, under a test clock. A process can have one mesh, and must end by `process.exit`. */
@@ -38,6 +47,7 @@ export class Mesh {
 
   private constructor (readonly clock: TestClock, readonly raftmesh: Raftmesh, private readonly options: MeshOptions) {
     process.on('exit', () => { rmSync(this.directory, { recursive: true, force: true, maxRetries: 3 }) })
+    if (options.pings === false) this.imitatePings()
   }
 
   /** Installs the clock, and then loads raftmesh: this checkout, or the built one in the variable `RAFTMESH_CHECKOUT`. */
@@ -48,6 +58,13 @@ export class Mesh {
 
   get running (): MeshNode[] { return this.nodes.filter(node => node.isRunning) }
 
+  /** Lets each connection that works count as heard from, as its pings would. Otherwise raftmesh would probe it. */
+  imitatePings (): void {
+    setInterval(() => {
+      for (const { host } of this.running) for (const connection of host.connections) connection.imitatePing()
+    }, PING_MS)
+  }
+
   /** Starts a node that has a disk and listens. Its name must be new. */
   async addNode (name: string, bootstrap: readonly MeshNode[] = [], options: CreateNodeOptions = {}, host?: Host): Promise<MeshNode> {
     return await this.addClient(name, bootstrap, { dataDir: join(this.directory, name), ...options }, host)
@@ -55,7 +72,7 @@ export class Mesh {
 
   /** Starts a node that has no disk and does not listen, as the process of a client does. Its name must be new. */
   async addClient (name: string, bootstrap: readonly MeshNode[], options: CreateNodeOptions = {}, host?: Host): Promise<MeshNode> {
-    const { transport = 'memory', seed = 1 } = this.options
+    const { transport = 'memory', seed = 1, pings = true } = this.options
     if (transport !== 'tcp') host ??= this.network.addHost()
     const privateKey = await generateKeyPairFromSeed('Ed25519', createHash('sha256').update(`${seed}/${name}`).digest())
     const node = new MeshNode({
@@ -64,7 +81,7 @@ export class Mesh {
       bootstrap,
       host,
       encrypts: transport === 'memory-noise',
-      options: { privateKey, bootstrap: bootstrap.map(({ address }) => address), ...options }
+      options: { privateKey, bootstrap: bootstrap.map(({ address }) => address), ...options, libp2p: { connectionMonitor: { enabled: pings }, ...options.libp2p } }
     })
     await node.start()
     this.nodes.push(node)

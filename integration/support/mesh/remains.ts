@@ -13,7 +13,8 @@ export function routingTable ({ node }: MeshNode): string[] {
  * Returns the keys in a node's database that belong to no group. They are read from LevelDB, because the peer store deletes expired rows
  * when it is asked for them.
  */
-export async function diskRows ({ node }: MeshNode): Promise<string[]> {
+export async function diskRows ({ node, dataDir }: MeshNode): Promise<string[]> {
+  if (dataDir === undefined) return []
   const { level } = (node as unknown as { store: NodeStore }).store
   const keys = await level.keys().all()
   return keys.map(key => Buffer.from(key).toString('latin1')).filter(key => !key.startsWith('g'))
