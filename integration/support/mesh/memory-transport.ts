@@ -63,7 +63,7 @@ class MemoryTransport implements Transport {
     await new Promise(resolve => { setImmediate(resolve) })
     for (const seconds of SYN_WAITS) {
       signal.throwIfAborted()
-      if (host.isOnline && !host.isKilled && target?.isOnline === true) {
+      if (host.isOnline && !host.isKilled && target?.isOnline === true && !target.isBehindRouter) {
         const { listener } = target
         if (listener === undefined || Number(port) !== PORT) throw connectError('ECONNREFUSED', address)
         const found = listener.components.peerId.toString()

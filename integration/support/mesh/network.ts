@@ -21,6 +21,8 @@ export class Host {
   listener: MemoryListener | undefined
   /** Whether the host's process has died. Its node may still be stopping, but can no longer dial. */
   isKilled = false
+  /** Whether a router drops all dials of this host, as in a home. */
+  isBehindRouter = false
   #isOnline = true
 
   /** Other hosts see and reach this one at `ip`. It knows only `ownIp`. */
