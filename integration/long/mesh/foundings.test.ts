@@ -30,3 +30,12 @@ describe('a node that founds a group although its search has failed', () => {
       .toEqual({ warnings: [1, 2], wasProvisional: false, end: { groups: 2, alarms: 2, keys: ['second'] } })
   })
 })
+
+it('a new node finds its group through a hub without a disk that has just restarted', async ({ signal }) => {
+  expect(await runScenario('restarted-hub', {}, signal)).toEqual({ groups: 1 })
+})
+
+it('replicas warn if they found a group beside a node that refuses their key, and not if they join it', async ({ signal }) => {
+  expect(await runScenario('other-key', { key: 2 }, signal)).toContainEqual(expect.stringMatching(/founds a group of \/raft\/orders.*refuses it.*key/))
+  expect(await runScenario('other-key', { key: 1 }, signal)).toEqual([])
+})

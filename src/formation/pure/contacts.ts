@@ -268,6 +268,11 @@ export class Contacts {
   /** Returns the text with which a peer that may have a group has refused this node last. */
   signOfGroupAt (peer: string): string | undefined { return this.#known.get(peer)?.signOfGroup }
 
+  /** Returns the peers that may have a group and refuse this node, each with its text. */
+  signsOfGroups (): Array<readonly [peer: string, refusal: string]> {
+    return [...this.#known].flatMap(([peer, { signOfGroup }]) => signOfGroup === undefined ? [] : [[peer, signOfGroup] as const])
+  }
+
   get isRefused (): boolean { return [...this.#known.values()].some(known => known.refused !== undefined) }
 
   /** Returns the peers that have data of a group on disk but don't run it. */

@@ -94,6 +94,9 @@ export class FormationCore {
   /** The peers without which this node has proposed a set after its roll call, and from which it has never heard. */
   get givenUp (): string[] { return this.#contacts.unheard().filter(peer => this.#givenUp.includes(peer)) }
 
+  /** See {@link Contacts.signsOfGroups}. Only those of entry peers prevent a founding. */
+  get signsOfGroups (): ReadonlyArray<readonly [string, string]> { return this.#contacts.signsOfGroups() }
+
   get isUncommitted (): boolean {
     return this.record.promise === undefined && this.#formed === undefined && this.#outcome?.kind !== 'join' && !this.#knowsGroup
   }

@@ -13,6 +13,7 @@ import { Client } from '../../client/client.js'
 import { WeakMembers } from '../../base/memory/weak-members.js'
 import { RestingFinder } from '../../client/resting-finder.js'
 import { ClientFinder } from '../../client/client-finder.js'
+import { awaitReturningPeers } from '../../net/bootstrap/returning-peers.js'
 import { serve, serveWithoutDisk } from '../member/requests/command-handlers.js'
 import { passingPool, PoolPassage } from './pool-passage.js'
 import { AssembledNode } from './assemble-node.js'
@@ -220,8 +221,9 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     }
     const isOperator = (token: string): boolean => isSecret(token, init.operatorToken)
     const passage = new PoolPassage({ self: components.peerId.toString(), isOperator, poolOf })
+    const awaitsPeers = awaitReturningPeers({ components, clock: systemClock, entryPoints: init.entryPoints })
     const handle: Running['serve'] = (request, sender) => {
-      if (!hasDisk) return serveWithoutDisk(node, request, sender)
+      if (!hasDisk) return serveWithoutDisk(node, request, sender, awaitsPeers())
       return request.passTo === undefined ? serve(this.#hosts, node, request, sender) : passage.pass(request, sender)
     }
     const { limits, advertise, entryPoints, balanceLeaders } = init

@@ -233,8 +233,7 @@ export class Membership {
     const outcome = await this.#started.run({ signal, isUnknown }).finally(() => { waiting?.cancel() })
     if (outcome.kind === 'founded') {
       this.#foundedAt = node.clock.now()
-      const hosts = this.#started.givenUp.filter(peer => this.peers.candidates.isNamed(peer))
-      if (hosts.length > 0) this.#paths.warnOfFounding(hosts)
+      this.#warnOfUnseenGroups()
     }
     if (outcome.kind === 'join') {
       for (const peer of outcome.via) this.peers.candidates.add(peer)
@@ -525,6 +524,18 @@ export class Membership {
         node.formingNotice.lasts('path', member.isForming ? this.notFormed : `${member.namespace} has no leader here: ${description}`)
       }
     })
+  }
+
+  /** Call it when this node founds a group. Warns of peers that may have one, and could not prevent that. */
+  #warnOfUnseenGroups (): void {
+    const { member: { namespace }, node } = this.init
+    const { givenUp, signsOfGroups } = this.#started
+    const hosts = givenUp.filter(peer => this.peers.candidates.isNamed(peer))
+    if (hosts.length > 0) this.#paths.warnOfFounding(hosts)
+    if (signsOfGroups.length === 0) return
+    const [[peer, refusal]] = signsOfGroups
+    node.warn(`This node founds a group of ${namespace}, although ${peer} may have one and refuses it: ${refusal}. ` +
+      'If they belong together, stop the new nodes, delete their data, and start them with the right settings', 'split')
   }
 
   #watchPaths (): void { if (!this.init.member.isStopping && this.init.member.leader === undefined) this.#paths.watch() }

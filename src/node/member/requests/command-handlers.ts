@@ -1,6 +1,6 @@
 import { isPromise } from '../../../base/realms.js'
 import {
-  InvalidArgumentError, NamespaceDeletedError, NotAuthorizedError, RaftMeshError, UnavailableError, UnknownNamespaceError
+  BusyError, InvalidArgumentError, NamespaceDeletedError, NotAuthorizedError, RaftMeshError, UnavailableError, UnknownNamespaceError
 } from '../../../errors.js'
 import { encodeSnapshotFacts } from '../../../backup/backup.js'
 import { equalBytes } from '../../../base/bytes.js'
@@ -218,13 +218,21 @@ const NAMESPACE_FIELDS = Object.keys(NAMESPACE_ROUTES) as Array<keyof typeof NAM
 const DISCOVERY_FIELDS = new Set<Field>(['meet', 'findHosts', 'stopHosting', 'introduce', 'dialBack'])
 const NO_HOSTS: ReadonlyMap<string, RequestHost> = new Map()
 
-/** Like {@link serve}, on a node without a data directory. Its program has only clients, so peers get no access to those or their pools. */
-export async function serveWithoutDisk (node: ServingNode, request: Incoming, from: RequestSender): Promise<Answer> {
+/**
+ * Like {@link serve}, on a node without a data directory. Its program has only clients, so peers get no access to those or their pools.
+ * `awaitsPeers`: the node has just started, and may not know the hosts of a namespace yet.
+ */
+export async function serveWithoutDisk (node: ServingNode, request: Incoming, from: RequestSender, awaitsPeers: boolean): Promise<Answer> {
   const field = NODE_FIELDS.find(name => request[name] !== undefined)
   // After this error, nodes and clients of every version ask for the hosts of the namespace.
   if (field === undefined) throw new UnknownNamespaceError('This node has no data directory, so it hosts no namespace: ask another')
-  if (DISCOVERY_FIELDS.has(field)) return await serve(NO_HOSTS, node, request, from)
-  throw new UnavailableError('This node has no data directory, so it only helps other nodes to find each other: ask another')
+  if (!DISCOVERY_FIELDS.has(field)) {
+    throw new UnavailableError('This node has no data directory, so it only helps other nodes to find each other: ask another')
+  }
+  // The request is carried out in any case, because it tells this node of a host.
+  const answer = await serve(NO_HOSTS, node, request, from)
+  if (field === 'meet' && awaitsPeers) throw new BusyError('This node has just started, and waits for its peers: try again soon')
+  return answer
 }
 
 /** Carries out a request of a peer. It may be for any namespace of this node, or for none. */
