@@ -4,6 +4,7 @@ import { HOUR, realNow, SECOND } from '../../support/mesh/clock.js'
 import { Mesh } from '../../support/mesh/mesh.js'
 import { playScenario } from '../../support/mesh/scenario.js'
 import { Census } from './old-mesh/census.js'
+import { OtherServices } from './old-mesh/other-services.js'
 import { Population } from './old-mesh/population.js'
 import type { Sample } from './old-mesh/census.js'
 
@@ -33,7 +34,9 @@ await playScenario(async ({ hours, seed, visitMinutes, stepSeconds, pings }: Old
     console.error(`${((clock.now() - start) / HOUR).toFixed(2)} h, ${Math.round(realNow() / SECOND)} s of real time: ${event}`)
   }
   const population = new Population(mesh, random, log)
-  await population.start()
+  await population.start(OtherServices.options)
+  const services = new OtherServices(mesh, population.veterans)
+  await services.start()
   const census = new Census(mesh, stepSeconds * SECOND)
   const samples: Sample[] = []
 
@@ -53,6 +56,7 @@ await playScenario(async ({ hours, seed, visitMinutes, stepSeconds, pings }: Old
     plan.push({
       hour,
       act: async () => {
+        await services.check()
         const sample = await census.take()
         samples.push(sample)
         log(JSON.stringify({ ...sample, leftovers: sample.leftovers.length }))
@@ -65,5 +69,5 @@ await playScenario(async ({ hours, seed, visitMinutes, stepSeconds, pings }: Old
     await act()
   }
   await population.checkMembers()
-  return { lookUps: population.lookUps, failures: population.failures, samples }
+  return { lookUps: population.lookUps, failures: [...population.failures, ...services.failures], samples }
 })
