@@ -72,6 +72,21 @@ describe.skipIf(missing !== undefined)(`servers that know only their private add
     expect(await readOn(newcomer, '--key-file', keyFile)).toBe('value')
   }, 180_000)
 
+  it('do so in containers that all have the same address, and whose first entry node is published at another port', async () => {
+    await using network = await RoutedNetwork.open()
+    const container = async (name: string, forward = PORT): Promise<Host> => await network.home(name, { forward, subnet: '172.17.0' })
+    const [first, second] = [await container('first', PORT + 1), await container('second')]
+    const throughFirst = ['--join', `${first.publicAddress}:${PORT + 1}`]
+    await network.start(first, '--namespace', '/raft/known', '--bootstrap-mode', 'force').addresses()
+    await hasLeader(network.start(second, ...ENTRY, ...throughFirst))
+    const member = network.start(await container('a'), '--namespace', NAMESPACE, '--expect', '1', ...throughFirst)
+    await hasLeader(member)
+    expect(await member.run('set', NAMESPACE, 'key', 'value', '--timeout', '40s')).toMatchObject({ code: 0 })
+    expect.soft(await visit(network, second)).toBe('value')
+    const newcomer = network.start(await container('new'), '--namespace', NAMESPACE, '--bootstrap-mode', 'join', ...through(second))
+    expect(await readOn(newcomer)).toBe('value')
+  }, 180_000)
+
   it('wait for a member that they cannot dial, and name it in a warning when they found a group without it', async () => {
     await using network = await RoutedNetwork.open()
     const [first, second] = await startEntries(network, 'second')
