@@ -18,5 +18,5 @@ it.for(cases)('$mode does not wait for a $trouble (hub: $hasHub, DHT: $hasDht), 
   const { delay, calls, warnings } = await runScenario<OtherRoutersResult>('other-routers', settings, signal)
   expect(delay).toBeLessThan(5)
   expect(calls).toEqual(['cancelReprovide', 'findProviders', 'provide'])
-  if (settings.hasDht) expect(warnings).not.toContain('RAFTMESH_DHT')
+  expect(warnings.includes('RAFTMESH_DHT')).toBe(!settings.hasDht)
 })

@@ -25,6 +25,8 @@ const RECENT_MS = 10_000
 const CHECK_MS = 3_000
 /** Time for a peer to answer whether it serves the DHT, in ms. */
 const ANSWER_MS = 10_000
+const NO_DHT = 'This libp2p node has no DHT, so it founds groups without a search, and may found a second one if its peers do not know ' +
+  'the first: add kad-dht to its services, or pass useDht: false to join'
 
 export interface DhtRoutingInit {
   readonly components: Pick<RaftComponents, 'addressManager' | 'connectionManager' | 'contentRouting' | 'events' | 'peerId' | 'peerStore'>
@@ -140,6 +142,7 @@ export class DhtRouting implements Routing {
 
   wholeMesh (): string[] | undefined {
     const { clock, components: { connectionManager }, peers } = this.init
+    if (this.#own === undefined && connectionManager.getConnections().length > 0) this.#warnOnce(NO_DHT)
     if (this.#own === undefined || this.#isAlone || this.#hasDefect()) return []
     if (this.#whole === undefined || this.#whole.at < Math.max(clock.now() - RECENT_MS, this.countsSince())) return undefined
     const live = this.#whole.peers.filter(peer => peers?.isDead(peer) !== true)
@@ -198,12 +201,16 @@ export class DhtRouting implements Routing {
     this.#endIfAlone()
   }
 
+  #warnOnce (message: string): void {
+    if (!this.#hasWarned) this.init.warn(message)
+    this.#hasWarned = true
+  }
+
   #hasDefect (): boolean {
-    const { kad, components, warn } = this.init
+    const { kad, components } = this.init
     const defect = kad === undefined ? undefined : dhtDefect(kad, components)
     if (defect === undefined) return false
-    if (!this.#hasWarned) warn(defect)
-    this.#hasWarned = true
+    this.#warnOnce(defect)
     // A client of the DHT can still announce and search, if others serve it.
     return kad?.routingTable.size === 0
   }
