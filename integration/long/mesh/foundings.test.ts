@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { runScenario } from '../../support/mesh/scenario.js'
 import type { FoundingTimes } from './founding-time-process.js'
+import type { Entry } from './fresh-entry-process.js'
 import type { Joined } from './join-and-lock.js'
 import type { UnsearchedResult } from './unsearched-process.js'
 
@@ -31,8 +32,10 @@ describe('a node that founds a group although its search has failed', () => {
   })
 })
 
-it('a new node finds its group through a hub without a disk that has just restarted', async ({ signal }) => {
-  expect(await runScenario('restarted-hub', {}, signal)).toEqual({ groups: 1 })
+it.for<Entry>([
+  'a hub without a disk', 'a hub whose member responds late', 'a new node whose hub responds late'
+])('a new node finds its group through an entry node that has just started: %s', async (entry, { signal }) => {
+  expect(await runScenario('fresh-entry', { entry }, signal)).toEqual({ groups: 1 })
 })
 
 it('replicas warn if they found a group beside a node that refuses their key, and not if they join it', async ({ signal }) => {

@@ -126,6 +126,8 @@ export class DhtPeers {
     }
   }
 
+  isDialling (peer: PeerId): boolean { return this.#dials.has(peer.toString()) }
+
   /** Finds out whether a peer lives, unless that is under way or has just failed. */
   suspect (peer: PeerId): void { if (!this.isDead(peer)) this.#check(peer) }
 

@@ -5,9 +5,10 @@ import { findKads, hasInTable } from '../../libp2p/kad.js'
 import { DHT_PROTOCOL } from './dht-protocol.js'
 import { DhtRecords } from './dht-records.js'
 import type { DhtPeers } from './dht-peers.js'
+import type { MeshArrival } from './mesh-arrival.js'
 import type { Libp2pPatches } from '../../libp2p/patches.js'
 import type { AbortOptions, Connection, PeerId, PeerInfo, PeerStore } from '@libp2p/interface'
-import type { ConnectionManager } from '@libp2p/interface-internal'
+import type { ConnectionManager, Registrar } from '@libp2p/interface-internal'
 import type { KadDHT, KadDHTComponents } from '@libp2p/kad-dht'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
@@ -21,6 +22,7 @@ const CACHE_MS = 1_000
 /** The parts of a running raft service that the DHT uses. */
 export interface DhtUsers {
   readonly peers: Pick<DhtPeers, 'admit' | 'connect' | 'lacks' | 'suspect'>
+  readonly arrival: Pick<MeshArrival, 'before'>
   readonly onUse: (connection: Connection) => void
   /** Returns the address at which this node itself has observed a peer, if the peer does not announce it. */
   readonly seenAt: (peer: PeerId) => Multiaddr | undefined
@@ -44,6 +46,7 @@ export class OwnDht {
       datastore: this.records = new DhtRecords(components),
       connectionManager: this.#connectionManager(components.connectionManager),
       peerStore: peerStoreFor(components.peerStore, peer => this.users?.seenAt(peer), isInOtherDht),
+      registrar: this.#registrar(components.registrar),
       // kad-dht pings each peer before it adds that to its table.
       ping: { ping: this.#ping(components) }
     }
@@ -74,6 +77,20 @@ export class OwnDht {
           users.peers.suspect(peer)
           throw error
         })
+      }
+    }
+  }
+
+  #registrar (stock: Registrar): Pick<Registrar, 'handle' | 'register' | 'unhandle' | 'unregister'> {
+    return {
+      register: async (...args) => await stock.register(...args),
+      unregister: id => { stock.unregister(id) },
+      unhandle: async (...args) => { await stock.unhandle(...args) },
+      handle: async (protocol, handler, options) => {
+        await stock.handle(protocol, async (stream, connection) => {
+          await this.users?.arrival.before(connection.remotePeer)
+          await handler(stream, connection)
+        }, options)
       }
     }
   }

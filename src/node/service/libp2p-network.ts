@@ -8,6 +8,8 @@ import { Introductions } from '../../net/peers/introductions.js'
 import { watchProgramStreams } from '../../net/peers/program-streams.js'
 import { PeerDialer } from '../../net/peers/peer-dialer.js'
 import { findKads } from '../../libp2p/kad.js'
+import { guardAverages } from '../../libp2p/moving-average.js'
+import { MeshArrival } from '../../net/dht/mesh-arrival.js'
 import { DhtPeers } from '../../net/dht/dht-peers.js'
 import { isPublicDht, meshDht } from '../../net/dht/dht-protocol.js'
 import { DhtRouting } from '../../net/dht/dht-routing.js'
@@ -58,6 +60,7 @@ export class Libp2pNetwork implements NodeNetwork {
   readonly routing: DhtRouting
   readonly idle: IdleConnections | undefined
   readonly #dhtPeers: DhtPeers | undefined
+  readonly #arrival: MeshArrival | undefined
   readonly #connections: CommandConnections
 
   constructor (private readonly init: Libp2pNetworkInit) {
@@ -92,10 +95,12 @@ export class Libp2pNetwork implements NodeNetwork {
     this.advertised = new AdvertisedNamespaces(init.advertise, [this.server, links])
     const idle = this.idle = init.ownDht && this.#makeIdleConnections()
     const kad = meshDht(findKads(components))
+    if (kad !== undefined) guardAverages(kad)
     const isReleased = (connection: Connection): boolean => idle?.isReleased(connection) === true
     const peers = this.#dhtPeers = kad === undefined || isPublicDht(kad.protocol)
       ? undefined
       : new DhtPeers({ kad, records: init.ownDht?.records, components, addresses, dialer, isReleased, namespaces, clock, log })
+    this.#arrival = init.ownDht && kad && peers && new MeshArrival({ kad, components, peers, entryPoints: init.entryPoints, clock, log })
     const warn = (message: string): void => { init.warn(message, 'dht') }
     this.routing = new DhtRouting({ components, kad, peers, addresses, bootstrapPeers, clock, log, warn })
   }
@@ -103,13 +108,14 @@ export class Libp2pNetwork implements NodeNetwork {
   /** Starts the parts that look after addresses, paths and connections. A node that hosts no groups has them too. */
   async startUpkeep (stops: Stops): Promise<void> {
     const { idle, init: { ownDht } } = this
-    const peers = this.#dhtPeers
+    const [peers, arrival] = [this.#dhtPeers, this.#arrival]
     stops.add(watchProgramStreams(this.init.components.registrar, this.init.clock))
     for (const part of [this.addresses, this.directPaths, this.introductions, this.routing, peers]) stops.of(part)?.start()
     await stops.of(idle)?.start()
-    if (ownDht === undefined || idle === undefined || peers === undefined) return
-    ownDht.users = { peers, onUse: idle.onUse, seenAt: peer => this.introductions.seenAt(peer) }
+    if (ownDht === undefined || idle === undefined || peers === undefined || arrival === undefined) return
+    ownDht.users = { peers, arrival, onUse: idle.onUse, seenAt: peer => this.introductions.seenAt(peer) }
     stops.add(() => { ownDht.users = undefined })
+    stops.of(arrival).start()
   }
 
   #makeIdleConnections (): IdleConnections {
