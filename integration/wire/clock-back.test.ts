@@ -9,7 +9,8 @@ it('the DHT works after the wall clock was set back by two hours', async () => {
   const search = async (): Promise<void> => { await node.raft.parts.node.routing.search(rendezvousCids('/raft/t')[0], AbortSignal.timeout(60_000), () => {}) }
   await vi.waitFor(search, { timeout: 60_000 })
   const wall = Date.now
-  using _stepped = vi.spyOn(Date, 'now').mockImplementation(() => wall() - 2 * 60 * 60_000)
+  using now = vi.spyOn(Date, 'now')
+  now.mockImplementation(() => wall() - 2 * 60 * 60_000)
   // The timeouts of kad-dht adapt to each request, so the second one shows the damage.
   await search()
   await expect(search()).resolves.toBeUndefined()

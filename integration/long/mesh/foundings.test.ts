@@ -42,3 +42,7 @@ it('replicas warn if they found a group beside a node that refuses their key, an
   expect(await runScenario('other-key', { key: 2 }, signal)).toContainEqual(expect.stringMatching(/founds a group of \/raft\/orders.*refuses it.*key/))
   expect(await runScenario('other-key', { key: 1 }, signal)).toEqual([])
 })
+
+it.for([true, false])('replicas that list each other warn if they found a group while their entry node is down (%s)', async (isDown, { signal }) => {
+  expect(await runScenario('missed-entry', { isDown }, signal)).toEqual(isDown ? [expect.stringContaining('bootstrap address')] : [])
+})

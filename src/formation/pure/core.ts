@@ -61,6 +61,7 @@ export class FormationCore {
   #failedProposals = 0
   #proposeAfter = -Infinity
   #givenUp: readonly string[] = []
+  #missedEntries: readonly string[] = []
   #reportedContacts = ''
   #waitingFor = ''
   // Collected during the current step.
@@ -93,6 +94,9 @@ export class FormationCore {
 
   /** The peers without which this node has proposed a set after its roll call, and from which it has never heard. */
   get givenUp (): string[] { return this.#contacts.unheard().filter(peer => this.#givenUp.includes(peer)) }
+
+  /** The entry addresses that had not answered when this node proposed a set. */
+  get missedEntries (): readonly string[] { return this.#missedEntries }
 
   /** See {@link Contacts.signsOfGroups}. Only those of entry peers prevent a founding. */
   get signsOfGroups (): ReadonlyArray<readonly [string, string]> { return this.#contacts.signsOfGroups() }
@@ -446,6 +450,7 @@ export class FormationCore {
     this.#needsWitnesses = policy === AUTO && !this.#contacts.allAnswered(this.question)
     if (this.#needsWitnesses && !this.#witnesses.confirmAbsence(this.question)) return
     this.#givenUp = this.#contacts.unheard()
+    this.#missedEntries = this.#entryQuorum(hasAnswered).missing
     this.#offer(at, answered.founders)
   }
 

@@ -19,6 +19,7 @@ import { allowListOf, policyOf } from '../../../access/policy-edits.js'
 import { encodePolicy, isDeleted, provisionalPolicy } from '../../../access/policy.js'
 import { editAsLeader } from '../../leader/leader-edits.js'
 import { Merger } from '../../merge/merger.js'
+import { NEAREST } from '../../../net/dht/distance.js'
 import { ProvisionalTimer } from '../../merge/provisional-timer.js'
 import { allMembers, isMember, peerPart } from '../../../protocol/group-view.js'
 import { requireField } from '../../../protocol/requests.js'
@@ -528,8 +529,13 @@ export class Membership {
 
   /** Call it when this node founds a group. Warns of peers that may have one, and could not prevent that. */
   #warnOfUnseenGroups (): void {
-    const { member: { namespace }, node } = this.init
-    const { givenUp, signsOfGroups } = this.#started
+    const { member: { namespace }, node, options: { bootstrap, useDht } } = this.init
+    const { givenUp, missedEntries, signsOfGroups } = this.#started
+    // The few peers may all be new, and the mesh behind that address. A group of `auto` gives way when it meets another one.
+    if (missedEntries.length > 0 && useDht && bootstrap.mode !== 'auto' && node.exchange.peers().length < NEAREST) {
+      node.warn(`This node founds a group of ${namespace} without an answer from the bootstrap address ${missedEntries.join(', ')}. ` +
+        'Its search has missed any group that only that node knows: start it, or remove its address', 'dht')
+    }
     const hosts = givenUp.filter(peer => this.peers.candidates.isNamed(peer))
     if (hosts.length > 0) this.#paths.warnOfFounding(hosts)
     if (signsOfGroups.length === 0) return
