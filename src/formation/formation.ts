@@ -357,6 +357,9 @@ export class Formation implements AsyncDisposable {
     } catch (error) {
       if (!(error instanceof UnknownNamespaceError)) throw error
       const absence = await this.ports.meet(peer, options)
+      // A peer without the namespace needs no newer view. Under load, the second request would double the work that causes it.
+      const running = this.#inflight.get(peer)
+      if (running !== undefined && question === this.#core?.question) running.again = false
       await this.#run(core => core.absent(this.ports.clock.now(), peer, question, absence))
     } finally {
       this.#unanswered--

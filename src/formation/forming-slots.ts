@@ -6,6 +6,8 @@ const SLOTS = 32
 const MAX_CALLED = 4 * SLOTS
 /** A namespace that has no leader by then waits for other nodes, and no longer holds up the next one. */
 const STALLED_MS = 2_000
+/** Number of forming namespaces above which the node is busy with them, and the time for which it stays so while none starts or ends. */
+const BUSY = { namespaces: 8, ms: 30_000 }
 
 /**
  * Lets the namespaces of a node form a few at a time. If a thousand did so at once, each step of one would wait for all the others, until
@@ -23,6 +25,7 @@ export class FormingSlots {
   #free = SLOTS
   #called = 0
   #forming = 0
+  #changedAt = -Infinity
 
   constructor (private readonly clock: Clock) {}
 
@@ -32,6 +35,9 @@ export class FormingSlots {
    */
   get load (): number { return Math.max(1, this.#forming / SLOTS) }
 
+  /** Whether many namespaces are forming, and they make progress. */
+  get isBusy (): boolean { return this.#forming > BUSY.namespaces && this.clock.now() - this.#changedAt < BUSY.ms }
+
   /** Resolves when the namespace may start. Returns a function to call when it has a leader. Rejects with the reason of `signal`. */
   async enter (namespace: string, signal: AbortSignal): Promise<() => void> {
     signal.throwIfAborted()
@@ -39,6 +45,7 @@ export class FormingSlots {
     if (this.#free > 0) this.#free--
     else isCalled = await this.#wait(namespace, signal)
     this.#forming++
+    this.#changedAt = this.clock.now()
     let hasLeft = false
     let timer: Timer | undefined
     const release = (): void => {
@@ -51,7 +58,9 @@ export class FormingSlots {
     timer = this.clock.setTimer(STALLED_MS, release)
     return () => {
       release()
-      if (!hasLeft) this.#forming--
+      if (hasLeft) return
+      this.#forming--
+      this.#changedAt = this.clock.now()
       hasLeft = true
     }
   }

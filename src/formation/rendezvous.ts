@@ -37,6 +37,8 @@ const SETTLED_START_MS = 30_000
 const MAX_URGENT = 32
 /** Delay before all namespaces are announced again after a turnover of the peers. Peers that turn up together then cause only one. */
 const TURNOVER_PAUSE_MS = 250
+/** Delay of a query that the namespace does not need now. */
+const POSTPONE_MS = 5_000
 /** Interval between the warnings of a founder whose search still fails. */
 const WARN_AGAIN_MS = 10 * 60_000
 
@@ -95,6 +97,8 @@ export interface Seeker {
   readonly onContact: (peer: string) => void
   /** Returns whether this node has no group of the namespace, and has heard of no other node that serves it. */
   readonly isAlone: () => boolean
+  /** Returns whether the namespace needs no queries now, apart from those of `confirm`. */
+  readonly canWait: () => boolean
   /** Called when a founder goes on without a complete search, and again from time to time until one has worked. */
   readonly onUnsearched: (problem: string, isRepeated: boolean) => void
 }
@@ -214,8 +218,9 @@ export class Registration {
   readonly #stopWatching: (() => void) | undefined
 
   constructor (private readonly seeker: Seeker, private readonly around: Surroundings) {
-    this.#announcing = new Task(this, around, async signal => await this.#announce(signal))
-    this.#searching = new Task(this, around, async signal => await this.#search(signal))
+    const isNeeded = (): boolean => this.#confirmation !== undefined || !seeker.canWait()
+    this.#announcing = new Task(this, around, async signal => isNeeded() ? await this.#announce(signal) : POSTPONE_MS)
+    this.#searching = new Task(this, around, async signal => isNeeded() ? await this.#search(signal) : POSTPONE_MS)
     const begin = (): void => {
       this.#headStart = undefined
       if (this.#isAnnounced) this.#searching.start()

@@ -68,3 +68,16 @@ it('knows how many more are forming than have a slot', async () => {
   for (const leave of started.values()) leave()
   expect(slots.load).toBe(1)
 })
+
+it('a node is busy while many namespaces form, and not once they have ended or stalled', async () => {
+  const { signal } = new AbortController()
+  const leaves = await Promise.all(Array.from({ length: 10 }, async (_, i) => await slots.enter(`/raft/${i}`, signal)))
+  const states = [slots.isBusy]
+  await clock.advance(31_000)
+  states.push(slots.isBusy)
+  for (const leave of leaves.slice(0, 2)) {
+    leave()
+    states.push(slots.isBusy)
+  }
+  expect(states).toEqual([true, false, true, false])
+})

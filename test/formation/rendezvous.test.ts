@@ -92,7 +92,7 @@ const enter = async (namespace = '/raft/test', keys?: KeyRing): Promise<Registra
   return place
 }
 const turnover = (): void => { dht.routing.onTurnover?.() }
-const deaf = { onFound: () => {}, onContact: () => {}, isAlone: () => false, onUnsearched: (problem: string) => { warnings.push(problem) } }
+const deaf = { onFound: () => {}, onContact: () => {}, isAlone: () => false, canWait: () => false, onUnsearched: (problem: string) => { warnings.push(problem) } }
 const listening = { ...deaf, onFound: (peer: string) => { found.push(peer) }, onContact: (peer: string) => { found.push(`contact ${peer}`) } }
 const enterMany = (count: number, seeker = deaf): Registration[] => {
   return Array.from({ length: count }, (_, i) => rendezvous.enter({ namespace: `/raft/${i}`, keys: undefined, headStartMs: 1_000, ...seeker }))
@@ -357,6 +357,16 @@ describe('a thousand namespaces', () => {
     await clock.advance(10_000)
     expect(new Set(dht.provided).size).toBeLessThanOrEqual(most)
     expect(new Set(dht.searched).size === 1_000).toBe(whole === undefined)
+  })
+
+  it('make only the queries of founders while they can wait, and the others afterwards', async () => {
+    let canWait = true
+    const [first] = enterMany(100, { ...deaf, canWait: () => canWait })
+    await Promise.all([first.confirm(60_000), clock.advance(60_000)])
+    expect(dht.done).toEqual(['announce', 'search'])
+    canWait = false
+    await clock.advance(120_000)
+    expect(new Set(dht.searched).size).toBe(100)
   })
 
   it('cause at most one query in five seconds when they have groups, with at most two timers', async () => {

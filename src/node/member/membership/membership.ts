@@ -129,6 +129,7 @@ export class Membership {
     this.peers = new NamespacePeers({
       member, node, options,
       onDeletion: peer => { this.heardOfDeletion(peer) },
+      isFounder: () => member.groupId === undefined ? options.bootstrap.mode !== 'join' : this.#foundedAt !== undefined,
       onOwnGroup: peer => { this.#current?.joiner?.noteHosts([peer]) },
       onOtherGroups: () => {
         onOtherGroups()

@@ -37,6 +37,8 @@ export interface NamespacePeersInit {
   readonly onDeletion: (peer: string) => void
   /** Called when a peer reports that it hosts this node's group. */
   readonly onOwnGroup: (peer: string) => void
+  /** Returns whether this node may found the group, or has founded it since its start. */
+  readonly isFounder: () => boolean
 }
 
 /** The peers of one namespace. What this node knows of peers in general exists once for all namespaces, in `net/peers/`. */
@@ -72,6 +74,9 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
       onFound: peer => { this.onNamed(peer, true) },
       onContact: peer => { if (!this.candidates.has(peer)) this.onContact(peer) },
       isAlone: () => this.clusterId() === undefined && !this.candidates.hasNamed,
+      // The founder that proposes the group announces and searches for all. The queries of the others would only compete with its own.
+      canWait: () => node.forming.isBusy && bootstrap.mode !== 'force' && bootstrap.waitForAddresses !== false &&
+        this.init.isFounder() && this.candidates.hasNamed,
       onUnsearched: (problem, isRepeated) => {
         const [state, risk] = isRepeated
           ? ['still fails', 'would not notice a second group']
