@@ -26,11 +26,11 @@ await playScenario(async ({ mode, minutes }: UnsearchedSettings): Promise<Unsear
   const { clock } = mesh
   const signal = AbortSignal.timeout(30 * MINUTE)
   const hub = await mesh.addNode('hub')
-  const entry = await mesh.addNode('entry', [hub])
-  const isEntry = (peer: unknown): boolean => String(peer) === entry.id
-  const member = await mesh.addNode('member', [hub], { libp2p: { connectionGater: { denyDialPeer: isEntry, denyInboundEncryptedConnection: isEntry } } })
+  const member = await mesh.addNode('member', [hub])
   const first = await member.node.join('/raft/orders')
   await first.set('first', 'value', { signal })
+  const isMember = (peer: unknown): boolean => String(peer) === member.id
+  const entry = await mesh.addNode('entry', [hub], { libp2p: { connectionGater: { denyDialPeer: isMember, denyInboundEncryptedConnection: isMember } } })
   await clock.sleep(2 * MINUTE)
 
   await entry.node.libp2p.handle(DHT_PROTOCOL, () => {}, { force: true })
