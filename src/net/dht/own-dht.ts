@@ -114,7 +114,8 @@ type KadPeerStore = Pick<PeerStore, 'all' | 'get' | 'getInfo'> & { merge: (...ar
 function peerStoreFor (stock: PeerStore, seenAt: DhtUsers['seenAt'], isInOtherDht: (peer: PeerId) => boolean): KadPeerStore {
   const infos = new Map<string, Promise<PeerInfo>>()
   const observed = (peer: PeerId, stored: readonly Multiaddr[]): Multiaddr[] => {
-    const address = seenAt(peer)
+    // The stored addresses of a dead peer expire. Its observed one would be passed on for as long as its row lasts, and renew others.
+    const address = stored.length === 0 ? undefined : seenAt(peer)
     return address === undefined || stored.some(other => other.equals(address)) ? [] : [address]
   }
   return {
