@@ -4,4 +4,4 @@ import { loadRaftmesh } from '../../support/mesh/checkout.js'
 const { createNode } = await loadRaftmesh()
 const [bootstrap, namespace, key, encryptionKey] = process.argv.slice(2)
 await using node = await createNode({ bootstrap: [bootstrap] })
-process.stdout.write(`${await node.client(namespace, { encryptionKey, timeouts: { request: 30_000 } }).getText(key)}\n`)
+process.stdout.write(`${await node.client(namespace, { encryptionKey }).getText(key)}\n`)
