@@ -33,6 +33,7 @@ export function encodeView (view: PeerView): Uint8Array {
     readyMs: view.readyMs === undefined ? undefined : duration(view.readyMs),
     commandSet: view.commandSet,
     knowsGroup: view.knowsGroup,
+    hasBacklog: view.hasBacklog,
     floor: view.record.floor,
     promise: toPb(view.record.promise),
     vote: view.record.vote === undefined ? undefined : VOTES[view.record.vote],
@@ -68,6 +69,7 @@ export function decodeView (bytes: Uint8Array): PeerView {
     readyMs: pb.readyMs,
     ...commandSetField(commandSetOf(pb)),
     ...(pb.knowsGroup === true ? { knowsGroup: true } : {}),
+    ...(pb.hasBacklog === true ? { hasBacklog: true } : {}),
     // Copied, because the message may be a view of a socket's buffer.
     clusterId: pb.clusterId.length === 0 ? undefined : pb.clusterId.slice()
   }

@@ -69,7 +69,7 @@ export class Formation implements AsyncDisposable {
    * ClosedError, and with FormationError if the peer forms by another fixed policy (a different `expect` or other `founders`).
    */
   async handle (from: string, message: Uint8Array): Promise<Uint8Array> {
-    const view = decodeView(message)
+    const view = this.#read(message)
     this.#unanswered++
     try {
       return await this.#handle(from, view)
@@ -195,6 +195,12 @@ export class Formation implements AsyncDisposable {
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
 
+  #read (message: Uint8Array): PeerView {
+    const view = decodeView(message)
+    if (view.hasBacklog === true) this.ports.slots.notePeerBacklog()
+    return view
+  }
+
   #load (): Promise<FormationCore> {
     // A failed load is retried at the next call: the node may have been closing, or an operator may repair the disk.
     this.#loading ??= this.#makeCore().catch(error => {
@@ -221,7 +227,7 @@ export class Formation implements AsyncDisposable {
       commandSet: this.options.commandSet ?? COMMAND_SET,
       entries: this.ports.entryPoints,
       usesDht: this.ports.search !== undefined,
-      load: this.ports.load
+      load: () => this.ports.slots.load
     }, clock.now())
     if (this.#formed !== undefined) core.setFormed(clock.now(), this.#formed)
     this.#core = core
@@ -259,7 +265,7 @@ export class Formation implements AsyncDisposable {
       if (effects.save) await this.#save(core.record)
       for (const [phase, detail] of effects.progress) this.ports.onProgress(phase, detail)
       if (effects.send.length > 0 || onView !== undefined) {
-        const view = encodeView(core.view(this.ports.clock.now()))
+        const view = encodeView({ ...core.view(this.ports.clock.now()), ...this.ports.slots.hasBacklog ? { hasBacklog: true } : {} })
         for (const peer of effects.send) this.#send(peer, view, core.question)
         onView?.(view)
       }
@@ -324,7 +330,8 @@ export class Formation implements AsyncDisposable {
 
   /**
    * Sends a message to a peer, and handles the response. Sends it again each time that `repeat` ms pass without one, because the request or
-   * its response may be lost without an error. The earlier requests go on, because a busy peer responds late.
+   * its response may be lost without an error. The earlier requests go on, because a busy peer responds late. Congested
+   * peers get no repetitions.
    */
   async #exchange (peer: string, message: Uint8Array, question: number): Promise<void> {
     const { answer, repeat } = this.#timings
@@ -338,6 +345,7 @@ export class Formation implements AsyncDisposable {
             return
           }
           timer = this.ports.clock.setTimer(repeat, again)
+          if (this.ports.slots.isCongested) return
           this.#answer(() => NOTHING).then(async view => { await this.#ask(peer, view, this.#core!.question) }).then(resolve, reject)
         }
         timer = this.ports.clock.setTimer(repeat, again)
@@ -350,13 +358,16 @@ export class Formation implements AsyncDisposable {
 
   async #ask (peer: string, message: Uint8Array, question: number): Promise<void> {
     const options = { timeoutMs: this.#timings.answer }
+    const askedAt = this.ports.clock.now()
     this.#unanswered++
     try {
-      const view = decodeView(await this.ports.request(peer, message, options))
+      const view = this.#read(await this.ports.request(peer, message, options))
       await this.#run(core => core.receive(this.ports.clock.now(), peer, view, question))
     } catch (error) {
       if (!(error instanceof UnknownNamespaceError)) throw error
+      this.ports.slots.noteResponse(this.ports.clock.now() - askedAt)
       const absence = await this.ports.meet(peer, options)
+      this.ports.slots.noteResponse(this.ports.clock.now() - askedAt)
       // A peer without the namespace needs no newer view. Under load, the second request would double the work that causes it.
       const running = this.#inflight.get(peer)
       if (running !== undefined && question === this.#core?.question) running.again = false

@@ -6,6 +6,10 @@ const SLOTS = 32
 const MAX_CALLED = 4 * SLOTS
 /** A namespace that has no leader by then waits for other nodes, and no longer holds up the next one. */
 const STALLED_MS = 2_000
+/** A response that takes this long has waited in a queue. */
+const LATE_MS = 1_000
+/** Longest time for which congestion keeps a slot taken. */
+const MAX_HELD_MS = 60_000
 /** Number of forming namespaces above which the node is busy with them, and the time for which it stays so while none starts or ends. */
 const BUSY = { namespaces: 8, ms: 30_000 }
 
@@ -15,6 +19,9 @@ const BUSY = { namespaces: 8, ms: 30_000 }
  *
  * They start in the order of their names, or when a peer that forms the same namespace calls. So nodes that join the same namespaces work
  * on the same ones at the same time, also if one of them is slower.
+ *
+ * In a large mesh, the other nodes set the pace. While they are congested, no namespace counts as stalled. Each further one would ask all
+ * of them, and so slow the searches of the DHT down until those time out.
  */
 export class FormingSlots {
   /** Functions that start the namespaces that wait for a slot. `isCalled`: without a slot. */
@@ -26,8 +33,24 @@ export class FormingSlots {
   #called = 0
   #forming = 0
   #changedAt = -Infinity
+  #congestedAt = -Infinity
 
-  constructor (private readonly clock: Clock) {}
+  constructor (private readonly clock: Clock, private readonly searches: { readonly hasBacklog: boolean }) {}
+
+  /** Whether this node has a backlog of searches. */
+  get hasBacklog (): boolean { return this.searches.hasBacklog }
+
+  /** Whether this node or another founder has a backlog, or responses come late. */
+  get isCongested (): boolean { return this.hasBacklog || this.clock.now() - this.#congestedAt < STALLED_MS }
+
+  /** Call it when another founder says that it has a backlog. */
+  notePeerBacklog (): void { this.#congestedAt = this.clock.now() }
+
+  /** Call it when a peer has responded that it does not host a forming namespace, after `ms`. */
+  noteResponse (ms: number): void { if (ms >= LATE_MS) this.#congestedAt = this.clock.now() }
+
+  /** Returns whether the namespace waits for a slot. */
+  isWaiting (namespace: string): boolean { return this.#waiting.has(namespace) }
 
   /**
    * How many times more namespaces are forming than have a slot. Those without one wait for other nodes, and ask them that much less often.
@@ -35,8 +58,8 @@ export class FormingSlots {
    */
   get load (): number { return Math.max(1, this.#forming / SLOTS) }
 
-  /** Whether many namespaces are forming, and they make progress. */
-  get isBusy (): boolean { return this.#forming > BUSY.namespaces && this.clock.now() - this.#changedAt < BUSY.ms }
+  /** Whether many namespaces are forming, and they make progress or wait for congested peers. */
+  get isBusy (): boolean { return this.#forming > BUSY.namespaces && (this.isCongested || this.clock.now() - this.#changedAt < BUSY.ms) }
 
   /** Resolves when the namespace may start. Returns a function to call when it has a leader. Rejects with the reason of `signal`. */
   async enter (namespace: string, signal: AbortSignal): Promise<() => void> {
@@ -55,7 +78,12 @@ export class FormingSlots {
       if (isCalled) this.#called--
       else this.#startNext()
     }
-    timer = this.clock.setTimer(STALLED_MS, release)
+    const heldUntil = this.clock.now() + MAX_HELD_MS
+    const releaseIfStalled = (): void => {
+      if (this.isCongested && this.clock.now() < heldUntil) timer = this.clock.setTimer(STALLED_MS, releaseIfStalled)
+      else release()
+    }
+    timer = this.clock.setTimer(STALLED_MS, releaseIfStalled)
     return () => {
       release()
       if (hasLeft) return
@@ -67,7 +95,7 @@ export class FormingSlots {
 
   /** A peer is forming this namespace now. Starts it here too, if it waits for a slot. */
   call (namespace: string): void {
-    if (this.#called < MAX_CALLED) this.#waiting.get(namespace)?.(true)
+    if (this.#called < MAX_CALLED && !this.hasBacklog) this.#waiting.get(namespace)?.(true)
   }
 
   /** Gives a slot to the next namespace. */

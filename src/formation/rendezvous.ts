@@ -39,6 +39,8 @@ const MAX_URGENT = 32
 const TURNOVER_PAUSE_MS = 250
 /** Delay of a query that the namespace does not need now. */
 const POSTPONE_MS = 5_000
+/** Number of founders that must wait for a search to make a backlog. */
+const BACKLOG = 8
 /** Interval between the warnings of a founder whose search still fails. */
 const WARN_AGAIN_MS = 10 * 60_000
 
@@ -130,6 +132,7 @@ export class Rendezvous {
     this.#surroundings = {
       queue: this.#queue,
       workedAt: -Infinity,
+      gaveUpAt: -Infinity,
       hurry: task => { this.#hurry(task) },
       relax: task => { this.#hurried.delete(task) },
       isUrgent: task => this.#hurried.has(task),
@@ -137,6 +140,15 @@ export class Rendezvous {
       confirming: this.#confirming,
       ...init
     }
+  }
+
+  /**
+   * Whether many founders wait for a search. Failed queries do not end a backlog, because its load may be their cause. A founder that has
+   * waited in vain does, until a query works again.
+   */
+  get hasBacklog (): boolean {
+    const { workedAt, gaveUpAt } = this.#surroundings
+    return this.#confirming.size >= BACKLOG && gaveUpAt <= workedAt
   }
 
   /** Call it after libp2p has started: its services start in parallel, and the DHT may not be ready before. */
@@ -174,6 +186,8 @@ interface Surroundings extends RendezvousInit {
   readonly queue: QueryQueue
   /** End of the last query of any namespace that has worked. */
   workedAt: number
+  /** Time at which a founder last went on without a search. */
+  gaveUpAt: number
   /** Makes a task urgent, until `relax` is called or too many newer ones are. */
   readonly hurry: (task: Task) => void
   readonly relax: (task: Task) => void
@@ -335,6 +349,7 @@ export class Registration {
 
   #giveUp (problem: string): void {
     this.#hasSearched = false
+    this.around.gaveUpAt = this.around.clock.now()
     this.#problem ??= problem
     this.#warn(problem, false)
     this.#endConfirmation()

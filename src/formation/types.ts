@@ -1,3 +1,4 @@
+import type { FormingSlots } from './forming-slots.js'
 import type { KnownGroup } from './pure/core-types.js'
 import type { Absence, FormationPhase, Gap } from './pure/core-types.js'
 import type { EntryPoint } from './pure/entries.js'
@@ -59,8 +60,8 @@ export interface FormationPorts {
   readonly search?: ((limitMs: number) => Promise<void>) | undefined
   /** Returns the current state of the addresses through which this node connects to the mesh. */
   entryPoints: () => readonly EntryPoint[]
-  /** Returns how much less often to contact peers that have had nothing new for a while. At least 1, and more if many namespaces form. */
-  load: () => number
+  /** Shared by all namespaces of the node. */
+  readonly slots: Pick<FormingSlots, 'hasBacklog' | 'isCongested' | 'load' | 'notePeerBacklog' | 'noteResponse'>
   /** The formation record on disk. `save` resolves once the record is synced; `undefined` deletes it. */
   readonly promises: {
     load: () => Promise<Uint8Array | undefined>

@@ -1,7 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { COMMAND_SET } from '../../src/base/command-set.js'
-import { FormationError, InvalidArgumentError, MalformedFrameError, ProtocolVersionError, UnavailableError } from '../../src/errors.js'
+import { FormationError, InvalidArgumentError, MalformedFrameError, ProtocolVersionError, UnavailableError, UnknownNamespaceError } from '../../src/errors.js'
 import { decodeView, encodeView } from '../../src/formation/codec.js'
+import { FormingSlots } from '../../src/formation/forming-slots.js'
 import { Formation } from '../../src/formation/formation.js'
 import { FormationView } from '../../src/formation/pb/formation.js'
 import { decodeConfiguration } from '../../src/raft/configuration.js'
@@ -18,6 +19,8 @@ class Mesh implements AsyncDisposable {
   readonly clock = new ManualClock()
   readonly nodes = new Map<string, Node>()
   readonly down = new Set<string>()
+  /** Peers that do not host the namespace. */
+  readonly bystanders = new Set<string>()
   /** If true, requests are lost without an error. */
   isMute = false
   /** Milliseconds until the response to a request arrives. */
@@ -38,8 +41,11 @@ class Node {
   readonly errors: unknown[] = []
   outcome: FormationOutcome | undefined
   requests = 0
+  readonly searches = { hasBacklog: false }
+  readonly slots: FormingSlots
 
   constructor (mesh: Mesh, readonly peer: string, options: FormationOptions, readonly disk: Disk, incarnation: string) {
+    this.slots = new FormingSlots(mesh.clock, this.searches)
     this.formation = new Formation({
       self: { peer, incarnation },
       namespace: '/raft/test',
@@ -47,6 +53,10 @@ class Node {
       random: generator(peer.length * 7 + peer.charCodeAt(peer.length - 1)),
       request: async (to, message) => {
         this.requests++
+        if (mesh.bystanders.has(to)) {
+          await new Promise<void>(resolve => { mesh.clock.setTimer(mesh.delay, resolve) })
+          throw new UnknownNamespaceError(`${to} does not host it`)
+        }
         const node = mesh.nodes.get(to)
         if (node === undefined || mesh.down.has(to) || mesh.down.has(peer)) throw new UnavailableError(`${to} is out of reach`)
         if (mesh.isMute) return await new Promise(() => {})
@@ -58,7 +68,7 @@ class Node {
       witness: async () => [],
       onGap: () => {},
       entryPoints: () => [],
-      load: () => 1,
+      slots: this.slots,
       promises: {
         load: async () => {
           disk.loads = (disk.loads ?? 0) + 1
@@ -71,7 +81,7 @@ class Node {
           disk.record = record
         }
       },
-      discovery: { candidates: () => [...mesh.nodes.keys()], onCandidate: () => () => {} },
+      discovery: { candidates: () => [...mesh.nodes.keys(), ...mesh.bystanders], onCandidate: () => () => {} },
       onProgress: (phase, detail) => { this.progress.push(`${phase}: ${detail}`) }
     }, options)
   }
@@ -197,6 +207,40 @@ describe('Formation', () => {
     // This is less time than a peer has for one response.
     await mesh.clock.advance(auto.timeout, () => nodes.every(n => n.outcome !== undefined))
     expect(founded(nodes[0]).clusterId).toEqual(founded(nodes[1]).clusterId)
+  })
+
+  it('tells the other founders of its backlog, for as long as it has one', async () => {
+    mesh = new Mesh()
+    const [one, other] = ['A', 'B'].map(peer => mesh.node(peer, { ...auto, mode: 'expect', expect: 3 }).run())
+    one.searches.hasBacklog = true
+    await mesh.clock.advance(1_000)
+    expect(other.slots.isCongested).toBe(true)
+    one.searches.hasBacklog = false
+    await mesh.clock.advance(5_000)
+    expect([one.slots.isCongested, other.slots.isCongested]).toEqual([false, false])
+  })
+
+  it.each([[300, false], [1_500, true]])('takes a bystander that responds after %i ms as congested: %s', async (delay, isCongested) => {
+    mesh = new Mesh()
+    mesh.delay = delay
+    mesh.bystanders.add('X')
+    const node = mesh.node('A').run()
+    await mesh.clock.advance(delay + 100)
+    expect(node.slots.isCongested).toBe(isCongested)
+  })
+
+  it('repeats a request only when the congestion is over', async () => {
+    mesh = new Mesh()
+    mesh.isMute = true
+    mesh.node('M')
+    const node = mesh.node('A')
+    node.searches.hasBacklog = true
+    node.run()
+    await mesh.clock.advance(12_000)
+    expect(node.requests).toBe(1)
+    node.searches.hasBacklog = false
+    await mesh.clock.advance(5_000)
+    expect(node.requests).toBe(2)
   })
 
   it('accepts a response that arrives after the request was repeated', async () => {

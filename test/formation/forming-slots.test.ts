@@ -4,12 +4,14 @@ import { ManualClock, quiet } from './clock.js'
 
 let clock: ManualClock
 let slots: FormingSlots
+let searches: { hasBacklog: boolean }
 /** Namespaces that may form, in order, each with the function that gives its slot back. */
 let started: Map<string, () => void>
 
 beforeEach(() => {
   clock = new ManualClock()
-  slots = new FormingSlots(clock)
+  searches = { hasBacklog: false }
+  slots = new FormingSlots(clock, searches)
   started = new Map()
 })
 
@@ -57,6 +59,37 @@ it('starts one without a slot when a peer that forms it calls', async () => {
   started.get('/a/00')?.()
   await quiet()
   expect([...started.keys()].slice(33)).toEqual(['/a/32'])
+})
+
+const enterMany = (count: number): void => { for (let i = 0; i < count; i++) enter(`/a/${String(i).padStart(3, '0')}`) }
+
+it('with a backlog of searches, one starts only when another has a leader, even if a peer calls', async () => {
+  searches.hasBacklog = true
+  enterMany(200)
+  await clock.advance(30_000)
+  slots.call('/a/150')
+  started.get('/a/000')?.()
+  await quiet()
+  expect([...started.keys()].slice(32)).toEqual(['/a/032'])
+  searches.hasBacklog = false
+  await clock.advance(20_000)
+  expect(started.size).toBe(200)
+})
+
+it('keeps the pace of a peer with a backlog, starts what that peer calls for, and goes on after a minute', async () => {
+  enterMany(200)
+  const hear = async (seconds: number): Promise<void> => {
+    for (let i = 0; i < seconds; i++) {
+      slots.notePeerBacklog()
+      await clock.advance(1_000)
+    }
+  }
+  await hear(50)
+  slots.call('/a/150')
+  await quiet()
+  expect([...started.keys()].slice(32)).toEqual(['/a/150'])
+  await hear(20)
+  expect(started.size).toBe(65)
 })
 
 it('knows how many more are forming than have a slot', async () => {

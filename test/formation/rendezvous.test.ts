@@ -250,6 +250,26 @@ describe('a founder', () => {
     expect([first, second]).toEqual([[undefined], []])
   })
 
+  it('is part of a backlog with many others, also while queries fail, but not after a wait in vain', async () => {
+    Object.assign(dht, { lonely: true, delay: 1_000 })
+    const places = enterMany(200)
+    const states: boolean[] = []
+    const note = async (ms: number): Promise<void> => {
+      await clock.advance(ms)
+      states.push(rendezvous.hasBacklog)
+    }
+    confirm(places[0])
+    await note(0)
+    for (const place of places.slice(1, 20)) confirm(place)
+    await note(50_000)
+    for (const place of places.slice(20)) confirm(place)
+    await note(11_000)
+    dht.lonely = false
+    await note(2_000)
+    await note(50_000)
+    expect(states).toEqual([false, true, false, true, false])
+  })
+
   it('learns the reason when the time is over', async () => {
     dht.lonely = true
     const outcomes = confirm(await enter())

@@ -17,6 +17,7 @@ export interface FormationView {
   vote?: Vote
   commandSet?: number
   knowsGroup?: boolean
+  hasBacklog?: boolean
 }
 
 export namespace FormationView {
@@ -84,6 +85,11 @@ export namespace FormationView {
         if (obj.knowsGroup != null) {
           w.uint32(104)
           w.bool(obj.knowsGroup)
+        }
+
+        if (obj.hasBacklog != null) {
+          w.uint32(112)
+          w.bool(obj.hasBacklog)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -155,6 +161,10 @@ export namespace FormationView {
             }
             case 13: {
               obj.knowsGroup = reader.bool()
+              break
+            }
+            case 14: {
+              obj.hasBacklog = reader.bool()
               break
             }
             default: {

@@ -24,6 +24,8 @@ export interface PeerView {
   readonly clusterId?: Uint8Array
   /** The node knows that the namespace has a group, although it has not reached it. */
   readonly knowsGroup?: true
+  /** Many namespaces of the node wait for a search of the DHT. */
+  readonly hasBacklog?: true
 }
 
 /** Policy of a node that founds with all nodes that it finds. */

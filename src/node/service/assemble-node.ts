@@ -139,7 +139,7 @@ export class AssembledNode {
       formingNotice: new FormingNotice(deadlines, message => { warn(message, 'waiting') }),
       kvBudgets: new KvBudgets(inner.kv),
       backupReceivers: new Map(),
-      forming: new FormingSlots(clock),
+      forming: new FormingSlots(clock, rendezvous),
       inquiries: new TaskLimit(inner.inquiries),
       joinings: new Turns(clock, JOININGS, JOINING_MS),
       pauses: stops.of(store && new ProcessPauses(clock)),

@@ -606,7 +606,7 @@ export class Membership {
       onGap: gap => { (gap === undefined ? this.#missingPaths : this.#paths)?.set(gap) },
       onRefusingEntry: () => { node.formingNotice.lasts('refusal', this.notFormed) },
       entryPoints: () => options.bootstrap.waitForAddresses === false ? [] : node.entryPoints?.() ?? [],
-      load: () => node.forming.load,
+      slots: node.forming,
       promises: { load: async () => await this.#storage.getStable(FORMATION_RECORD), save: async record => { await this.#save(record) } },
       discovery: this.peers.candidates,
       onProgress: (phase, detail) => { this.#report(phase, detail) }

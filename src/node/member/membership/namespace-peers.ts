@@ -75,8 +75,9 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
       onContact: peer => { if (!this.candidates.has(peer)) this.onContact(peer) },
       isAlone: () => this.clusterId() === undefined && !this.candidates.hasNamed,
       // The founder that proposes the group announces and searches for all. The queries of the others would only compete with its own.
-      canWait: () => node.forming.isBusy && bootstrap.mode !== 'force' && bootstrap.waitForAddresses !== false &&
-        this.init.isFounder() && this.candidates.hasNamed,
+      canWait: () => node.forming.isWaiting(this.namespace) ||
+        (node.forming.isBusy && bootstrap.mode !== 'force' && bootstrap.waitForAddresses !== false &&
+        this.init.isFounder() && this.candidates.hasNamed),
       onUnsearched: (problem, isRepeated) => {
         const [state, risk] = isRepeated
           ? ['still fails', 'would not notice a second group']

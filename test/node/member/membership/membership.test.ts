@@ -1,4 +1,5 @@
 import { generateKeyPair } from '@libp2p/crypto/keys'
+import { FormingSlots } from '../../../../src/formation/index.js'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { expect, it } from 'vitest'
 import { decodeView, encodeView } from '../../../../src/formation/codec.js'
@@ -19,7 +20,7 @@ it('a node that was just removed still tells new nodes that there is a group', a
     random: () => 0.5,
     newId: () => '0123456789abcdef',
     store: { batch: async () => {} },
-    forming: { call: () => {}, load: 1 },
+    forming: new FormingSlots(new ManualClock(), { hasBacklog: false }),
     exchange: { enter: () => {}, leave: () => {}, tell: () => {}, isApart: () => false },
     names: { enter: () => {}, leave: () => {} },
     rendezvous: { enter: () => ({ setSettled: () => {}, close: () => {} }) }
