@@ -1,10 +1,10 @@
 /** The steps and checks that the tests of upgrades share. */
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { multiaddr } from '@multiformats/multiaddr'
 import { expect } from 'vitest'
 import { COMMAND_SET } from '../../src/base/command-set.js'
 import { createNode } from '../../src/index.js'
-import { buildCommit, importBuilt } from '../../test/compatibility/old-version.js'
+import { builtCheckout, importBuilt } from '../../test/compatibility/old-version.js'
 import { Mesh } from '../../test/support/mesh.js'
 import { KV } from './ledger-member.js'
 import { TimedWork } from './timed-work.js'
@@ -79,8 +79,6 @@ export interface Work extends AsyncDisposable {
 export interface Release {
   readonly commit: string
   readonly commandSet: number
-  /** A built checkout. Without one, the commit is built. */
-  readonly checkout: string | undefined
   /** Whether its clients learn the new ports on which members return. */
   readonly tracksMembers: boolean
 }
@@ -95,7 +93,7 @@ async function setQuota (mesh: Mesh, bootstrap: string[]): Promise<void> {
 /** Upgrades three members node by node, while an old and a new client do {@link TimedWork} and `moreWork`, which is disposed at the end. */
 export async function upgradeUnderWork (release: Release, moreWork?: Work): Promise<void> {
   await using mesh = await Mesh.create({ prefix: 'raftmesh-upgrade-' })
-  const checkout = resolve(release.checkout ?? await buildCommit(release.commit, join(mesh.directory, 'previous')))
+  const checkout = await builtCheckout(release.commit)
   const program = join(checkout, 'dist/test/support/node-process.js')
   for (const name of NAMES) await mesh.start(name, { program })
   await mesh.joinAll(KV, options)

@@ -2,18 +2,17 @@
 import { createReadStream, createWriteStream } from 'node:fs'
 import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { createNode, restoreGroup } from '../../src/index.js'
-import { buildCommit, hasCommit, importBuilt, SET_10_RELEASE } from '../../test/compatibility/old-version.js'
+import { builtCheckout, hasCheckout, importBuilt, SET_10_RELEASE } from '../../test/compatibility/old-version.js'
 import { POLL } from './rolling-upgrade.js'
 import type { Cluster } from '../../src/index.js'
 import type { Raftmesh } from '../../test/compatibility/old-version.js'
 
 const namespace = '/raft/jobs'
 const listen = ['/ip4/127.0.0.1/tcp/0']
-const checkout = process.env.SET_10_CHECKOUT
 
 async function runJobs (cluster: Cluster, count: number): Promise<void> {
   const queue = cluster.queue('jobs')
@@ -23,13 +22,13 @@ async function runJobs (cluster: Cluster, count: number): Promise<void> {
   }
 }
 
-describe.skipIf(checkout === undefined && !await hasCommit(SET_10_RELEASE))('a namespace that kept jobs have filled under command set 10', () => {
+describe.skipIf(!await hasCheckout(SET_10_RELEASE))('a namespace that kept jobs have filled under command set 10', () => {
   let directory: string
   const pathOf = (name: string): string => join(directory, name)
 
   beforeAll(async () => {
     directory = await mkdtemp(join(tmpdir(), 'raftmesh-upgrade-'))
-    const old = await importBuilt<Raftmesh>(resolve(checkout ?? await buildCommit(SET_10_RELEASE, pathOf('previous'))), 'index.js')
+    const old = await importBuilt<Raftmesh>(await builtCheckout(SET_10_RELEASE), 'index.js')
     await using node = await old.createNode({ dataDir: pathOf('old'), listen })
     const cluster = await node.join(namespace, { preset: 'local', bootstrap: { mode: 'force' } })
     await cluster.setQuota({ keys: 500 })

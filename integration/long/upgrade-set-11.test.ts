@@ -1,4 +1,4 @@
 import { SET_11_RELEASE } from '../../test/compatibility/old-version.js'
 import { testFollowedUpgrade } from './followed-upgrade.js'
 
-testFollowedUpgrade({ commit: SET_11_RELEASE, commandSet: 11, checkout: process.env.SET_11_CHECKOUT })
+testFollowedUpgrade({ commit: SET_11_RELEASE, commandSet: 11 })

@@ -1,14 +1,12 @@
 import { existsSync } from 'node:fs'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Child } from '../../test/support/child.js'
 import { Mesh } from '../../test/support/mesh.js'
 import { NodeProcess } from '../../test/support/node.js'
 import { programPath } from '../../test/support/program.js'
 import { COMMAND_SET } from '../../src/base/command-set.js'
-import { BASELINE, buildCommit, hasCommit, importBuilt, SET_5_RELEASE } from '../../test/compatibility/old-version.js'
+import { BASELINE, builtCheckout, hasCheckout, importBuilt, OLDER_COMMIT, SET_5_RELEASE } from '../../test/compatibility/old-version.js'
 import { LocalNodes } from '../support/local-nodes.js'
 import { KV, LEDGER } from './ledger-member.js'
 import {
@@ -23,20 +21,15 @@ import type { Verification } from '../../src/index.js'
 const OLD_MEMBER = 'integration/long/old-member-process.js'
 
 // Without git, or in a shallow clone, there is nothing to upgrade from.
-describe.runIf(process.env.BASELINE_CHECKOUT !== undefined || await hasCommit(BASELINE))(`a group with members of ${BASELINE}`, () => {
+describe.runIf(await hasCheckout(BASELINE))(`a group with members of ${BASELINE}`, () => {
   const namespaces = [KV, LEDGER]
-  let directory: string
   let checkout: string
 
   beforeAll(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'raftmesh-baseline-'))
-    checkout = resolve(process.env.BASELINE_CHECKOUT ?? await buildCommit(BASELINE, directory))
+    checkout = await builtCheckout(BASELINE)
     vi.stubEnv('BASELINE_CHECKOUT', checkout)
   }, 15 * 60_000)
-  afterAll(async () => {
-    vi.unstubAllEnvs()
-    await rm(directory, { recursive: true })
-  })
+  afterAll(() => { vi.unstubAllEnvs() })
 
   async function verify (node: NodeProcess, namespace: string): Promise<Verification> {
     return await asNew(node).call('verify', namespace)
@@ -249,17 +242,14 @@ describe.runIf(process.env.BASELINE_CHECKOUT !== undefined || await hasCommit(BA
 })
 
 it(`a rolling upgrade from ${SET_5_RELEASE} loses no item, and ends no delay or ttl early, whichever version leads`, async ({ skip }) => {
-  if (process.env.SET_5_CHECKOUT === undefined && !await hasCommit(SET_5_RELEASE)) skip(`This test needs git, and a clone that has ${SET_5_RELEASE}`)
-  await upgradeUnderWork({ commit: SET_5_RELEASE, commandSet: 5, checkout: process.env.SET_5_CHECKOUT, tracksMembers: false })
+  if (!await hasCheckout(SET_5_RELEASE)) skip(`This test needs git, and a clone that has ${SET_5_RELEASE}`)
+  await upgradeUnderWork({ commit: SET_5_RELEASE, commandSet: 5, tracksMembers: false })
 })
 
-/** The commit or tag of the last test. The default is the last one with format 2 of the data directory. */
-const OLDER = process.env.UPGRADE_FROM ?? '39b0141'
-
-it(`a rolling upgrade from ${OLDER} loses no acknowledged write, whichever version leads`, async ({ skip }) => {
-  if (!await hasCommit(OLDER)) skip(`This test needs git, and a clone that has ${OLDER}`)
+it(`a rolling upgrade from ${OLDER_COMMIT} loses no acknowledged write, whichever version leads`, async ({ skip }) => {
+  if (!await hasCheckout(OLDER_COMMIT)) skip(`This test needs git, and a clone that has ${OLDER_COMMIT}`)
   await using mesh = await Mesh.create({ prefix: 'raftmesh-upgrade-' })
-  const previous = await buildCommit(OLDER, join(mesh.directory, 'previous'))
+  const previous = await builtCheckout(OLDER_COMMIT)
   // Older commits have the harness in examples/.
   const harness = existsSync(join(previous, 'test/support')) ? 'test/support' : 'examples/support'
   const program = join(previous, 'dist', harness, 'node-process.js')

@@ -1,7 +1,9 @@
 import { execFile } from 'node:child_process'
-import { join } from 'node:path'
+import { rm } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
+import { cached } from './cache.js'
 import type * as current from '../../src/index.js'
 
 /** The main entry point of some version of the package. */
@@ -24,6 +26,18 @@ export const SET_11_RELEASE = 'afcfc12'
 
 export const LAST_RELEASE = SET_11_RELEASE
 
+/** The last commit with format 2 of the data directory, or the commit or tag in `UPGRADE_FROM`. */
+export const OLDER_COMMIT = process.env.UPGRADE_FROM ?? '39b0141'
+
+/** The variable that can name a built checkout, for each release. */
+export const CHECKOUT_VARIABLES: ReadonlyMap<string, string> = new Map([
+  [BASELINE, 'BASELINE_CHECKOUT'],
+  [SET_5_RELEASE, 'SET_5_CHECKOUT'],
+  [SET_7_RELEASE, 'SET_7_CHECKOUT'],
+  [SET_10_RELEASE, 'SET_10_CHECKOUT'],
+  [SET_11_RELEASE, 'SET_11_CHECKOUT']
+])
+
 const run = promisify(execFile)
 
 /** Root of the repository, also for the compiled copy of this file. */
@@ -38,6 +52,7 @@ export async function hasCommit (commit: string): Promise<boolean> {
 export async function extractCommit (commit: string, paths: readonly string[], directory: string): Promise<void> {
   await run('git', ['archive', '--output', join(directory, 'commit.tar'), commit, ...paths], { cwd: root })
   await run('tar', ['-xf', 'commit.tar'], { cwd: directory })
+  await rm(join(directory, 'commit.tar'))
 }
 
 /** Returns the paths of the files that a commit has in these folders. */
@@ -45,14 +60,44 @@ export async function listFiles (commit: string, folders: readonly string[]): Pr
   return (await run('git', ['ls-tree', '-r', '--name-only', commit, ...folders], { cwd: root })).stdout.trimEnd().split('\n')
 }
 
-/** Checks out a commit in the new directory `checkout` and builds it. Returns that directory. */
-export async function buildCommit (commit: string, checkout: string): Promise<string> {
-  console.warn(`Building ${commit} in ${checkout}`)
-  await run('git', ['clone', '--no-checkout', root, checkout])
-  await run('git', ['checkout', commit], { cwd: checkout })
-  await run('npm', ['ci', '--include=dev', '--prefer-offline', '--no-audit'], { cwd: checkout })
-  await run('npm', ['run', 'build'], { cwd: checkout })
-  return checkout
+/** Returns the full hash of a commit or tag. */
+export async function fullHash (commit: string): Promise<string> {
+  return (await run('git', ['rev-parse', '--verify', `${commit}^{commit}`], { cwd: root })).stdout.trim()
+}
+
+/** Returns the environment without the variables that `npm run` sets, which describe this project and not another one. */
+export function ownVariables (): NodeJS.ProcessEnv {
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => {
+    return !/^(npm_(package|lifecycle|config_local)_|npm_config_ignore_scripts$|INIT_CWD$)/.test(name)
+  }))
+}
+
+function givenCheckout (commit: string): string | undefined {
+  const variable = CHECKOUT_VARIABLES.get(commit)
+  return variable === undefined ? undefined : process.env[variable]
+}
+
+/** Returns whether {@link builtCheckout} can provide this commit. */
+export async function hasCheckout (commit: string): Promise<boolean> {
+  return givenCheckout(commit) !== undefined || await hasCommit(commit)
+}
+
+/**
+ * Returns the directory of a built checkout, which other tests share: do not write into it.
+ *
+ * A variable such as `SET_11_CHECKOUT` can name it. Otherwise the commit is built once, into the cache.
+ */
+export async function builtCheckout (commit: string): Promise<string> {
+  const given = givenCheckout(commit)
+  if (given !== undefined) return resolve(given)
+  const hash = await fullHash(commit)
+  return await cached(`checkout-${hash}-${process.platform}-${process.arch}-abi${process.versions.modules}`, async checkout => {
+    console.warn(`Building ${commit}`)
+    await extractCommit(hash, [], checkout)
+    const options = { cwd: checkout, env: ownVariables() }
+    await run('npm', ['ci', '--include=dev', '--prefer-offline', '--no-audit'], options)
+    await run('npm', ['run', 'build'], options)
+  })
 }
 
 /** Imports a module of a built checkout, such as `index.js`. */

@@ -6,6 +6,7 @@ import { promisify } from 'node:util'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { root } from '../../api/linked-project.js'
 import { killPrograms, start } from '../../api/readme-programs.js'
+import { packedWorkingTree } from '../../support/projects.js'
 import { RoutedNetwork } from '../../support/routed-network.js'
 import type { Host } from '../../support/routed-network.js'
 
@@ -44,8 +45,7 @@ describe.skipIf(missing !== undefined)(`the guide's program with Helia${missing 
     const overrides = /`("overrides": .*?)`/.exec(page)?.[1] ?? ''
     await writeFile(join(app, 'package.json'), `{ ${overrides} }`)
     // With a link, raftmesh would keep the versions of its lock file, whose classes TypeScript tells apart from the newer ones of the app.
-    const { stdout: tarball } = await run('npm', ['pack', '--ignore-scripts', '--silent', '--pack-destination', app], { cwd: root })
-    const packages = [join(app, tarball.trim()), ...PACKAGES, ...SHARED.map(name => `${name}@${dependencies[name]}`)]
+    const packages = [await packedWorkingTree(), ...PACKAGES, ...SHARED.map(name => `${name}@${dependencies[name]}`)]
     await run('npm', ['install', '--ignore-scripts', '--no-audit', '--no-fund', '--prefer-offline', ...packages], { cwd: app })
   }, 15 * 60_000)
   afterEach(killPrograms)

@@ -1,11 +1,11 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { openBackupStore } from '../../../src/backup/store/index.js'
 import { BackupError, BackupStoreError } from '../../../src/errors.js'
 import { A, sampleBackup } from '../../../test/backup/store/sample-backups.js'
-import { buildCommit, hasCommit, importBuilt, SET_7_RELEASE } from '../../../test/compatibility/old-version.js'
+import { builtCheckout, hasCheckout, importBuilt, SET_7_RELEASE } from '../../../test/compatibility/old-version.js'
 import { LocalNodes } from '../../support/local-nodes.js'
 import { missingSeaweed, Seaweed } from '../../support/seaweed.js'
 import { Bucket, env, refuse, TWO_PARTS } from './bucket.js'
@@ -13,7 +13,7 @@ import { FaultyProxy } from './faulty-proxy.js'
 import type { Raftmesh } from '../../../test/compatibility/old-version.js'
 
 const NS = '/raft/app'
-const hasRelease = process.env.SET_7_CHECKOUT !== undefined || await hasCommit(SET_7_RELEASE)
+const hasRelease = await hasCheckout(SET_7_RELEASE)
 const missing = hasRelease ? missingSeaweed() : `it needs git, and a clone that has ${SET_7_RELEASE}`
 
 describe.skipIf(missing !== undefined)(`a bucket shared with ${SET_7_RELEASE}${missing === undefined ? '' : ` (skipped: ${missing})`}`, () => {
@@ -24,7 +24,7 @@ describe.skipIf(missing !== undefined)(`a bucket shared with ${SET_7_RELEASE}${m
 
   beforeAll(async () => {
     directory = await mkdtemp(join(tmpdir(), 'raftmesh-shared-bucket-'))
-    const checkout = resolve(process.env.SET_7_CHECKOUT ?? await buildCommit(SET_7_RELEASE, join(directory, 'previous')))
+    const checkout = await builtCheckout(SET_7_RELEASE)
     old = await importBuilt(checkout, 'index.js')
     openOldStore = (await importBuilt<{ openBackupStore: typeof openBackupStore }>(checkout, 'backup/store/index.js')).openBackupStore
     server = await Seaweed.start()

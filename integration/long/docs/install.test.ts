@@ -5,7 +5,7 @@ import { dirname, join, relative } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { checkQuickStart, checkReadme, killPrograms, start } from '../../api/readme-programs.js'
-import { copyWorkingTree, runInProject as run } from '../../support/projects.js'
+import { copyWorkingTree, packedWorkingTree, runInProject as run } from '../../support/projects.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 
@@ -16,7 +16,7 @@ const manifest = JSON.parse(await readFile(join(root, 'package.json'), 'utf8')) 
 const entries = Object.keys(manifest.exports).filter(path => path !== './package.json').map(path => `raftmesh${path.slice(1)}`)
 
 let directory: string
-/** A repository with the files of the working tree. Packing replaces `dist`, which other tests use. */
+/** A repository with the files of the working tree. */
 let clone: string
 
 /** Runs the code as an ES module, and resolves with the JSON that it prints. */
@@ -51,7 +51,7 @@ describe('a clone', () => {
 
 const sources = {
   git: async () => `git+${pathToFileURL(clone).href}`,
-  tarball: async () => join(directory, (await run(clone, 'npm', 'pack', '--silent', '--pack-destination', directory)).trim())
+  tarball: packedWorkingTree
 }
 
 describe.each(['git', 'tarball'] as const)('an install from %s into an empty folder', source => {
@@ -187,7 +187,7 @@ describe.each(['git', 'tarball'] as const)('an install from %s into an empty fol
 })
 
 it('passes publint and attw', async () => {
-  const printed = await run(clone, 'npm', 'run', 'check:package', '--', join(directory, `raftmesh-${manifest.version}.tgz`))
+  const printed = await run(clone, 'npm', 'run', 'check:package', '--', await packedWorkingTree())
     .catch((error: { stdout: string, stderr: string }) => { throw new Error(error.stdout + error.stderr) })
   for (const entry of entries) expect(printed).toContain(`"${entry}"`)
 })
@@ -195,7 +195,7 @@ it('passes publint and attw', async () => {
 it('is the same package from git and from a tarball', async () => {
   const [git, tarball] = await Promise.all(Object.keys(sources).map(async source => {
     const files = await filesIn(join(directory, source, 'node_modules/raftmesh'))
-    // A chunk's name has a hash of its content. Those of the programs contain the paths of dependencies, which are linked in the clone.
+    // A chunk's name has a hash of its content. Those of the programs contain the paths of dependencies, which are linked for the tarball.
     return files.map(file => file.replace(/(programs\/chunk-.*)-[\w-]{8}\.js$/, '$1')).sort()
   }))
   expect(git).toEqual(tarball)

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { root } from '../../../test/compatibility/old-version.js'
-import { packWorkingTree, runInProject as run } from '../../support/projects.js'
+import { packedWorkingTree, runInProject as run } from '../../support/projects.js'
 
 const INSTALL_MS = 15 * 60_000
 const LATEST_3 = ['libp2p@3', '@libp2p/tcp@11', '@libp2p/identify@4', '@chainsafe/libp2p-noise@17', '@chainsafe/libp2p-yamux@8']
@@ -61,7 +61,7 @@ let tarball: string
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), 'raftmesh-libp2p-versions-'))
-  tarball = await packWorkingTree(directory)
+  tarball = await packedWorkingTree()
 }, INSTALL_MS)
 afterAll(async () => { await rm(directory, { recursive: true, force: true }) })
 

@@ -1,9 +1,8 @@
-import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { GONE_ON_MS } from '../../../src/formation/index.js'
 import { generateEncryptionKey } from '../../../src/index.js'
-import { buildCommit, hasCommit, importBuilt, SET_11_RELEASE } from '../../../test/compatibility/old-version.js'
+import { builtCheckout, hasCheckout, importBuilt, SET_11_RELEASE } from '../../../test/compatibility/old-version.js'
 import { eventually, expectOrders, listen, NS, Site, soon, takeOrders } from '../../support/site.js'
 import type { Raftmesh } from '../../../test/compatibility/old-version.js'
 
@@ -40,10 +39,9 @@ describe.concurrent('an old group that has had a leader for a minute when it mee
 })
 
 it('a recovered node that starts late leaves members and clients of 0.3.0 in their group', { timeout: 900_000 }, async ({ skip }) => {
-  const { SET_11_CHECKOUT: given } = process.env
-  if (given === undefined && !await hasCommit(SET_11_RELEASE)) skip(`This test needs git, and a clone that has ${SET_11_RELEASE}`)
+  if (!await hasCheckout(SET_11_RELEASE)) skip(`This test needs git, and a clone that has ${SET_11_RELEASE}`)
   await using site = await Site.open({ encryptionKey: generateEncryptionKey() })
-  const release = await importBuilt<Raftmesh>(given ?? await buildCommit(SET_11_RELEASE, join(site.directory, 'release')), 'index.js')
+  const release = await importBuilt<Raftmesh>(await builtCheckout(SET_11_RELEASE), 'index.js')
   const { old } = await site.outage(release.createNode)
   await site.join('a', [], {}, release.createNode)
   const upgraded = await site.join('b', ['a'])

@@ -1,9 +1,9 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { expect, it, onTestFinished } from 'vitest'
-import { buildCommit, hasCommit, SET_5_RELEASE } from '../../../test/compatibility/old-version.js'
+import { builtCheckout, hasCheckout, SET_5_RELEASE } from '../../../test/compatibility/old-version.js'
 import { CliNode } from '../../support/cli-process.js'
 import type { CliPlace } from '../../support/cli-process.js'
 import type { PoolStatus } from '../../../src/index.js'
@@ -15,7 +15,7 @@ const WAIT = { timeout: 90_000, interval: 200 }
 interface Node { readonly cli: CliNode, readonly address: string, readonly url: string }
 
 it(`a pool of ${SET_5_RELEASE} is upgraded node by node under writes, and then restores a tenant`, async ({ skip }) => {
-  if (process.env.SET_5_CHECKOUT === undefined && !await hasCommit(SET_5_RELEASE)) skip(`This test needs git, and a clone that has ${SET_5_RELEASE}`)
+  if (!await hasCheckout(SET_5_RELEASE)) skip(`This test needs git, and a clone that has ${SET_5_RELEASE}`)
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-pool-upgrade-'))
   const started: CliNode[] = []
   const writing = new AbortController()
@@ -24,7 +24,7 @@ it(`a pool of ${SET_5_RELEASE} is upgraded node by node under writes, and then r
     await Promise.all(started.map(async cli => { await cli.kill() }))
     await rm(directory, { recursive: true })
   })
-  const checkout = resolve(process.env.SET_5_CHECKOUT ?? await buildCommit(SET_5_RELEASE, join(directory, 'previous')))
+  const checkout = await builtCheckout(SET_5_RELEASE)
   const old = { main: join(checkout, 'dist/src/cli/main.js') }
   const nodes = new Map<string, Node>()
   const at = (name: string): Node => nodes.get(name) as Node

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { root } from '../../../test/compatibility/old-version.js'
 import { firstProgram } from '../../api/readme-programs.js'
-import { packWorkingTree, runInProject, runWithOptions } from '../../support/projects.js'
+import { packedWorkingTree, runInProject, runWithOptions } from '../../support/projects.js'
 import { readPage, writeTutorialFiles } from '../docs/shop-project.js'
 
 const INSTALL_MS = 15 * 60_000
@@ -107,7 +107,7 @@ beforeAll(async () => {
     PM2_DISCRETE_MODE: '1',
     DO_NOT_TRACK: '1'
   }
-  tarball = await packWorkingTree(directory)
+  tarball = await packedWorkingTree()
   await makeProject('tools', {})
   await run('tools', 'npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', ...TOOLS)
 }, INSTALL_MS)
