@@ -1,4 +1,4 @@
-name: Long tests
+name: Release tests
 
 on:
   schedule:
@@ -9,23 +9,9 @@ permissions:
   contents: read
 
 jobs:
-  long:
-    name: ${{ matrix.script }}
+  release:
     runs-on: ubuntu-latest
-    timeout-minutes: 360
-    strategy:
-      fail-fast: false
-      matrix:
-        script:
-          # The two parts of test:long. Together, they could exceed the time limit.
-          - test:sim -- --long --jobs 4
-          - test:long-files
-          - test:mutants
-          - test:old-programs -- -t 078fb78
-          - test:old-programs -- -t 13e678f
-          - test:old-programs -- -t 264c26f
-          - test:old-programs -- -t b6c138e
-          - test:old-programs -- -t afcfc12
+    timeout-minutes: 240
     steps:
       - uses: actions/checkout@v5
         with:
@@ -36,19 +22,20 @@ jobs:
         with:
           node-version: '20.20'
           cache: npm
-      - name: Install SeaweedFS, Redis, Bun, Deno and strace
+      - name: Install the tools that the runner lacks
         run: |
           "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/servers" --override-channels --channel conda-forge seaweedfs=4.18 redis-server
           echo "$RUNNER_TEMP/servers/bin" >> "$GITHUB_PATH"
           npm install --global bun@1.5 deno@2.9
-          sudo apt-get update && sudo apt-get install --yes strace
-      # The tests make the same calls, and skip themselves if one fails.
-      - name: Fail if one of them is missing
-        run: |
-          weed version
-          redis-server --version
-          bun --version
-          deno --version
-          strace -o /dev/null true
+          sudo apt-get update && sudo apt-get install --yes nftables strace wrk
       - run: npm ci
-      - run: npm run ${{ matrix.script }}
+      # Some tests change their user, which only root may do.
+      - run: |
+          sudo git config --system safe.directory '*'
+          sudo env "PATH=$PATH" npm run test:release
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs
+          path: .release/
+          include-hidden-files: true

@@ -52,7 +52,7 @@ describe.each([['listener', ''], ['listener', '/raft'], ['fetch', '/raft']] as c
     }
   })
 
-  it.runIf(path !== '')('adds the slash that the dashboard needs', async () => {
+  if (path !== '') it('adds the slash that the dashboard needs', async () => {
     expect([(await fetch(base)).url, (await fetch(`${base}?from=mail/1`)).url]).toEqual([`${base}/`, `${base}/?from=mail/1`])
   })
 
@@ -68,7 +68,7 @@ describe.each([['listener', ''], ['listener', '/raft'], ['fetch', '/raft']] as c
     await events.close()
   })
 
-  it.runIf(hasBrowser && path === '')('shows the dashboard, also if only the proxy knows that the slash is missing', async () => {
+  if (path === '') it.runIf(hasBrowser)('shows the dashboard, also if only the proxy knows that the slash is missing', async () => {
     await using browser = await launchBrowser()
     const page = await browser.newPage()
     await page.goto(`${base}#keys`, { waitUntil: 'commit' })

@@ -191,7 +191,7 @@ describe.each(Object.entries(mounts))('a gateway that is mounted by its %s', (ki
     expect([await ask('localhost'), await ask('other.invalid')]).toEqual([[200], [421]])
   })
 
-  it.runIf(kind === 'listener')('answers a health check of HTTP/1.0, which has no Host', async () => {
+  if (kind === 'listener') it('answers a health check of HTTP/1.0, which has no Host', async () => {
     expect(statusesOf(await http.raw('GET /health HTTP/1.0\r\n\r\n'))).toEqual([200])
   })
 })

@@ -1,11 +1,11 @@
-import { readdirSync } from 'node:fs'
+import { createHash } from 'node:crypto'
+import { existsSync, readdirSync, statSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
-import { fileURLToPath, pathToFileURL } from 'node:url'
-import { build } from 'vite'
+import { pathToFileURL } from 'node:url'
+import { root } from '../../test/compatibility/old-version.js'
 import { packageAlias } from './package-alias.js'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
 const output = join(root, 'dist/bundled')
 const folders = ['src/cli', 'src/spawn', 'examples', 'demo', 'bench', 'test/support', 'integration']
 
@@ -13,11 +13,14 @@ const folders = ['src/cli', 'src/spawn', 'examples', 'demo', 'bench', 'test/supp
  * Bundles all programs that the tests start, before the first test. A bundled program needs a quarter of the CPU time to start, because
  * Node loads a few files and not eight hundred.
  *
- * The result has the folders of the sources, so that programs find each other. `programPath` returns their paths.
+ * The result has the folders of the sources, so that programs find each other. `programPath` returns their paths. It is kept until
+ * a source changes, so several runs of Vitest can share it.
  */
 export async function setup (): Promise<void> {
-  const files = folders.flatMap(folder => readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map(file => join(folder, file)))
-  const programs = files.filter(file => /(\/(main|server|reload|sample-service)|-process)\.ts$/.test(file)).map(file => file.slice(0, -'.ts'.length))
+  const stamp = join(output, stampOfSources())
+  if (existsSync(stamp)) return
+  const { build } = await import('vite')
+  const programs = filesIn(folders).filter(file => /(\/(main|server|reload|sample-service)|-process)\.ts$/.test(file)).map(file => file.slice(0, -'.ts'.length))
   await build({
     configFile: false,
     root,
@@ -43,4 +46,20 @@ export async function setup (): Promise<void> {
   // The CLI reads its version there, and `spawnNode` the path of its child.
   const manifest = await readFile(join(root, 'package.json'), 'utf8')
   await writeFile(join(output, 'package.json'), manifest.replace('./dist/src/spawn/member-process.js', './src/spawn/member-process.js'))
+  await writeFile(stamp, '')
+}
+
+function filesIn (names: readonly string[]): string[] {
+  return names.flatMap(folder => readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map(file => join(folder, file)))
+}
+
+/** Returns a name that changes with each file that a program may import, and with the place of the clone. */
+function stampOfSources (): string {
+  const sources = filesIn(['src', 'examples', 'demo', 'bench', 'test', 'integration']).filter(file => /(?<!\.test)\.(ts|js|json)$/.test(file))
+  const hash = createHash('sha256').update(root)
+  for (const file of [...sources, 'package.json', 'package-lock.json']) {
+    const { size, mtimeMs } = statSync(join(root, file))
+    hash.update(`${file} ${size} ${mtimeMs}\n`)
+  }
+  return `made-from-${hash.digest('hex')}`
 }

@@ -1,0 +1,53 @@
+/** Runs every kind of proof on one revision. Exit code 0: all have passed. 1: not all. 2: a wrong option. 130: interrupted. */
+import { availableParallelism } from 'node:os'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { root } from '../compatibility/old-version.js'
+import { count } from '../simulation/runner/arguments.js'
+import { allJobs, chooseJobs, PREPARE } from './jobs.js'
+import { prove } from './prove.js'
+import { Results, revisionOf } from './results.js'
+import { hasSpareCpu } from './schedule.js'
+import type { Job } from './job.js'
+
+const USAGE = `npm run test:release -- [options]
+  --only PART      only this part, or this file or folder of integration/long/; may be given again
+  --fresh          forget the results that the chosen jobs have on this revision
+  --allow-skipped  pass although checks were skipped for a missing tool
+  --jobs N         at most so many jobs at a time (two for each core)`
+
+const print = (line: string): void => { process.stdout.write(`${line}\n`) }
+
+function parseOptions (): { jobs: Job[], atOnce: number, isFresh: boolean, allowsSkipped: boolean } {
+  const flag = { type: 'boolean', default: false } as const
+  try {
+    const { values } = parseArgs({ options: { only: { type: 'string', multiple: true }, jobs: { type: 'string' }, fresh: flag, 'allow-skipped': flag, help: flag } })
+    if (values.help) {
+      print(USAGE)
+      process.exit(0)
+    }
+    const atOnce = count('--jobs', values.jobs, 2 * availableParallelism(), 1)
+    return { jobs: chooseJobs(allJobs(root), values.only ?? []), atOnce, isFresh: values.fresh, allowsSkipped: values['allow-skipped'] }
+  } catch (error) {
+    process.stderr.write(`${(error as Error).message}\n\n${USAGE}\n`)
+    process.exit(2)
+  }
+}
+
+const { jobs, atOnce, isFresh, allowsSkipped } = parseOptions()
+const revision = revisionOf(root)
+const results = new Results(join(root, '.release', `${revision}-node${process.versions.node}`))
+// Its products may be gone since the last run.
+for (const job of isFresh ? jobs : [PREPARE]) results.delete(job)
+const interrupted = new AbortController()
+for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => { interrupted.abort() })
+
+print(`Proving ${revision} with ${jobs.length} jobs. Their output goes to ${results.directory}`)
+const hasPassed = await prove(jobs, {
+  root, results, allowsSkipped, print,
+  limits: { jobs: atOnce, hasRoom: hasSpareCpu },
+  objection: () => revisionOf(root) === revision ? undefined : 'The files have changed during the run, so it ends here. `git status` shows them.',
+  signal: interrupted.signal
+})
+print(`${revision}: ${hasPassed ? 'passed' : 'NOT passed'}${jobs.length < allJobs(root).length ? ' (only the chosen jobs)' : ''}`)
+process.exitCode = interrupted.signal.aborted ? 130 : hasPassed ? 0 : 1

@@ -1,0 +1,104 @@
+import { execFileSync, spawnSync } from 'node:child_process'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { prove } from './prove.js'
+import { Results, revisionOf } from './results.js'
+import type { Job } from './job.js'
+import type { ProofOptions } from './prove.js'
+
+let root: string
+beforeEach(() => { root = mkdtempSync(join(tmpdir(), 'raftmesh-release-')) })
+afterEach(() => { rmSync(root, { recursive: true }) })
+
+/** A job that notes its start in the file `started`, and runs a script of the shell. */
+const job = (name: string, script = 'true', more: Partial<Job> = {}): Job =>
+  ({ part: name.split('/')[0], name, command: ['sh', '-c', `echo ${name} >> started; ${script}`], ...more })
+const started = (): string[] => existsSync(join(root, 'started')) ? readFileSync(join(root, 'started'), 'utf8').trim().split('\n') : []
+
+async function run (jobs: Job[], options: Partial<ProofOptions> = {}): Promise<{ hasPassed: boolean, output: string }> {
+  const lines: string[] = []
+  const hasPassed = await prove(jobs, {
+    root,
+    results: new Results(join(root, 'results')),
+    limits: { jobs: 1, hasRoom: async () => true },
+    allowsSkipped: false,
+    objection: () => undefined,
+    print: line => lines.push(line),
+    signal: new AbortController().signal,
+    ...options
+  })
+  return { hasPassed, output: lines.join('\n') }
+}
+
+describe.skipIf(process.platform === 'win32')('the proof of a release', () => {
+  it('runs all parts after a failure, and its table has the line that repeats it', async () => {
+    const { hasPassed, output } = await run([
+      job('long/a', 'echo "Again: npx vitest run --project long a"; exit 1', { env: { HOURS: '2' } }),
+      job('long/b'),
+      { part: 'lint', name: 'lint', command: ['no-such-program', '--all'] },
+      job('shop')
+    ])
+    expect(hasPassed).toBe(false)
+    expect(output).toMatch(/^long +1 of 2 failed +\d+ s +\d+ s +HOURS=2 npx vitest run --project long a$/m)
+    expect(output).toMatch(/^lint +failed .* no-such-program --all$/m)
+    expect(output).toMatch(/^shop +passed /m)
+  })
+
+  it('fails for a skipped check unless that is allowed, and passes once the tool is there', async () => {
+    const jobs = [job('long', 'test -e tool || echo "SKIPPED: on Bun (needs bun)"')]
+    expect(await run(jobs)).toEqual({ hasPassed: false, output: expect.stringContaining('Skipped in long: on Bun (needs bun)') })
+    expect(await run(jobs, { allowsSkipped: true })).toEqual({ hasPassed: true, output: expect.stringMatching(/^long +with skipped checks/m) })
+    writeFileSync(join(root, 'tool'), '')
+    expect((await run(jobs)).hasPassed).toBe(true)
+  })
+
+  it('ends its processes when it is interrupted, and resumes without a second try of a failure', async () => {
+    const jobs = [job('a'), job('b', 'test -e go'), job('c', 'test -e go && exit; sleep 600 & echo $! > pid.part; mv pid.part pid; wait'), job('d')]
+    const interrupted = new AbortController()
+    const first = run(jobs, { signal: interrupted.signal })
+    const pid = await vi.waitFor(() => Number(readFileSync(join(root, 'pid'), 'utf8')), { timeout: 60_000 })
+    interrupted.abort()
+    expect(await first).toEqual({ hasPassed: false, output: expect.stringMatching(/^c +not run[^]*^d +not run/m) })
+    // A process that has ended may stay a zombie in a container without an init.
+    const stateOf = (): string => execFileSync('sh', ['-c', `ps -o stat= -p ${pid} || true`], { encoding: 'utf8' }).trim()
+    await expect.poll(stateOf, { timeout: 60_000 }).toMatch(/^(Z.*)?$/)
+
+    writeFileSync(join(root, 'go'), '')
+    expect(await run(jobs)).toEqual({ hasPassed: false, output: expect.stringMatching(/^a +passed[^]*^b +failed[^]*^c +passed[^]*^d +passed/m) })
+    expect(started()).toEqual(['a', 'b', 'c', 'c', 'd'])
+  })
+
+  it('runs jobs side by side while there is room, but nothing beside one that must be alone', async () => {
+    const meet = (own: string, other: string): Job => job(own, `touch ${own}; until test -e ${other}; do sleep 0.02; done; touch ${own}.ended`)
+    const jobs = [meet('a', 'b'), meet('b', 'a'), job('c', 'test -e a.ended -a -e b.ended && touch c.ended', { isAlone: true }), job('d', 'test -e c.ended')]
+    expect((await run(jobs, { limits: { jobs: 4, hasRoom: async () => true } })).hasPassed).toBe(true)
+  })
+
+  it('runs one job at a time on a machine without room', async () => {
+    const hasRoom = async (): Promise<boolean> => await new Promise(resolve => setTimeout(resolve, 5, false))
+    const jobs = ['a', 'b', 'c'].map(name => job(name, 'mkdir lock && sleep 0.05 && rmdir lock'))
+    expect((await run(jobs, { limits: { jobs: 4, hasRoom } })).hasPassed).toBe(true)
+  })
+
+  it('counts no result after the files have changed', async () => {
+    const { hasPassed, output } = await run([job('a'), job('b')], { objection: () => 'the files have changed' })
+    expect([hasPassed, started()]).toEqual([false, ['a']])
+    expect(output).toMatch(/the files have changed[^]*^a +not run/m)
+  })
+
+  it.runIf(spawnSync('git', ['--version']).status === 0)('takes changed and new files for another revision', () => {
+    const git = (...args: string[]): void => { execFileSync('git', ['-c', 'user.name=test', '-c', 'user.email=test@example.com', ...args], { cwd: root, stdio: 'ignore' }) }
+    const after = (file: string, text: string): string => {
+      writeFileSync(join(root, file), text)
+      return revisionOf(root)
+    }
+    writeFileSync(join(root, '.gitignore'), 'ignored')
+    writeFileSync(join(root, 'a'), 'first')
+    for (const args of [['init'], ['add', '.'], ['commit', '--no-gpg-sign', '-m', 'First']]) git(...args)
+    const clean = revisionOf(root)
+    expect(after('ignored', '')).toBe(clean)
+    expect(new Set([clean, after('a', 'second'), after('b', 'first'), after('b', 'second')]).size).toBe(4)
+  })
+})
