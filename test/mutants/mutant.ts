@@ -12,7 +12,7 @@ export interface Mutant {
   readonly replace: string
   /** The simulation suite that catches the bug, or the path of a test if no suite can. */
   readonly caughtBy: 'core' | 'reads' | 'operator' | 'nodes' | 'leases' | 'results' | 'platform' | 'homes' | `test/${string}.test.ts`
-  /** The suite must catch the bug in the seeds from 1 to this one. */
+  /** If the seed in catchers.json misses the bug, one of the seeds from 1 to this one must catch it. */
   readonly seeds?: number
 }
 

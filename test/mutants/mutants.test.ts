@@ -39,7 +39,7 @@ describe('a patch', () => {
 })
 
 describe('the table', () => {
-  const caught = new Map(mutants.map(m => [m, { result: 'caught', by: 'election safety', seeds: m.seeds === undefined ? undefined : 7, detail: '' } as const]))
+  const caught = new Map(mutants.map(m => [m, { result: 'caught', by: 'election safety', catcher: m.seeds === undefined ? 'a test' : 7 } as const]))
 
   it('has a line for each bug, by area, and replaces the previous table', () => {
     const text = `before\n<!-- mutants: written by npm run test:mutants -- --write -->\nTHE LAST ONE\n<!-- /mutants -->\nafter`
@@ -53,7 +53,7 @@ describe('the table', () => {
   it('keeps the lines of bugs that did not run', () => {
     const text = withTable('<!-- mutants: written by npm run test:mutants -- --write -->\n<!-- /mutants -->', caught)
     const [first] = mutants
-    const changed = withTable(text, new Map([[first, { result: 'caught', by: 'another oracle', seeds: 8, detail: '' }]]))
+    const changed = withTable(text, new Map([[first, { result: 'caught', by: 'another oracle', catcher: 8 }]]))
     const lines = changed.split('\n').filter((line, i) => line !== text.split('\n')[i])
     expect(lines).toEqual([`| ${first.bug} (\`${first.name}\`) | another oracle | 8 |`])
     expect(withTable(changed, caught)).toBe(text)

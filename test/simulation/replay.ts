@@ -3,6 +3,17 @@ export class SimulationError extends Error {
   override readonly name = 'SimulationError'
 }
 
+let explains = true
+
+/** Saves the runs that shrink and trace a failure, in a process that reports only the first line of each failure. */
+export function skipExplanations (): void { explains = false }
+
+/** Returns the error of a failed run. `explain` runs the seed again, and returns the rest of the message. */
+export function failedRun (cause: unknown, explain: () => string): SimulationError {
+  const { message } = cause as Error
+  return new SimulationError(explains ? `${message}\n\n${explain()}` : message, { cause })
+}
+
 const LONGEST_LINE = 2_000
 
 /** Returns the last `count` lines of a trace, and shortens very long lines. */

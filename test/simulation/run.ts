@@ -1,7 +1,7 @@
 import { CoreWorld } from './core-world.js'
 import { drawReadsPlan } from './plan.js'
 import { Random } from './random.js'
-import { digestOf, SimulationError, tailOf } from './replay.js'
+import { digestOf, failedRun, tailOf } from './replay.js'
 import type { RunOptions, RunResult } from './core-world.js'
 
 const TAIL = 60
@@ -11,7 +11,7 @@ export function runSeed (seed: number, options: RunOptions = {}): RunResult {
   try {
     return new CoreWorld(seed, options).run()
   } catch (error) {
-    throw new SimulationError(`${(error as Error).message}\n\n${tail(seed, options)}`, { cause: error })
+    throw failedRun(error, () => tail(seed, options))
   }
 }
 

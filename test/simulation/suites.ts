@@ -7,10 +7,12 @@ export interface SeedResult {
 
 export interface Suite {
   readonly name: string
-  /** Number of seeds in `npm test`. With 0, the suite only runs by name or with `--long`. */
+  /** Number of seeds in `npm test`. With 0, the suite only runs by name, with `--long` or with `--minutes`. */
   readonly seeds: number
   /** Number of seeds in `npm run test:long`. */
   readonly longSeeds: number
+  /** Weight of the suite when `--minutes` shares its time. */
+  readonly share: number
   /** Time after which a seed counts as hanging, in ms. */
   readonly hangMs: number
   readonly run: (seed: number) => Promise<SeedResult> | SeedResult
@@ -18,12 +20,16 @@ export interface Suite {
 
 const HANG_MS = 120_000
 
+/** `--minutes` draws seeds from this one on. Each must end within seconds, or it would take the run far past its time. */
+export const FIRST_FRESH_SEED = 1_000_000
+
 /** All suites. Their modules are loaded on demand, so that a worker loads only those that it needs. */
 export const suites: readonly Suite[] = [
   {
     name: 'core',
     seeds: 200,
     longSeeds: 10_000,
+    share: 2,
     hangMs: HANG_MS,
     run: async seed => {
       const { runSeed } = await import('./run.js')
@@ -34,6 +40,7 @@ export const suites: readonly Suite[] = [
     name: 'reads',
     seeds: 50,
     longSeeds: 5_000,
+    share: 1,
     hangMs: HANG_MS,
     run: async seed => {
       const { runReads } = await import('./run.js')
@@ -44,6 +51,7 @@ export const suites: readonly Suite[] = [
     name: 'nodes',
     seeds: 12,
     longSeeds: 5_000,
+    share: 4,
     hangMs: HANG_MS,
     run: async seed => {
       const [{ inMacrotask }, { runNodes }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/run.js')])
@@ -55,6 +63,7 @@ export const suites: readonly Suite[] = [
     // `npm test` runs scripted cases in nodes/results.test.ts.
     seeds: 0,
     longSeeds: 1_000,
+    share: 1,
     hangMs: HANG_MS,
     run: async seed => {
       const [{ inMacrotask }, { runNodes }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/run.js')])
@@ -65,6 +74,7 @@ export const suites: readonly Suite[] = [
     name: 'leases',
     seeds: 2,
     longSeeds: 500,
+    share: 1,
     hangMs: HANG_MS,
     run: async seed => {
       const [{ inMacrotask }, { runLeases }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/leases.js')])
@@ -75,6 +85,7 @@ export const suites: readonly Suite[] = [
     name: 'many',
     seeds: 1,
     longSeeds: 300,
+    share: 1,
     hangMs: HANG_MS,
     run: async seed => {
       const [{ inMacrotask }, { runMany }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/many.js')])
@@ -86,6 +97,7 @@ export const suites: readonly Suite[] = [
     // `npm test` runs scripted cases in nodes/everyday/everyday.test.ts.
     seeds: 0,
     longSeeds: 2_000,
+    share: 2,
     hangMs: HANG_MS,
     run: async seed => {
       const [{ inMacrotask }, { runEveryday }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/everyday/run.js')])
@@ -97,6 +109,7 @@ export const suites: readonly Suite[] = [
     // `npm test` runs the quick ones in nodes/everyday/everyday.test.ts.
     seeds: 0,
     longSeeds: 210,
+    share: 1,
     hangMs: HANG_MS,
     run: async seed => {
       const [{ inMacrotask }, { runOneOf }, { stories }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/everyday/run.js'), import('./nodes/everyday/stories.js')])
@@ -107,10 +120,11 @@ export const suites: readonly Suite[] = [
     name: 'days',
     seeds: 0,
     longSeeds: 12,
+    share: 1,
     hangMs: 60 * 60_000,
     run: async seed => {
-      const [{ inMacrotask }, { runOneOf }, { days }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/everyday/run.js'), import('./nodes/everyday/days.js')])
-      return await inMacrotask(() => runOneOf(days, seed))
+      const [{ inMacrotask }, { runOneOf }, { daysOf }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/everyday/run.js'), import('./nodes/everyday/days.js')])
+      return await inMacrotask(() => runOneOf(daysOf(seed < FIRST_FRESH_SEED ? 24 : 2), seed))
     }
   },
   {
@@ -118,6 +132,7 @@ export const suites: readonly Suite[] = [
     // `npm test` runs scripted cases in nodes/platform/platform.test.ts.
     seeds: 0,
     longSeeds: 1_000,
+    share: 2,
     hangMs: HANG_MS,
     run: async seed => {
       const [{ inMacrotask }, { runPlatform }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/platform/run.js')])
@@ -129,6 +144,7 @@ export const suites: readonly Suite[] = [
     // `npm test` runs a few stories in nodes/homes/homes.test.ts.
     seeds: 0,
     longSeeds: 300,
+    share: 1,
     hangMs: HANG_MS,
     run: async seed => {
       const [{ inMacrotask }, { runHomes }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/homes/run.js')])
@@ -140,6 +156,7 @@ export const suites: readonly Suite[] = [
     // `npm test` runs a few in nodes/pool/pool.test.ts.
     seeds: 0,
     longSeeds: 300,
+    share: 2,
     hangMs: HANG_MS,
     run: async seed => {
       const [{ inMacrotask }, { runPool }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/pool/run.js')])
@@ -150,6 +167,7 @@ export const suites: readonly Suite[] = [
     name: 'pool-disks',
     seeds: 0,
     longSeeds: 200,
+    share: 1,
     hangMs: HANG_MS,
     run: async seed => {
       const [{ inMacrotask }, { runPoolDisks }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/pool/run.js')])
@@ -160,6 +178,7 @@ export const suites: readonly Suite[] = [
     name: 'pool-steps',
     seeds: 0,
     longSeeds: 2_400,
+    share: 2,
     hangMs: HANG_MS,
     run: async seed => {
       const [{ inMacrotask }, { runPoolStep }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/pool/run.js')])
@@ -170,6 +189,7 @@ export const suites: readonly Suite[] = [
     name: 'pool-restarts',
     seeds: 0,
     longSeeds: 100,
+    share: 1,
     hangMs: HANG_MS,
     run: async seed => {
       const [{ inMacrotask }, { runPoolRestarts }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/pool/run.js')])
@@ -180,6 +200,7 @@ export const suites: readonly Suite[] = [
     name: 'floods',
     seeds: 0,
     longSeeds: 100,
+    share: 2,
     hangMs: HANG_MS,
     run: async seed => {
       const [{ inMacrotask }, { runFlood }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/floods/run.js')])
@@ -191,6 +212,7 @@ export const suites: readonly Suite[] = [
     // `npm test` runs a few in nodes/merge.test.ts.
     seeds: 0,
     longSeeds: 1_000,
+    share: 1,
     hangMs: HANG_MS,
     run: async seed => {
       const [{ inMacrotask }, { runMerge }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/merge.js')])
@@ -202,6 +224,7 @@ export const suites: readonly Suite[] = [
     // `npm test` runs a few in nodes/operator/operator.test.ts.
     seeds: 0,
     longSeeds: 1_000,
+    share: 3,
     hangMs: HANG_MS,
     run: async seed => {
       const [{ inMacrotask }, { runOperator }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/operator/run.js')])

@@ -1,59 +1,56 @@
 import { firstLine } from '../../simulation/runner/protocol.js'
 import type { SeedFailure } from '../../simulation/runner/protocol.js'
-import { WorkerProcess } from '../../simulation/runner/worker-process.js'
 import type { Mutant } from '../mutant.js'
-import { runTest } from './named-test.js'
-import type { MutatedTree } from './mutated-tree.js'
+import type { Catcher } from './catchers.js'
+import type { TestReport } from './test-worker.js'
 
 export type Outcome =
-  /** `by` is the name of an oracle, an assertion of the core, or a test. */
-  | { readonly result: 'caught', readonly by: string, readonly seeds: number | undefined, readonly detail: string }
+  /** `by` is the name of an oracle, an assertion of the core, or a test file. */
+  | { readonly result: 'caught', readonly by: string, readonly catcher: Catcher }
   | { readonly result: 'survived', readonly detail: string }
   /** The run failed in another way, or also fails without the bug, so it proves nothing. */
   | { readonly result: 'invalid', readonly detail: string }
 
-/**
- * Time limit of a seed, in ms. It includes the runs that shrink a failure. If a seed never ends, the bug has stopped the process, and no
- * oracle has found it.
- */
-const HANG_MS = 120_000
+/** Runs seeds and tests, with a bug or without any. */
+export interface Trials {
+  /** Returns the first failure of these seeds of the bug's suite. */
+  seedsWith: (mutant: Mutant, from: number, to: number) => Promise<SeedFailure | undefined>
+  seedWithout: (suite: string, seed: number) => Promise<SeedFailure | undefined>
+  /** Runs one test of the bug's test file, or all of them. */
+  testsWith: (mutant: Mutant, name: string | undefined) => Promise<TestReport>
+  /** Returns why the test does not pass. Undefined if it does. */
+  testWithout: (file: string, name: string) => Promise<string | undefined>
+}
 
-export async function hunt (mutant: Mutant, tree: MutatedTree, root: string, baseline: Baseline): Promise<Outcome> {
-  if (mutant.caughtBy.endsWith('.test.ts')) return await runTest(mutant, await tree.writeSource(mutant), root)
+/** Tries the known catcher of a bug. Only if that misses, tries all seeds of its budget, or all tests of its file. */
+export async function hunt (mutant: Mutant, known: Catcher | undefined, trials: Trials): Promise<Outcome> {
+  return mutant.caughtBy.endsWith('.test.ts') ? await huntByTests(mutant, known, trials) : await huntBySeeds(mutant, known, trials)
+}
+
+async function huntBySeeds (mutant: Mutant, known: Catcher | undefined, trials: Trials): Promise<Outcome> {
   if (mutant.seeds === undefined) return { result: 'invalid', detail: 'it has no budget of seeds' }
-  await tree.apply(mutant)
-  const worker = new WorkerProcess(tree.worker, HANG_MS)
-  const failure = await firstFailure(worker, mutant.caughtBy, 1, mutant.seeds)
-  worker.end()
+  let failure = typeof known === 'number' ? await trials.seedsWith(mutant, known, known) : undefined
+  if (failure === undefined || oracleOf(failure) === undefined) failure = await trials.seedsWith(mutant, 1, mutant.seeds)
   if (failure === undefined) return { result: 'survived', detail: `${mutant.seeds} seeds` }
-  const by = catcher(failure)
+  const by = oracleOf(failure)
   if (by === undefined) return { result: 'invalid', detail: `seed ${failure.seed} fails, but by no oracle and no assertion: ${failure.kind}: ${firstLine(failure.message)}\n${failure.stack}` }
-  const without = await baseline.failure(mutant.caughtBy, failure.seed)
+  const without = await trials.seedWithout(mutant.caughtBy, failure.seed)
   if (without !== undefined) return { result: 'invalid', detail: `seed ${failure.seed} fails without the bug too: ${firstLine(without.message)}` }
-  return { result: 'caught', by, seeds: failure.seed, detail: firstLine(failure.message) }
+  return { result: 'caught', by, catcher: failure.seed }
 }
 
-/** Runs seeds without any bug. A seed that finds a bug must pass without it. */
-export class Baseline {
-  private worker: WorkerProcess | undefined
-
-  constructor (private readonly script: string) {}
-
-  async failure (suite: string, seed: number): Promise<SeedFailure | undefined> {
-    if (this.worker?.alive !== true) this.worker = new WorkerProcess(this.script, HANG_MS)
-    return await firstFailure(this.worker, suite, seed, seed)
-  }
-
-  end (): void { this.worker?.end() }
+async function huntByTests (mutant: Mutant, known: Catcher | undefined, trials: Trials): Promise<Outcome> {
+  const file = mutant.caughtBy
+  let report = typeof known === 'string' ? await trials.testsWith(mutant, known) : undefined
+  if (report?.failed === undefined) report = await trials.testsWith(mutant, undefined)
+  const { failed, errors } = report
+  if (failed === undefined) return errors.length === 0 ? { result: 'survived', detail: file } : { result: 'invalid', detail: `${file} fails without a failed test: ${errors.join('\n')}` }
+  const without = await trials.testWithout(file, failed)
+  if (without !== undefined) return { result: 'invalid', detail: `"${failed}" does not pass without the bug: ${without}` }
+  return { result: 'caught', by: file, catcher: failed }
 }
 
-async function firstFailure (worker: WorkerProcess, suite: string, from: number, to: number): Promise<SeedFailure | undefined> {
-  let first: SeedFailure | undefined
-  await worker.run({ suite, from, to, stop: true }, { passed: () => {}, failed: failure => { first ??= failure } })
-  return first
-}
-
-function catcher ({ kind, message }: SeedFailure): string | undefined {
+function oracleOf ({ kind, message }: SeedFailure): string | undefined {
   if (kind === 'Violation') return message.slice(0, message.indexOf(':'))
   return kind === 'InvariantError' || kind === 'LostEntriesError' ? 'an assertion' : undefined
 }

@@ -27,8 +27,7 @@ function row ({ bug, name }: Mutant, outcome: Outcome | undefined, present: stri
 /** Returns the columns after the first one. */
 function resultOf (outcome: Outcome): string | undefined {
   if (outcome.result !== 'caught') return undefined
-  const by = outcome.seeds === undefined ? `\`${outcome.by}\`` : outcome.by
-  return `| ${by} | ${outcome.seeds ?? ''} |`
+  return typeof outcome.catcher === 'number' ? `| ${outcome.by} | ${outcome.catcher} |` : `| \`${outcome.by}\` |  |`
 }
 
 function resultIn (table: string, name: string): string | undefined {

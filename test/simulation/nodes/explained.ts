@@ -1,5 +1,5 @@
 import { assertDrains } from './drain.js'
-import { SimulationError, tailOf } from '../replay.js'
+import { failedRun, tailOf } from '../replay.js'
 import type { RunOptions } from './world.js'
 import type { SeedResult } from '../suites.js'
 
@@ -14,15 +14,19 @@ export function explained (replay: string, run: (options: RunOptions) => SeedRes
     Error.stackTraceLimit = 0
     return run({})
   } catch (error) {
-    const lines: string[] = []
-    try {
-      run({ trace: line => { lines.push(line) } })
-      lines.push('(this run did not fail again: the simulation is not deterministic)')
-    } catch {
-      // This is the same failure, but now with its trace.
-    }
-    throw new SimulationError(`${(error as Error).message}\n\nto replay: npm run test:sim -- ${replay}\n\n${tailOf(lines, TAIL)}`, { cause: error })
+    throw failedRun(error, () => `to replay: npm run test:sim -- ${replay}\n\n${traceOf(run)}`)
   } finally {
     Error.stackTraceLimit = stackTraceLimit
   }
+}
+
+function traceOf (run: (options: RunOptions) => SeedResult): string {
+  const lines: string[] = []
+  try {
+    run({ trace: line => { lines.push(line) } })
+    lines.push('(this run did not fail again: the simulation is not deterministic)')
+  } catch {
+    // This is the same failure, but now with its trace.
+  }
+  return tailOf(lines, TAIL)
 }

@@ -2,7 +2,7 @@ import { assertDrains } from './drain.js'
 import { faultKinds } from './plan.js'
 import { shrink } from './shrink.js'
 import { World } from './world.js'
-import { digestOf, SimulationError, tailOf } from '../replay.js'
+import { digestOf, failedRun, tailOf } from '../replay.js'
 import type { RunOptions, RunResult } from './world.js'
 
 const TAIL = 80
@@ -20,7 +20,7 @@ export function runNodes (seed: number, options: RunOptions = {}, suite = 'nodes
     return new World(seed, options).run()
   } catch (error) {
     Error.stackTraceLimit = stackTraceLimit
-    throw new SimulationError(`${(error as Error).message}\n\nseed ${seed}; to replay: npm run test:sim -- --suite ${suite} --seed ${seed}\n\n${explain(seed, options, error)}`, { cause: error })
+    throw failedRun(error, () => `seed ${seed}; to replay: npm run test:sim -- --suite ${suite} --seed ${seed}\n\n${explain(seed, options, error)}`)
   } finally {
     Error.stackTraceLimit = stackTraceLimit
   }

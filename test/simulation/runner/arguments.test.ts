@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { FIRST_FRESH_SEED } from '../suites.js'
 import { parseArguments, UsageError } from './arguments.js'
 import { progressLine } from './progress.js'
 import { failureOf, firstLine, replayLine } from './protocol.js'
@@ -21,6 +22,14 @@ describe('the command line of the seed runner', () => {
     expect(options).toEqual({ mode: 'range', suites: ['nodes'], from: 7, seeds: 50, long: false, jobs: 4, keepGoing: true })
   })
 
+  it('runs all suites from a fresh seed with --minutes, unless --suite and --from say otherwise', () => {
+    const options = parse('--minutes', '8')
+    expect(options).toMatchObject({ mode: 'range', suites: ['core', 'nodes', 'days'], minutes: 8 })
+    expect(options.from).toBeGreaterThanOrEqual(FIRST_FRESH_SEED)
+    expect(parse('--minutes', '0.5', '--from', '7', '--suite', 'days')).toMatchObject({ suites: ['days'], minutes: 0.5, from: 7 })
+    expect(parse('--long')).toMatchObject({ from: 1, minutes: undefined })
+  })
+
   it('replays one seed', () => {
     expect(parse('--suite', 'core', '--seed', '123')).toMatchObject({ mode: 'replay', suites: ['core'], from: 123, seeds: 1 })
   })
@@ -34,6 +43,12 @@ describe('the command line of the seed runner', () => {
     [['--from', '4294967296'], /4294967295/],
     [['--suite', 'cores'], /no suite 'cores': choose from core, nodes, days/],
     [['--seed', '1', '--seeds', '2'], /--seed runs one seed/],
+    [['--seed', '0'], /--seed is '0'/],
+    [['--minutes', '0'], /--minutes is '0'/],
+    [['--minutes', '8m'], /--minutes is '8m'/],
+    [['--minutes', '1', '--long'], /--minutes decides/],
+    [['--minutes', '1', '--seeds', '2'], /--minutes decides/],
+    [['--minutes', '1', '--seed', '2'], /--minutes decides/],
     [['--verbose'], /--verbose/],
     [['12'], /12/]
   ])('refuses %j', (args, message) => {

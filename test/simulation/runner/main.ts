@@ -1,41 +1,31 @@
 import { availableParallelism } from 'node:os'
+import { pastFaults } from '../past-faults.js'
 import { suites } from '../suites.js'
 import { parseArguments, USAGE, UsageError } from './arguments.js'
 import type { RunnerOptions } from './arguments.js'
-import { Progress } from './progress.js'
-import { failureOf, firstLine, replayLine } from './protocol.js'
-import { runRange } from './run-range.js'
-import { duration, Totals } from './totals.js'
+import { onInterrupt } from './interrupt.js'
+import { failureOf } from './protocol.js'
+import { Workers } from './run-range.js'
+import { SuiteRunner } from './suite-runner.js'
+import { WORKER, WorkerProcess } from './worker-process.js'
 
 const print = (line: string): void => { process.stdout.write(`${line}\n`) }
 
-/** Runs the range in each suite. Returns the exit code. */
-async function runAll ({ suites: names, from, seeds: asked, long, jobs, keepGoing }: RunnerOptions): Promise<number> {
+/** Runs the seeds of each suite in workers. Returns the exit code. */
+async function runAll (options: RunnerOptions): Promise<number> {
   const interrupted = new AbortController()
-  process.once('SIGINT', () => interrupted.abort())
-  let failed = false
-  for (const { name: suite, seeds: usual, longSeeds, hangMs } of suites.filter(s => names.includes(s.name))) {
-    if (interrupted.signal.aborted || (failed && !keepGoing)) break
-    const seeds = asked ?? (long || usual === 0 ? longSeeds : usual)
-    const totals = new Totals()
-    const progress = new Progress(suite, seeds, totals)
-    await runRange({ suite, from, seeds, jobs, keepGoing, hangMs }, totals, interrupted.signal)
-    progress.end()
-    summarise(suite, from, seeds, totals)
-    failed ||= totals.failures.length > 0
+  onInterrupt(exitCode => { interrupted.abort(exitCode) })
+  const chosen = suites.filter(({ name }) => options.suites.includes(name))
+  const workers = new Workers(options.jobs, () => new WorkerProcess(WORKER))
+  const runner = new SuiteRunner(workers, interrupted.signal, print)
+  try {
+    if (options.minutes === undefined) await runner.runSeeds(chosen, options)
+    else await runner.runFor(options.minutes, chosen, pastFaults, options)
+  } finally {
+    workers.end()
   }
-  if (interrupted.signal.aborted) return 130
-  return failed ? 1 : 0
-}
-
-function summarise (suite: string, from: number, seeds: number, totals: Totals): void {
-  const { failures } = totals
-  const run = totals.seeds < seeds ? `${totals.seeds} of ${seeds} seeds from ${from}` : `seeds ${from} to ${from + seeds - 1}`
-  print(`${suite}: ${run}, ${failures.length} failed, ${totals.simulatedHours} simulated hours, ${totals.operations} operations, ${duration(totals.elapsedMs)}`)
-  for (const failure of failures) {
-    print(`\n  seed ${failure.seed}: ${failure.kind}: ${firstLine(failure.message)}`)
-    print(`  ${replayLine(failure)}`)
-  }
+  if (interrupted.signal.aborted) return interrupted.signal.reason as number
+  return runner.hasFailed ? 1 : 0
 }
 
 /** Runs one seed in each suite, and prints all details of a failure. */

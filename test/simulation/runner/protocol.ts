@@ -8,7 +8,7 @@ export interface SeedFailure {
   readonly seed: number
   /** Class of the error, or of its cause. */
   readonly kind: string
-  /** The first line says what failed. The end of the trace may follow. */
+  /** The first line says what failed. Outside of a worker, the end of the trace follows. */
   readonly message: string
   readonly stack: string
 }

@@ -1,8 +1,12 @@
 import { fork } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
 import { cpuMs, HangDetector, LOOKS } from './cpu-time.js'
 import type { ChildProcess } from 'node:child_process'
 import type { SeedResult } from '../suites.js'
 import type { RangeOrder, SeedFailure, WorkerReport } from './protocol.js'
+
+/** The script of a worker. */
+export const WORKER = fileURLToPath(new URL('./worker.js', import.meta.url))
 
 export interface RangeEvents {
   readonly passed: (seed: number, result: SeedResult) => void
@@ -14,25 +18,27 @@ export class WorkerProcess {
   private readonly child: ChildProcess
   private ended = false
 
-  /** `hangMs` is the time limit for a single seed. On a busy machine, it is a limit for the seed's CPU time. */
-  constructor (script: string, private readonly hangMs: number) {
-    this.child = fork(script, [], { execArgv: ['--enable-source-maps'], stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
+  constructor (script: string) {
+    this.child = fork(script, [], { execArgv: [], stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
   }
 
-  /** Runs a range of seeds. Resolves when the range is complete or the worker has died. */
-  run (order: RangeOrder, events: RangeEvents): Promise<void> {
+  /**
+   * Runs a range of seeds. Resolves when the range is complete or the worker has died. `hangMs` is the time limit for a single seed. On a busy
+   * machine, it is a limit for the seed's CPU time.
+   */
+  run (order: RangeOrder, hangMs: number, events: RangeEvents): Promise<void> {
     const { promise, resolve } = withResolvers()
     let seed = order.from
     let timer: NodeJS.Timeout | undefined
     const watch = (): void => {
       clearTimeout(timer)
       const beganAt = this.cpuMs()
-      const detector = new HangDetector(this.hangMs)
+      const detector = new HangDetector(hangMs)
       const look = (): void => {
-        if (detector.hangs(this.cpuMs() - beganAt)) lost('Hang', `no end of this seed after ${this.hangMs / 1000} s`)
-        else timer = setTimeout(look, this.hangMs / LOOKS)
+        if (detector.hangs(this.cpuMs() - beganAt)) lost('Hang', `no end of this seed after ${hangMs / 1000} s`)
+        else timer = setTimeout(look, hangMs / LOOKS)
       }
-      timer = setTimeout(look, this.hangMs / LOOKS)
+      timer = setTimeout(look, hangMs / LOOKS)
     }
     const finish = (): void => {
       clearTimeout(timer)

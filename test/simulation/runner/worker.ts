@@ -1,4 +1,5 @@
 import { setImmediate } from 'node:timers/promises'
+import { skipExplanations } from '../replay.js'
 import { suites } from '../suites.js'
 import { failureOf } from './protocol.js'
 import type { RangeOrder, WorkerReport } from './protocol.js'
@@ -23,9 +24,10 @@ function tell (report: WorkerReport): void {
   process.send?.(report)
 }
 
+skipExplanations()
 process.on('message', (order: RangeOrder) => {
   void runRange(order).then(() => tell({ type: 'idle' }))
 })
 process.on('disconnect', () => process.exit(0))
-// Ctrl-C reaches all processes of the group. The parent still prints a summary, and ends its workers itself.
-process.on('SIGINT', () => {})
+// A signal may reach all processes of the group. The parent still prints a summary, and ends its workers itself.
+process.on('SIGINT', () => {}).on('SIGTERM', () => {})

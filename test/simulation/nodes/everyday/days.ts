@@ -7,10 +7,10 @@ const HOUR = 60 * MINUTE
 /** Number of nodes that may come during the day. */
 const LATER = 20
 
-/** Stories that take minutes of real time. `npm run test:long` runs them. */
-export const days: readonly Story[] = [
+/** Returns the stories that are too slow for the suite `stories`. The first one lasts for `hours`, and a whole day takes minutes of real time. */
+export const daysOf = (hours: number): readonly Story[] => [
   {
-    name: 'a fourth, fifth and sixth node come and go for a day, and now and then one of the three is restarted or replaced',
+    name: `a fourth, fifth and sixth node come and go for ${hours} hours, and now and then one of the three is restarted or replaced`,
     setting: { nodes: 3, later: LATER, thinkMs: 2 * MINUTE },
     run: async people => {
       const crew = [...people.all]
@@ -20,7 +20,7 @@ export const days: readonly Story[] = [
       const day = { over: false }
       const visits = [1, 2, 3].map(async () => { await visit(people, people.newcomer(), day) })
       let spares = LATER - visits.length
-      while (people.now < 24 * HOUR) {
+      while (people.now < hours * HOUR) {
         await people.sleep(people.random.int(30, 90) * MINUTE)
         const which = people.random.int(0, 2)
         // The other nodes must be ready before this one stops.

@@ -2,7 +2,7 @@ import { draw, tell } from './draw.js'
 import { EverydayWorld } from './everyday-world.js'
 import { assertDrains } from '../drain.js'
 import { Violation } from '../oracle.js'
-import { digestOf, SimulationError, tailOf } from '../../replay.js'
+import { digestOf, failedRun, tailOf } from '../../replay.js'
 import type { Script } from './script.js'
 import type { Story } from './story.js'
 import type { RunOptions, RunResult } from '../world.js'
@@ -66,7 +66,7 @@ function run (story: Story, seed: number, options: RunOptions, explain: (error: 
     Error.stackTraceLimit = 0
     return new EverydayWorld(seed, story, options).run()
   } catch (error) {
-    throw new SimulationError(`${(error as Error).message}\n\n${explain(error)}`, { cause: error })
+    throw failedRun(error, () => explain(error))
   } finally {
     Error.stackTraceLimit = stackTraceLimit
   }

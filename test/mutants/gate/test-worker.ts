@@ -1,0 +1,60 @@
+import { join } from 'node:path'
+import { createVitest } from 'vitest/node'
+import type { TestCase, TestModule, TestSuite } from 'vitest/node'
+
+export interface TestOrder {
+  readonly file: string
+  /** Full names of the tests to run. Undefined means all. */
+  readonly names: readonly string[] | undefined
+  /** A source file, and the text that replaces it in this run. */
+  readonly change: Change | undefined
+}
+
+export interface Change { readonly file: string, readonly source: string }
+
+/** The run ends at the first test that fails. */
+export interface TestReport {
+  readonly passed: readonly string[]
+  readonly failed: string | undefined
+  /** Errors outside of the tests, for example because the file could not be loaded. */
+  readonly errors: readonly string[]
+}
+
+const root = process.cwd()
+let current: Change | undefined
+
+// One instance serves all runs, so that it compiles each source once. Each run has a new thread, which loads the modules again.
+const started = createVitest('test', {
+  config: false, root, watch: false, cache: false, reporters: [{}], silent: true, bail: 1,
+  include: ['test/**/*.test.ts'], setupFiles: 'test/support/property-seed.ts', pool: 'threads', maxWorkers: 1, testTimeout: 30_000
+}, {
+  plugins: [{ name: 'mutant', enforce: 'pre', load: id => current !== undefined && id === join(root, current.file) ? current.source : undefined }]
+}).then(async vitest => {
+  await vitest.standalone()
+  return vitest
+})
+
+async function run ({ file, names, change }: TestOrder): Promise<TestReport> {
+  const vitest = await started
+  for (const changed of [current, change]) if (changed !== undefined) vitest.invalidateFile(join(root, changed.file))
+  current = change
+  const testNamePattern = names === undefined ? undefined : new RegExp(`^(${names.map(escaped).join('|')})$`)
+  const specification = vitest.getRootProject().createSpecification(join(root, file), { testNamePattern })
+  // The results of an earlier run of this file must not count for this one.
+  vitest.state.filesMap.clear()
+  const { testModules, unhandledErrors } = await vitest.runTestSpecifications([specification])
+  const withState = (state: 'passed' | 'failed'): string[] => testModules.flatMap(module => [...module.children.allTests(state)].map(nameOf))
+  const errors = [...testModules.flatMap(module => module.errors()), ...unhandledErrors as Error[]]
+  return { passed: withState('passed'), failed: withState('failed').at(0), errors: errors.map(({ message }) => message) }
+}
+
+/** Returns the name that `vitest -t` matches. */
+function nameOf ({ name, parent }: TestCase | TestSuite): string {
+  const above: TestSuite | TestModule = parent
+  return above.type === 'module' ? name : `${nameOf(above)} ${name}`
+}
+
+function escaped (text: string): string { return text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&') }
+
+process.on('message', (order: TestOrder) => { void run(order).then(report => process.send?.(report)) })
+process.on('disconnect', () => process.exit(0))
