@@ -45,7 +45,8 @@ export function allJobs (root: string): Job[] {
       part: PARTS.find(([, files]) => files.test(file))![0],
       name: `integration/long/${file}`,
       command: vitest('--project', 'long', `integration/long/${file}`),
-      env: SOAKS[file],
+      // The old programs have their own copies of the soaks.
+      env: file.startsWith('old-programs/') ? Object.assign({}, ...Object.values(SOAKS)) as Job['env'] : SOAKS[file],
       isAlone: ALONE.test(file)
     }))
   const jobs = [

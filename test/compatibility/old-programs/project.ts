@@ -45,9 +45,9 @@ const CONFIG = `export default {
 }
 `
 
-/** Returns the paths of the release's integration tests, with those of its examples. */
-export async function listOldTests ({ commit }: Release): Promise<string[]> {
-  return (await listFiles(commit, ['integration', 'examples'])).filter(file => file.endsWith('.test.ts'))
+export function applyEdit (text: string, { file, from, to }: Release['edits'][number]): string {
+  if (!text.includes(from)) throw new Error(`Cannot edit the old ${file}: it does not contain ${from}`)
+  return text.replaceAll(from, () => to)
 }
 
 /** Fills an empty directory. */
@@ -64,11 +64,7 @@ export async function makeProject ({ commit, taken, emptied = [], bundler, modul
     await mkdir(dirname(join(directory, file)), { recursive: true })
     await writeFile(join(directory, file), text)
   }
-  for (const { file, from, to } of edits) {
-    const text = await readFile(join(directory, file), 'utf8')
-    if (!text.includes(from)) throw new Error(`Cannot edit ${file} of ${commit}: it does not contain ${from}`)
-    await writeFile(join(directory, file), text.replaceAll(from, () => to))
-  }
+  for (const edit of edits) await writeFile(join(directory, edit.file), applyEdit(await readFile(join(directory, edit.file), 'utf8'), edit))
   // Some tests install the project as the package `raftmesh`, and compare the page that it serves with its source.
   for (const path of ['package.json', 'dist/src', 'src/gateway/dashboard']) await symlink(join(root, path), join(directory, path))
   await linkDependencies(directory)

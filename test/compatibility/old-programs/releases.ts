@@ -187,4 +187,11 @@ const set11: Release = {
   }
 }
 
+/** Matches the old tests that skip themselves on every machine, because they are meant for another row of their table. */
+export const NOT_APPLICABLE = new RegExp([
+  'at "" adds the slash that the dashboard needs',
+  'at "/raft" shows the dashboard, also if only the proxy knows',
+  'mounted by its fetch answers a health check of HTTP/1.0'
+].join('|'))
+
 export const RELEASES: readonly Release[] = [baseline, set5, set7, set10, set11]
