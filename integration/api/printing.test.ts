@@ -1,4 +1,4 @@
-/** Every object of the public API prints a short summary, and never a secret. */
+/** Every object of the public API prints a short summary and can be turned into JSON, and never shows a secret. */
 import { join } from 'node:path'
 import { inspect } from 'node:util'
 import { expect, it } from 'vitest'
@@ -16,6 +16,8 @@ const print = (object: unknown): string => inspect(object, { depth: Infinity, br
 function expectSummaries (objects: readonly unknown[]): void {
   const isWrong = (text: string): boolean => text.length > 150 || [SECRET, encryptionKey, 'Function'].some(part => text.includes(part))
   expect(objects.map(print).filter(isWrong)).toEqual([])
+  const json = objects.map(object => JSON.stringify(object))
+  expect(json.filter(text => text.length > 300 || text.includes(SECRET) || text.includes(encryptionKey))).toEqual([])
 }
 
 it.each(KINDS)('the objects of %s print a short summary without a secret', async kind => {
@@ -43,8 +45,16 @@ it.each(KINDS)('the objects of %s print a short summary without a secret', async
   expect(print(cluster)).toBe("Cluster { namespace: '/raft/shop', state: 'leader' }")
   expect(print(items[1])).toMatch(/^JsonQueueItem \{ sequence: 2, .*value: 17/)
   expect(print(await view.queue('q').pop())).toMatch(/JsonQueueItem \{ sequence: 3, .*InvalidValueError/s)
+  const lease = await cluster.lease({ ttl: 60_000 })
+  expect(JSON.stringify({ lease })).toBe(`{"lease":{"id":${lease.id},"ttl":60000}}`)
   await node.stop()
   expectSummaries(objects)
+})
+
+it.each(KINDS)('safeToStop of %s works as a callback', async kind => {
+  await using nodes = await Nodes.create()
+  const { safeToStop } = await nodes.add(kind, 'a')
+  expect(await safeToStop()).toEqual({ ok: false, reasons: { node: 'it has not opened its groups yet' } })
 })
 
 it('pools, test meshes, stores and keys print a short summary without a secret', async () => {

@@ -1,14 +1,21 @@
 import { inspect } from 'node:util'
 
 /**
- * Makes `console.log` show the instances of a class as a name and a few properties. A property that is a method is called. The default
- * would show the inner parts of the node, with tokens and secrets.
+ * Makes `console.log` show the instances of a class as a name and a few properties, and `JSON.stringify` as those properties. A property
+ * that is a method is called. The default would show the inner parts of the node, with tokens and secrets, or throw because of a cycle.
  */
-export function printAs<T extends object> (type: { readonly prototype: T }, name: string, properties: ReadonlyArray<keyof T>): void {
-  Object.defineProperty(type.prototype, inspect.custom, {
-    value (this: T, _depth: number, options: object): string {
-      const read = (value: unknown): unknown => typeof value === 'function' ? value.call(this) : value
-      return `${name} ${inspect(Object.fromEntries(properties.map(key => [key, read(this[key])])), options)}`
+export function printAs<T extends object> (
+  type: { readonly prototype: T }, name: string, properties: ReadonlyArray<keyof T>, onlyInJson: ReadonlyArray<keyof T> = []
+): void {
+  function summarize (object: T, keys: ReadonlyArray<keyof T>): object {
+    const read = (value: unknown): unknown => typeof value === 'function' ? value.call(object) : value
+    return Object.fromEntries(keys.map(key => [key, read(object[key])]))
+  }
+  Object.defineProperties(type.prototype, {
+    // Writable, so that a program can still assign its own.
+    toJSON: { value (this: T): object { return summarize(this, [...properties, ...onlyInJson]) }, writable: true, configurable: true },
+    [inspect.custom]: {
+      value (this: T, _depth: number, options: object): string { return `${name} ${inspect(summarize(this, properties), options)}` }
     }
   })
 }

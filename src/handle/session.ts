@@ -30,7 +30,7 @@ export async function openSession (init: SessionInit, options: SessionOptions = 
 
 /** A handle whose writes happen exactly once; see {@link SessionWrites}. It reads through the handle that opened it. */
 class Session extends KvHandle implements SessionApi {
-  static { printAs(this, 'Session', ['namespace']) }
+  static { printAs(this, 'Session', ['namespace'], ['id']) }
 
   readonly namespace: string
   readonly id: number

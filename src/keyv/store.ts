@@ -23,7 +23,7 @@ const READ_STEP = 100
 
 /** A store for Keyv 5 or 6 on a member or a client. Each Keyv needs a store of its own. The store never closes the handle. */
 export class RaftmeshStore extends EventEmitter {
-  static { printAs(this, 'RaftmeshStore', ['namespace']) }
+  static { printAs(this, 'RaftmeshStore', ['namespace'], ['opts']) }
 
   // Do not add all of has, hasMany, setMany and deleteMany: Keyv 6 would name its keys differently, and miss the stored ones.
 

@@ -21,7 +21,7 @@ export interface PipedClusterInit extends PipedHandleInit, Pick<Cluster, 'isEncr
 
 /** The handle of a member that runs in the child. Methods that return at once answer from the last report. */
 export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements Cluster, WithInternals<MemberInternals> {
-  static { printAs(this, 'Cluster', ['namespace', 'state']) }
+  static { printAs(this, 'Cluster', ['namespace', 'state'], ['isEncrypted']) }
 
   readonly isEncrypted: boolean
   readonly #events = new GuardedEmitter<ClusterEvents>(this.context.log)

@@ -72,7 +72,7 @@ export async function testMesh (options: TestMeshOptions = {}): Promise<TestMesh
 }
 
 class Mesh implements TestMesh {
-  static { printAs(this, 'TestMesh', ['namespace', 'directory']) }
+  static { printAs(this, 'TestMesh', ['namespace', 'directory'], ['nodes']) }
 
   readonly namespace: string
   readonly nodes: readonly Member[]

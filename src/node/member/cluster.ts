@@ -87,7 +87,7 @@ const EVENTS = Object.keys({
 
 /** A member's handle on a namespace; see {@link ClusterApi}. */
 export class Cluster extends AdminHandle implements ClusterApi, WithInternals<MemberInternals> {
-  static { printAs(this, 'Cluster', ['namespace', 'state']) }
+  static { printAs(this, 'Cluster', ['namespace', 'state'], ['isEncrypted']) }
   static {
     traceCalls(this.prototype, [
       'close', 'destroy', 'dropSetAside', 'joinVoter', 'latestRevision', 'leave', 'ready', 'setQuota', 'transferLeadership', 'verify',

@@ -1,7 +1,7 @@
 import { raceSignal } from 'race-signal'
 import { checkReady } from '../../api/ready-options.js'
 import { checkBoolean, checkOptions, checkSignal, warnOfIgnored } from '../../base/arguments.js'
-import { traceCalls } from '../../base/caller-stack.js'
+import { rethrowFor } from '../../base/caller-stack.js'
 import { GuardedEmitter } from '../../base/guarded-emitter.js'
 import { MembershipError } from '../../errors.js'
 import { INTERNALS } from '../context/internals.js'
@@ -11,8 +11,6 @@ import type { NodeInternals, WithInternals } from '../context/internals.js'
 
 /** The probes and the stop of a node, which `createNode` and `spawnNode` share. */
 export abstract class NodeBase extends GuardedEmitter<RaftNodeEvents> {
-  static { traceCalls(this.prototype, ['safeToStop']) }
-
   #stopped: Promise<void> | undefined
   /** Whether the first call of `stop` has asked to leave. */
   #leaves = false
@@ -23,9 +21,10 @@ export abstract class NodeBase extends GuardedEmitter<RaftNodeEvents> {
 
   isReady (): boolean { return this.raft[INTERNALS].whyNotReady().length === 0 }
 
-  async safeToStop (options: AbortOptions = {}): Promise<StopCheck> {
+  /** Bound, because programs pass it as a callback. */
+  readonly safeToStop = async (options: AbortOptions = {}): Promise<StopCheck> => {
     checkSignal(options, 'safeToStop')
-    const objections = await raceSignal(this.raft[INTERNALS].objectionsToStop(), options.signal)
+    const objections = await raceSignal(this.raft[INTERNALS].objectionsToStop(), options.signal).catch(rethrowFor(options))
     return { ok: objections.length === 0, reasons: Object.fromEntries(objections.map(({ namespace = 'node', why }) => [namespace, why])) }
   }
 

@@ -2,6 +2,7 @@ import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { serviceCapabilities, serviceDependencies } from '@libp2p/interface'
 import { systemClock } from '../../base/async/clock.js'
 import { forCaller, traceCalls } from '../../base/caller-stack.js'
+import { printAs } from '../../base/print-as.js'
 import { checkOptions } from '../../base/arguments.js'
 import {
   ClosedError, InvalidArgumentError, MembershipError, messageOf, NamespaceDeletedError, UnavailableError, UnknownNamespaceError
@@ -94,6 +95,7 @@ interface Running {
 
 /** The raft service of a node: the namespaces that it hosts, and its clients. */
 export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable, WithInternals<NodeInternals> {
+  static { printAs(this, 'Raft', []) }
   static { traceCalls(this.prototype, ['compact', 'dropData', 'leaveAll']) }
 
   readonly #init: ReturnType<typeof resolveInit>

@@ -82,7 +82,7 @@ interface Change { readonly key: string, readonly stored: Uint8Array, readonly c
  * version is current. So nobody overwrites a value that they have not seen.
  */
 export class Config {
-  static { printAs(this, 'Config', []) }
+  static { printAs(this, 'Config', [], ['project']) }
 
   readonly project: string
   readonly #context: RecipeContext

@@ -40,7 +40,7 @@ export function doubleBarrier (context: RecipeContext, name: string, count: numb
 }
 
 class TicketDoubleBarrier implements DoubleBarrier {
-  static { printAs(this, 'DoubleBarrier', ['name']) }
+  static { printAs(this, 'DoubleBarrier', ['name'], ['count']) }
 
   readonly #queue: WaitQueue
   #entering = false

@@ -60,7 +60,7 @@ export function election (context: RecipeContext, name: string): Election {
 }
 
 class HeldLeadership extends HeldTicket implements Leadership {
-  static { printAs(this, 'Leadership', ['token']) }
+  static { printAs(this, 'Leadership', ['token'], ['name']) }
 
   /** Revision of the last write to our key. Nobody else writes it. */
   #written: number

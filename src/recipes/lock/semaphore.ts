@@ -14,7 +14,7 @@ import type { AbortOptions } from '../../base/async/signals.js'
 export const MAX_PERMITS = 10_000
 
 class HeldPermit extends HeldTicket {
-  static { printAs(this, 'Permit', ['token']) }
+  static { printAs(this, 'Permit', ['token'], ['name']) }
 }
 
 /**

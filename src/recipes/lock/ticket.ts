@@ -151,7 +151,7 @@ export async function endSoon (context: EndContext, what: string, ending: Promis
 
 /** A ticket whose turn has come. */
 export class HeldTicket implements Held {
-  static { printAs(this, 'Lock', ['token']) }
+  static { printAs(this, 'Lock', ['token'], ['name']) }
 
   constructor (private readonly context: RecipeContext, readonly name: string, protected readonly ticket: Ticket) {
     ticket.isSection = true
