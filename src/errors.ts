@@ -18,6 +18,28 @@ export class RaftMeshError extends Error {
   constructor (message: string, options?: ErrorOptions) {
     super(message, options)
     this.name = new.target.name
+    if (blamesArgument(this)) captureDeepStack(this, new.target)
+  }
+}
+
+/** Returns whether an error is of a class that the checks of arguments throw. */
+export function blamesArgument (error: Error): boolean {
+  return error instanceof EncryptionKeyError || (error instanceof InvalidArgumentError && !(error instanceof QuotaExceededError))
+}
+
+/** Frames beyond `Error.stackTraceLimit`, because those of a recipe alone may fill that limit. */
+const OWN_FRAMES = 20
+
+/** Gives an error a stack that is deep enough to reach the program. It begins below the function `top`. */
+export function captureDeepStack (error: Error, top: Parameters<typeof Error.captureStackTrace>[1]): void {
+  const limit = Error.stackTraceLimit
+  if (!(limit > 0)) return
+  // Unlike an assignment, this does not throw if the program has frozen `Error`.
+  Reflect.set(Error, 'stackTraceLimit', limit + OWN_FRAMES)
+  try {
+    Error.captureStackTrace(error, top)
+  } finally {
+    Reflect.set(Error, 'stackTraceLimit', limit)
   }
 }
 

@@ -24,7 +24,30 @@ async function expectOwnLines (calls: Record<string, Call>): Promise<void> {
   }))
 }
 
+/** Handles the error without `await`, so V8 cannot find this function later. */
+function firstCallerWithThen (call: Call): Promise<string[]> {
+  return callersIn(call().then(() => {}))
+}
+
 describe.each(KINDS)('with %s', kind => {
+  it('a caller that uses then and catch finds its line for a wrong argument', async () => {
+    await using nodes = await Nodes.create()
+    const node = await nodes.add(kind, 'a', LOOPBACK)
+    const cluster = await node.join(NAMESPACE, ALONE)
+    const unknown = { unknown: true } as never
+    const calls: Call[] = [() => node.safeToStop({ signal: 1 } as never), () => node.raft.drain(unknown)]
+    for (const handle of [cluster, node.client(NAMESPACE)]) {
+      calls.push(
+        () => handle.set('', 'value'), () => handle.watch(unknown), () => handle.queue('jobs').pop(unknown),
+        // These are checked more than ten frames below the caller.
+        () => handle.lock('lock', { ttl: -1 }), () => handle.semaphore('permits', 1).acquire({ ttl: -1 })
+      )
+    }
+    // The child of spawnNode checks these, where no caller is on the stack.
+    if (kind === 'createNode') calls.push(() => node.join('/raft/other', { encryptionKey: 'short' }), () => cluster.demote('no peer'))
+    for (const call of calls) expect(await firstCallerWithThen(call), String(call)).toEqual(['firstCaller'])
+  })
+
   it('each caller of a node, a member, a client and a session finds its own line', async () => {
     await using nodes = await Nodes.create()
     const node = await nodes.add(kind, 'a', LOOPBACK)
@@ -33,6 +56,7 @@ describe.each(KINDS)('with %s', kind => {
     const lost = node.client('/raft/nowhere', { timeouts: { request: 200 } })
     await expectOwnLines({
       start: async () => await nodes.add(kind, 'a', LOOPBACK),
+      wrong: async () => await cluster.lock('lock', { ttl: -1 }),
       join: async () => await node.join(NAMESPACE),
       lateSet: async () => await lost.set('key', 'value'),
       lateGet: async () => await lost.get('key')

@@ -4,20 +4,21 @@
  * records nothing.
  */
 import {
-  BusyError, factsOf, GroupFailedError, LeaseLostError, NoLeaderError, RaftMeshError, SessionExpiredError, StorePoisonedError,
-  UnavailableError, UnknownOutcomeError, withFacts
+  blamesArgument, BusyError, captureDeepStack, factsOf, GroupFailedError, LeaseLostError, NoLeaderError, RaftMeshError, SessionExpiredError,
+  StorePoisonedError, UnavailableError, UnknownOutcomeError, withFacts
 } from '../errors.js'
 import { systemClock } from './async/clock.js'
 import type { AbortOptions } from './async/signals.js'
 
-/** Frames beyond `Error.stackTraceLimit`, because those of a recipe alone may fill that limit. */
-const OWN_FRAMES = 20
 /** A program also gets these errors as the reason of a session's or lease's signal, or as the failure of a node, and may compare them. */
 const PUBLISHED = [SessionExpiredError, LeaseLostError, GroupFailedError, StorePoisonedError]
 /** An overload or an outage fails all waiting calls with these errors. */
 const IN_BULK = [BusyError, UnavailableError, NoLeaderError, UnknownOutcomeError]
 /** Maximum number of stacks for those errors in one second. A stack takes about 10 µs, which is more than the rest of a failing call. */
 const BULK_STACKS = 1_000
+
+/** Matches the beginning of a frame in a stack. */
+const FRAME = /(?=\n {4}at )/
 
 const bulk = { endsAt: -Infinity, left: 0 }
 
@@ -30,6 +31,7 @@ function takeBulkStack (): boolean {
 /**
  * Returns a copy of an error with the stack of the call that is failing. Use it where a rejection is caught on the caller's own chain of
  * promises. The error itself never changes, because many calls may share it. Its frames are left out, because they may be another caller's.
+ * Only the error of a wrong argument keeps them: see {@link keepFrames}.
  *
  * The reason of the caller's signal, and errors that are not raftmesh's own, are returned as they are.
  */
@@ -40,18 +42,29 @@ export function forCaller (error: unknown, options?: AbortOptions): unknown {
   // Unlike an assignment, this does not throw if the program has frozen `Error`.
   Reflect.set(Error, 'stackTraceLimit', 0)
   const copy = Object.setPrototypeOf(new Error(), Object.getPrototypeOf(error) as object) as RaftMeshError
-  Reflect.set(Error, 'stackTraceLimit', limit + OWN_FRAMES)
-  try {
-    for (const key of Reflect.ownKeys(error)) {
-      if (key !== 'stack') Object.defineProperty(copy, key, Object.getOwnPropertyDescriptor(error, key) as PropertyDescriptor)
-    }
-    Error.captureStackTrace(copy, forCaller)
-  } finally {
-    Reflect.set(Error, 'stackTraceLimit', limit)
+  Reflect.set(Error, 'stackTraceLimit', limit)
+  for (const key of Reflect.ownKeys(error)) {
+    if (key !== 'stack') Object.defineProperty(copy, key, Object.getOwnPropertyDescriptor(error, key) as PropertyDescriptor)
   }
+  captureDeepStack(copy, forCaller)
+  if (blamesArgument(error)) keepFrames(error, copy)
   const facts = factsOf(error)
   return Object.keys(facts).length === 0 ? copy : withFacts(copy, facts)
 }
+
+/**
+ * Puts the frames of an error before those of its copy. An argument is checked while the caller is still on the stack. A caller that uses
+ * `then` or `catch` is only in those frames, because V8 follows nothing but `await`.
+ */
+function keepFrames ({ stack: earlier }: Error, copy: Error): void {
+  // With `Error.prepareStackTrace`, a stack may be anything.
+  if (typeof earlier !== 'string' || typeof copy.stack !== 'string') return
+  const known = new Set(earlier.split(FRAME).map(lineOf))
+  copy.stack = earlier + copy.stack.split(FRAME).slice(1).filter(frame => !known.has(lineOf(frame))).join('')
+}
+
+/** Returns the function, file and line of a frame. A call and its `await` differ only in the rest. */
+const lineOf = (frame: string): string => frame.replace('at async ', 'at ').replace(/:\d+\)?$/, '')
 
 function rethrow (error: unknown): never { throw forCaller(error) }
 

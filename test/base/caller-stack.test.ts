@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { forCaller } from '../../src/base/caller-stack.js'
-import { BusyError, ClosedError, factsOf, NotLeaderError, SessionExpiredError, withFacts } from '../../src/errors.js'
+import { BusyError, ClosedError, factsOf, InvalidArgumentError, NotLeaderError, SessionExpiredError, withFacts } from '../../src/errors.js'
 
 it('a copy keeps the class, the fields, the cause and the facts, and leaves the error as it is', () => {
   const cause = new Error('why')
@@ -13,6 +13,14 @@ it('a copy keeps the class, the fields, the cause and the facts, and leaves the 
   expect(factsOf(copy)).toEqual({ missing: 'a leader' })
   expect(copy.stack).toMatch(/^NotLeaderError: not here\n {4}at /)
   expect([error.stack, Error.stackTraceLimit]).toEqual([stack, stackTraceLimit])
+})
+
+it('only the error of a wrong argument keeps its frames, and each of them once', () => {
+  function makeErrors (): Error[] { return [new InvalidArgumentError('wrong'), new ClosedError('closed')] }
+  const [wrong, closed] = makeErrors().map(error => (forCaller(forCaller(error)) as Error).stack ?? '')
+  expect(wrong).toMatch(/^InvalidArgumentError: wrong\n {4}at makeErrors /)
+  expect(wrong.match(/makeErrors|InvalidArgumentError/g)).toHaveLength(2)
+  expect(closed).not.toContain('makeErrors')
 })
 
 it('errors that a program may compare keep their identity', () => {
