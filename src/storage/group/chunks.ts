@@ -5,6 +5,7 @@ import { MalformedFrameError } from '../../errors.js'
 import { readAhead } from '../../base/async/read-ahead.js'
 import { CodecError } from '../../base/codec.js'
 import { concat, equalBytes } from '../../base/bytes.js'
+import { isCompressible } from './compressible.js'
 import { isId } from './records.js'
 import type { SnapshotChunk, SnapshotManifest } from '../types.js'
 
@@ -29,10 +30,6 @@ const SMALL_BYTES = 4 * 1024
 const LEVEL = { level: 1 }
 /** Deflate only frames the bytes at this level, which is twenty times as fast. */
 const STORED = { level: 0 }
-/** A chunk is compressed if a sample of it shrinks to this part. Base64 does, and random or encrypted values do not. */
-const WORTHWHILE = 4 / 5
-/** Twice the window of deflate, so that the sample shows the repeats of a value that was written again and again. */
-const SAMPLE_BYTES = 64 * 1024
 const BOUND = { maxOutputLength: CHUNK_BYTES }
 /** zlib returns to the event loop whenever its output buffer is full, which is slow in a busy process. */
 const ONE_TRIP = { chunkSize: MAX_STORED_CHUNK }
@@ -47,9 +44,7 @@ export const sha256 = (bytes: Uint8Array): Uint8Array => new Uint8Array(createHa
  */
 export async function compress (raw: Uint8Array): Promise<Uint8Array> {
   if (raw.length <= SMALL_BYTES) return deflateRawSync(raw, LEVEL)
-  const isWorthwhile = raw.length <= 2 * SAMPLE_BYTES ||
-    (await deflate(raw.subarray(0, SAMPLE_BYTES), { ...LEVEL, ...ONE_TRIP })).length <= SAMPLE_BYTES * WORTHWHILE
-  return await deflate(raw, { ...isWorthwhile ? LEVEL : STORED, ...ONE_TRIP })
+  return await deflate(raw, { ...isCompressible(raw) ? LEVEL : STORED, ...ONE_TRIP })
 }
 
 /**

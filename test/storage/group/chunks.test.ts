@@ -1,4 +1,5 @@
-import { randomBytes } from 'node:crypto'
+import { createHash, randomBytes } from 'node:crypto'
+import { deflateRawSync } from 'node:zlib'
 import { expect, it } from 'vitest'
 import { CHUNK_BYTES, compress, decompress, MAX_STORED_CHUNK } from '../../../src/storage/group/chunks.js'
 
@@ -16,4 +17,31 @@ it('compresses text, and only frames what would hardly shrink', async () => {
   expect(framed.length).toBeGreaterThan(CHUNK_BYTES)
   expect(framed.length).toBeLessThanOrEqual(MAX_STORED_CHUNK)
   expect([text.equals(await decompress(small)), Buffer.from(rows).equals(await decompress(framed))]).toEqual([true, true])
+})
+
+/** Returns random bytes that are the same in each run. */
+const noise = (length: number, seed: number): Buffer => createHash('shake128', { outputLength: length }).update(String(seed)).digest()
+const documents = (length: number): Buffer => Buffer.from(Array.from({ length: length / 20 }, (_, i) => JSON.stringify({ order: i, state: 'shipped' })).join()).subarray(0, length)
+const chunkOf = (parts: number, part: (i: number) => Buffer): Buffer => Buffer.concat(Array.from({ length: parts }, (_, i) => part(i)), CHUNK_BYTES)
+
+it.for<[string, () => Buffer]>([
+  ['documents after a picture', () => Buffer.concat([noise(100_000, 0), documents(CHUNK_BYTES - 100_000)])],
+  ['documents between two pictures', () => Buffer.concat([noise(90_000, 0), documents(72_144), noise(100_000, 1)])],
+  ['base64 after a picture', () => Buffer.concat([noise(10_000, 0), Buffer.from(noise(CHUNK_BYTES, 1).toString('base64'))], CHUNK_BYTES)],
+  ['a repeated random value after a picture', () => Buffer.concat([noise(100_000, 0), Buffer.alloc(CHUNK_BYTES - 100_000, noise(4_096, 1))])],
+  ['random values of 1 KB that each occur twice', () => chunkOf(264, i => noise(1_000, i >> 1))],
+  ['random values of 20 KB that each occur twice', () => chunkOf(14, i => noise(20_000, i >> 1))],
+  ['rows of 1 KiB whose second half is empty', () => chunkOf(512, i => i % 2 === 0 ? noise(512, i) : Buffer.alloc(512))]
+])('compresses %s', async ([, make]) => {
+  const raw = make()
+  expect((await compress(raw)).length).toBe(deflateRawSync(raw, { level: 1 }).length)
+})
+
+it.for<[string, () => Buffer]>([
+  ['a picture after a few documents', () => Buffer.concat([documents(25_000), noise(CHUNK_BYTES - 25_000, 0)])],
+  ['a random value that is repeated beyond the window of deflate', () => Buffer.alloc(CHUNK_BYTES, noise(40_000, 0))],
+  ['a short last chunk of random bytes', () => noise(4_097, 0)]
+])('only frames %s', async ([, make]) => {
+  const raw = make()
+  expect(Buffer.from(await compress(raw)).equals(deflateRawSync(raw, { level: 0, chunkSize: MAX_STORED_CHUNK }))).toBe(true)
 })
