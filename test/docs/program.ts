@@ -19,6 +19,7 @@ export function program (files: Readonly<Record<string, string>>, settings: obje
   const host = ts.createCompilerHost(options)
   const { getSourceFile, fileExists, readFile } = host
   host.fileExists = path => Object.hasOwn(files, path) || fileExists(path)
+  host.directoryExists = path => ts.sys.directoryExists(path) || Object.keys(files).some(file => file.startsWith(`${path}/`))
   host.readFile = path => files[path] ?? readFile(path)
   host.getSourceFile = (path, version, ...rest) => Object.hasOwn(files, path) ? ts.createSourceFile(path, files[path] ?? '', version) : getSourceFile(path, version, ...rest)
   return ts.createProgram([...checkedEntries, ...Object.keys(files)], options, host)
