@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
+import { readCatchers } from './gate/catchers.js'
 import { table, withTable } from './gate/table.js'
 import { areas, mutants } from './index.js'
 import { PatchError, patched } from './mutant.js'
@@ -14,6 +15,12 @@ describe('the list of bugs', () => {
     // A simulation suite needs a number of seeds. A test needs none, but its file must exist.
     if (m.caughtBy.endsWith('.test.ts')) expect([m.seeds, existsSync(m.caughtBy)]).toEqual([undefined, true])
     else expect(m.seeds).toBeGreaterThan(0)
+  })
+
+  it('has a recorded catcher for each bug, and for no other', async () => {
+    const kinds = Object.entries(await readCatchers('.')).map(([name, catcher]) => [name, typeof catcher])
+    expect(Object.fromEntries(kinds), 'npm run test:mutants -- --only NAME --write records a catcher')
+      .toEqual(Object.fromEntries(mutants.map(({ name, seeds }) => [name, seeds === undefined ? 'string' : 'number'])))
   })
 
   it('has no duplicates', () => {

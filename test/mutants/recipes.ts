@@ -116,8 +116,7 @@ export const recipes = [
       bug: "A job with a date becomes ready when the leader's clock alone has passed that date",
       find: 'jointValue(voters.map(wallOf), outgoing.map(wallOf))',
       replace: 'clock.wall()',
-      caughtBy: 'nodes',
-      seeds: 300
+      caughtBy: 'test/kv-service/leader/clock-keeper.test.ts'
     }
   ]),
   ...inFile('src/kv-service/leader/lease-keeper.ts', [

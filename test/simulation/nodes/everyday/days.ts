@@ -7,7 +7,7 @@ const HOUR = 60 * MINUTE
 /** Number of nodes that may come during the day. */
 const LATER = 20
 
-/** Returns the stories that are too slow for the suite `stories`. The first one lasts for `hours`, and a whole day takes minutes of real time. */
+/** Returns the stories that are too slow for the suite `stories`. The first one begins its last restart and visits after about `hours`. */
 export const daysOf = (hours: number): readonly Story[] => [
   {
     name: `a fourth, fifth and sixth node come and go for ${hours} hours, and now and then one of the three is restarted or replaced`,
