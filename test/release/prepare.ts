@@ -2,3 +2,4 @@
 import { setup as bundlePrograms } from '../../integration/support/bundle.js'
 
 await bundlePrograms()
+await import('../compatibility/prepare.js')
