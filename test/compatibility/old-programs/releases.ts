@@ -157,6 +157,12 @@ const set10: Release = {
   },
   edits: [
     searchOfDurations,
+    {
+      file: 'integration/long/wire/dht.test.ts',
+      from: "vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 7 * HOUR, shouldAdvanceTime: true })",
+      to: 'await hub.libp2p.peerStore.delete(dead.peerId)',
+      reason: 'a step of the wall clock no longer empties the peer store, which let new nodes found two groups'
+    },
     skip('integration/storage/recovery.test.ts', 'keeps its data if somebody recovers it', 'the recovered node refuses to serve beside the working group'),
     {
       file: 'integration/long/storage/permission-model.test.ts',
