@@ -1,6 +1,5 @@
 import { spawn } from 'node:child_process'
-import { closeSync, openSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
+import { closeSync, openSync, readFileSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
 
 /** One process of a release's proof. Its output may have lines that begin with `SKIPPED:`, and lines that repeat a failure. */
@@ -29,30 +28,41 @@ export interface Outcome {
 const LIMIT_MS = 60 * 60_000
 /** Time for a job to clean up after SIGTERM, in ms. */
 const GRACE_MS = 10_000
-/** Node cannot tell the CPU time of a child, so a shell does. The trap lets it wait for the job after SIGTERM. */
-const TIMED = 'trap : TERM; "$@"; status=$?; echo; times; exit $status'
+/**
+ * A shell around the job. It prints the job's CPU time, which Node cannot tell. Its input closes if this process is killed, and it then ends
+ * the job. The trap lets it wait for the job after SIGTERM.
+ */
+const SHELL = 'exec 3<&0 </dev/null; (read _ <&3; kill 0) & trap : TERM; "$@" 3<&-; status=$?; echo; times; exit $status'
+const AGAIN = /^ *(?:Again: )?((?:npm run test:|npx vitest run ).*)$/gm
 
-/** Runs a job in `cwd`, with its output in the file `log`. Resolves with undefined if `signal` has ended it. */
+/** Runs a job in `cwd`, with its output in the file `log`. Resolves with undefined if `signal` has ended it before any failure. */
 export async function runJob (job: Job, cwd: string, log: string, signal: AbortSignal): Promise<Outcome | undefined> {
   const began = performance.now()
   const output = openSync(log, 'w')
   const env = { ...process.env, NO_COLOR: '1', ...job.env }
   // In a process group of its own, so that the nodes of a test end with it.
-  const child = spawn('sh', ['-c', TIMED, 'sh', ...job.command], { cwd, env, detached: true, stdio: ['ignore', output, output] })
+  const child = spawn('sh', ['-c', SHELL, 'sh', ...job.command], { cwd, env, detached: true, stdio: ['pipe', output, output] })
   closeSync(output)
   const timers = [setTimeout(end, LIMIT_MS)]
   function end (): void {
     signalGroup(child.pid, 'SIGTERM')
     timers.push(setTimeout(() => { signalGroup(child.pid, 'SIGKILL') }, GRACE_MS))
   }
-  signal.addEventListener('abort', end)
+  const read = (): string => stripVTControlCharacters(readFileSync(log, 'utf8'))
+  // Later failures come from the interruption itself.
+  let beforeInterruption: string | undefined
+  const interrupt = (): void => {
+    beforeInterruption = read()
+    end()
+  }
+  signal.addEventListener('abort', interrupt)
   try {
     const code = await new Promise<number | null>((resolve, reject) => { child.once('exit', resolve).once('error', reject) })
-    if (signal.aborted) return undefined
+    if (beforeInterruption?.search(AGAIN) === -1) return undefined
     const ms = performance.now() - began
-    return judge(job, code === 0 && ms < LIMIT_MS, ms / 1_000, stripVTControlCharacters(await readFile(log, 'utf8')))
+    return judge(job, code === 0 && ms < LIMIT_MS && beforeInterruption === undefined, ms / 1_000, beforeInterruption ?? read())
   } finally {
-    signal.removeEventListener('abort', end)
+    signal.removeEventListener('abort', interrupt)
     for (const timer of timers) clearTimeout(timer)
     signalGroup(child.pid, 'SIGKILL')
   }
@@ -61,7 +71,7 @@ export async function runJob (job: Job, cwd: string, log: string, signal: AbortS
 function judge (job: Job, hasPassed: boolean, seconds: number, output: string): Outcome {
   const all = (pattern: RegExp): string[] => [...new Set([...output.matchAll(pattern)].map(match => match[1]))]
   const skipped = all(/SKIPPED: (.*)/g)
-  const printed = all(/^ *(?:Again: )?((?:npm run test:|npx vitest run ).*)$/gm)
+  const printed = all(AGAIN)
   const variables = Object.entries(job.env ?? {}).map(([name, value]) => `${name}=${value} `).join('')
   const again = hasPassed ? [] : (printed.length > 0 ? printed : [job.command.join(' ')]).map(line => variables + line)
   const times = [...(output.trimEnd().split('\n').at(-1) ?? '').matchAll(/(\d+)m([\d.]+)s/g)]

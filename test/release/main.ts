@@ -1,7 +1,8 @@
-/** Runs every kind of proof on one revision. Exit code 0: all have passed. 1: not all. 2: a wrong option. 130: interrupted. */
+/** Runs every kind of proof on one revision. Exit code 0: all have passed. 1: not all. 2: it could not start. 130: interrupted. */
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { ClassicLevel } from 'classic-level'
 import { root } from '../compatibility/old-version.js'
 import { count } from '../simulation/runner/arguments.js'
 import { allJobs, chooseJobs, PREPARE } from './jobs.js'
@@ -37,6 +38,13 @@ function parseOptions (): { jobs: Job[], atOnce: number, isFresh: boolean, allow
 const { jobs, atOnce, isFresh, allowsSkipped } = parseOptions()
 const revision = revisionOf(root)
 const results = new Results(join(root, '.release', `${revision}-node${process.versions.node}`))
+// Only for its file lock, which the system releases however this process ends.
+const lock = new ClassicLevel(join(root, '.release', 'lock'))
+await lock.open().catch((error: Error) => {
+  if ((error.cause as { code?: string } | undefined)?.code !== 'LEVEL_LOCKED') throw error
+  process.stderr.write('test:release already runs in this clone: wait for it, or interrupt it\n')
+  process.exit(2)
+})
 // Its products may be gone since the last run.
 for (const job of isFresh ? jobs : [PREPARE]) results.delete(job)
 const interrupted = new AbortController()
@@ -50,4 +58,5 @@ const hasPassed = await prove(jobs, {
   signal: interrupted.signal
 })
 print(`${revision}: ${hasPassed ? 'passed' : 'NOT passed'}${jobs.length < allJobs(root).length ? ' (only the chosen jobs)' : ''}`)
+await lock.close()
 process.exitCode = interrupted.signal.aborted ? 130 : hasPassed ? 0 : 1

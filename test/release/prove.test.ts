@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process'
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
@@ -70,6 +70,16 @@ describe.skipIf(process.platform === 'win32')('the proof of a release', () => {
     expect(started()).toEqual(['a', 'b', 'c', 'c', 'd'])
   })
 
+  it('keeps a failure that a job has printed before the interruption, and none that the interruption causes', async () => {
+    const fails = 'echo "npm run test:sim -- --seed 7"'
+    const jobs = [job('a', `${fails}; touch a; sleep 600`), job('b', `trap '${fails}; exit 1' TERM; touch b; sleep 600 & wait`)]
+    const interrupted = new AbortController()
+    const running = run(jobs, { signal: interrupted.signal, limits: { jobs: 2, hasRoom: async () => true } })
+    await vi.waitUntil(() => ['a', 'b'].every(file => existsSync(join(root, file))), { timeout: 60_000 })
+    interrupted.abort()
+    expect((await running).output).toMatch(/^a +failed .*--seed 7\nb +not run/m)
+  })
+
   it('runs jobs side by side while there is room, but nothing beside one that must be alone', async () => {
     const meet = (own: string, other: string): Job => job(own, `touch ${own}; until test -e ${other}; do sleep 0.02; done; touch ${own}.ended`)
     const jobs = [meet('a', 'b'), meet('b', 'a'), job('c', 'test -e a.ended -a -e b.ended && touch c.ended', { isAlone: true }), job('d', 'test -e c.ended')]
@@ -98,7 +108,8 @@ describe.skipIf(process.platform === 'win32')('the proof of a release', () => {
     writeFileSync(join(root, 'a'), 'first')
     for (const args of [['init'], ['add', '.'], ['commit', '--no-gpg-sign', '-m', 'First']]) git(...args)
     const clean = revisionOf(root)
-    expect(after('ignored', '')).toBe(clean)
-    expect(new Set([clean, after('a', 'second'), after('b', 'first'), after('b', 'second')]).size).toBe(4)
+    expect([after('ignored', ''), after('nohup.out', '')]).toEqual([clean, clean])
+    mkdirSync(join(root, 'src'))
+    expect(new Set([clean, after('a', 'second'), after('src/b', 'first'), after('src/b', 'second')]).size).toBe(4)
   })
 })

@@ -8,7 +8,8 @@ import type { Job, Outcome } from './job.js'
 export function revisionOf (root: string): string {
   const git = (...args: string[]): string => execFileSync('git', args, { cwd: root, encoding: 'utf8', maxBuffer: 2 ** 30 })
   const commit = git('rev-parse', '--short=12', 'HEAD').trim()
-  const untracked = git('ls-files', '--others', '--exclude-standard', '-z').split('\0').filter(file => file !== '')
+  // A new file at the top is no source, and may be the output of this run.
+  const untracked = git('ls-files', '--others', '--exclude-standard', '-z').split('\0').filter(file => file.includes('/'))
   const diff = git('diff', '--binary', 'HEAD')
   if (diff === '' && untracked.length === 0) return commit
   const hash = createHash('sha256').update(diff)
