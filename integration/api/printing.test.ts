@@ -13,10 +13,17 @@ import { ALONE, Nodes, SECRET } from '../kinds/kinds.js'
 const encryptionKey = generateEncryptionKey()
 const print = (object: unknown): string => inspect(object, { depth: Infinity, breakLength: Infinity, compact: true })
 
+/** Looks into the fields, as `console.dir` and some loggers do. */
+function hasSecret (value: unknown, depth: number): boolean {
+  if (typeof value !== 'object' || value === null) return value === SECRET || value === encryptionKey
+  return depth > 0 && Object.values(Object.getOwnPropertyDescriptors(value)).some(field => field.enumerable === true && hasSecret(field.value, depth - 1))
+}
+
 function expectSummaries (objects: readonly unknown[]): void {
   const isWrong = (text: string): boolean => text.length > 150 || [SECRET, encryptionKey, 'Function'].some(part => text.includes(part))
   expect(objects.map(print).filter(isWrong)).toEqual([])
   const json = objects.map(object => JSON.stringify(object))
+  expect(objects.filter(object => hasSecret(object, 3)).map(print)).toEqual([])
   expect(json.filter(text => text.length > 300 || text.includes(SECRET) || text.includes(encryptionKey))).toEqual([])
 }
 

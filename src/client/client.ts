@@ -89,9 +89,13 @@ export class Client extends AdminHandle implements ClientApi {
   /** Revision that the newest barrier has confirmed. No later read may come from an older state. */
   #barrierRevision = 0
 
-  constructor (private readonly init: ClientInit) {
+  /** It has the operator token, which `console.dir` would show in an ordinary property. */
+  readonly #init: ClientInit
+
+  constructor (init: ClientInit) {
     super()
     const { clock, random, newId, log, self, work } = init
+    this.#init = init
     this.namespace = init.namespace
     this.#requests = new ClientRequests(init, () => { this.#writes.drain() })
     const { signal, routing } = this.#requests
@@ -128,7 +132,7 @@ export class Client extends AdminHandle implements ClientApi {
   }
 
   /** Not longer than the client waits for a member that does not respond at all. */
-  protected get pollMs (): number { return clientPollMs(this.init.options.attemptMs) }
+  protected get pollMs (): number { return clientPollMs(this.#init.options.attemptMs) }
 
   async apply (command: Uint8Array, options?: CallOptions): Promise<Proposed> {
     warnOfIgnored(options, 'apply', [...CALL_OPTIONS, 'timeoutMs'])
@@ -186,7 +190,7 @@ export class Client extends AdminHandle implements ClientApi {
 
   #request<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
     const { encodeRequest, decodeResponse } = queryCodecs[query.type as K]
-    const urgentMs = options?.urgentUntil === undefined ? 0 : Math.ceil(options.urgentUntil - this.init.clock.now())
+    const urgentMs = options?.urgentUntil === undefined ? 0 : Math.ceil(options.urgentUntil - this.#init.clock.now())
     const isUrgent = urgentMs > 0
     // A node that is not a member for a while uses this client with the long polls of a member. They are shortened, because a lost response
     // would delay its watches for as long.
@@ -222,7 +226,7 @@ export class Client extends AdminHandle implements ClientApi {
   async quota (options?: AbortOptions): Promise<QuotaStatus> { return await readQuota(this, options) }
 
   async session (options?: SessionOptions): Promise<Session> {
-    const { requestMs, attemptMs } = this.init.options
+    const { requestMs, attemptMs } = this.#init.options
     const propose: SessionInit['propose'] = async (what, command, options) => await this.propose(what, command, options)
     const { context, pollMs } = this
     return await openSession({ handle: this, context, pollMs, requestMs, attemptMs, propose }, options)
@@ -287,7 +291,8 @@ export class Client extends AdminHandle implements ClientApi {
 
   backup (options?: AbortOptions): AsyncIterable<Uint8Array> {
     warnOfIgnored(options, 'backup')
-    const { namespace, init: { options: { keys } } } = this
+    const { namespace } = this
+    const { keys } = this.#init.options
     return traceStream(backupStream({ namespace, keys, takeSnapshot: async () => await this.#takeSnapshot(options) }), options)
   }
 
@@ -299,14 +304,14 @@ export class Client extends AdminHandle implements ClientApi {
         { signal: options?.signal, ...more })
     }
     // The long wait is for a member that builds the snapshot. Failures are repeated only for as long as those of any request.
-    const { clock, options: { requestMs } } = this.init
+    const { clock, options: { requestMs } } = this.#init
     const patience = new AbortController()
     let failedAt: number | undefined
     const onFailedAttempt = (error: Error): void => { if (clock.now() - (failedAt ??= clock.now()) >= requestMs) patience.abort(error) }
     using limit = new LinkedSignal([options?.signal, patience.signal])
     const { part: { manifest: text }, peer } = await read(0, { signal: limit.signal, waitMs: SNAPSHOT_MS, onFailedAttempt })
     const facts = readable('a snapshot', () => decodeSnapshotFacts(text))
-    const roundTripMs = this.init.port.roundTripMs?.(peer) ?? 0
+    const roundTripMs = this.#init.port.roundTripMs?.(peer) ?? 0
     return { ...facts, roundTripMs, chunk: async position => (await read(position, { at: peer }, facts.manifest.id)).part.data }
   }
 
@@ -321,13 +326,14 @@ export class Client extends AdminHandle implements ClientApi {
   async verify (options?: VerifyOptions): Promise<Verification> {
     const { timeoutMs, signal } = checkVerify(options)
     // Nearly all of the time is a wait, because an attempt that is given up would start another check.
-    const limits = { signal, timeoutMs: Math.min(timeoutMs, this.init.options.requestMs) }
+    const limits = { signal, timeoutMs: Math.min(timeoutMs, this.#init.options.requestMs) }
     return await this.#administer('verify', { verify: {} }, verificationOf, { ...limits, waitMs: timeoutMs - limits.timeoutMs })
   }
 
   async destroy (options?: AbortOptions): Promise<void> {
     checkSignal(options, 'destroy')
-    const { namespace, init: { clock, options: { requestMs } } } = this
+    const { namespace } = this
+    const { clock, options: { requestMs } } = this.#init
     const read: Read<unknown> = (response, peer) => requireField(response.deleted, 'the outcome of the deletion', peer, true)
     // An older member does not know this request.
     const explain = (error: unknown, peer: PeerId): unknown => {
@@ -357,7 +363,7 @@ export class Client extends AdminHandle implements ClientApi {
 
   async ready ({ member, ...options }: ReadyOptions & { member?: PeerId | string } = {}): Promise<void> {
     const { timeoutMs, signal, onProgress } = checkReady(options)
-    const { clock, namespace } = this.init
+    const { clock, namespace } = this.#init
     let latest: { missing: string, at: number } | undefined
     const onFailedAttempt = (error: Error): void => {
       const missing = missingIn(error)
@@ -392,13 +398,13 @@ export class Client extends AdminHandle implements ClientApi {
     for (let tries = 1; ; tries++) {
       const { clusterId, configurationIndex } = await this.members({ signal: options?.signal, peer: options?.peer })
       const group = { clusterId: Uint8Array.from(Buffer.from(clusterId, 'hex')), configurationIndex }
-      const join = await this.init.signJoin(group, options?.incarnation)
+      const join = await this.#init.signJoin(group, options?.incarnation)
       try {
         // Not a write, so it may be sent again. The group adds each incarnation only once.
         await this.#requests.request('joinVoter', { join },
           (response, peer) => requireField(response.joined, 'the outcome of joining', peer), route)
         const changes = this.memberChanges(route.at === undefined ? undefined : peerOfAddress(route.at))
-        return await requestVote(changes, checkPeer(this.init.self, 'this node'), { signal: options?.signal })
+        return await requestVote(changes, checkPeer(this.#init.self, 'this node'), { signal: options?.signal })
       } catch (error) {
         // The request names the configuration that it was signed for. If another node has joined meanwhile, it must be signed again.
         if (!(error instanceof MembershipError) || tries === JOIN_TRIES) throw error
@@ -441,7 +447,7 @@ export class Client extends AdminHandle implements ClientApi {
   #chosen (peer: unknown): PeerId | Multiaddr | undefined {
     if (peer === undefined) return undefined
     const chosen = checkPeerOrAddress(peer, 'peer')
-    if (this.init.isLocal !== true || peerOfAddress(chosen).toString() === this.init.self) return chosen
+    if (this.#init.isLocal !== true || peerOfAddress(chosen).toString() === this.#init.self) return chosen
     throw new InvalidArgumentError(`A client from clientFor() asks only its own node, not ${chosen.toString()}: leave out the option peer`)
   }
 
@@ -460,7 +466,7 @@ export class Client extends AdminHandle implements ClientApi {
    * forwards the request.
    */
   async #administer<T> (what: string, action: Action, read: Read<T>, options: ClientRequestOptions & { at?: PeerId }): Promise<T> {
-    const { operatorToken, peers: [home] } = this.init.options
+    const { operatorToken, peers: [home] } = this.#init.options
     if (operatorToken === undefined || home === undefined) {
       return await this.#requests.request(what, this.#inNameOfPool(action), read, options)
     }
@@ -472,7 +478,7 @@ export class Client extends AdminHandle implements ClientApi {
     return await this.#requests.request(what, { ...action, operatorToken }, read, { ...options, at })
   }
 
-  #inNameOfPool (action: Action): Action { return this.init.options.isForPool === true ? { ...action, forPool: true } : action }
+  #inNameOfPool (action: Action): Action { return this.#init.options.isForPool === true ? { ...action, forPool: true } : action }
 }
 
 interface ReadPart { readonly part: SnapshotPart, readonly peer: PeerId }
