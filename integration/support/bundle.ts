@@ -57,9 +57,9 @@ function filesIn (names: readonly string[]): string[] {
 function stampOfSources (): string {
   const sources = filesIn(['src', 'examples', 'demo', 'bench', 'test', 'integration']).filter(file => /(?<!\.test)\.(ts|js|json)$/.test(file))
   const hash = createHash('sha256').update(root)
-  for (const file of [...sources, 'package.json', 'package-lock.json']) {
-    const { size, mtimeMs } = statSync(join(root, file))
-    hash.update(`${file} ${size} ${mtimeMs}\n`)
+  for (const file of [...sources, 'package.json', 'node_modules/.package-lock.json']) {
+    const stats = statSync(join(root, file), { throwIfNoEntry: false })
+    hash.update(`${file} ${stats?.size} ${stats?.mtimeMs}\n`)
   }
   return `made-from-${hash.digest('hex')}`
 }

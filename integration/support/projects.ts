@@ -51,7 +51,9 @@ function hashFiles (directory: string, files: readonly string[]): string {
 export async function packedWorkingTree (): Promise<string> {
   const files = await listWorkingTree()
   const hash = hashFiles(root, files)
-  return await packed(`tree-${hash}`, async source => {
+  // The tarball bundles dependencies, and npm lists the installed ones in this file.
+  const installed = hashFiles(root, ['node_modules/.package-lock.json'].filter(file => existsSync(join(root, file)))).slice(0, 16)
+  return await packed(`tree-${hash}-${installed}`, async source => {
     await copyWorkingTree(source)
     if (hashFiles(source, files) !== hash) throw new Error('Cannot pack the working tree: a file changed while it was copied. Run the test again.')
     await symlink(join(root, 'node_modules'), join(source, 'node_modules'))

@@ -12,8 +12,8 @@ const PARTS: ReadonlyArray<readonly [part: string, files: RegExp]> = [
   ['long', /./]
 ]
 
-/** These load the machine by themselves, and judge how long a bystander waits. */
-const ALONE = /^overload\//
+/** These load the whole machine on purpose, or judge how long a bystander waits. */
+const ALONE = /^overload\/|^membership\/starved-formation/
 
 /** The longest files start first, so that none of them runs by itself at the end. */
 const EARLY = /^old-programs|^mesh\/(old-mesh|foundings)|^runtimes\/|^upgrade/

@@ -7,7 +7,7 @@ import { root } from '../compatibility/old-version.js'
 import { count } from '../simulation/runner/arguments.js'
 import { allJobs, chooseJobs, PREPARE } from './jobs.js'
 import { prove } from './prove.js'
-import { Results, revisionOf } from './results.js'
+import { Results, revisionOf, watchRevision } from './results.js'
 import { hasSpareCpu } from './schedule.js'
 import type { Job } from './job.js'
 
@@ -16,6 +16,9 @@ const USAGE = `npm run test:release -- [options]
   --fresh          forget the results that the chosen jobs have on this revision
   --allow-skipped  pass although checks were skipped for a missing tool
   --jobs N         at most so many jobs at a time (two for each core)`
+
+/** Variables that choose other code, seeds or lengths for a test, or settings for a node. */
+const CHANGES_TESTS = /^(RAFTMESH_(?!TEST_CACHE)|MESH_|FLIP_|POOL_|FUZZ_|UPDATE_|UPGRADE_|BASELINE_|BENCH_|SOAK|SPAWN_NODES)|_(CHECKOUT|SEEDS?)$/
 
 const print = (line: string): void => { process.stdout.write(`${line}\n`) }
 
@@ -36,7 +39,7 @@ function parseOptions (): { jobs: Job[], atOnce: number, isFresh: boolean, allow
 }
 
 const { jobs, atOnce, isFresh, allowsSkipped } = parseOptions()
-const revision = revisionOf(root)
+const [revision, hasChanged] = [revisionOf(root), watchRevision(root)]
 const results = new Results(join(root, '.release', `${revision}-node${process.versions.node}`))
 // Only for its file lock, which the system releases however this process ends.
 const lock = new ClassicLevel(join(root, '.release', 'lock'))
@@ -49,12 +52,18 @@ await lock.open().catch((error: Error) => {
 for (const job of isFresh ? jobs : [PREPARE]) results.delete(job)
 const interrupted = new AbortController()
 for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => { interrupted.abort() })
+// Without a reader, as after `| head`.
+process.stdout.on('error', () => { interrupted.abort() })
+for (const name of Object.keys(process.env).filter(name => CHANGES_TESTS.test(name))) {
+  print(`${name} is ignored, because it would change what is tested`)
+  delete process.env[name]
+}
 
 print(`Proving ${revision} with ${jobs.length} jobs. Their output goes to ${results.directory}`)
 const hasPassed = await prove(jobs, {
   root, results, allowsSkipped, print,
   limits: { jobs: atOnce, hasRoom: hasSpareCpu },
-  objection: () => revisionOf(root) === revision ? undefined : 'The files have changed during the run, so it ends here. `git status` shows them.',
+  objection: () => hasChanged() ? 'A file has changed during the run, so it ends here.' : undefined,
   signal: interrupted.signal
 })
 print(`${revision}: ${hasPassed ? 'passed' : 'NOT passed'}${jobs.length < allJobs(root).length ? ' (only the chosen jobs)' : ''}`)

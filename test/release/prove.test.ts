@@ -1,10 +1,10 @@
 import { execFileSync, spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { prove } from './prove.js'
-import { Results, revisionOf } from './results.js'
+import { Results, revisionOf, watchRevision } from './results.js'
 import type { Job } from './job.js'
 import type { ProofOptions } from './prove.js'
 
@@ -109,6 +109,10 @@ describe.skipIf(process.platform === 'win32')('the proof of a release', () => {
     for (const args of [['init'], ['add', '.'], ['commit', '--no-gpg-sign', '-m', 'First']]) git(...args)
     const clean = revisionOf(root)
     expect([after('ignored', ''), after('nohup.out', '')]).toEqual([clean, clean])
+    const hasChanged = watchRevision(root)
+    expect(hasChanged()).toBe(false)
+    utimesSync(join(root, 'a'), 1, 1)
+    expect([revisionOf(root), hasChanged()]).toEqual([clean, true])
     mkdirSync(join(root, 'src'))
     expect(new Set([clean, after('a', 'second'), after('src/b', 'first'), after('src/b', 'second')]).size).toBe(4)
   })

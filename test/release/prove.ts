@@ -55,7 +55,7 @@ export async function prove (jobs: readonly Job[], options: ProofOptions): Promi
   print(`\n${table(['part', 'result', 'time', 'CPU time', 'to repeat a failure'], rows)}\n`)
   print(`This run took ${duration(performance.now() - began)}. Jobs run side by side, so their times add up to more.`)
   const all = jobs.map(job => results.get(job)?.result)
-  if (all.includes(undefined) && !objected.signal.aborted) print('It was interrupted. The same command resumes it.')
+  if (all.includes(undefined) && !objected.signal.aborted) print('It was interrupted. The same command resumes it, without --fresh.')
   if (all.includes('skipped') && !allowsSkipped) {
     print('Checks were skipped. Install their tools, which docs/internals/testing.md lists, and resume. Or pass --allow-skipped.')
   }

@@ -1,19 +1,30 @@
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, lstatSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Job, Outcome } from './job.js'
 
+const git = (root: string, ...args: string[]): string => execFileSync('git', args, { cwd: root, encoding: 'utf8', maxBuffer: 2 ** 30 })
+
+/** Returns a function that tells whether the code in a clone has changed since this call, even if the change was undone. */
+export function watchRevision (root: string): () => boolean {
+  const state = (): string => {
+    const files = git(root, 'ls-files', '-z').split('\0').filter(file => file !== '')
+    return [revisionOf(root), ...files.map(file => statSync(join(root, file), { throwIfNoEntry: false })?.mtimeMs)].join()
+  }
+  const first = state()
+  return () => state() !== first
+}
+
 /** Returns a name for the code in a clone: its commit, and a digest of the changes if there are any. */
 export function revisionOf (root: string): string {
-  const git = (...args: string[]): string => execFileSync('git', args, { cwd: root, encoding: 'utf8', maxBuffer: 2 ** 30 })
-  const commit = git('rev-parse', '--short=12', 'HEAD').trim()
+  const commit = git(root, 'rev-parse', '--short=12', 'HEAD').trim()
   // A new file at the top is no source, and may be the output of this run.
-  const untracked = git('ls-files', '--others', '--exclude-standard', '-z').split('\0').filter(file => file.includes('/'))
-  const diff = git('diff', '--binary', 'HEAD')
+  const untracked = git(root, 'ls-files', '--others', '--exclude-standard', '-z').split('\0').filter(file => file.includes('/'))
+  const diff = git(root, 'diff', '--binary', 'HEAD')
   if (diff === '' && untracked.length === 0) return commit
   const hash = createHash('sha256').update(diff)
-  for (const file of untracked) hash.update(file).update(readFileSync(join(root, file)))
+  for (const file of untracked) hash.update(file).update(lstatSync(join(root, file)).isFile() ? readFileSync(join(root, file)) : '')
   return `${commit}-changed-${hash.digest('hex').slice(0, 8)}`
 }
 

@@ -40,7 +40,7 @@ export async function outage (world: ShopWorld, fault: ShopFault): Promise<void>
 export async function fillDisk (world: ShopWorld, fault: ShopFault): Promise<void> {
   const room = fault.random.pick([40e6, 8e6, 200e3])
   const replica = victims(world, fault).find(({ machine }) => machine.canFill)
-  world.timeline.journal.say(replica === undefined ? '  SKIPPED: no replica has a small disk' : `  ${replica.name}: ${room} bytes are left`)
+  world.timeline.journal.say(replica === undefined ? '  no replica runs on a machine with a small disk now' : `  ${replica.name}: ${room} bytes are left`)
   if (replica === undefined) return
   await replica.machine.fill(room, world.monitor.untilPaged(['RaftDiskShort', 'RaftNodeDown', 'RaftGroupFailed'], ['RaftNoFaultTolerance']))
 }
