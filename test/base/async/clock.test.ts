@@ -20,6 +20,14 @@ describe('the timers of the system clock', () => {
     expect(fired).toBe(1)
   })
 
+  it('give the runtime no negative delay for a time that has passed', () => {
+    using setting = vi.spyOn(globalThis, 'setTimeout')
+    let fired = 0
+    systemClock.setTimer(-0.02, () => { fired++ })
+    vi.advanceTimersByTime(1)
+    expect([fired, setting.mock.calls.map(([, ms]) => ms)]).toEqual([1, [0]])
+  })
+
   it('can be cancelled, even if they are longer than a timer of Node', () => {
     let fired = 0
     const timer = systemClock.setTimer(60 * DAY_MS, () => { fired++ })
