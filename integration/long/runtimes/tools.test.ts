@@ -31,7 +31,8 @@ const CALLS = `
     await fillStock(cluster)
     await scheduleReport(cluster)
     const shipping = shipOrders(cluster)
-    const server = shopServer(cluster).listen(0, '127.0.0.1')
+    // The workers of PM2 would share one port.
+    const server = shopServer(cluster).listen({ port: 0, host: '127.0.0.1', exclusive: true })
     await once(server, 'listening')
     const { status } = await fetch('http://127.0.0.1:' + server.address().port + '/orders/17', { method: 'PUT' })
     server.close()
