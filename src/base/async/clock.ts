@@ -19,9 +19,6 @@ export interface Clock {
 /** Longest time that Node's timers can wait. With a longer one, they fire after 1 ms. */
 const LONGEST_MS = 2 ** 31 - 1
 
-/** A deadline may have passed while its timer is set. Node 22 and Bun print a warning for a negative delay. */
-const notPast = (ms: number): number => Math.max(0, ms)
-
 /** Node's own timers. Fake timers replace the global ones, but not these bindings. */
 export const realTimers = { setTimeout, clearTimeout, setImmediate, performance }
 let timers: typeof realTimers = globalThis
@@ -44,7 +41,8 @@ class SystemTimer implements Timer {
 
   constructor (ms: number, fire: () => void) {
     this.#fire = fire
-    this.#wait(notPast(ms))
+    // A deadline may have passed meanwhile. Node 22 and Bun print a warning for a negative delay.
+    this.#wait(Math.max(0, ms))
   }
 
   cancel (): void {
@@ -79,7 +77,7 @@ export const systemClock: Clock = {
 
 /** Like `systemClock.setTimer`, but ignores fake timers. It is for waits on another process, whose time does not jump with them. */
 export function setRealTimer (ms: number, fire: () => void): Timer {
-  const handle = setTimeout(fire, notPast(ms)).unref()
+  const handle = setTimeout(fire, ms).unref()
   return { cancel: () => { clearTimeout(handle) } }
 }
 

@@ -21,9 +21,13 @@ describe('the timers of the system clock', () => {
   })
 
   it('give the runtime no negative delay for a time that has passed', () => {
-    using setting = vi.spyOn(globalThis, 'setTimeout')
+    // With `vi.spyOn`, the `restoreAllMocks` of a later file would put the fake timer back.
+    const fake = globalThis.setTimeout
+    const setting = vi.fn(fake)
+    Reflect.set(globalThis, 'setTimeout', setting)
     let fired = 0
     systemClock.setTimer(-0.02, () => { fired++ })
+    globalThis.setTimeout = fake
     vi.advanceTimersByTime(1)
     expect([fired, setting.mock.calls.map(([, ms]) => ms)]).toEqual([1, [0]])
   })
