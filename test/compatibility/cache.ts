@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, readdir, rename, rm } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { ClassicLevel } from 'classic-level'
+import { tryLock } from '../support/file-lock.js'
 
 type Fill = (directory: string) => Promise<void>
 
@@ -32,7 +32,7 @@ export async function cached (key: string, fill: Fill): Promise<string> {
 async function make (entry: string, work: string, fill: Fill): Promise<void> {
   const attempts = join(work, 'attempts')
   await mkdir(attempts, { recursive: true })
-  const held = await lock(join(work, 'lock'))
+  const held = await waitForLock(join(work, 'lock'))
   try {
     if (!existsSync(entry)) await attempt(entry, attempts, fill)
   } finally {
@@ -52,16 +52,10 @@ async function attempt (entry: string, attempts: string, fill: Fill): Promise<vo
   }
 }
 
-/** Waits for a lock that the operating system releases when its process dies. Node has no such lock, but LevelDB has. */
-async function lock (path: string): Promise<ClassicLevel> {
+async function waitForLock (path: string): Promise<{ close: () => Promise<void> }> {
   while (true) {
-    const database = new ClassicLevel(path)
-    try {
-      await database.open()
-      return database
-    } catch (error) {
-      if ((error as { cause?: { code?: string } }).cause?.code !== 'LEVEL_LOCKED') throw error
-    }
+    const held = await tryLock(path)
+    if (held !== undefined) return held
     await setTimeout(200)
   }
 }

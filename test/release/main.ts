@@ -2,9 +2,9 @@
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { ClassicLevel } from 'classic-level'
 import { root } from '../compatibility/old-version.js'
 import { count } from '../simulation/runner/arguments.js'
+import { tryLock } from '../support/file-lock.js'
 import { allJobs, chooseJobs, PREPARE } from './jobs.js'
 import { prove } from './prove.js'
 import { Results, revisionOf, watchRevision } from './results.js'
@@ -41,13 +41,11 @@ function parseOptions (): { jobs: Job[], atOnce: number, isFresh: boolean, allow
 const { jobs, atOnce, isFresh, allowsSkipped } = parseOptions()
 const [revision, hasChanged] = [revisionOf(root), watchRevision(root)]
 const results = new Results(join(root, '.release', `${revision}-node${process.versions.node}`))
-// Only for its file lock, which the system releases however this process ends.
-const lock = new ClassicLevel(join(root, '.release', 'lock'))
-await lock.open().catch((error: Error) => {
-  if ((error.cause as { code?: string } | undefined)?.code !== 'LEVEL_LOCKED') throw error
+const lock = await tryLock(join(root, '.release', 'lock'))
+if (lock === undefined) {
   process.stderr.write('test:release already runs in this clone: wait for it, or interrupt it\n')
   process.exit(2)
-})
+}
 // Its products may be gone since the last run.
 for (const job of isFresh ? jobs : [PREPARE]) results.delete(job)
 const interrupted = new AbortController()
