@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process'
-import { closeSync, openSync, readFileSync } from 'node:fs'
+import { closeSync, openSync, readFileSync, statSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
 
 /** One process of a release's proof. Its output may have lines that begin with `SKIPPED:`, and lines that repeat a failure. */
@@ -24,7 +24,7 @@ export interface Outcome {
   readonly again: readonly string[]
 }
 
-/** Time after which a job counts as hanging, in ms. */
+/** Time without any output after which a job counts as hanging, in ms. The old programs of one release can take longer than this. */
 const LIMIT_MS = 60 * 60_000
 /** Time for a job to clean up after SIGTERM, in ms. */
 const GRACE_MS = 10_000
@@ -43,7 +43,13 @@ export async function runJob (job: Job, cwd: string, log: string, signal: AbortS
   // In a process group of its own, so that the nodes of a test end with it.
   const child = spawn('sh', ['-c', SHELL, 'sh', ...job.command], { cwd, env, detached: true, stdio: ['pipe', output, output] })
   closeSync(output)
-  const timers = [setTimeout(end, LIMIT_MS)]
+  let [printed, hasHung] = [0, false]
+  const timers = [setInterval(() => {
+    const { size } = statSync(log)
+    hasHung ||= size === printed
+    printed = size
+    if (hasHung) end()
+  }, LIMIT_MS)]
   function end (): void {
     signalGroup(child.pid, 'SIGTERM')
     timers.push(setTimeout(() => { signalGroup(child.pid, 'SIGKILL') }, GRACE_MS))
@@ -60,7 +66,7 @@ export async function runJob (job: Job, cwd: string, log: string, signal: AbortS
     const code = await new Promise<number | null>((resolve, reject) => { child.once('exit', resolve).once('error', reject) })
     if (beforeInterruption?.search(AGAIN) === -1) return undefined
     const ms = performance.now() - began
-    return judge(job, code === 0 && ms < LIMIT_MS && beforeInterruption === undefined, ms / 1_000, beforeInterruption ?? read())
+    return judge(job, code === 0 && !hasHung && beforeInterruption === undefined, ms / 1_000, beforeInterruption ?? read())
   } finally {
     signal.removeEventListener('abort', interrupt)
     for (const timer of timers) clearTimeout(timer)

@@ -28,7 +28,7 @@ const SOAKS: Readonly<Record<string, Job['env']>> = {
 const SIMULATION_MINUTES = '8'
 
 const vitest = (...args: string[]): string[] =>
-  ['node', 'node_modules/vitest/vitest.mjs', 'run', '--reporter=default', '--reporter=./dist/test/release/reporter.js', ...args]
+  ['node', 'node_modules/vitest/vitest.mjs', 'run', '--reporter=verbose', '--reporter=./dist/test/release/reporter.js', ...args]
 
 /** Makes what several jobs need. Every choice of jobs begins with it. */
 export const PREPARE: Job = { part: 'prepare', name: 'prepare', command: ['node', 'dist/test/release/prepare.js'], isAlone: true }
