@@ -5,6 +5,7 @@ import { encodeLink } from '../../machine/kv/rules/queue-link-rows.js'
 import { decodeItem, QUEUE_ROWS, queueKeys, queueOfRow, sequenceOf } from '../../machine/kv/rules/queue-rows.js'
 import { decodeTimeline, NO_TIMELINE } from '../../machine/kv/rules/queue-timeline.js'
 import { ownPrefix } from '../../recipes/shared/names.js'
+import { decodeRetention, RETENTION_ROW } from '../../recipes/shared/retention.js'
 import type { IdPage } from './other-ids.js'
 import type { ItemTiming } from './other-items.js'
 import type { OnSplit } from '../../api/api.js'
@@ -46,6 +47,7 @@ const LOCKS = /^\0(?:lock|sem|election|barrier\/all|merging)\//
 const QUEUE_ROW = /^\0queue\/([^\0]+)\/\0(.)/s
 const LOG_ROW = /^(\0log\/[^\0]+\0)(.)/s
 const CONFIG_HISTORY = /^\0config\/[^\0]+\0h/
+const RETENTION = new RegExp(`^\0(?:config|log)/[^\0]+\0${RETENTION_ROW}$`)
 const CLOCK = /^\0clock\//
 const CRON_STATE = /^\0cron\/(?:progress|run|worker)\//
 
@@ -108,6 +110,7 @@ export async function planImport (
     else if (kind.type === 'operation') then.push(await withFreePendingId(kind.op, own, compare))
     else if (kind.type === 'event') then.push(...appended(kind, row))
     else if (kind.type === 'quarantine') then.push(quarantined(source, row), ...quarantinedTies(source, row, part.ties?.get(row)))
+    else if (kind.type === 'retention') then.push(...largerRetention(row, await own(row.key), compare))
     else if (kind.type === 'row' || kind.type === 'keep') {
       const here = await own(row.key)
       if (here !== undefined && Buffer.compare(here.value, row.value) === 0) continue
@@ -137,6 +140,13 @@ async function withFreePendingId (
   if (await own(key) !== undefined) return { ...push, pendingId: undefined }
   compare.push({ target: 'version', key, relation: '=', operand: 0 })
   return push
+}
+
+/** Takes the other group's `history` or `retain` if it is the larger one, whatever `onSplit` says. */
+function largerRetention ({ key, value }: KvRow, own: KvRow | undefined, compare: Compare[]): TxnOp[] {
+  if ((decodeRetention(value) ?? 0) <= (decodeRetention(own?.value) ?? 0)) return []
+  compare.push({ target: 'mod', key, relation: '=', operand: own?.modRevision ?? 0 })
+  return [{ type: 'put', key, value }]
 }
 
 /** Returns the operation that puts the link of an item next to that item in quarantine, if it has one. */
@@ -185,7 +195,7 @@ export function lastWriter (own: Pick<KvRow, 'modTime'>, other: Pick<KvRow, 'mod
 }
 
 type Kind =
-  | { readonly type: 'row' | 'keep' | 'quarantine' | 'ended' }
+  | { readonly type: 'row' | 'keep' | 'retention' | 'quarantine' | 'ended' }
   | { readonly type: 'push', readonly push: QueuePush }
   | { readonly type: 'operation', readonly op: OpOf<'push'> }
   | { readonly type: 'event', readonly prefix: Uint8Array, readonly count: Uint8Array }
@@ -198,6 +208,7 @@ function kindOf (row: KvRow, part: ImportPart): Kind {
   if (queue !== undefined) return queueKind(row, Buffer.from(queue, 'latin1').toString(), table, part)
   if (lease !== 0 || LOCKS.test(text) || CRON_STATE.test(text) || CLOCK.test(text)) return { type: 'ended' }
   if (CONFIG_HISTORY.test(text)) return { type: 'quarantine' }
+  if (RETENTION.test(text)) return { type: 'retention' }
   const [, log, letter] = LOG_ROW.exec(text) ?? []
   if (log === undefined) return { type: 'row' }
   const under = (rest: string): Uint8Array => new Uint8Array(Buffer.from(log + rest, 'latin1'))

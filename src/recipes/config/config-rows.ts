@@ -1,15 +1,18 @@
 import { encodeText, numberOfKey, ownPrefix } from '../shared/names.js'
+import { RETENTION_ROW } from '../shared/retention.js'
 import type { Row } from '../key-value.js'
 
 /**
  * The rows of a project:
  *
+ *   a                                                  the option `history` of the last writer that has passed it
  *   k<key>                                             the current value, or that the key is deleted. Never removed, so versions continue
  *   h<length of key, 2 bytes><key><version, 8 bytes>   one row for each version that is kept
  *
  * The length separates the history of a key from those of longer keys that begin with it.
  */
 export interface ConfigKeys {
+  readonly retention: Uint8Array
   readonly heads: Uint8Array
   readonly head: (key: string) => Uint8Array
   readonly history: (key: string) => Uint8Array
@@ -39,6 +42,7 @@ export function configKeys (project: string): ConfigKeys {
     return under('h', Uint8Array.of(name.length >> 8, name.length & 0xff), name)
   }
   return {
+    retention: under(RETENTION_ROW),
     heads: under('k'),
     head: key => under('k', bytes(key)),
     history,

@@ -1,10 +1,11 @@
-import { ConflictError, InvalidArgumentError, NotFoundError } from '../../errors.js'
+import { ConflictError, InvalidArgumentError, NotFoundError, QuotaExceededError } from '../../errors.js'
 import { checkInteger, checkOneOf, checkOptions, describe, toBytes } from '../../base/arguments.js'
 import { checkList } from '../../base/list-limits.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
 import { configKeys, decodeStored, encodeStored, versionOf, isMetadata } from './config-rows.js'
 import { checkName } from '../shared/names.js'
 import { scanPages } from '../shared/follow-rows.js'
+import { decodeRetention, Retention } from '../shared/retention.js'
 import { printAs } from '../../base/print-as.js'
 import type { ConfigKeys, ConfigMetadata } from './config-rows.js'
 import type { Changes, ReadOptions, Row, TxnOperation, Value, Watch, WatchEvent, WriteOptions } from '../key-value.js'
@@ -12,7 +13,10 @@ import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
 export interface ConfigOptions {
-  /** Number of versions to keep for each key. Default 100, at most 10,000. Each write trims its key to the number that its writer uses. */
+  /**
+   * Number of versions to keep for each key, at most 10,000. A write stores it with the configuration. Default: the stored number, and at
+   * least 100.
+   */
   history?: number | undefined
 }
 
@@ -71,6 +75,7 @@ export interface ConfigWatchOptions extends AbortOptions {
 }
 
 const WRITE = ['signal', 'forward']
+const HISTORY = { name: 'history', fallback: 100, max: 10_000 }
 
 /** The current value and version of a key. Version 0 means that it was never written. */
 interface Head { readonly version: number, readonly value: Uint8Array | undefined }
@@ -87,14 +92,16 @@ export class Config {
   readonly project: string
   readonly #context: RecipeContext
   readonly #keys: ConfigKeys
-  readonly #history: number
+  readonly #retention: Retention
 
   constructor (context: RecipeContext, project: string, options: ConfigOptions = {}) {
     checkOptions(options, ['history'], 'the options of a configuration')
     this.project = checkName(project, 'The name of a project')
     this.#context = context
     this.#keys = configKeys(project)
-    this.#history = checkInteger(options.history ?? 100, 1, 10_000, 'history')
+    const given = options.history ?? undefined
+    if (given !== undefined) checkInteger(given, 1, HISTORY.max, 'history')
+    this.#retention = new Retention(HISTORY, given, `The configuration "${project}"`)
   }
 
   /** Creates a key. Throws ConflictError if it exists. */
@@ -167,7 +174,8 @@ export class Config {
     checkInteger(version, 1, Number.MAX_SAFE_INTEGER, 'version')
     const { row } = await this.#context.kv.read(this.#keys.version(key, version), options)
     if (row === undefined) {
-      throw new NotFoundError(`${this.#name(key)} has no version ${version}, or not any more: only the last ${this.#history} are kept`)
+      const kept = this.#retention.kept(await this.#storedRetention(options))
+      throw new NotFoundError(`${this.#name(key)} has no version ${version}, or not any more: only the last ${kept} are kept`)
     }
     return { version, revision: row.modRevision, ...decodeStored(row.value) }
   }
@@ -201,16 +209,42 @@ export class Config {
   }
 
   async #write (changes: readonly Change[], options: WriteOptions): Promise<ConfigWritten[]> {
-    for (;;) {
-      const heads = await Promise.all(changes.map(async ({ key }) => await this.#head(key, options.signal)))
+    const { signal } = options
+    for (let hasRoom = true; ;) {
+      const [retention, ...heads] = await Promise.all([
+        this.#storedRetention({ signal }), ...changes.map(async ({ key }) => await this.#head(key, signal))
+      ])
       for (const [i, { check }] of changes.entries()) check(heads[i])
-      const { succeeded, revision } = await this.#context.kv.txn({
-        compare: changes.map(({ key }, i) => ({ key: this.#keys.head(key), version: heads[i].version })),
-        then: changes.flatMap(({ key, stored }, i) => this.#newVersion(key, heads[i].version + 1, stored))
-      }, options)
-      if (succeeded) return heads.map(({ version }) => ({ version: version + 1, revision }))
-      // Another writer was faster. Read the keys again and check whether these changes are still allowed.
+      const kept = await Promise.all(changes.map(async ({ key }, i) => await this.#kept(key, heads[i], retention, signal)))
+      const compare = changes.map(({ key }, i) => ({ key: this.#keys.head(key), version: heads[i].version }))
+      const then = changes.flatMap(({ key, stored }, i) => this.#newVersion(key, heads[i].version + 1, stored, kept[i]))
+      const value = hasRoom ? this.#retention.toStore(retention) : undefined
+      if (value !== undefined) then.push({ type: 'set', key: this.#keys.retention, value })
+      try {
+        const { succeeded, revision, results } = await this.#context.kv.txn({ compare, then }, options)
+        // If another writer was faster, read the keys again and check whether these changes are still allowed.
+        if (!succeeded) continue
+        this.#retention.warnIfLowered(retention, results.some(result => result.type === 'deleteRange' && result.deleted > 1))
+        return heads.map(({ version }) => ({ version: version + 1, revision }))
+      } catch (error) {
+        // At a full quota, the changes may still fit without the row for the option.
+        if (value === undefined || !(error instanceof QuotaExceededError)) throw error
+        hasRoom = false
+      }
     }
+  }
+
+  async #storedRetention (options: ReadOptions | undefined): Promise<number | undefined> {
+    return decodeRetention((await this.#context.kv.read(this.#keys.retention, options)).row?.value)
+  }
+
+  /** Returns the number of versions that a write of this key keeps. */
+  async #kept (key: string, { version }: Head, stored: number | undefined, signal: AbortSignal | undefined): Promise<number> {
+    const retention = this.#retention
+    const beyondDefault = version - HISTORY.fallback
+    if ((retention.given ?? stored) !== undefined || beyondDefault < 1) return retention.kept(stored)
+    const { row } = await this.#context.kv.read(this.#keys.version(key, beyondDefault), { signal })
+    return row === undefined ? HISTORY.fallback : retention.keptIfUnknown()
   }
 
   async #head (key: string, signal: AbortSignal | undefined): Promise<Head> {
@@ -218,7 +252,7 @@ export class Config {
     return row === undefined ? { version: 0, value: undefined } : { version: row.version, value: decodeStored(row.value).value }
   }
 
-  #newVersion (key: string, version: number, stored: Uint8Array): TxnOperation[] {
+  #newVersion (key: string, version: number, stored: Uint8Array, kept: number): TxnOperation[] {
     return [
       { type: 'set', key: this.#keys.head(key), value: stored },
       { type: 'set', key: this.#keys.version(key, version), value: stored },
@@ -226,7 +260,7 @@ export class Config {
       {
         type: 'deleteRange',
         from: this.#keys.version(key, 0),
-        to: this.#keys.version(key, Math.max(0, version - this.#history + 1)),
+        to: this.#keys.version(key, Math.max(0, version - kept + 1)),
         limit: 1_000
       }
     ]

@@ -1,15 +1,18 @@
 import { ownPrefix } from '../shared/names.js'
+import { RETENTION_ROW } from '../shared/retention.js'
 import type { Row } from '../key-value.js'
 
 /**
  * The rows of an event log:
  *
+ *   a                                      the option `retain` of the last appender that has passed it, or 0
  *   e<index, 8 bytes><position, 2 bytes>   an event
  *   n                                      a counter: its version is the number of events ever appended
  *   c<number, 8 bytes>                     a checkpoint: the index of the event with that number
  *   t                                      the index up to which events are trimmed
  */
 export interface EventLogKeys {
+  readonly retention: Uint8Array
   readonly events: Uint8Array
   /** Returns a key between the event with this index and the next one. */
   readonly behind: (index: number) => Uint8Array
@@ -26,6 +29,7 @@ export function eventLogKeys (name: string): EventLogKeys {
     return new Uint8Array(Buffer.concat([prefix, Buffer.from(letter), ...parts]))
   }
   return {
+    retention: under(RETENTION_ROW),
     events: under('e'),
     behind: index => under('e', encodeIndex(index), Uint8Array.of(0xff, 0xff)),
     count: under('n'),

@@ -3,8 +3,9 @@ import { checkInteger, checkOptions, toBytes, warnOfIgnored } from '../../base/a
 import { decodeIndex, encodeIndex, eventLogKeys, indexOf } from './event-log-rows.js'
 import { ClosableIterator } from '../shared/closable-iterator.js'
 import { Listening } from './event-log-listening.js'
-import { checkName } from '../shared/names.js'
-import { handleWatchError, retryTransient } from '../shared/waiting.js'
+import { checkName, numberOfKey } from '../shared/names.js'
+import { decodeRetention, DEFAULT_RETENTION, encodeRetention, Retention } from '../shared/retention.js'
+import { handleWatchError, lacksRoom, retryTransient } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { printAs } from '../../base/print-as.js'
 import type { EventLogKeys } from './event-log-rows.js'
@@ -15,8 +16,8 @@ import type { LogEvent } from './event-log-listening.js'
 
 export interface EventLogOptions {
   /**
-   * Number of events to keep: the newest, and up to a fifth more. Default 10,000, at most 1,000,000. Each appender trims the log to its own
-   * number.
+   * Number of events to keep: the newest, and up to a fifth more. At most 1,000,000. An append stores it with the log. Default: the stored
+   * number, and at least 10,000.
    */
   retain?: number | undefined
 }
@@ -41,6 +42,9 @@ const LAST = 10
 const TRIM = 1_000
 /** One in this many parts of `retain`: the log is trimmed each time that so many events were appended. */
 const PART = 10
+const RETAIN = { name: 'retain', fallback: 10_000, max: 1_000_000 }
+
+const stepOf = (retain: number): number => Math.max(1, Math.floor(retain / PART))
 
 /**
  * A log with two kinds of events. **Appended** events go through consensus. They are stored, and everyone reads them in the same order,
@@ -52,29 +56,38 @@ export class EventLog {
   readonly name: string
   readonly #context: RecipeContext
   readonly #keys: EventLogKeys
-  readonly #retain: number
+  readonly #retention: Retention
 
   constructor (context: RecipeContext, name: string, options: EventLogOptions = {}) {
     checkOptions(options, ['retain'], 'the options of an event log')
     this.name = checkName(name, 'The name of an event log')
     this.#context = context
     this.#keys = eventLogKeys(name)
-    this.#retain = checkInteger(options.retain ?? 10_000, 1, 1_000_000, 'retain')
+    const given = options.retain ?? undefined
+    if (given !== undefined) checkInteger(given, 1, RETAIN.max, 'retain')
+    this.#retention = new Retention(RETAIN, given, `The event log "${name}"`)
   }
 
   /** Appends an event. Resolves when it is committed. `index` is its revision. */
   async append (event: Value, options?: WriteOptions): Promise<{ index: number }> {
     checkOptions(options, ['signal', 'forward'], 'the options of append')
-    const { events, count } = this.#keys
+    const { events, count, retention } = this.#keys
     const { revision: index, results } = await this.#context.kv.txn({
       then: [
         { type: 'append', prefix: events, value: toBytes(event, 'The event') },
         { type: 'set', key: count, value: '' },
-        { type: 'get', key: count }
+        { type: 'get', key: count },
+        { type: 'get', key: retention }
       ]
     }, options)
-    const counted = results[2]
-    await this.#retainNewest(counted?.type === 'get' ? counted.row?.version ?? 0 : 0, index)
+    const [counted, stored] = results.slice(2).map(result => result.type === 'get' ? result.row : undefined)
+    try {
+      const number = counted?.version ?? 0
+      await this.#retainNewest(number, index, await this.#settleRetention(number, stored))
+    } catch (error) {
+      // Never fail the append: the event is committed, and its caller would append it again.
+      this.#context.log('events of log %s are not trimmed yet: %s', this.name, (error as Error).message)
+    }
     return { index }
   }
 
@@ -203,23 +216,54 @@ export class EventLog {
    * with its index, and deletes everything up to the checkpoint of `retain` events before. If that fails, the next checkpoint does it, so a
    * tenth more is kept for a while.
    */
-  async #retainNewest (number: number, index: number): Promise<void> {
-    const step = Math.max(1, Math.floor(this.#retain / PART))
-    if (number === 0 || number % step !== 0) return
+  async #retainNewest (number: number, index: number, retain: number): Promise<void> {
+    if (number === 0 || number % stepOf(retain) !== 0) return
     const { checkpoint } = this.#keys
-    try {
-      const oldest = Math.max(0, number - this.#retain)
-      const { rows: [note] } = await this.#context.kv.scan({ from: checkpoint(0), to: checkpoint(oldest + 1), reverse: true, limit: 1 })
-      const done: TxnOperation = { type: 'set', key: checkpoint(number), value: encodeIndex(index) }
-      if (note === undefined) await this.#context.kv.txn({ then: [done] })
-      else {
-        const outdated: TxnOperation = { type: 'deleteRange', from: checkpoint(0), to: checkpoint(oldest + 1), limit: TRIM }
-        await this.#trimThrough(decodeIndex(note.value), undefined, [done, outdated])
-      }
-    } catch (error) {
-      // Never fail the append: the event is committed, and its caller would append it again.
-      this.#context.log('events of log %s are not trimmed yet: %s', this.name, (error as Error).message)
+    const oldest = Math.max(0, number - retain)
+    const { rows: [note] } = await this.#context.kv.scan({ from: checkpoint(0), to: checkpoint(oldest + 1), reverse: true, limit: 1 })
+    const done: TxnOperation = { type: 'set', key: checkpoint(number), value: encodeIndex(index) }
+    if (note === undefined) await this.#context.kv.txn({ then: [done] })
+    else {
+      const outdated: TxnOperation = { type: 'deleteRange', from: checkpoint(0), to: checkpoint(oldest + 1), limit: TRIM }
+      await this.#trimThrough(decodeIndex(note.value), undefined, [done, outdated])
     }
+  }
+
+  /** Stores this handle's option if the log has another one. Returns the number of events to keep after the event with this number. */
+  async #settleRetention (number: number, row: Row | undefined): Promise<number> {
+    const retention = this.#retention
+    const stored = decodeRetention(row?.value)
+    let value = retention.toStore(stored)
+    if (value === undefined && stored === undefined && number % stepOf(RETAIN.fallback) === 0) {
+      if (await this.#hasMoreThan(RETAIN.fallback, number)) return retention.keptIfUnknown()
+      // From now on, more events than the default come from a merge or a failed trim, and not from an option.
+      value = encodeRetention(DEFAULT_RETENTION)
+    }
+    if (value !== undefined && await this.#replaceRetention(row, value)) {
+      retention.warnIfLowered(stored, retention.given !== undefined && await this.#hasMoreThan(retention.given, number))
+    }
+    return retention.kept(stored)
+  }
+
+  /** Returns false if another appender was faster, or there is no room. The trim must then still make room. */
+  async #replaceRetention (row: Row | undefined, value: Uint8Array): Promise<boolean> {
+    const key = this.#keys.retention
+    try {
+      const compare = [{ key, modRevision: row?.modRevision ?? 0 }]
+      return (await this.#context.kv.txn({ compare, then: [{ type: 'set', key, value }] })).succeeded
+    } catch (error) {
+      if (lacksRoom(error)) return false
+      throw error
+    }
+  }
+
+  /** Returns whether the log has more events than `retain` leaves, when the last one has this number. */
+  async #hasMoreThan (retain: number, number: number): Promise<boolean> {
+    const most = retain + 2 * stepOf(retain)
+    if (number <= most || await this.#trimmedTo(undefined) === 0) return number > most
+    const { checkpoint } = this.#keys
+    const { rows: [first] } = await this.#context.kv.scan({ from: checkpoint(0), to: checkpoint(number), limit: 1, keysOnly: true })
+    return first === undefined || number - numberOfKey(first.key) > most
   }
 
   /** Marks events as trimmed before it deletes them, so that no reader takes a half-deleted log for the whole one. */

@@ -555,3 +555,16 @@ describe('the command of an import', () => {
     expect(decodeKvResult(await group.run(wrong))).toEqual({ ok: false, reason: 'malformed' })
   })
 })
+
+describe('the retention of a configuration and of a log', () => {
+  it.each([['500', '20000', '20000'], ['20000', '500', '20000'], [undefined, '500', '500']])('is the larger of %s and %s', async (own, other, kept) => {
+    const { winner, loser } = await pair()
+    const keys = ['\0config/p\0a', '\0log/l\0a']
+    for (const key of keys) {
+      if (own !== undefined) await winner.run(kvPut(key, own))
+      await loser.run(kvPut(key, other))
+    }
+    await importState(winner.ports(loser), () => { throw new Error('this is no conflict') })
+    expect(await Promise.all(keys.map(async key => await winner.get(key)))).toEqual([kept, kept])
+  })
+})

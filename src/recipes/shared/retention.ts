@@ -1,0 +1,60 @@
+import { utf8Bytes } from '../../base/bytes.js'
+import { warnOnce } from '../../base/warn.js'
+
+/** The option by which a recipe keeps its old entries. */
+export interface RetentionOption {
+  readonly name: string
+  readonly fallback: number
+  readonly max: number
+}
+
+/** The last byte of the key of a stored retention. It sorts before the entries, so a merge imports it before them. */
+export const RETENTION_ROW = 'a'
+
+/** Stands for "no handle has passed the option" where a recipe must tell that from data of a version that stored nothing. */
+export const DEFAULT_RETENTION = 0
+
+export const encodeRetention = (count: number): Uint8Array => utf8Bytes(String(count))
+
+/** Returns undefined if the row is missing, or another program has written something else there. */
+export function decodeRetention (value: Uint8Array | undefined): number | undefined {
+  const text = value === undefined || value.length > 15 ? '' : Buffer.from(value).toString()
+  return /^\d+$/.test(text) ? Number(text) : undefined
+}
+
+/**
+ * How many entries one handle keeps. The number belongs to the data, because handles without the option write there too. Versions up to
+ * 0.3.0 stored no number.
+ */
+export class Retention {
+  /** @param what - names the data in messages, for example `The log "orders"` */
+  constructor (private readonly option: RetentionOption, readonly given: number | undefined, private readonly what: string) {}
+
+  kept (stored: number | undefined): number {
+    const { fallback, max } = this.option
+    return this.given ?? Math.min(Math.max(stored ?? 0, fallback), max)
+  }
+
+  /** Returns the value that a write must store, if any. */
+  toStore (stored: number | undefined): Uint8Array | undefined {
+    return this.given === undefined || this.given === stored ? undefined : encodeRetention(this.given)
+  }
+
+  /** Call this after a write has replaced the stored number. `hadMore`: there were more entries than this handle keeps. */
+  warnIfLowered (stored: number | undefined, hadMore: boolean): void {
+    const { given, option: { name }, what } = this
+    const wasGiven = stored !== undefined && stored !== DEFAULT_RETENTION
+    if (given === undefined || !(wasGiven ? given < stored : hadMore)) return
+    const before = wasGiven ? `${name}: ${stored}` : `a larger ${name}`
+    warnOnce('RAFTMESH_RETENTION', `${what} had ${before}, and this handle has lowered it to ${given}, so older entries are ` +
+      `deleted. If you did not mean that, pass the same ${name} everywhere, or leave it out`)
+  }
+
+  /** Returns the number to keep for data that has no stored number, and more entries than the default allows. */
+  keptIfUnknown (): number {
+    const { option: { name, fallback, max }, what } = this
+    warnOnce('RAFTMESH_RETENTION', `${what} has more than the default of ${fallback} entries, and its ${name} is not stored. So this ` +
+      `handle keeps up to ${max}. To store the number, write once with the option ${name}`)
+    return max
+  }
+}
