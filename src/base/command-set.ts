@@ -2,8 +2,8 @@ import { ProtocolVersionError } from '../errors.js'
 import type { Configuration } from '../raft/types.js'
 
 /**
- * Number of the newest command set, which is everything that this version understands in a log, a snapshot or a policy. Every change of
- * these, or of the result of a command, takes the next number. See docs/internals/versions.md.
+ * Number of the newest command set, which is everything that this version understands in a log, a snapshot or a policy. A change of these,
+ * or of the result of a command, needs a number that no release has. See docs/internals/versions.md.
  *
  * 1. The first one. It is in force in a configuration that names none.
  * 2. The command set in the configuration, and marks at which members compare their states.
@@ -20,6 +20,7 @@ import type { Configuration } from '../raft/types.js'
  * 11. The times of an item count for no key of a quota.
  *     The founder of a recovered group in its origin, and the retirement of the old group into it.
  * 12. The ancestors of a group in its policy. The last revision of a group that was absorbed. Grants with a claim.
+ *     Joins of a wait queue whose tickets must have one value. Ticks that name their entries.
  */
 export const COMMAND_SET = 12
 
@@ -28,7 +29,7 @@ export const NEEDED_SETS = {
   marks: 2, appointedVoters: 3, kvCommands: 4, deletion: 5, quotas: 5, shownTokens: 5,
   dates: 6, sparedClock: 6, timedRates: 6, claimedTakes: 6, refundedRates: 6, cronRewind: 6, importedIds: 6,
   followedJobs: 7, keyedJobs: 7, givingUp: 7, machineKind: 8, sequenceFloor: 9, itemTimes: 10, errorStacks: 10,
-  uncountedTimes: 11, recoveryVerdicts: 11, ancestors: 12, absorbedRevisions: 12, claimedGrants: 12
+  uncountedTimes: 11, recoveryVerdicts: 11, ancestors: 12, absorbedRevisions: 12, claimedGrants: 12, uniformJoins: 12, sharedTicks: 12
 } as const
 
 /** Returns the command set that a configuration requires, or that a message of a node names. Nodes that know only set 1 name none. */

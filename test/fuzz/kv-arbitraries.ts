@@ -71,7 +71,12 @@ const plainCommand: fc.Arbitrary<KvCommand> = fc.oneof(
     prefix: key.map(rest => Uint8Array.of(0, ...rest)), value
   }),
   fc.record({ type: type('line-cancel'), claim: fc.uint8Array({ minLength: 16, maxLength: 16 }), ttl: count }),
+  fc.record({
+    type: type('line-join'), claim: fc.uint8Array({ minLength: 16, maxLength: 16 }), ttl: count, withValues: fc.boolean(), peer: fc.constant(''),
+    prefix: key.map(rest => Uint8Array.of(0, ...rest)), value, uniform: fc.constant(true as const)
+  }),
   fc.record({ type: type('tick') }),
+  fc.record({ type: type('shared-tick'), date: count, entries: fc.array(value, { maxLength: 3 }) }, { requiredKeys: ['type', 'entries'] }),
   fc.record({ type: type('date-tick'), date: fc.integer({ min: 0, max: 2 ** 50 }) }),
   fc.record({ type: type('revoke'), leases: fc.array(lease, { maxLength: 6 }), expired: fc.constant(true), noted: fc.constant(true as const) }),
   fc.record({ type: type('compact'), revision: count }),

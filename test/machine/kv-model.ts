@@ -135,19 +135,24 @@ export class KvModel {
     return lease !== undefined && this.state.leases.has(lease) ? lease : undefined
   }
 
-  #join ({ claim, ttl, prefix, value, withValues }: Extract<WaitQueueCommand, { type: 'line-join' }>): KvResult {
+  #join ({ claim, ttl, prefix, value, withValues, uniform }: Extract<WaitQueueCommand, { type: 'line-join' }>): KvResult {
     const { revision, state: { rows } } = this
     const known = this.#leaseOf(claim)
     const lease = known ?? revision
     const key = ticketKey(prefix, lease)
+    const line = [...rows.keys()].filter(name => name.startsWith(byteString(prefix))).sort().map(name => rows.get(name) as KvRow)
     if (known === undefined) {
+      const other = line.find(row => row.value.length > MAX_LISTED_VALUE || Buffer.compare(row.value, value) !== 0)
+      if (uniform === true && other !== undefined) {
+        const row = { ...other, value: other.value.slice(0, MAX_LISTED_VALUE), modTime: undefined }
+        return { ok: true, type: 'txn', revision, succeeded: false, results: [{ type: 'get', row: undefined }, { type: 'get', row }] }
+      }
       if (rows.has(byteString(key))) throw new Refusal('not-held')
       this.#grant(ttl, claim)
       this.#put(key, value, lease)
     }
     const own = rows.get(byteString(key))
     if (own?.lease !== lease || own.createRevision !== lease) throw new Refusal('not-held')
-    const line = [...rows.keys()].filter(name => name.startsWith(byteString(prefix))).sort().map(name => rows.get(name) as KvRow)
     const ahead = line.filter(row => row.createRevision < lease)
     const long = withValues ? ahead.findIndex(row => row.value.length > MAX_LISTED_VALUE) : -1
     const get = (row: KvRow, withValue: boolean): TxnOpResult => ({ type: 'get', row: { ...row, ...(withValue ? {} : { value: new Uint8Array(0) }), modTime: undefined } })

@@ -29,11 +29,12 @@ const join = fc.record({
   type: type('line-join'), claim, prefix, ttl: fc.constantFrom(1000, 2000), withValues: fc.boolean(), peer: fc.constantFrom('', 'peer'),
   value: fc.constantFrom(0, 1, MAX_LISTED_VALUE, MAX_LISTED_VALUE + 1).map(length => new Uint8Array(length).fill(7))
 })
+const uniformJoin = join.map(command => ({ ...command, uniform: true as const }))
 const cancel = fc.record({ type: type('line-cancel'), claim, ttl: fc.constant(3000) })
 /** A program writes to the key of a ticket itself, before or after the join. */
 const ticket = fc.tuple(prefix, fc.integer({ min: 5, max: 9 })).map(([line, id]) => ticketKey(line, id))
 const ticketOp = fc.oneof(fc.record({ type: type('put'), key: ticket, value, lease }, { requiredKeys: ['type', 'key', 'value'] }), fc.record({ type: type('delete'), key: ticket }))
-const lineCommand = fc.oneof({ arbitrary: join, weight: 4 }, cancel, { arbitrary: ticketOp, weight: 2 })
+const lineCommand = fc.oneof({ arbitrary: join, weight: 4 }, uniformJoin, cancel, { arbitrary: ticketOp, weight: 2 })
 /** Commands without a session. */
 export const plainCommands = fc.oneof(
   { arbitrary: op, weight: 4 }, { arbitrary: fc.record({ type: type('batch'), ops: fc.array(op, { maxLength: 5 }) }), weight: 2 }, { arbitrary: txn, weight: 4 },

@@ -7,6 +7,7 @@ import { needsTime } from '../../machine/kv/definitions/kv-command.js'
 import { decodeClock, NOW_KEY, TIMES } from '../../machine/kv/rules/clock.js'
 import { peerOf } from '../../wire/index.js'
 import { DateKeeper } from './date-keeper.js'
+import { DueShares } from './due-shares.js'
 import { DueWatcher, lookAgainIn, TICK_GAP_MS } from './due-watcher.js'
 import { MemberClock } from './member-clock.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
@@ -36,7 +37,9 @@ export interface ClockKeeperInit {
 }
 
 /** The state of a member while it leads in `term`. `tickedAt`: the time of the last tick that it has proposed. */
-interface Leading { readonly term: number, readonly times: DueWatcher, readonly dates: DateKeeper, tickedAt: number }
+interface Leading {
+  readonly term: number, readonly times: DueWatcher, readonly shares: DueShares, readonly dates: DateKeeper, tickedAt: number
+}
 
 /**
  * Runs the replicated clock of a namespace. The leader stamps commands with its time, and proposes a tick when something is due. Members
@@ -117,6 +120,7 @@ export class ClockKeeper {
       term,
       tickedAt: -Infinity,
       times: new DueWatcher(TIMES, this.init, async due => await this.#step(leading, due)),
+      shares: new DueShares(TIMES, this.init),
       dates: new DateKeeper({ group, state, clock, log, askWall: async peer => (await this.#exchange(peer))?.wall })
     }
     return leading
@@ -141,6 +145,7 @@ export class ClockKeeper {
       return
     }
     this.#leading?.times.written(key)
+    this.#leading?.shares.written(key)
     this.#leading?.dates.written(key)
   }
 
@@ -186,7 +191,9 @@ export class ClockKeeper {
     const at = Math.min(storeAt, due <= leading.tickedAt ? due : Math.max(due, leading.tickedAt + TICK_GAP_MS))
     if (at > now) return at - now
     leading.tickedAt = now
-    await group.propose([this.stamp(PendingWrite.of(TICK))])
+    await leading.shares.tick(now, entries => {
+      return this.stamp(PendingWrite.of(entries === undefined ? TICK : encodeKvCommand({ type: 'shared-tick', entries })))
+    })
     return bulkPauseMs(group.lastApplyLagMs)
   }
 }

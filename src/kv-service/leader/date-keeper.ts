@@ -5,6 +5,7 @@ import { encodeKvCommand, MAX_TIME } from '../../machine/index.js'
 import { DATES, dueOf, isEntryOf } from '../../machine/kv/rules/clock.js'
 import { jointValue } from '../../raft/quorum.js'
 import { peerOf } from '../../wire/index.js'
+import { DueShares } from './due-shares.js'
 import { DueWatcher, lookAgainIn, TICK_GAP_MS } from './due-watcher.js'
 import type { DueWatcherInit, TimedGroup } from './due-watcher.js'
 import type { Deferred } from '../../base/async/deferred.js'
@@ -39,6 +40,7 @@ interface Check { readonly done: Deferred<void>, readonly timer: Timer }
  */
 export class DateKeeper {
   readonly #watcher: DueWatcher
+  readonly #shares: DueShares
   readonly #clocks = new Map<MemberId, VoterClock>()
   /** The date of the last tick. */
   #ticked: DateAt = { date: -Infinity, at: -Infinity }
@@ -47,6 +49,7 @@ export class DateKeeper {
   #check: Check | undefined
 
   constructor (private readonly init: DateKeeperInit) {
+    this.#shares = new DueShares(DATES, init)
     this.#watcher = new DueWatcher(DATES, init, async first => await this.#step(first))
   }
 
@@ -57,6 +60,7 @@ export class DateKeeper {
   written (key: Uint8Array): void {
     const { clock } = this.init
     this.#watcher.written(key)
+    this.#shares.written(key)
     if (!isEntryOf(DATES, key) || dueOf(key, DATES) > (this.#continued(this.#possible) ?? Infinity)) return
     this.#check ??= { done: defer(), timer: clock.setTimer(MAX_CHECK_MS, () => { this.#endCheck() }) }
     this.#watcher.kick()
@@ -89,7 +93,9 @@ export class DateKeeper {
     const gap = this.#ticked.at + TICK_GAP_MS - clock.now()
     if (gap > 0 && first > this.#ticked.date && this.#check === undefined) return gap
     this.#ticked = { date, at: clock.now() }
-    await group.propose([encodeKvCommand({ type: 'date-tick', date })])
+    await this.#shares.tick(date, entries => {
+      return encodeKvCommand(entries === undefined ? { type: 'date-tick', date } : { type: 'shared-tick', date, entries })
+    })
     return bulkPauseMs(group.lastApplyLagMs)
   }
 

@@ -7,9 +7,11 @@ import { giveUpOnError } from './ticket.js'
 import { retryTransient } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { printAs } from '../../base/print-as.js'
-import { keyInGroup } from '../shared/granting-group.js'
+import { BarrierEntry } from './barrier-entry.js'
+import { noteKey, PRESENCE } from './roll-call.js'
+import type { WithTicket } from './wait-queue.js'
 import type { Ticket } from './ticket.js'
-import type { LeaseOptions, Row } from '../key-value.js'
+import type { LeaseOptions } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
@@ -18,9 +20,8 @@ export const MAX_COUNT = 1_000
 const ROUND = /^round (\d+)$/
 
 /**
- * Makes `count` participants start together and finish together. Each participant takes a ticket for a wait queue. The last of the first
- * `count` waiting participants starts a round, by writing it into all their tickets in one transaction. Others wait for the next round. A
- * participant that dies loses its ticket when its lease ends.
+ * Makes `count` participants start together and finish together. A round starts when that many wait, and each has confirmed that it is
+ * still there. Others wait for the next round. A participant that dies during a round has left it when its lease ends.
  */
 export interface DoubleBarrier {
   readonly name: string
@@ -59,8 +60,10 @@ class TicketDoubleBarrier implements DoubleBarrier {
     }
     this.#entering = true
     try {
-      const ticket = await this.#queue.join(new TextEncoder().encode(String(this.count)), options)
-      const round = await giveUpOnError(ticket, options.signal, async () => await this.#waitForRound(ticket, options.signal))
+      const ticket = await this.#queue.join(new TextEncoder().encode(String(this.count)), options, withNote)
+      using linked = new LinkedSignal([options.signal, ticket.signal])
+      const entry = new BarrierEntry(this.context, this.#queue, ticket, this.count, linked.signal)
+      const round = await giveUpOnError(ticket, options.signal, async () => await entry.waitForRound())
       this.#entered = { ticket, round }
       return ticket.signal
     } catch (error) {
@@ -80,28 +83,6 @@ class TicketDoubleBarrier implements DoubleBarrier {
     this.#entering = false
   }
 
-  /** Waits until the ticket belongs to a round, and returns the round. */
-  async #waitForRound (ticket: Ticket, caller: AbortSignal | undefined): Promise<Uint8Array> {
-    using linked = new LinkedSignal([caller, ticket.signal])
-    const { signal } = linked
-    // The waiting tickets ahead only become fewer. So one that is not the last of its group never will be, and needs only its own row.
-    for (let count = this.count; ;) {
-      const { own, tickets, revision } = await retryTransient(this.context, signal, async () => {
-        const view = await this.#queue.readAhead(ticket, { count, where: isWaiting }, { signal })
-        if (!isWaiting(view.own) || count === 0) return view
-        // The first participant determines the count.
-        this.#checkCounts(view.tickets)
-        // Only the last one of the group starts the round. If it dies before that, the next participant becomes the last one.
-        if (view.tickets.length === count - 1) await this.#startRound([...view.tickets, view.own], ticket, signal)
-        return view
-      })
-      if (!isWaiting(own)) return own.value
-      if (tickets.length < count - 1) count = 0
-      const ahead = count === 0 ? [] : tickets.slice(-count)
-      await this.#queue.waitForChange([own, ...ahead].map(({ key }) => key), revision, signal)
-    }
-  }
-
   /**
    * Waits until no ticket of the round is left. It watches one at a time, from either end in turn. So few of them wake it, whether the
    * participants leave in the order of their arrival or in the opposite one.
@@ -115,25 +96,10 @@ class TicketDoubleBarrier implements DoubleBarrier {
       await this.#queue.waitForChange([tickets[0].key], revision, signal)
     }
   }
-
-  /** Starts a round for the whole group or, if one of its participants has died in the meantime, for nobody. */
-  async #startRound (group: readonly Row[], { lease: own }: Ticket, signal: AbortSignal): Promise<void> {
-    const round = `round ${String(group.at(-1)?.createRevision)}`
-    await this.context.kv.txn({
-      compare: group.map(({ key, createRevision }) => ({ key: keyInGroup(key, own), createRevision, version: 1 })),
-      then: group.map(({ key, lease }) => ({ type: 'set', key, value: round, lease }))
-    }, { signal })
-  }
-
-  #checkCounts (ahead: readonly Row[]): void {
-    for (const { value } of ahead) {
-      const theirs = Number(new TextDecoder().decode(value))
-      if (theirs !== this.count) {
-        throw new ConflictError(`${this.#queue.what} waits for ${theirs} participants, not ${this.count}: all must pass the same count`)
-      }
-    }
-  }
 }
 
-/** A participant writes its ticket once when it joins. The second write starts its round. */
-function isWaiting ({ version }: Row): boolean { return version === 1 }
+/** Writes the note twice: see `isWaiting`. */
+const withNote: WithTicket = (ticket, lease) => {
+  const write = { type: 'set' as const, key: noteKey(ticket), value: PRESENCE.here, lease }
+  return [write, write]
+}

@@ -20,9 +20,15 @@ const RETRY = { minMs: 20, maxMs: 1_000 }
 /** How long the group refuses a delayed copy of a join that was cancelled. A later copy leaves a ticket, which ends after its ttl. */
 export const CANCELLED_MS = 60_000
 
-const joinCommand = new NewerCommand()
+const joinCommands = { plain: new NewerCommand(), uniform: new NewerCommand() }
 
-export interface EntryRequest { readonly prefix: Uint8Array, readonly value: Uint8Array, readonly withValues: boolean }
+export interface EntryRequest {
+  readonly prefix: Uint8Array
+  readonly value: Uint8Array
+  readonly withValues: boolean
+  /** Makes the group refuse the join if a ticket has another value. Throws the error for that ticket. */
+  readonly refuse?: (others: readonly Row[]) => void
+}
 
 /** A new ticket. */
 export interface NewTicket {
@@ -41,6 +47,7 @@ export interface NewTicket {
 export async function enterQueue (context: RecipeContext, request: EntryRequest, options: LeaseOptions): Promise<NewTicket | undefined> {
   const { kv } = context
   const ttl = resolveTtl(options.ttl)
+  const joinCommand = joinCommands[request.refuse === undefined ? 'plain' : 'uniform']
   if (joinCommand.isRefused(context)) return undefined
   const join = new Join(context, request, ttl)
   try {
@@ -68,8 +75,12 @@ class Join {
 
   async run (signal: AbortSignal | undefined): Promise<NewTicket> {
     const { answer, sentAt, isDoubtful } = await this.#send(signal)
-    const [own, ...others] = answer.type === 'txn' ? answer.results.flatMap(one => one.type === 'get' ? one.row ?? [] : []) : []
+    const [own, ...rows] = answer.type === 'txn' ? answer.results.map(one => one.type === 'get' ? one.row : undefined) : []
+    const others = rows.filter(row => row !== undefined)
     if (answer.type !== 'txn' || own === undefined) {
+      // After a refusal, only a delayed copy can still make a ticket.
+      if (others.length > 0 && !isDoubtful) this.#firstSentAt = undefined
+      this.request.refuse?.(others)
       throw new UnknownOutcomeError('The result of joining a line has no ticket: the peer may run an incompatible version')
     }
     const end = isDoubtful ? this.#cancelOnce.bind(this) : undefined
@@ -111,10 +122,12 @@ class Join {
   /** Once an attempt may have been applied, goes on for at least a ttl, because its ticket would block the wait queue for as long. */
   async #send (signal: AbortSignal | undefined): Promise<{ answer: KvAnswer & OfGroup, sentAt: number, isDoubtful: boolean }> {
     const { context: { clock, random, log, run, self = '' }, ttl } = this
+    const { refuse, ...request } = this.request
+    const uniform = refuse === undefined ? {} : { uniform: true as const }
     let sentAt: number
     return await retry(async ({ doubt }) => {
       sentAt = clock.now()
-      const answer = await run({ type: 'line-join', claim: this.#claim, ttl, peer: self, ...this.request }, { signal })
+      const answer = await run({ type: 'line-join', claim: this.#claim, ttl, peer: self, ...request, ...uniform }, { signal })
       return { answer, sentAt: this.#firstSentAt ??= sentAt, isDoubtful: doubt !== undefined }
     }, {
       clock, random, signal, backoff: RETRY,

@@ -37,8 +37,8 @@ export interface Semaphore {
 }
 
 /**
- * Creates a semaphore. Each ticket in the wait queue contains the number of permits, and nobody may join behind a ticket with another
- * number. So all current users agree on it, and an unused semaphore leaves no data. To change the number, all users must release first.
+ * Creates a semaphore. Each ticket in the wait queue contains the number of permits, and a caller with another number gets no ticket.
+ * So all current users agree on it, and an unused semaphore leaves no data. To change the number, all users must release first.
  */
 export function semaphore (context: RecipeContext, name: string, permits: number): Semaphore {
   const what = `The semaphore "${String(name)}"`
@@ -63,8 +63,8 @@ export function semaphore (context: RecipeContext, name: string, permits: number
 
 function checkSameNumber (what: string, permits: number, others: readonly Row[]): void {
   for (const { value } of others) {
-    const theirs = Number(new TextDecoder().decode(value))
-    if (theirs !== permits) {
+    const theirs = new TextDecoder().decode(value)
+    if (theirs !== String(permits)) {
       throw new ConflictError(`${what} is in use with ${theirs} permits, not ${permits}: all users must pass the same number`)
     }
   }

@@ -32,7 +32,7 @@ export async function takeTurn (
   const wait = given === undefined ? undefined : checkWait(given, 'wait')
   signal?.throwIfAborted()
   const { what } = queue
-  const { value, permits, check } = turn
+  const { permits } = turn
   const limited = (ms: number, late: () => Error): LinkedSignal | undefined => {
     if (wait === undefined || !Number.isFinite(wait)) return undefined
     const linked = new LinkedSignal([signal])
@@ -46,7 +46,7 @@ export async function takeTurn (
     return new UnavailableError(why === '' ? problem : `${problem}. ${why}`)
   })
   const joining = joinLimit?.signal ?? signal
-  const position = await queue.enter(value, check !== undefined, { ttl, signal: joining })
+  const position = await queue.enter(turn.value, turn, { ttl, signal: joining })
   const { ticket } = position
   const ahead = await giveUpOnError(ticket, joining, async () => await queue.ahead(position, turn, joining))
   if (ahead.tickets.length < permits) return ticket
@@ -62,7 +62,7 @@ export async function takeIfFree (queue: WaitQueue, turn: TurnRequest, { ttl, si
   signal?.throwIfAborted()
   // Reading costs no log entry, and most refused attempts end here.
   if (!await queue.hasRoom(turn, { signal })) return undefined
-  const position = await queue.enter(turn.value, turn.check !== undefined, { ttl, signal })
+  const position = await queue.enter(turn.value, turn, { ttl, signal })
   const { ticket } = position
   const ahead = await giveUpOnError(ticket, signal, async () => await queue.ahead(position, turn, signal))
   if (ahead.tickets.length < turn.permits) return ticket

@@ -1,5 +1,5 @@
 import { ConflictError, LockLostError } from '../../errors.js'
-import { byteString, equalBytes, keyAfter } from '../../base/bytes.js'
+import { byteString, equalBytes, keyAfter, prefixEnd } from '../../base/bytes.js'
 import { numberedKey } from '../shared/names.js'
 import { enterQueue } from './entry.js'
 import { Ticket, failureReason, revokeSoon } from './ticket.js'
@@ -8,7 +8,7 @@ import { LinkedSignal, whenAborted } from '../../base/async/signals.js'
 import { keyInGroup } from '../shared/granting-group.js'
 import type { GrantedLease } from '../shared/granting-group.js'
 import type { WaitQueueView } from './ticket.js'
-import type { KeyRange, LeaseOptions, Page, Row } from '../key-value.js'
+import type { KeyRange, LeaseOptions, Page, Row, TxnOperation, WatchEvent } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
@@ -18,8 +18,14 @@ export interface Position { readonly ticket: Ticket, readonly ahead: WaitQueueVi
 /** How many participants may hold at a time, and an optional check of other tickets, which throws if they do not match this one. */
 export interface TurnRule { readonly permits: number, readonly check?: (others: readonly Row[]) => void }
 
-/** Which tickets ahead a read looks for. It ends when it has `count` of them. */
-export interface Wanted { readonly count: number, readonly where?: (ticket: Row) => boolean }
+/** Which tickets ahead a read looks for. It ends when it has `count` of them. `next` is the row with the next key, if it was read. */
+export interface Wanted { readonly count: number, readonly where?: (ticket: Row, next: Row | undefined) => boolean }
+
+/** A ticket's own row, the wanted tickets ahead of it, and the other rows that were read on the way. */
+export interface TicketsAhead extends WaitQueueView { readonly own: Row, readonly others: readonly Row[] }
+
+/** Returns further operations for the transaction that creates a ticket. */
+export type WithTicket = (key: Uint8Array, lease: number) => TxnOperation[]
 
 /** Rows in the first page of a search, and at most in later ones. */
 const FIRST_PAGE = 8
@@ -49,17 +55,23 @@ export class WaitQueue {
     return work !== undefined && (work.isClosed || (this.isRole && work.hasResigned))
   }
 
-  /** Takes a ticket at the end of the queue, with one log entry if the group can. `withValues`: also reads the values of those ahead. */
-  async enter (value: Uint8Array, withValues: boolean, options: LeaseOptions): Promise<Position> {
+  /** Takes a ticket at the end of the queue, with one log entry if the group can. If the rule's check fails, it takes none. */
+  async enter (value: Uint8Array, { check }: TurnRule, options: LeaseOptions): Promise<Position> {
     if (this.#isClosed) await this.#waitForStop(options.signal)
-    const entry = await enterQueue(this.context, { prefix: this.prefix, value, withValues }, options)
+    const request = { prefix: this.prefix, value, withValues: check !== undefined }
+    let entry = await enterQueue(this.context, { ...request, refuse: check }, options)
+    if (entry === undefined && check !== undefined) {
+      // This group makes a ticket for any value. Until it is given up, such a ticket would make the checks of others fail.
+      await this.hasRoom({ permits: 1, check }, { signal: options.signal })
+      entry = await enterQueue(this.context, request, options)
+    }
     if (entry === undefined) return { ticket: await this.join(value, options), ahead: undefined }
     const { lease, own, ahead } = entry
     return { ticket: new Ticket(this.context, this.what, lease, own.key, own.createRevision, this.isRole), ahead }
   }
 
   /** Takes a ticket with a grant and a transaction, which every group knows. If that fails, revokes the lease again. */
-  async join (value: Uint8Array, options: LeaseOptions): Promise<Ticket> {
+  async join (value: Uint8Array, options: LeaseOptions, also: WithTicket = () => []): Promise<Ticket> {
     if (this.#isClosed) await this.#waitForStop(options.signal)
     const lease = await this.context.kv.lease(options).catch((error: unknown) => {
       options.signal?.throwIfAborted()
@@ -67,7 +79,7 @@ export class WaitQueue {
     })
     using linked = new LinkedSignal([options.signal, lease.signal])
     try {
-      const { key, token } = await this.#createKey(lease, value, linked.signal)
+      const { key, token } = await this.#createKey(lease, value, also, linked.signal)
       return new Ticket(this.context, this.what, lease, key, token, this.isRole)
     } catch (error) {
       await revokeSoon(this.context, lease)
@@ -85,14 +97,16 @@ export class WaitQueue {
    * Creates the key of a lease, and retries if the response is lost. A repetition does no harm: the key is only set if it does not exist,
    * and a delayed request that arrives after the lease has ended is refused.
    */
-  async #createKey (held: GrantedLease, value: Uint8Array, signal: AbortSignal): Promise<{ key: Uint8Array, token: number }> {
+  async #createKey (
+    held: GrantedLease, value: Uint8Array, also: WithTicket, signal: AbortSignal
+  ): Promise<{ key: Uint8Array, token: number }> {
     const { kv } = this.context
     const lease = held.id
     const key = numberedKey(this.prefix, lease)
     return await retryTransient(this.context, signal, async () => {
       const { succeeded, revision, results: [result] } = await kv.txn({
         compare: [{ key: keyInGroup(key, held), exists: false }],
-        then: [{ type: 'set', key, value, lease }],
+        then: [{ type: 'set', key, value, lease }, ...also(key, lease)],
         else: [{ type: 'get', key }]
       }, { signal })
       if (succeeded) return { key, token: revision }
@@ -162,13 +176,15 @@ export class WaitQueue {
    *
    * @throws LockLostError if the ticket is gone
    */
-  async readAhead (ticket: Ticket, { count, where }: Wanted, options: AbortOptions): Promise<WaitQueueView & { readonly own: Row }> {
+  async readAhead (ticket: Ticket, { count, where }: Wanted, options: AbortOptions): Promise<TicketsAhead> {
     const { key, token, lease } = ticket
-    const [afterOwn, end] = [keyAfter(key), this.#endOf(token)]
+    const [afterOwn, end] = [prefixEnd(key), this.#endOf(token)]
     const isFar = token - lease.id > FEW_BETWEEN
     const ranges = isFar ? [{ from: this.prefix, to: afterOwn }, { from: afterOwn, to: end }] : [{ from: this.prefix, to: end }]
     const tickets: Row[] = []
+    const others: Row[] = []
     let own: Row | undefined
+    let next: Row | undefined
     let revision: number | undefined
     search: for (const range of ranges) {
       // The keys above one's own are mostly of later tickets, so that range is read to its end.
@@ -176,19 +192,25 @@ export class WaitQueue {
         revision ??= page.revision
         for (const row of page.rows) {
           if (row.createRevision === token && equalBytes(row.key, key)) own = row
-          else if (row.createRevision < token && where?.(row) !== false) tickets.push(row)
+          else if (row.createRevision < token && where?.(row, next) !== false) tickets.push(row)
+          else others.push(row)
+          next = row
         }
         if (own !== undefined && tickets.length >= count) break search
       }
     }
     if (own === undefined) throw this.#lost()
-    return { own, tickets: tickets.sort(byArrival), revision: revision as number }
+    return { own, others, tickets: tickets.sort(byArrival), revision: revision as number }
   }
 
-  /** Waits until one of some keys changes after a revision. Also resolves after a gap in the history. */
-  async waitForChange (keys: readonly Uint8Array[], revision: number, signal: AbortSignal): Promise<void> {
+  /** Waits for a change of one of some keys after a revision. Also resolves after a gap in the history. */
+  async waitForChange (
+    keys: readonly Uint8Array[], revision: number, signal: AbortSignal, matters: (event: WatchEvent) => boolean = () => true
+  ): Promise<void> {
     const names = new Set(keys.map(key => byteString(key)))
-    await watchUntil(this.context, rangeOf(keys), revision, signal, batch => batch.some(({ key }) => names.has(byteString(key))))
+    await watchUntil(this.context, rangeOf(keys), revision, signal, batch => {
+      return batch.some(event => names.has(byteString(event.key)) && matters(event))
+    })
   }
 
   async #readWindow (ticket: Ticket, count: number, caller: AbortSignal | undefined): Promise<WaitQueueView> {

@@ -392,7 +392,7 @@ export class Queue {
 
   /**
    * Removes a ready or delayed item by its sequence, its id or its pending id. Its id can then be pushed again. Resolves with false if no
-   * such item waits. If the group no longer remembers the id (see the setting `dedupe`), all waiting items are read to find it.
+   * such item waits. For an id that is unknown or forgotten (see the setting `dedupe`), all waiting items are read.
    */
   async remove (item: ItemName, options: WriteOptions = {}): Promise<boolean> {
     checkOptions(options, WRITE, 'the options of remove')

@@ -5,6 +5,7 @@ import { NotLeaderError } from '../../../src/errors.js'
 import { encodeKvCommand, KvMachine } from '../../../src/machine/index.js'
 import { decodeCounters, queueKeys } from '../../../src/machine/kv/rules/queue-rows.js'
 import { ClockKeeper } from '../../../src/kv-service/leader/clock-keeper.js'
+import { FEW_ENTRIES } from '../../../src/kv-service/leader/due-shares.js'
 import { makeConfiguration } from '../../../src/raft/configuration.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'
 import { memberId } from '../../../src/wire/index.js'
@@ -33,7 +34,11 @@ class Group {
   readonly cutOff = new Set<string>()
   index = 0
   #term = 0
+  #applying = Promise.resolve()
   #leader: Peer | undefined
+  commandSet = COMMAND_SET
+  /** Called after each command. */
+  onApplied = (): void => {}
 
   /** `applyMs`: the time that each command is reported to take. */
   constructor (readonly applyMs: number) {}
@@ -46,13 +51,14 @@ class Group {
     return group
   }
 
-  get ready (): number { return decodeCounters(this.state.rowNow(queueKeys('q').counters)?.value).ready }
+  get ready (): number { return this.readyIn('q') }
+
+  readyIn (queue: string): number { return decodeCounters(this.state.rowNow(queueKeys(queue).counters)?.value).ready }
 
   member (peer: Peer): ClockKeeper { return this.members.get(peer) as ClockKeeper }
 
   start (peer: Peer): ClockKeeper {
     const { state, clock } = this
-    const configuration = { ...makeConfiguration(PEERS.map(idOf)), commandSet: COMMAND_SET }
     const member = new ClockKeeper({
       state,
       log: silentLog,
@@ -64,7 +70,8 @@ class Group {
         self: idOf(peer),
         lastApplyLagMs: this.applyMs,
         status: () => ({
-          role: this.#leader === peer ? 'leader' : 'follower', term: this.#term, leader: this.#leader && idOf(this.#leader), configuration
+          role: this.#leader === peer ? 'leader' : 'follower', term: this.#term, leader: this.#leader && idOf(this.#leader),
+          configuration: { ...makeConfiguration(PEERS.map(idOf)), commandSet: this.commandSet }
         }),
         propose: async ([command]) => await this.#apply(command)
       },
@@ -120,18 +127,24 @@ class Group {
     expect(hasChanged(), 'after its time').toBe(true)
   }
 
-  async #apply (command: Uint8Array): Promise<void> { await this.state.apply([{ ...entry(++this.index, command), time: this.clock.wall() }]) }
+  async #apply (command: Uint8Array): Promise<void> {
+    const next = { ...entry(++this.index, command), time: this.clock.wall() }
+    await (this.#applying = this.#applying.then(async () => {
+      await this.state.apply([next])
+      this.onApplied()
+    }))
+  }
 }
 
 describe('the keeper of the replicated clock', () => {
   it('pauses after a tick that took long to apply', async () => {
     const group = await Group.open(400)
-    const ops = Array.from({ length: 1_001 }, (_, i) => ({ type: 'put' as const, key: bytes(`k${1_000 + i}`), value: bytes('v'), ttl: 10_000 }))
+    const ops = Array.from({ length: FEW_ENTRIES + 1 }, (_, i) => ({ type: 'put' as const, key: bytes(`k${1_000 + i}`), value: bytes('v'), ttl: 10_000 }))
     await group.write({ type: 'batch', ops })
     await group.clock.advance(10_015)
     // The tick takes several turns of the event loop.
     await expect.poll(() => group.has('k1000'), { timeout: 60_000 }).toBe(false)
-    await group.expectLifetime('k2000', 150, 100)
+    await group.expectLifetime(`k${1_000 + FEW_ENTRIES}`, 150, 100)
   })
 
   it('ticks when a key is due, and has no timer and writes nothing while nothing waits', async () => {
@@ -344,5 +357,87 @@ describe('an item with a date', () => {
     const checked = group.member('a').checkingDates?.then(() => group.ready)
     await group.clock.advance(1)
     expect([await checked, group.member('a').checkingDates]).toEqual([ready, undefined])
+  })
+})
+
+describe('a backlog of due entries', () => {
+  type When = { delay: number, at?: number }
+
+  async function push (group: Group, queue: string, count: number, when: (i: number) => When, size = 1): Promise<void> {
+    const then = Array.from({ length: count }, (_, i) => ({ type: 'push' as const, queue, value: new Uint8Array(size), priority: 0, ...when(i) }))
+    await group.write({ type: 'txn', compare: [], then, else: [] })
+  }
+
+  /** Lets everything become due while nobody leads. Returns what `look` finds after each tick, until `isOver`. */
+  async function ticks<T> (group: Group, look: () => T, isOver: () => boolean): Promise<T[]> {
+    await group.elect(undefined)
+    await group.clock.advance(60_000)
+    const found: T[] = []
+    group.onApplied = () => { found.push(look()) }
+    await group.elect('a')
+    await expect.poll(async () => { await group.clock.advance(5); return isOver() }, { timeout: 100_000, interval: 1 }).toBe(true)
+    return found
+  }
+
+  const KINDS: Array<[string, (group: Group, ms: number) => When]> = [
+    ['delays', (_, delay) => ({ delay })], ['dates', (group, ms) => ({ delay: 0, at: group.clock.wall() + ms })]
+  ]
+
+  describe.each(KINDS)('of %s', (_, when) => {
+    it.each([0, 1])('delays no other queue and no key, with %i ms between its items', async gap => {
+      const group = await Group.open(80)
+      await push(group, 'q', 2_500, i => when(group, 10_000 + gap * i))
+      await push(group, 'other', 1, () => when(group, 20_000))
+      await group.set('key', 20_000)
+      const found = await ticks(group, () => [group.ready, group.readyIn('other'), group.has('key')] as const, () => group.ready === 2_500)
+      expect(found.find(([, other, hasKey]) => other === 1 && !hasKey)?.[0]).toBeLessThanOrEqual(2 * FEW_ENTRIES)
+    })
+
+    it('shares the ticks with a second one, and each keeps its order', async () => {
+      const group = await Group.open(80)
+      await push(group, 'q', 2_100, i => when(group, 15_000 - 2 * i))
+      await push(group, 'other', 1_200, i => when(group, 13_000 + i))
+      const isInOrder = (): boolean => group.ready === 0 || group.state.rowNow(queueKeys('q').item('ready', 2_101 - group.ready)) !== undefined
+      const found = await ticks(group, () => ({ q: group.ready, other: group.readyIn('other'), isInOrder: isInOrder() }), () => group.ready === 2_100)
+      expect(found.find(({ other }) => other === 1_200)?.q).toBeLessThanOrEqual(1_200 + FEW_ENTRIES)
+      expect(found.filter(({ isInOrder }) => !isInOrder)).toEqual([])
+    })
+  })
+
+  it('of keys delays no queue', async () => {
+    const group = await Group.open(80)
+    await group.write({ type: 'batch', ops: Array.from({ length: 1_500 }, (_, i) => ({ type: 'put', key: bytes(`k${1_000 + i}`), value: bytes('v'), ttl: 10_000 })) })
+    await push(group, 'q', 1, () => ({ delay: 20_000 }))
+    const found = await ticks(group, () => [group.ready, group.has('k1200')], () => !group.has('k2499'))
+    expect(found).toContainEqual([1, true])
+  })
+
+  it('of large items delays no other queue', async () => {
+    const group = await Group.open(80)
+    await push(group, 'q', 120, () => ({ delay: 10_000 }), 100_000)
+    await push(group, 'other', 1, () => ({ delay: 20_000 }))
+    const found = await ticks(group, () => [group.ready, group.readyIn('other')], () => group.ready === 120)
+    expect(found.find(([, other]) => other === 1)?.[0]).toBeLessThan(25)
+  })
+
+  it('delays no item that is pushed meanwhile for an earlier date', async () => {
+    const group = await Group.open(80)
+    const at = group.clock.wall() + 10_000
+    await push(group, 'q', 2_000, () => ({ delay: 0, at }))
+    let pushing: Promise<void> | undefined
+    const found = await ticks(group, () => {
+      if (group.ready > 0) pushing ??= push(group, 'other', 1, () => ({ delay: 0, at: at + 1 }))
+      return [group.ready, group.readyIn('other')]
+    }, () => group.ready === 2_000)
+    await pushing
+    expect(found.find(([, other]) => other === 1)?.[0]).toBeLessThanOrEqual(5 * FEW_ENTRIES)
+  })
+
+  it('is handled by plain ticks while a member is too old', async () => {
+    const group = await Group.open(80)
+    group.commandSet = 11
+    await push(group, 'q', 1_100, () => ({ delay: 10_000 }))
+    await push(group, 'other', 1, () => ({ delay: 20_000 }))
+    expect(await ticks(group, () => [group.ready, group.readyIn('other')], () => group.ready === 1_100)).toEqual([[1_000, 0], [1_100, 1]])
   })
 })

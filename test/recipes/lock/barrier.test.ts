@@ -113,7 +113,7 @@ describe('double barrier', () => {
   it('does not count a participant that died before the round started', async () => {
     const dying = world.client()
     dying.doubleBarrier('d', 3).enter({ ttl: 2_000 }).catch(() => {})
-    await world.until(() => world.group.keys().length === 1)
+    await world.until(() => world.group.keys().length > 0)
     dying.process.kill()
     await world.until(() => world.group.keys().length === 0)
     const clients = [world.client(), world.client()]
@@ -160,7 +160,7 @@ describe('double barrier', () => {
     const giving = new AbortController()
     const barrier = a.doubleBarrier('d', 3)
     const waiting = barrier.enter({ signal: giving.signal })
-    await world.until(() => world.group.keys().length === 1)
+    await world.until(() => world.group.keys().length > 0)
     await expect(world.run(b.doubleBarrier('d', 2).enter())).rejects.toBeInstanceOf(ConflictError)
     await expect(barrier.enter()).rejects.toBeInstanceOf(ConflictError)
     await expect(b.doubleBarrier('d', 2).leave()).rejects.toBeInstanceOf(ConflictError)

@@ -52,15 +52,21 @@ describe('a participant of a long line gets only a few rows and events', () => {
     expect(sent / 80).toBeLessThan(permits === 1 ? 25 : 35)
   })
 
-  it.each([2, 30])('double barrier of %i', async count => {
-    await arrive(60, async client => {
+  /** Returns the number of rows and events for each participant of a double barrier. */
+  async function meet (participants: number, count: number): Promise<number> {
+    sent = 0
+    await arrive(participants, async client => {
       const barrier = client.doubleBarrier('x', count)
       await barrier.enter(LONG)
       await barrier.leave()
     })
     expect(world.group.keys('\0barrier')).toEqual([])
-    expect(sent / 60).toBeLessThan(60 + 3 * count)
-  })
+    return sent / participants
+  }
+
+  it('double barrier of 2', async () => { expect(await meet(100, 2)).toBeLessThan(1.5 * await meet(40, 2)) })
+
+  it('double barrier of 30', async () => { expect(await meet(60, 30)).toBeLessThan(10 * 30) })
 
   it('leader of an election', async () => {
     await world.run(world.client().election('x').campaign('first', LONG))

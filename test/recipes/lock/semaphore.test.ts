@@ -51,6 +51,39 @@ describe('semaphore', () => {
     expect((await world.run(other.acquire())).signal.aborted).toBe(false)
   })
 
+  it.each([[12, 3], [12, 70], [11, 3]])('refuses only the caller with another number (set %i, %i users)', async (groupCommandSet, users) => {
+    const client = () => Object.assign(world.client(), { groupCommandSet })
+    await take(5)
+    const results = { right: new Set<string>(), wrong: new Set<string>() }
+    const use = async (permits: number, times: number, outcomes: Set<string>): Promise<void> => {
+      const semaphore = client().semaphore('s', permits)
+      for (let i = 0; i < times; i++) {
+        outcomes.add(await semaphore.acquire().then(async permit => { await permit.release(); return 'held' }, (error: Error) => error.name))
+      }
+    }
+    await world.run(Promise.all([use(8, 60, results.wrong), ...Array.from({ length: users }, async () => { await use(5, 120 / users, results.right) })]))
+    expect(results).toEqual({ right: new Set(['held']), wrong: new Set(['ConflictError']) })
+  })
+
+  it('writes nothing for a caller that it refuses', async () => {
+    await take(2)
+    const { revision } = world.group.kv
+    await expect(take(3)).rejects.toThrow(ConflictError)
+    await world.advance(1_000)
+    expect(world.group.kv.revision).toBe(revision)
+  })
+
+  it('gives no ticket to a late copy of a refused call', async () => {
+    const held = await take(2)
+    const other = world.client()
+    const fates = ['late' as const]
+    other.fate = () => fates.pop() ?? 'done'
+    await expect(world.run(other.semaphore('s', 3).acquire())).rejects.toThrow(ConflictError)
+    await world.run(held.release())
+    await world.advance(1_000)
+    expect(world.group.keys()).toEqual([])
+  })
+
   it('passes a permit on when its holder dies', async () => {
     const dying = world.client()
     await world.run(dying.semaphore('s', 1).acquire({ ttl: 2_000 }))

@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import { ClosedError, MembershipError, NoLeaderError, UnavailableError, UnknownOutcomeError } from '../../../src/errors.js'
 import { KvHandle } from '../../../src/handle/handle.js'
+import { decodeKvCommand, neededSet } from '../../../src/machine/index.js'
 import { ProcessClock } from './process-clock.js'
 import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { silentLog } from '../../../src/base/log.js'
@@ -96,6 +97,7 @@ export class SimClient extends KvHandle {
     const fate = this.fate(what, command)
     await this.travel()
     if (what === 'line-join' && !this.joinsLines) throw await this.told(new MembershipError(`${what}: a member is too old`))
+    if (what === 'line-join' && neededSet(decodeKvCommand(command)) > this.groupCommandSet) throw await this.told(new MembershipError('a member is too old'))
     if (fate === 'refused') throw await this.told(new NoLeaderError(`${what}: there is no leader`))
     if (fate === 'late') clock.setTimer(LATE_MS, () => { group.apply(command) })
     const answer = fate === 'done' || fate === 'unanswered' ? group.apply(command) : undefined

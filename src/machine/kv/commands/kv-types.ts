@@ -96,6 +96,11 @@ export type KvCommand = KvOp
   | { readonly type: 'tick' }
   /** Handles what waits for `date` (ms since 1970) or an earlier one. Only the leader creates this command. */
   | { readonly type: 'date-tick', readonly date: number }
+  /**
+   * Handles these entries of an index, as far as they exist and are due: by `date`, or without one by the replicated clock. They are keys
+   * without the prefix of the index. Only the leader creates this command.
+   */
+  | { readonly type: 'shared-tick', readonly date?: number, readonly entries: readonly Uint8Array[] }
   /** Compacts the history up to `revision`. */
   | { readonly type: 'compact', readonly revision: number }
   /**
@@ -172,10 +177,12 @@ export type WaitQueueCommand =
    * Grants a lease for `ttl` milliseconds, and attaches a ticket to it: the key `prefix` and the lease's id, with `value`. If a lease has
    * this claim already, it changes nothing. The result is that of a transaction with gets: the ticket, then those ahead of it. `succeeded`
    * says that these are all. Values are empty, except for those ahead with `withValues`. `peer` is what the sender calls itself, or empty.
+   *
+   * A `uniform` join changes nothing if one of the first tickets has another value. Its result then has no row, and that ticket.
    */
   | {
     readonly type: 'line-join', readonly claim: Uint8Array, readonly ttl: number, readonly withValues: boolean, readonly peer: string,
-    readonly prefix: Uint8Array, readonly value: Uint8Array
+    readonly prefix: Uint8Array, readonly value: Uint8Array, readonly uniform?: true
   }
   /** Ends the lease with this claim, if there is one. A new lease without keys keeps the claim for `ttl`, so a delayed join is refused. */
   | { readonly type: 'line-cancel', readonly claim: Uint8Array, readonly ttl: number }

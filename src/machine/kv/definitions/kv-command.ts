@@ -97,7 +97,7 @@ export function featureOf (command: KvCommand): string {
 /** Returns whether an encoded command is a put without a ttl, or a delete. */
 export const isPlainWrite = (bytes: Uint8Array): boolean => bytes[0] === PUT || bytes[0] === DELETE || bytes[0] === PUT_LEASED
 
-const UPKEEP_TAGS = new Set((['revoke', 'tick', 'date-tick', 'compact', 'quota-count'] as const).flatMap(type => {
+const UPKEEP_TAGS = new Set((['revoke', 'tick', 'date-tick', 'shared-tick', 'compact', 'quota-count'] as const).flatMap(type => {
   return Object.keys(COMMANDS[type].read).map(Number)
 }))
 

@@ -9,7 +9,7 @@ import { cancelTicket, joinWaitQueue } from '../rules/wait-queue.js'
 import { countForQuota, setQuota } from '../rules/quota.js'
 import { revoke } from '../rules/revoke.js'
 import { raiseFloor } from '../rules/sequence-floor.js'
-import { runDateTick, runTick } from '../rules/tick.js'
+import { MAX_TICK_ENTRIES, runDateTick, runSharedTick, runTick } from '../rules/tick.js'
 import { written } from '../rules/write-row.js'
 import { endingLoad, noLeases, ONE_ITEM } from './definition.js'
 import { importsState, SMALL_BYTES } from './key-commands.js'
@@ -17,7 +17,8 @@ import type { Input } from '../commands/kv-bytes.js'
 import type { CommandContext, CommandOf, KvCommand, KvResult, WaitQueueCommand, QuotaCommand, View } from '../commands/kv-types.js'
 import type { CommandDefinition, Uses } from './definition.js'
 
-type Type = 'grant' | 'revoke' | 'tick' | 'date-tick' | 'compact' | 'raise' | 'require' | (WaitQueueCommand | QuotaCommand)['type']
+type Type = 'grant' | 'revoke' | 'tick' | 'date-tick' | 'shared-tick' | 'compact' | 'raise' | 'require'
+  | (WaitQueueCommand | QuotaCommand)['type']
 
 /** The facts of a command that stores none of a program's data. */
 const UPKEEP = { needsTime: false, takesSpace: false, obeysQuota: false, grantsLease: false, leases: noLeases }
@@ -54,13 +55,14 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
     run: (view, { leases, noted }, context) => revoke(view, leases, context, noted)
   },
   'line-join': {
-    ...UPKEEP, set: NEEDED_SETS.kvCommands, takesSpace: ({ value }) => value.length > SMALL_BYTES, obeysQuota: true, grantsLease: true,
-    load: ONE_ITEM,
+    ...UPKEEP, set: ({ uniform }) => uniform === true ? NEEDED_SETS.uniformJoins : NEEDED_SETS.kvCommands,
+    takesSpace: ({ value }) => value.length > SMALL_BYTES, obeysQuota: true, grantsLease: true, load: ONE_ITEM,
     uses: (uses, { prefix, value }) => { uses.joinsWaitQueue(prefix); uses.value(value) },
-    write: (out, { claim, ttl, withValues, peer, prefix, value }) => {
-      return writeClaim(out.byte(64).byte(0), claim).number(ttl).flag(withValues).text(peer).bytes(prefix).raw(value)
+    write: (out, { claim, ttl, withValues, peer, prefix, value, uniform }) => {
+      writeClaim(uniform === true ? out.byte(101) : out.byte(64).byte(0), claim)
+      return out.number(ttl).flag(withValues).text(peer).bytes(prefix).raw(value)
     },
-    read: { 64: readWaitQueueCommand },
+    read: { 64: readWaitQueueCommand, 101: input => ({ ...readJoin(input), uniform: true }) },
     run: joinWaitQueue
   },
   'line-cancel': {
@@ -80,8 +82,18 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
   'date-tick': {
     ...UPKEEP, set: NEEDED_SETS.dates, checksFirst: true, uses: advancesClock, load: ONE_ITEM,
     write: (out, { date }) => out.byte(67).number(date),
-    read: { 67: readDateTick },
+    read: { 67: input => ({ type: 'date-tick', date: readDate(input) }) },
     run: (view, { date }, context) => runDateTick(view, date, context)
+  },
+  'shared-tick': {
+    ...UPKEEP, set: NEEDED_SETS.sharedTicks, needsTime: ({ date }) => date === undefined, checksFirst: true, uses: advancesClock,
+    load: ONE_ITEM,
+    write: (out, { date, entries }) => {
+      out.byte(102).flag(date !== undefined)
+      return (date === undefined ? out : out.number(date)).list(entries, entry => { out.bytes(entry) })
+    },
+    read: { 102: readSharedTick },
+    run: runSharedTick
   },
   compact: {
     ...UPKEEP, set: 1, checksFirst: true, load: ONE_ITEM,
@@ -139,17 +151,25 @@ const readLeases = (input: Input): number[] => input.list(1, () => readLease(inp
 function readWaitQueueCommand (input: Input): WaitQueueCommand {
   const kind = input.byte()
   if (kind > 1) throw input.fail(`command ${kind} of a line is unknown`)
+  return kind === 1 ? { type: 'line-cancel', claim: input.raw(CLAIM_BYTES), ttl: input.number() } : readJoin(input)
+}
+
+function readJoin (input: Input): CommandOf<'line-join'> {
   const [claim, ttl] = [input.raw(CLAIM_BYTES), input.number()]
-  if (kind === 1) return { type: 'line-cancel', claim, ttl }
   const [withValues, peer, prefix] = [input.flag(), input.text(MAX_OWNER_BYTES), input.key()]
   if (prefix[0] !== 0) throw input.fail('the prefix of a line does not begin with a zero byte')
   return { type: 'line-join', claim, ttl, withValues, peer, prefix, value: input.rest() }
 }
 
-function readDateTick (input: Input): KvCommand {
+function readDate (input: Input): number {
   const date = input.number()
   if (date > MAX_TIME) throw input.fail(`a tick has the date ${date}`)
-  return { type: 'date-tick', date }
+  return date
+}
+
+function readSharedTick (input: Input): CommandOf<'shared-tick'> {
+  const date = input.flag() ? { date: readDate(input) } : {}
+  return { type: 'shared-tick', ...date, entries: input.list(1, () => input.bytes(), MAX_TICK_ENTRIES) }
 }
 
 /** Compacts the history up to `revision`. An earlier compaction is never undone. */

@@ -169,7 +169,8 @@ export function queueOfRow (key: Uint8Array): QueueKeys | undefined {
   return length === undefined ? undefined : keysUnder(key.slice(0, length))
 }
 
-function queuePrefixLength (key: Uint8Array): number | undefined {
+/** Returns the length of the prefix of the queue that a row belongs to, or undefined if it belongs to none. */
+export function queuePrefixLength (key: Uint8Array): number | undefined {
   const zero = key.indexOf(0, QUEUE_ROWS.length)
   return zero >= QUEUE_ROWS.length + 2 && key[zero - 1] === SLASH && hasPrefix(key, QUEUE_ROWS) ? zero + 1 : undefined
 }

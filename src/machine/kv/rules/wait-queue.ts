@@ -1,4 +1,4 @@
-import { concat, hex, prefixEnd } from '../../../base/bytes.js'
+import { concat, equalBytes, hex, prefixEnd } from '../../../base/bytes.js'
 import { u64 } from '../../../base/codec.js'
 import { grant } from './leases.js'
 import { revoke } from './revoke.js'
@@ -24,6 +24,11 @@ export function joinWaitQueue (view: View, command: CommandOf<'line-join'>, cont
   const lease = known ?? context.revision
   const key = ticketKey(prefix, lease)
   if (known === undefined) {
+    const other = command.uniform === true ? ticketWithOtherValue(view, tickets, value) : undefined
+    if (other !== undefined) {
+      const results = [undefined, other].map(row => ({ type: 'get' as const, row }))
+      return { ok: true, type: 'txn', revision: context.revision, succeeded: false, results }
+    }
     // A program has written this key itself. Its create revision would put the ticket ahead of others.
     if (view.rowMetadata(key) !== undefined) return { ok: false, reason: 'not-held' }
     const reason = grant(view, ttl, context, { claim, peer }) ?? putKey(view, { key, value, lease }, context)
@@ -40,6 +45,15 @@ export function joinWaitQueue (view: View, command: CommandOf<'line-join'>, cont
     succeeded: tickets.length <= MAX_LISTED_TICKETS && listed.length === ahead.length,
     results: [listedRow(own, key, NOTHING), ...listed].map(row => ({ type: 'get', row }))
   }
+}
+
+/** A long value counts as another one, so that a join reads at most one of them. */
+function ticketWithOtherValue (view: View, tickets: readonly KvRow[], own: Uint8Array): KvRow | undefined {
+  for (const row of tickets) {
+    const value = view.row(row.key)?.value ?? NOTHING
+    if (value.length > MAX_LISTED_VALUE || !equalBytes(value, own)) return listedRow(row, row.key, value.slice(0, MAX_LISTED_VALUE))
+  }
+  return undefined
 }
 
 /** Stops at the first long value, so that a join reads at most one of them. */
