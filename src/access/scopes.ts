@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from '../errors.js'
-import { describe, toBytes } from '../base/arguments.js'
+import { describe, toBytes, toKeyBytes } from '../base/arguments.js'
 import { prefixEnd } from '../base/bytes.js'
 import { warnOnce } from '../base/warn.js'
 import { CRON_ROOT } from '../machine/kv/commands/kv-types.js'
@@ -35,7 +35,7 @@ export function prefixOfScope (scope: Scope, role: string): Uint8Array {
       warnOnce('RAFTMESH_EMPTY_PREFIX', `The prefix of the role ${role} is empty, so the role applies to all keys. ` +
         'Pass the prefix that you meant, or leave out the option')
     }
-    return toBytes(scope.prefix ?? '', 'prefix')
+    return toKeyBytes(scope.prefix ?? '', 'prefix')
   }
   if (role === 'admin') throw new InvalidArgumentError(`The role admin is for the whole namespace: use the role write with ${name}`)
   if (name === 'queue') return queueKeys(checkName(scope.queue, 'The name of a queue')).prefix

@@ -22,6 +22,19 @@ export function toBytes (value: unknown, what: string): Uint8Array {
   return isBytes(value) ? new Uint8Array(value) : viewBytes(value, what)
 }
 
+/** Like {@link toBytes}, for a key or a part of one. */
+export function toKeyBytes (key: unknown, what: string): Uint8Array {
+  if (typeof key === 'string') warnIfNotUnicode(key, 'A key')
+  return toBytes(key, what)
+}
+
+/** Warns of a name that UTF-8 cannot encode. Other such names become the same bytes. `what` begins the message. */
+export function warnIfNotUnicode (name: string, what: string): void {
+  if (name.isWellFormed()) return
+  warnOnce('RAFTMESH_NOT_UNICODE', `${what} contains half of a surrogate pair, which is read as U+FFFD. So two different ones can ` +
+    'become the same. Cut texts between characters, and pass binary keys as a Uint8Array')
+}
+
 /** Returns options whose bytes are copies, for a call that reads them after its first wait. It leaves all checks to that call. */
 export function withOwnBytes<T extends object> (options: T): T {
   const copies = Object.entries(options ?? {}).flatMap(([name, value]) => isBytes(value) ? [[name, copyOf(value)]] : [])

@@ -29,6 +29,7 @@ import { storedBackupCommands } from './commands/stored-backups.js'
 import { watchCommands } from './commands/watch.js'
 import { fileArgument, pathOption } from './path-arguments.js'
 import { DASHES } from './shared-options.js'
+import { warnOnce } from '../base/warn.js'
 import { UsageError } from './usage-error.js'
 import type { Command, CommandSpec, OptionSpec, Parsed, RunContext } from './command.js'
 
@@ -132,6 +133,11 @@ function parse (name: CommandName, spec: CommandSpec, argv: string[]): { values:
     return [key, { type, ...(multiple === true ? { multiple } : {}), ...(short === undefined ? {} : { short }) }]
   }))
   const { args, switches } = takeSwitches(name, spec, argv)
+  // Node has decoded the arguments already.
+  if (args.some(argument => argument.includes('\ufffd'))) {
+    warnOnce('RAFTMESH_NOT_UNICODE', 'An argument contains U+FFFD, which replaces all bytes that are not UTF-8. So two different ' +
+      'names can become the same. Convert the argument to UTF-8')
+  }
   try {
     const { values, positionals } = parseArgs({ args, options, allowPositionals: true, strict: true })
     return { values: { ...values, ...switches }, positionals }

@@ -1,6 +1,8 @@
 import { toString } from 'uint8arrays/to-string'
 import { ConflictError, InvalidArgumentError } from '../errors.js'
-import { checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, describe, toBytes, viewBytes } from '../base/arguments.js'
+import {
+  checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, describe, toBytes, toKeyBytes, viewBytes
+} from '../base/arguments.js'
 import { encodeKvCommand } from '../machine/kv/definitions/kv-command.js'
 import { MAX_KEY_TTL, MAX_LEASE_TTL, MAX_RANGE_DELETE, MIN_LEASE_TTL } from '../machine/kv/commands/kv-types.js'
 import { MAX_TXN_OPS } from '../machine/kv/commands/txn-codec.js'
@@ -46,7 +48,7 @@ export function toText (bytes: Uint8Array): string {
 }
 
 export function toKey (key: unknown): Uint8Array {
-  const bytes = toBytes(key, 'The key')
+  const bytes = toKeyBytes(key, 'The key')
   if (bytes.byteLength === 0) throw new InvalidArgumentError('The key is empty: a key has at least one byte')
   return bytes
 }
@@ -226,7 +228,7 @@ function batchOp (operation: BatchOperation | undefined, what: string, kinds: st
   const type: unknown = operation?.type
   if (operation === undefined || (type !== 'set' && type !== 'delete')) throw new InvalidArgumentError(`${kinds}, got ${describe(type)}`)
   checkOptions(operation, type === 'set' ? ['type', 'key', 'value', 'lease', 'ttl'] : ['type', 'key'], what)
-  const key = toBytes(operation.key, `The key of ${what}`)
+  const key = toKeyBytes(operation.key, `The key of ${what}`)
   if (key.byteLength === 0) throw new InvalidArgumentError(`The key of ${what} is empty: a key has at least one byte`)
   if (operation.type === 'delete') return { type: 'delete', key }
   return { type: 'put', key, value: viewBytes(operation.value, `The value of ${what}`), ...lifetimeOf(operation) }
@@ -256,7 +258,7 @@ function txnOp (op: TxnOperation, what: string, clock: Clock): TxnOp {
       checkOptions(op, ['type', 'prefix', 'value', 'lease'], what)
       return {
         type: 'append',
-        prefix: toBytes(op.prefix, `The prefix of ${what}`),
+        prefix: toKeyBytes(op.prefix, `The prefix of ${what}`),
         value: viewBytes(op.value, `The value of ${what}`),
         ...leaseOf(op.lease)
       }

@@ -1,8 +1,10 @@
 import { isDate } from '../../base/realms.js'
 import { InvalidArgumentError, TooLargeError } from '../../errors.js'
 import { checkBoolean, checkDuration, checkInteger, checkOneOf, checkOptions, describe, toBytes } from '../../base/arguments.js'
+import { warnIfUnixSeconds } from '../shared/unix-seconds.js'
 import { checkName } from '../shared/names.js'
 import { checkCron, isTimeZone, MIN_EVERY_MS, ticksOf } from './schedule.js'
+import { dialectWarning } from './dialects.js'
 import { advanced, aheadBy, rewound, ticksOutside } from './rewind.js'
 import { FORMS, parseTime } from '../../base/values.js'
 import { warnOnce } from '../../base/warn.js'
@@ -174,6 +176,7 @@ function toSchedule (schedule: Schedule, timeZone: string | undefined, now: numb
   if ('every' in schedule) return { every: checkEvery(schedule.every) }
   const at = typeof schedule.at === 'string' ? parseTime(schedule.at) : schedule.at
   if (at === undefined) throw new InvalidArgumentError(`at must be ${FORMS.time}, got ${describe(schedule.at)}`)
+  warnIfUnixSeconds(at, 'The time at of a job')
   return { at: checkInteger(isDate(at) ? at.getTime() : at, 0, MAX_TIME, 'at') }
 }
 
@@ -182,6 +185,8 @@ function toCron (cron: string, timeZone: string, now: number): StoredSchedule {
   checkCron(cron, timeZone)
   const schedule = { cron, timeZone }
   if (ticksOf(schedule).next(now) === undefined) throw new InvalidArgumentError(`"${cron}" is never due: choose a date that exists`)
+  const warning = dialectWarning(cron, timeZone)
+  if (warning !== undefined) warnOnce('RAFTMESH_CRON_DIALECT', warning)
   return schedule
 }
 

@@ -1,6 +1,7 @@
 import { Cron } from 'croner'
 import { describe } from '../../base/arguments.js'
 import { InvalidArgumentError, TooLargeError } from '../../errors.js'
+import { adviceForAws } from './dialects.js'
 
 /** A schedule as it is stored. Times are in ms since 1970. */
 export type StoredSchedule =
@@ -105,7 +106,8 @@ export function checkCron (expression: string, timeZone: string): void {
   } catch (cause) {
     const isName = expression.trim().startsWith('@')
     const reason = isName ? 'the names are @yearly, @monthly, @weekly, @daily and @hourly' : (cause as Error).message
-    throw new InvalidArgumentError(`${describe(expression)} is not a cron expression: ${reason}`, { cause })
+    const advice = [reason.replace(/\.$/, ''), adviceForAws(expression) ?? []].flat().join('. ')
+    throw new InvalidArgumentError(`${describe(expression)} is not a cron expression: ${advice}`, { cause })
   }
 }
 

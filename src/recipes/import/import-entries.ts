@@ -1,8 +1,9 @@
 import { isBytes } from '../../base/realms.js'
 import { InvalidArgumentError, QuotaExceededError, TooLargeError } from '../../errors.js'
-import { checkBoolean, checkDuration, describe, toBytes } from '../../base/arguments.js'
+import { checkBoolean, checkDuration, describe, toBytes, toKeyBytes } from '../../base/arguments.js'
 import { MAX_COMMAND_BYTES, MAX_KEY_TTL } from '../../base/size-limits.js'
 import { warnOnce } from '../../base/warn.js'
+import { isUnixSeconds } from '../shared/unix-seconds.js'
 import type { Duration } from '../../base/values.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { KeyValue, Value } from '../key-value.js'
@@ -72,11 +73,12 @@ export async function importEntries (
       throw new TooLargeError(`Cannot import entry ${written + 1}: it has ${size} bytes, and no namespace accepts more than ` +
         `${MAX_COMMAND_BYTES}. ${written} entries were written before`)
     }
-    const [key, value] = [toBytes(entry.key, 'A key'), toBytes(entry.value, 'A value')]
+    const [key, value] = [toKeyBytes(entry.key, 'A key'), toBytes(entry.value, 'A value')]
     if (batch.length === BATCH_ENTRIES || bytes + size > BATCH_BYTES) await write()
     const isPermanent = ignoreTtl || (entry.ttl ?? -1) === -1
     const ttl = isPermanent ? undefined : checkTtl(entry.ttl, `The ttl of entry ${written + batch.length + 1}`)
     if (ttl !== undefined) Object.assign(ttls, { count: ttls.count + 1, shortestMs: Math.min(ttls.shortestMs, ttl) })
+    warnIfDate(ttl)
     batch.push({ type: 'set', key, value, ...ttl === undefined ? {} : { ttl } })
     bytes += size
   }
@@ -89,6 +91,14 @@ function warnOfShortTtls ({ count, shortestMs }: { count: number, shortestMs: nu
   if (shortestMs >= PLAUSIBLE_TTL_MS) return
   warnOnce('RAFTMESH_DURATION_UNIT', `${count} imported keys expire, the first after ${shortestMs} ms, because their entries have a ` +
     'field ttl. If it means something else, import them again with the option ignoreTtl')
+}
+
+/** DynamoDB and others store the date of the expiry as `ttl`. Whole hours were meant as a duration. */
+function warnIfDate (ttl = 0): void {
+  const when = isUnixSeconds(ttl / 1_000) ? 'decades' : isUnixSeconds(ttl) && ttl % 3_600_000 !== 0 ? 'about three weeks' : undefined
+  if (when === undefined) return
+  warnOnce('RAFTMESH_DURATION_UNIT', `The ttl of an imported entry is read as the ms that are left, so its key expires in ${when}. ` +
+    'If it is a date, convert it to the time that is left, and import again')
 }
 
 /** Returns a ttl in ms. `what` begins the message of the InvalidArgumentError. */

@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer'
 import { checkOneOf, checkOptions, describe } from '../../base/arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { JsonSource, stringOf } from '../../base/json-source.js'
@@ -87,6 +88,9 @@ async function * textOf (source: AsyncIterable<Uint8Array | string>, decoder: Te
 interface ParsedObject { readonly line: number, readonly fields: SourceFields, readonly isOpen: boolean }
 
 class EntryParser {
+  /** What the texts of all plain entries so far look like. */
+  #texts: 'unpadded base64' | 'base64' | 'other' = 'unpadded base64'
+
   constructor (
     private readonly json: JsonSource, private readonly format: EntryFormat | undefined, private readonly ignored: readonly string[]
   ) {}
@@ -111,6 +115,10 @@ class EntryParser {
     if (next !== undefined && !this.ignored.includes('next')) {
       throw new InvalidArgumentError(`Line ${lastPage?.line} has only some of the keys ("${next}"): append the following pages, ` +
         'or accept that with --ignore-field next (option ignoreFields)')
+    }
+    if (this.#texts === 'base64' && this.format === undefined) {
+      warnOnce('RAFTMESH_BASE64', 'All imported values look like base64, and are stored as they are. If they come from etcd or Consul, ' +
+        'decode them with --format etcd or --format consul. Otherwise confirm them with --format plain (option format)')
     }
   }
 
@@ -177,6 +185,7 @@ class EntryParser {
     const isEmpty = format === 'etcd' && !fields.has('value')
     const value = format === 'plain' ? plainField(object, 'value') : isEmpty ? new Uint8Array(0) : bytesOf(object, 'value')
     if (key === undefined || key.length === 0 || value === undefined) throw incomplete(line, fields)
+    if (this.#texts !== 'other') this.#noteText(value)
     const isRow = format === 'plain' && fields.has('modRevision')
     this.#checkFields(line, fields, (name, source) => {
       return KNOWN[format].includes(name) || UNSET[format].get(name)?.includes(source) === true || (isRow && ROW_FIELDS.includes(name))
@@ -186,6 +195,13 @@ class EntryParser {
     }
     const ttl = this.ignored.includes('ttl') ? undefined : ttlOf(object)
     return ttl === undefined ? { key, value } : { key, value, ttl }
+  }
+
+  /** A filter such as jq drops the fields by which an export is recognized. Short words are base64 too, so one must be padded text. */
+  #noteText (value: string | Uint8Array): void {
+    const bytes = Buffer.from(typeof value === 'string' ? value : '', 'base64')
+    if (bytes.toString('base64') !== value) this.#texts = 'other'
+    else if (value.endsWith('=') && isUtf8(bytes)) this.#texts = 'base64'
   }
 
   #checkFields (line: number, fields: SourceFields, isKnown: (name: string, source: string) => boolean): void {

@@ -1,0 +1,83 @@
+import { afterAll, beforeAll, expect, it, vi } from 'vitest'
+import { serveHttp } from '../../src/gateway/index.js'
+import { queueKeys } from '../../src/machine/kv/rules/queue-rows.js'
+import { runCli } from '../support/cli-process.js'
+import { HttpCaller } from '../support/http-caller.js'
+import { LocalNodes } from '../support/local-nodes.js'
+import type { HttpServer } from '../../src/gateway/index.js'
+import type { Cluster } from '../../src/index.js'
+
+const SECRET = 'the secret of the gateway in this test'
+const NS = '/raft/callers'
+
+let nodes: LocalNodes
+let cluster: Cluster
+let server: HttpServer
+const http = new HttpCaller(() => [server.url], SECRET)
+
+beforeAll(async () => {
+  nodes = await LocalNodes.start(['a'])
+  cluster = await nodes.all[0].join(NS, { preset: 'local', bootstrap: { mode: 'force' }, encryptionKey: crypto.getRandomValues(new Uint8Array(32)) })
+  await cluster.waitForLeader({ signal: AbortSignal.timeout(60_000) })
+  server = await serveHttp(nodes.all[0], { secret: SECRET, namespaces: [NS] })
+})
+afterAll(async () => {
+  await server.close()
+  await nodes[Symbol.asyncDispose]()
+})
+
+it('a change over HTTP keeps the history of a configuration', async () => {
+  const config = cluster.config('shop', { history: 1_000 })
+  await config.create('k', 'v')
+  for (let expectedVersion = 1; expectedVersion < 120; expectedVersion++) await config.update('k', 'v', { expectedVersion })
+  await http.json(`/v1/config/shop/k?ns=${NS}`, { method: 'PUT', body: 'w', headers: { 'if-match': '"120"' } })
+  expect(await config.history('k')).toHaveLength(121)
+})
+
+it('a backlog of one queue does not delay another one', async () => {
+  const at = Date.now() + 1_000
+  const push = (queue: string, at: number) => ({ type: 'push', queue, value: 'v', at }) as const
+  await cluster.txn({ then: [...Array.from({ length: 3_000 }, () => push('backlog', at)), push('other', at + 1)] })
+  await expect.poll(async () => (await cluster.queue('backlog').counts()).ready, { timeout: 60_000 }).toBe(3_000)
+  const [other, last] = await Promise.all([queueKeys('other').item('ready', 1), queueKeys('backlog').item('ready', 3_000)].map(async key => {
+    return (await cluster.read(key)).row?.createRevision ?? Infinity
+  }))
+  expect(other).toBeLessThan(last)
+})
+
+it('the number of permits can change without a stop, as the guide says', async () => {
+  const held = { now: 0, most: 0 }
+  const steps = [[['db', 2]], [['db', 2], ['db-3', 3]], [['db-3', 3]]] as const
+  async function work (step: number): Promise<void> {
+    const permits = []
+    for (const [name, count] of steps[step]) permits.push(await cluster.semaphore(name, count).acquire())
+    held.most = Math.max(held.most, ++held.now)
+    await cluster.increment('work')
+    held.now--
+    for (const permit of permits) await permit.release()
+  }
+  for (const [step, limit] of [[0, 2], [1, 3]]) {
+    await Promise.all(Array.from({ length: 20 }, async (_, i) => { await work(step + i % 2) }))
+    expect(held.most).toBeLessThanOrEqual(limit)
+  }
+})
+
+it('a schedule from AWS gets a warning over HTTP', async () => {
+  using warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  const put = async (schedule: string): Promise<unknown> => {
+    return (await http.json(`/v1/cron/noon?ns=${NS}`, { method: 'PUT', body: { schedule, delivery: 'at-most-once' } })).warning
+  }
+  expect([await put('0 13 * * ? *'), await put('0 13 * * *')]).toEqual([expect.stringContaining('write "0 13 * * *"'), undefined])
+  expect(warning).toHaveBeenCalledOnce()
+})
+
+it('names that become one cause a warning', async () => {
+  using warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  await cluster.set('whole 😀', 'half \ud83d')
+  expect(warning).not.toHaveBeenCalled()
+  await cluster.set('half \ud83d', 'v')
+  await cluster.publish('half \ud83d', 'v')
+  expect(await cluster.getText('half \ud83e')).toBe('v')
+  expect(warning.mock.calls.map(([text]) => String(text).slice(0, 21))).toEqual(['A key contains half o', 'A topic contains half'])
+  expect((await runCli(['get', NS, 'caf\ufffd', '--help'])).err).toContain('RAFTMESH_NOT_UNICODE')
+})

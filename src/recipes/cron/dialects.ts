@@ -1,0 +1,51 @@
+/** AWS and Quartz number these from 1. Cron numbers them from 0. */
+const DAYS = ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT']
+
+/** The highest minute, hour, day of the month and month. */
+const LAST_VALUES = [59, 23, 31, 12]
+
+/** Abbreviations that name one time zone everywhere. */
+const CLEAR_ZONES = /^(UTC|UCT|GMT|[CEMW]ET|PRC|ROC|ROK|JST)$/i
+
+/** Returns a warning if a schedule seems to come from another tool, in which it has another meaning. */
+export function dialectWarning (expression: string, timeZone: string): string | undefined {
+  const warnings = [aboutFields(expression), aboutZone(timeZone)].filter(text => text !== undefined)
+  return warnings.length === 0 ? undefined : warnings.join('. ')
+}
+
+/** Returns what to write instead of an expression of AWS, or undefined if it is none. */
+export function adviceForAws (expression: string): string | undefined {
+  const fields = fieldsOf(expression)
+  // AWS has a `?` in one of its two fields of days. With seconds in front, these would be the hour and the month.
+  if (fields.length !== 6 || (fields[2] !== '?' && fields[4] !== '?')) return undefined
+  // croner refuses a step after a single number.
+  const ranges = LAST_VALUES.map((last, i) => fields[i].replaceAll(/(?<=^|,)(\d+)\//g, `$1-${last}/`))
+  const five = [...ranges, withNames(fields[4])].join(' ').replaceAll('?', '*')
+  const year = fields[5] === '*' ? '' : ', which runs in every year'
+  return `If it is a schedule from AWS, whose last field is the year, write "${five}"${year}`
+}
+
+function aboutFields (expression: string): string | undefined {
+  const fields = fieldsOf(expression)
+  const aws = adviceForAws(expression)
+  if (aws !== undefined) {
+    const [second, minute, hour] = fields.map(field => field.replace('?', '*'))
+    return `The schedule "${expression}" is read with seconds in front: second ${second}, minute ${minute}, hour ${hour}. ${aws}`
+  }
+  const weekdays = fields.at(-1) ?? ''
+  if (fields.at(-3) !== '?' || withNames(weekdays) === weekdays || weekdays.includes('0')) return undefined
+  return `The schedule "${expression}" is read with 1 for Monday. If it comes from Quartz or AWS, where 1 is Sunday, write ` +
+    `"${[...fields.slice(0, -1), withNames(weekdays)].join(' ')}". Otherwise write * in the place of ?`
+}
+
+function aboutZone (timeZone: string): string | undefined {
+  if (!/^[a-z]{3}$/i.test(timeZone) || CLEAR_ZONES.test(timeZone)) return undefined
+  const read = new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone
+  const meaning = read.includes('/') ? read : 'a zone without summer time'
+  return `The time zone "${timeZone}" is read as ${meaning}. Write the IANA name of the zone that you mean, such as Europe/London`
+}
+
+const fieldsOf = (expression: string): string[] => expression.trim().split(/\s+/)
+
+/** Replaces the days of the week, counted from Sunday as 1. A number after `#` or `/` is no day. */
+const withNames = (weekdays: string): string => weekdays.replaceAll(/(?<![#/\d])[1-7](?!\d)/g, day => DAYS[Number(day) - 1])

@@ -1,0 +1,86 @@
+import { Readable } from 'node:stream'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { dialectWarning } from '../../src/recipes/cron/dialects.js'
+import { ticksOf } from '../../src/recipes/cron/schedule.js'
+import { importEntries } from '../../src/recipes/import/import-entries.js'
+import { parseEntries } from '../../src/recipes/import/parse-entries.js'
+import { World } from './support/world.js'
+import type { SimClient } from './support/client.js'
+import type { ParseEntriesOptions } from '../../src/recipes/import/parse-entries.js'
+
+const warnings: string[] = []
+let world: World
+let client: SimClient
+beforeEach(() => {
+  world = new World()
+  client = world.client()
+  warnings.length = 0
+  const spy = vi.spyOn(process, 'emitWarning').mockImplementation(text => { warnings.push(String(text)) })
+  return () => { spy.mockRestore() }
+})
+afterEach(() => { world.close() })
+
+const delivery = 'at-most-once'
+
+describe('a schedule of another tool', () => {
+  it('keeps its meaning, and causes a warning', async () => {
+    const { next } = await world.run(client.cron.add({ name: 'j', schedule: '0 12 * * ? *', delivery }))
+    expect(Number(next) - world.clock.wall()).toBeLessThanOrEqual(3_600_000)
+    expect(warnings).toEqual([expect.stringMatching(/second 0, minute 12, hour \*\. If it is a schedule from AWS.* write "0 12 \* \* \*"$/)])
+  })
+
+  it.each([
+    ['0 18 ? * 2-6 *', '0 18 * * MON-FRI', '2027-01-01T18:00'],
+    ['*/5 * * * ? *', '*/5 * * * *', '2027-01-01T00:05'],
+    ['0 0 12 ? * 2', '0 0 12 ? * MON', '2027-01-04T12:00'],
+    ['0 0 12 ? * 6#3', '0 0 12 ? * FRI#3', '2027-01-15T12:00'],
+    ['0 0 12 ? * 6L', '0 0 12 ? * FRIL', '2027-01-29T12:00'],
+    ['0 12 ? * 1,7', '0 12 ? * SUN,SAT', '2027-01-02T12:00']
+  ])('%s is translated to %s', (given, cron, first) => {
+    expect(dialectWarning(given, 'UTC')).toContain(`write "${cron}"`)
+    expect(dialectWarning(cron, 'UTC')).toBeUndefined()
+    expect(ticksOf({ cron, timeZone: 'UTC' }).next(Date.UTC(2027, 0, 1))).toBe(Date.parse(`${first}Z`))
+  })
+
+  it.each([['0 18 ? * MON-FRI *', '0 18 * * MON-FRI'], ['5/15 * * * ? *', '5-59/15 * * * *']])('%s is refused with advice', async (schedule, cron) => {
+    await expect(world.run(client.cron.add({ name: 'j', schedule, delivery }))).rejects.toThrow(`write "${cron}"`)
+    await world.run(client.cron.add({ name: 'j', schedule: cron, delivery }))
+  })
+
+  it('is not suspected without a sign of it', () => {
+    for (const cron of ['0 12 * * *', '0 12 * * * *', '0 0 12 * * ?', '0 0 12 * * 2', '0 0 12 ? * 0-4', '@daily']) expect(dialectWarning(cron, 'UTC')).toBeUndefined()
+    for (const zone of ['utc', 'CET', 'Europe/London']) expect(dialectWarning('@daily', zone)).toBeUndefined()
+    expect(dialectWarning('@daily', 'BST')).toContain('is read as Asia/Dhaka')
+  })
+})
+
+it('a date in seconds causes a warning, and one in ms does not', async () => {
+  for (const [at, count] of [[1, 0], [world.clock.wall() + 5_000, 0], [1_800_000_000, 2]]) {
+    await world.run(client.queue('q').push('v', { at }))
+    await world.run(client.cron.add({ name: `j${at}`, schedule: { at }, delivery }))
+    expect(warnings).toEqual(Array.from({ length: count }, () => expect.stringContaining('multiply it by 1,000')))
+  }
+})
+
+describe('an import', () => {
+  async function importLines (entries: object[], options?: ParseEntriesOptions): Promise<void> {
+    await world.run(importEntries(client, parseEntries(Readable.from(entries.map(entry => JSON.stringify(entry))), options)))
+  }
+
+  it('warns of values that a filter has taken out of an export', async () => {
+    const encoded = [{ key: 'a', value: btoa('one') }, { key: 'b', value: btoa('three') }, { key: 'bytes', value: '/w==' }]
+    await importLines(encoded, { format: 'plain' })
+    await importLines([...encoded, { key: 'c', value: 'some text' }])
+    await importLines([{ key: 'a', value: 'AAAA' }])
+    expect(warnings).toEqual([])
+    await importLines(encoded)
+    expect([warnings, await world.run(client.getText('b'))]).toEqual([[expect.stringContaining('look like base64')], btoa('three')])
+  })
+
+  it('warns of a ttl that is a date', async () => {
+    await importLines([{ key: 'a', value: 'v', ttl: '21d' }])
+    expect(warnings).toEqual([])
+    await importLines([{ key: 'a', value: 'v', ttl: 1_798_740_000 }, { key: 'b', value: 'v', ttl: 1_798_740_000_000 }])
+    expect(warnings).toEqual([expect.stringContaining('in about three weeks'), expect.stringContaining('in decades')])
+  })
+})
