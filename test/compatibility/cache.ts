@@ -3,8 +3,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, readdir, rename, rm } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { setTimeout } from 'node:timers/promises'
-import { tryLock } from '../support/file-lock.js'
+import { waitForLock } from '../support/file-lock.js'
 
 type Fill = (directory: string) => Promise<void>
 
@@ -49,13 +48,5 @@ async function attempt (entry: string, attempts: string, fill: Fill): Promise<vo
     await rename(directory, entry)
   } finally {
     for (const name of await readdir(attempts)) await rm(join(attempts, name), { recursive: true, force: true })
-  }
-}
-
-async function waitForLock (path: string): Promise<{ close: () => Promise<void> }> {
-  while (true) {
-    const held = await tryLock(path)
-    if (held !== undefined) return held
-    await setTimeout(200)
   }
 }

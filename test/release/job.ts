@@ -24,7 +24,7 @@ export interface Outcome {
   readonly again: readonly string[]
 }
 
-/** Time without any output after which a job counts as hanging, in ms. The old programs of one release can take longer than this. */
+/** Time without any output after which a job counts as hanging, in ms. */
 const LIMIT_MS = 60 * 60_000
 /** Time for a job to clean up after SIGTERM, in ms. */
 const GRACE_MS = 10_000

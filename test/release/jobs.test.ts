@@ -4,7 +4,8 @@ import { expect, it } from 'vitest'
 import { root } from '../compatibility/old-version.js'
 import { allJobs, chooseJobs } from './jobs.js'
 
-const jobs = allJobs(root)
+const files = ['integration/long/api/memory.test.ts', 'integration/long/mesh/old-mesh.test.ts'].map(file => ({ commit: 'afcfc12', file }))
+const jobs = allJobs(root, { folder: 'projects', files })
 const names = (...only: string[]): string[] => chooseJobs(jobs, only).map(({ name }) => name)
 
 it('has one job for each long file, and for each kind of proof', () => {
@@ -20,4 +21,10 @@ it('chooses a part or a file after the preparation, and names the parts after a 
   expect(names('simulation')).toEqual(['prepare', 'fixed-seeds', 'fresh-seeds'])
   expect(names('integration', 'integration/long/api/sessions')).toEqual(['prepare', 'integration', 'integration/long/api/sessions.test.ts'])
   expect(() => names('mutant')).toThrow(/no part "mutant": choose from .*mutants/)
+})
+
+it('treats each file of an earlier release like its counterpart of today', () => {
+  expect(chooseJobs(jobs, ['afcfc12/']).slice(1)).toMatchObject([
+    { part: 'old-programs', name: `afcfc12/${files[0].file}`, isAlone: true }, { isAlone: false, env: { MESH_HOURS: '10' } }
+  ])
 })

@@ -13,10 +13,10 @@ const PARTS: ReadonlyArray<readonly [part: string, files: RegExp]> = [
 ]
 
 /** These load the whole machine on purpose, or judge how long a bystander waits. */
-const ALONE = /^overload\/|^membership\/starved-formation/
+const ALONE = /(^|\/)(overload\/|membership\/starved-formation|api\/memory\.)/
 
 /** The longest files start first, so that none of them runs by itself at the end. */
-const EARLY = /^old-programs|^mesh\/(old-mesh|foundings)|^runtimes\/|^upgrade/
+const EARLY = /^mesh\/(old-mesh|foundings)|^runtimes\/|^upgrade/
 
 /** Shorter lengths of the soaks. `npm run test:long` has the full ones. */
 const SOAKS: Readonly<Record<string, Job['env']>> = {
@@ -33,8 +33,11 @@ const vitest = (...args: string[]): string[] =>
 /** Makes what several jobs need. Every choice of jobs begins with it. */
 export const PREPARE: Job = { part: 'prepare', name: 'prepare', command: ['node', 'dist/test/release/prepare.js'], isAlone: true }
 
+/** The test files of earlier releases that have to run, and the folder in which their projects are made. */
+export interface OldFiles { readonly folder: string, readonly files: ReadonlyArray<{ readonly commit: string, readonly file: string }> }
+
 /** Returns all jobs of a release's proof, in the order in which they start. */
-export function allJobs (root: string): Job[] {
+export function allJobs (root: string, { folder, files }: OldFiles): Job[] {
   const whole = (part: string, command: string[], isAlone = false): Job => ({ part, name: part, command, isAlone })
   const faults = (...args: string[]): string[] => ['node', 'dist/integration/faults/main.js', ...args, '--seed', String(randomInt(1, 2 ** 31))]
   const simulation = ['node', '--enable-source-maps', 'dist/test/simulation/runner/main.js', '--jobs', '1']
@@ -45,10 +48,16 @@ export function allJobs (root: string): Job[] {
       part: PARTS.find(([, files]) => files.test(file))![0],
       name: `integration/long/${file}`,
       command: vitest('--project', 'long', `integration/long/${file}`),
-      // The old programs have their own copies of the soaks.
-      env: file.startsWith('old-programs/') ? Object.assign({}, ...Object.values(SOAKS)) as Job['env'] : SOAKS[file],
+      env: file.startsWith('old-programs/') ? { NO_OLD_FILES: '1' } : SOAKS[file],
       isAlone: ALONE.test(file)
     }))
+  const old = files.map(({ commit, file }): Job => ({
+    part: 'old-programs',
+    name: `${commit}/${file}`,
+    command: ['node', 'dist/test/release/old-file.js', folder, commit, file],
+    env: SOAKS[file.replace('integration/long/', '')],
+    isAlone: ALONE.test(file)
+  }))
   const jobs = [
     PREPARE,
     whole('integration', vitest('--project', 'integration'), true),
@@ -60,6 +69,7 @@ export function allJobs (root: string): Job[] {
     whole('mutants', ['node', '--enable-source-maps', 'dist/test/mutants/gate/main.js', '--jobs', '1']),
     whole('faults', faults('--minutes', '2')),
     ...long,
+    ...old,
     ...SPAWNED.map(file => ({ part: 'spawned', name: `spawned/${file}`, command: vitest('--project', 'spawned', file) }))
   ]
   return [...jobs.filter(job => job.isAlone === true), ...jobs.filter(job => job.isAlone !== true)]

@@ -1,7 +1,9 @@
 /** Runs every kind of proof on one revision. Exit code 0: all have passed. 1: not all. 2: it could not start. 130: interrupted. */
-import { availableParallelism } from 'node:os'
+import { chmodSync, mkdtempSync, realpathSync, rmSync } from 'node:fs'
+import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { selectFiles } from '../compatibility/old-programs/selection.js'
 import { root } from '../compatibility/old-version.js'
 import { count } from '../simulation/runner/arguments.js'
 import { tryLock } from '../support/file-lock.js'
@@ -12,17 +14,30 @@ import { hasSpareCpu } from './schedule.js'
 import type { Job } from './job.js'
 
 const USAGE = `npm run test:release -- [options]
-  --only PART      only this part, or this file or folder of integration/long/; may be given again
+  --only PART      only this part, or the jobs whose names begin with this path; may be given again
   --fresh          forget the results that the chosen jobs have on this revision
   --allow-skipped  pass although checks were skipped for a missing tool
   --jobs N         at most so many jobs at a time (two for each core)`
 
 /** Variables that choose other code, seeds or lengths for a test, or settings for a node. */
-const CHANGES_TESTS = /^(RAFTMESH_(?!TEST_CACHE)|MESH_|FLIP_|POOL_|FUZZ_|UPDATE_|UPGRADE_|BASELINE_|BENCH_|SOAK|SPAWN_NODES)|_(CHECKOUT|SEEDS?)$/
+const CHANGES_TESTS = /^(RAFTMESH_(?!TEST_CACHE)|MESH_|FLIP_|POOL_|FUZZ_|UPDATE_|UPGRADE_|BASELINE_|BENCH_|SOAK|SPAWN_NODES|NO_OLD_FILES)|_(CHECKOUT|SEEDS?)$/
 
 const print = (line: string): void => { process.stdout.write(`${line}\n`) }
 
-function parseOptions (): { jobs: Job[], atOnce: number, isFresh: boolean, allowsSkipped: boolean } {
+/** Returns a folder that lasts as long as this process. An old test runs the command line there as another user. */
+function temporaryFolder (): string {
+  const folder = realpathSync(mkdtempSync(join(tmpdir(), 'raftmesh-old-programs-')))
+  chmodSync(folder, 0o755)
+  process.once('exit', () => { rmSync(folder, { recursive: true, force: true }) })
+  return folder
+}
+
+async function listJobs (): Promise<Job[]> {
+  const files = [...await selectFiles()].flatMap(([{ commit }, { distinct }]) => distinct.map(file => ({ commit, file })))
+  return allJobs(root, { folder: temporaryFolder(), files })
+}
+
+async function parseOptions (): Promise<{ jobs: Job[], isAll: boolean, atOnce: number, isFresh: boolean, allowsSkipped: boolean }> {
   const flag = { type: 'boolean', default: false } as const
   try {
     const { values } = parseArgs({ options: { only: { type: 'string', multiple: true }, jobs: { type: 'string' }, fresh: flag, 'allow-skipped': flag, help: flag } })
@@ -31,14 +46,16 @@ function parseOptions (): { jobs: Job[], atOnce: number, isFresh: boolean, allow
       process.exit(0)
     }
     const atOnce = count('--jobs', values.jobs, 2 * availableParallelism(), 1)
-    return { jobs: chooseJobs(allJobs(root), values.only ?? []), atOnce, isFresh: values.fresh, allowsSkipped: values['allow-skipped'] }
+    const all = await listJobs()
+    const jobs = chooseJobs(all, values.only ?? [])
+    return { jobs, isAll: jobs.length === all.length, atOnce, isFresh: values.fresh, allowsSkipped: values['allow-skipped'] }
   } catch (error) {
     process.stderr.write(`${(error as Error).message}\n\n${USAGE}\n`)
     process.exit(2)
   }
 }
 
-const { jobs, atOnce, isFresh, allowsSkipped } = parseOptions()
+const { jobs, isAll, atOnce, isFresh, allowsSkipped } = await parseOptions()
 const [revision, hasChanged] = [revisionOf(root), watchRevision(root)]
 const results = new Results(join(root, '.release', `${revision}-node${process.versions.node}`))
 const lock = await tryLock(join(root, '.release', 'lock'))
@@ -64,6 +81,6 @@ const hasPassed = await prove(jobs, {
   objection: () => hasChanged() ? 'A file has changed during the run, so it ends here.' : undefined,
   signal: interrupted.signal
 })
-print(`${revision}: ${hasPassed ? 'passed' : 'NOT passed'}${jobs.length < allJobs(root).length ? ' (only the chosen jobs)' : ''}`)
+print(`${revision}: ${hasPassed ? 'passed' : 'NOT passed'}${isAll ? '' : ' (only the chosen jobs)'}`)
 await lock.close()
 process.exitCode = interrupted.signal.aborted ? 130 : hasPassed ? 0 : 1

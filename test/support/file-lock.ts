@@ -1,3 +1,4 @@
+import { setTimeout } from 'node:timers/promises'
 import { ClassicLevel } from 'classic-level'
 
 /**
@@ -12,5 +13,13 @@ export async function tryLock (path: string): Promise<Pick<ClassicLevel, 'close'
   } catch (error) {
     if ((error as { cause?: { code?: string } }).cause?.code !== 'LEVEL_LOCKED') throw error
     return undefined
+  }
+}
+
+export async function waitForLock (path: string): Promise<{ close: () => Promise<void> }> {
+  while (true) {
+    const held = await tryLock(path)
+    if (held !== undefined) return held
+    await setTimeout(200)
   }
 }

@@ -57,6 +57,12 @@ const edits: Release['edits'] = [
     reason: 'a node that waits for its group prints the warning [RAFTMESH_WAITING], which the test would take for the list of keys'
   },
   {
+    file: 'integration/sessions.test.ts',
+    from: "await back.call('join', { namespace: NS, options })",
+    to: "await back.call('join', { namespace: NS, options: { ...options, timeouts: { request: 20_000 } } })",
+    reason: 'the test gives a restarted member 20 s to catch up, but in that release too, a read ends with the timeout of requests'
+  },
+  {
     file: 'integration/recovery.test.ts',
     from: "['raftmesh 3', 'raftmesh 5']",
     to: "['raftmesh 3', expect.stringMatching(/^raftmesh ([6-9]|[1-9][0-9]+)$/)]",

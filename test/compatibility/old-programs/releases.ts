@@ -201,3 +201,9 @@ export const NOT_APPLICABLE = new RegExp([
 ].join('|'))
 
 export const RELEASES: readonly Release[] = [baseline, set5, set7, set10, set11]
+
+export function releaseOf (commit: string): Release {
+  const release = RELEASES.find(candidate => candidate.commit === commit)
+  if (release === undefined) throw new Error(`${commit} is no release: add it to test/compatibility/old-programs/releases.ts`)
+  return release
+}

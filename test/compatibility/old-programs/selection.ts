@@ -23,7 +23,8 @@ export interface Selection {
   readonly distinct: readonly string[]
 }
 
-export async function selectFiles (wanted: Release): Promise<Selection> {
+/** Returns the selections of a release and of all newer ones that this clone has. */
+export async function selectFiles (oldest: Release = RELEASES[0]): Promise<Map<Release, Selection>> {
   const replaceHelpers = helperReplacer()
   const today = replaceHelpers(readWorkingTree())
   const current = new Fingerprints(today)
@@ -43,8 +44,9 @@ export async function selectFiles (wanted: Release): Promise<Selection> {
     return { all, files, distinct }
   }
 
-  for (const release of RELEASES.slice(RELEASES.indexOf(wanted) + 1).reverse()) if (await hasCommit(release.commit)) select(release)
-  return select(wanted)
+  const selections = new Map<Release, Selection>()
+  for (const release of RELEASES.slice(RELEASES.indexOf(oldest)).reverse()) if (await hasCommit(release.commit)) selections.set(release, select(release))
+  return selections
 }
 
 const testsIn = (tree: Tree): string[] => [...tree.keys()].filter(file => /^(integration|examples)\/.*\.test\.ts$/.test(file))
