@@ -76,7 +76,7 @@ const plainCommand: fc.Arbitrary<KvCommand> = fc.oneof(
     prefix: key.map(rest => Uint8Array.of(0, ...rest)), value, uniform: fc.constant(true as const)
   }),
   fc.record({ type: type('tick') }),
-  fc.record({ type: type('shared-tick'), date: count, entries: fc.array(value, { maxLength: 3 }) }, { requiredKeys: ['type', 'entries'] }),
+  fc.record({ type: type('shared-tick'), date: fc.integer({ min: 0, max: 2 ** 50 }), entries: fc.array(value, { maxLength: 3 }) }, { requiredKeys: ['type', 'entries'] }),
   fc.record({ type: type('date-tick'), date: fc.integer({ min: 0, max: 2 ** 50 }) }),
   fc.record({ type: type('revoke'), leases: fc.array(lease, { maxLength: 6 }), expired: fc.constant(true), noted: fc.constant(true as const) }),
   fc.record({ type: type('compact'), revision: count }),
