@@ -124,7 +124,8 @@ describe('a peer whose role is taken away', () => {
       client.election('line').campaign('peer', { ttl: DAY }),
       client.doubleBarrier('line', 2).enter({ ttl: DAY })
     ])
-    await expect.poll(async () => await rowsUnder('\0'), wait).toBe(places + 4)
+    // The ticket of a double barrier has a note.
+    await expect.poll(async () => await rowsUnder('\0'), wait).toBe(places + 5)
     await takeRoleAway()
     for (const result of await waits) expect(result).toMatchObject({ reason: expect.any(NotAuthorizedError) })
     await expect.poll(async () => (await clusters[0].leases.list()).length, wait).toBe(before)

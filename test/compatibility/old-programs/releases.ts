@@ -190,7 +190,16 @@ const set11: Release = {
     'integration/long/wire/mdns.test.ts': 'replaces a dependency with a mock, which does not reach the build',
     'integration/long/upgrade-quota.test.ts': OTHER_COMMIT,
     'integration/long/upgrade-set-10.test.ts': OTHER_COMMIT
-  }
+  },
+  edits: [
+    ...set10.edits,
+    {
+      file: 'integration/security/lease-rights.test.ts',
+      from: 'toBe(places + 4)',
+      to: 'toBe(places + 5)',
+      reason: 'a participant of a double barrier has a second row, with which it confirms that it is there'
+    }
+  ]
 }
 
 /** Matches the old tests that skip themselves on every machine, because they are meant for another row of their table. */
