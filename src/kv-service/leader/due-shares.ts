@@ -1,14 +1,14 @@
 import { byteString, isBefore, keyAfter, prefixEnd } from '../../base/bytes.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { dueSpan, isEntryOf, readTime } from '../../machine/kv/rules/clock.js'
-import { MAX_TICK_ENTRIES, ownerPrefix } from '../../machine/kv/rules/tick.js'
+import { ownerPrefix } from '../../machine/kv/rules/tick.js'
 import type { DueWatcherInit, TimedGroup } from './due-watcher.js'
 import type { DueIndex } from '../../machine/kv/rules/clock.js'
 
-/** More due entries than these are a backlog. It is also the smallest number of entries in one of its ticks. */
-export const FEW_ENTRIES = 100
-/** A tick of a backlog should take about this long to apply, in ms, unless its commit takes longer. */
-const TICK_MS = 80
+/** More due entries than these are a backlog. */
+const FEW_ENTRIES = 100
+/** Number of entries in one tick of a backlog. Others wait for a whole tick, but each tick also reads three ranges and needs a commit. */
+export const SHARED_ENTRIES = 500
 /** Maximum bytes of the keys in one tick. */
 const MAX_NAMED_BYTES = 256 * 1024
 /** Number of entries that one owner has in memory, and that one read returns. */
@@ -31,8 +31,7 @@ export class DueShares {
   /** All entries below this key belong to a share. Undefined without a backlog. */
   #end: Uint8Array | undefined
   /** The owners whose entries the last tick has named. */
-  #served: string[] = []
-  #limit = FEW_ENTRIES
+  readonly #served: string[] = []
 
   constructor (private readonly index: DueIndex, private readonly init: DueWatcherInit & { readonly group: TimedGroup }) {}
 
@@ -43,19 +42,14 @@ export class DueShares {
 
   /** Proposes a tick for what is due at `now`. `encode` gets the entries to name, or undefined for a plain tick. */
   async tick (now: number, encode: (entries: Uint8Array[] | undefined) => Uint8Array): Promise<void> {
-    const { group, clock } = this.init
+    const { group } = this.init
     const isShared = commandSetOf(group.status().configuration) >= NEEDED_SETS.sharedTicks
     const entries = !isShared ? undefined : await this.#next(now).catch((error: unknown) => {
       // The shares may lack entries now.
       this.#forget()
       throw error
     })
-    const began = clock.now()
     await group.propose([encode(entries)])
-    if (entries === undefined) return
-    const applyMs = group.lastApplyLagMs
-    const wantedMs = Math.max(TICK_MS, clock.now() - began - applyMs)
-    this.#limit = Math.min(Math.max(Math.floor(entries.length * wantedMs / Math.max(applyMs, 1)), FEW_ENTRIES), MAX_TICK_ENTRIES)
   }
 
   /** Returns the entries of the next tick, or undefined if there is no backlog. */
@@ -79,7 +73,6 @@ export class DueShares {
   #forget (): void {
     this.#shares.clear()
     this.#end = undefined
-    this.#limit = FEW_ENTRIES
   }
 
   /** Asks the state what is left, because a tick may end early, and callers remove entries too. */
@@ -142,7 +135,7 @@ export class DueShares {
     for (let round = 0, shares = [...this.#shares]; shares.length > 0; round++) {
       shares = shares.filter(([, { keys }]) => round < keys.length)
       for (const [owner, { keys }] of shares) {
-        if (entries.length === this.#limit || bytes >= MAX_NAMED_BYTES) return entries
+        if (entries.length === SHARED_ENTRIES || bytes >= MAX_NAMED_BYTES) return entries
         if (round === 0) this.#served.push(owner)
         entries.push(keys[round])
         bytes += keys[round].length

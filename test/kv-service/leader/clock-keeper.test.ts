@@ -5,7 +5,7 @@ import { NotLeaderError } from '../../../src/errors.js'
 import { encodeKvCommand, KvMachine } from '../../../src/machine/index.js'
 import { decodeCounters, queueKeys } from '../../../src/machine/kv/rules/queue-rows.js'
 import { ClockKeeper } from '../../../src/kv-service/leader/clock-keeper.js'
-import { FEW_ENTRIES } from '../../../src/kv-service/leader/due-shares.js'
+import { SHARED_ENTRIES } from '../../../src/kv-service/leader/due-shares.js'
 import { makeConfiguration } from '../../../src/raft/configuration.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'
 import { memberId } from '../../../src/wire/index.js'
@@ -139,12 +139,12 @@ class Group {
 describe('the keeper of the replicated clock', () => {
   it('pauses after a tick that took long to apply', async () => {
     const group = await Group.open(400)
-    const ops = Array.from({ length: FEW_ENTRIES + 1 }, (_, i) => ({ type: 'put' as const, key: bytes(`k${1_000 + i}`), value: bytes('v'), ttl: 10_000 }))
+    const ops = Array.from({ length: SHARED_ENTRIES + 1 }, (_, i) => ({ type: 'put' as const, key: bytes(`k${1_000 + i}`), value: bytes('v'), ttl: 10_000 }))
     await group.write({ type: 'batch', ops })
     await group.clock.advance(10_015)
     // The tick takes several turns of the event loop.
     await expect.poll(() => group.has('k1000'), { timeout: 60_000 }).toBe(false)
-    await group.expectLifetime(`k${1_000 + FEW_ENTRIES}`, 150, 100)
+    await group.expectLifetime(`k${1_000 + SHARED_ENTRIES}`, 150, 100)
   })
 
   it('ticks when a key is due, and has no timer and writes nothing while nothing waits', async () => {
@@ -385,35 +385,35 @@ describe('a backlog of due entries', () => {
 
   describe.each(KINDS)('of %s', (_, when) => {
     it.each([0, 1])('delays no other queue and no key, with %i ms between its items', async gap => {
-      const group = await Group.open(80)
+      const group = await Group.open()
       await push(group, 'q', 2_500, i => when(group, 10_000 + gap * i))
       await push(group, 'other', 1, () => when(group, 20_000))
       await group.set('key', 20_000)
       const found = await ticks(group, () => [group.ready, group.readyIn('other'), group.has('key')] as const, () => group.ready === 2_500)
-      expect(found.find(([, other, hasKey]) => other === 1 && !hasKey)?.[0]).toBeLessThanOrEqual(2 * FEW_ENTRIES)
+      expect(found.find(([, other, hasKey]) => other === 1 && !hasKey)?.[0]).toBeLessThanOrEqual(2 * SHARED_ENTRIES)
     })
 
     it('shares the ticks with a second one, and each keeps its order', async () => {
-      const group = await Group.open(80)
+      const group = await Group.open()
       await push(group, 'q', 2_100, i => when(group, 15_000 - 2 * i))
       await push(group, 'other', 1_200, i => when(group, 13_000 + i))
       const isInOrder = (): boolean => group.ready === 0 || group.state.rowNow(queueKeys('q').item('ready', 2_101 - group.ready)) !== undefined
       const found = await ticks(group, () => ({ q: group.ready, other: group.readyIn('other'), isInOrder: isInOrder() }), () => group.ready === 2_100)
-      expect(found.find(({ other }) => other === 1_200)?.q).toBeLessThanOrEqual(1_200 + FEW_ENTRIES)
+      expect(found.find(({ other }) => other === 1_200)?.q).toBeLessThanOrEqual(1_200 + SHARED_ENTRIES)
       expect(found.filter(({ isInOrder }) => !isInOrder)).toEqual([])
     })
   })
 
   it('of keys delays no queue', async () => {
-    const group = await Group.open(80)
+    const group = await Group.open()
     await group.write({ type: 'batch', ops: Array.from({ length: 1_500 }, (_, i) => ({ type: 'put', key: bytes(`k${1_000 + i}`), value: bytes('v'), ttl: 10_000 })) })
     await push(group, 'q', 1, () => ({ delay: 20_000 }))
-    const found = await ticks(group, () => [group.ready, group.has('k1200')], () => !group.has('k2499'))
+    const found = await ticks(group, () => [group.ready, group.has('k1700')], () => !group.has('k2499'))
     expect(found).toContainEqual([1, true])
   })
 
   it('of large items delays no other queue', async () => {
-    const group = await Group.open(80)
+    const group = await Group.open()
     await push(group, 'q', 120, () => ({ delay: 10_000 }), 100_000)
     await push(group, 'other', 1, () => ({ delay: 20_000 }))
     const found = await ticks(group, () => [group.ready, group.readyIn('other')], () => group.ready === 120)
@@ -421,20 +421,20 @@ describe('a backlog of due entries', () => {
   })
 
   it('delays no item that is pushed meanwhile for an earlier date', async () => {
-    const group = await Group.open(80)
+    const group = await Group.open()
     const at = group.clock.wall() + 10_000
-    await push(group, 'q', 2_000, () => ({ delay: 0, at }))
+    await push(group, 'q', 3_000, () => ({ delay: 0, at }))
     let pushing: Promise<void> | undefined
     const found = await ticks(group, () => {
       if (group.ready > 0) pushing ??= push(group, 'other', 1, () => ({ delay: 0, at: at + 1 }))
       return [group.ready, group.readyIn('other')]
-    }, () => group.ready === 2_000)
+    }, () => group.ready === 3_000)
     await pushing
-    expect(found.find(([, other]) => other === 1)?.[0]).toBeLessThanOrEqual(5 * FEW_ENTRIES)
+    expect(found.find(([, other]) => other === 1)?.[0]).toBeLessThanOrEqual(3 * SHARED_ENTRIES)
   })
 
   it('is handled by plain ticks while a member is too old', async () => {
-    const group = await Group.open(80)
+    const group = await Group.open()
     group.commandSet = 11
     await push(group, 'q', 1_100, () => ({ delay: 10_000 }))
     await push(group, 'other', 1, () => ({ delay: 20_000 }))
