@@ -40,7 +40,7 @@ export async function selectFiles (oldest: Release = RELEASES[0]): Promise<Map<R
     // An edit only makes a file fit to run here. If a newer file is the same as the original, the edit is not needed.
     const distinct = files.filter(file => !covered.has(written.of(file)) && !covered.has(edited.of(file)))
     // An older copy of the original would need the same edits.
-    for (const file of distinct) covered.add(edited.of(file)).add(written.of(file))
+    for (const file of files) covered.add(edited.of(file)).add(written.of(file))
     return { all, files, distinct }
   }
 
