@@ -1,30 +1,11 @@
-import { afterAll, beforeAll, expect, it, vi } from 'vitest'
-import { serveHttp } from '../../src/gateway/index.js'
+import { expect, it, vi } from 'vitest'
 import { queueKeys } from '../../src/machine/kv/rules/queue-rows.js'
 import { runCli } from '../support/cli-process.js'
-import { HttpCaller } from '../support/http-caller.js'
-import { LocalNodes } from '../support/local-nodes.js'
-import type { HttpServer } from '../../src/gateway/index.js'
-import type { Cluster } from '../../src/index.js'
+import { cluster, http, useOneGateway } from '../support/one-gateway.js'
 
-const SECRET = 'the secret of the gateway in this test'
 const NS = '/raft/callers'
 
-let nodes: LocalNodes
-let cluster: Cluster
-let server: HttpServer
-const http = new HttpCaller(() => [server.url], SECRET)
-
-beforeAll(async () => {
-  nodes = await LocalNodes.start(['a'])
-  cluster = await nodes.all[0].join(NS, { preset: 'local', bootstrap: { mode: 'force' }, encryptionKey: crypto.getRandomValues(new Uint8Array(32)) })
-  await cluster.waitForLeader({ signal: AbortSignal.timeout(60_000) })
-  server = await serveHttp(nodes.all[0], { secret: SECRET, namespaces: [NS] })
-})
-afterAll(async () => {
-  await server.close()
-  await nodes[Symbol.asyncDispose]()
-})
+useOneGateway(NS, { preset: 'local' })
 
 it('a change over HTTP keeps the history of a configuration', async () => {
   const config = cluster.config('shop', { history: 1_000 })
