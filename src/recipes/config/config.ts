@@ -99,9 +99,7 @@ export class Config {
     this.project = checkName(project, 'The name of a project')
     this.#context = context
     this.#keys = configKeys(project)
-    const given = options.history ?? undefined
-    if (given !== undefined) checkInteger(given, 1, HISTORY.max, 'history')
-    this.#retention = new Retention(HISTORY, given, `The configuration "${project}"`)
+    this.#retention = new Retention(HISTORY, options.history, `The configuration "${project}"`)
   }
 
   /** Creates a key. Throws ConflictError if it exists. */

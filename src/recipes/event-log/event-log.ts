@@ -63,9 +63,7 @@ export class EventLog {
     this.name = checkName(name, 'The name of an event log')
     this.#context = context
     this.#keys = eventLogKeys(name)
-    const given = options.retain ?? undefined
-    if (given !== undefined) checkInteger(given, 1, RETAIN.max, 'retain')
-    this.#retention = new Retention(RETAIN, given, `The event log "${name}"`)
+    this.#retention = new Retention(RETAIN, options.retain, `The event log "${name}"`)
   }
 
   /** Appends an event. Resolves when it is committed. `index` is its revision. */
@@ -245,7 +243,7 @@ export class EventLog {
     return retention.kept(stored)
   }
 
-  /** Returns false if another appender was faster, or there is no room. The trim must then still make room. */
+  /** Returns false if another appender was faster. A full disk or quota also returns false, so that the caller still trims the log. */
   async #replaceRetention (row: Row | undefined, value: Uint8Array): Promise<boolean> {
     const key = this.#keys.retention
     try {

@@ -88,7 +88,7 @@ async function * textOf (source: AsyncIterable<Uint8Array | string>, decoder: Te
 interface ParsedObject { readonly line: number, readonly fields: SourceFields, readonly isOpen: boolean }
 
 class EntryParser {
-  /** What the texts of all plain entries so far look like. */
+  /** Whether all values so far are valid base64. Only `base64` causes a warning. Not updated if the caller has named a format. */
   #texts: 'unpadded base64' | 'base64' | 'other' = 'unpadded base64'
 
   constructor (
@@ -116,7 +116,7 @@ class EntryParser {
       throw new InvalidArgumentError(`Line ${lastPage?.line} has only some of the keys ("${next}"): append the following pages, ` +
         'or accept that with --ignore-field next (option ignoreFields)')
     }
-    if (this.#texts === 'base64' && this.format === undefined) {
+    if (this.#texts === 'base64') {
       warnOnce('RAFTMESH_BASE64', 'All imported values look like base64, and are stored as they are. If they come from etcd or Consul, ' +
         'decode them with --format etcd or --format consul. Otherwise confirm them with --format plain (option format)')
     }
@@ -185,7 +185,7 @@ class EntryParser {
     const isEmpty = format === 'etcd' && !fields.has('value')
     const value = format === 'plain' ? plainField(object, 'value') : isEmpty ? new Uint8Array(0) : bytesOf(object, 'value')
     if (key === undefined || key.length === 0 || value === undefined) throw incomplete(line, fields)
-    if (this.#texts !== 'other') this.#noteText(value)
+    if (this.format === undefined && this.#texts !== 'other') this.#noteText(value)
     const isRow = format === 'plain' && fields.has('modRevision')
     this.#checkFields(line, fields, (name, source) => {
       return KNOWN[format].includes(name) || UNSET[format].get(name)?.includes(source) === true || (isRow && ROW_FIELDS.includes(name))
@@ -197,7 +197,10 @@ class EntryParser {
     return ttl === undefined ? { key, value } : { key, value, ttl }
   }
 
-  /** A filter such as jq drops the fields by which an export is recognized. Short words are base64 too, so one must be padded text. */
+  /**
+   * Looks for base64, because a filter such as jq drops the fields that identify an export. Short words are valid base64 too. So at least
+   * one value must end with padding, and decode to text.
+   */
   #noteText (value: string | Uint8Array): void {
     const bytes = Buffer.from(typeof value === 'string' ? value : '', 'base64')
     if (bytes.toString('base64') !== value) this.#texts = 'other'

@@ -18,9 +18,9 @@ const MAX_PATIENCE_MS = 60_000
 export class BarrierEntry {
   /** The call that this participant makes. A confirmation before the revision `since` may be of one that has died meanwhile. */
   #calling: { readonly purpose: Call['purpose'], readonly since: number } | undefined
-  /** Those ahead no longer matter. */
+  /** This participant will never make a call, so it reads only its own rows. */
   #isOwnOnly = false
-  /** The tokens of those that this participant has marked as absent. */
+  /** The tokens of the tickets that this participant has marked as absent. */
   readonly #absent = new Set<number>()
   #patience = FIRST_PATIENCE_MS
 

@@ -34,26 +34,29 @@ export function isCandidate (row: Row, next: Row | undefined, count: number): bo
 export interface Participant { readonly ticket: Row, readonly note: Row | undefined }
 
 /**
- * Those that must confirm that they are there, and what follows from that:
+ * A request that some participants confirm their presence. It has one of three purposes:
  *
  * - `start`: the caller is the last of a round, and starts it.
  * - `conflict`: the first participant has another count. The caller is refused, unless that one was refused itself, and is about to go.
- * - `check`: nothing. A round ahead has not started for a while, and its last participant may be dead.
+ * - `check`: a round ahead has not started for a while. The caller finds out whether its last participants are dead.
  */
 export interface Call { readonly purpose: 'start' | 'conflict' | 'check', readonly called: readonly Participant[] }
 
-/** What one participant sees of those ahead. */
+/** A participant's view of the barrier: its own rows, the participants that it watches, and the call that it must make. */
 export interface Roll {
   readonly own: Participant
-  /** Those whose changes can give this participant a call to make. If there are none, there never will be any. */
+  /** The participants ahead whose changes can require a call. Once this list is empty, it stays empty. */
   readonly watched: readonly Participant[]
   readonly call?: Call
 }
 
-/** So many participants behind a full round check those before them. If all of them are dead too, the others wait for a ttl. */
+/** Number of participants behind a full round that make a `check` call. If all of them are dead too, the others wait for a ttl. */
 export const CHECKERS = 3
 
-/** `view` has the nearest `count` + {@link CHECKERS} candidates ahead, or all of them. With `isOwnOnly`, it needs none. */
+/**
+ * Returns the roll for the rows that a participant has read. They must include the nearest `count` + {@link CHECKERS} candidates ahead,
+ * or all candidates if there are fewer. With `isOwnOnly`, only the participant's own rows are used.
+ */
 export function rollOf ({ own: ticket, tickets, others }: TicketsAhead, count: number, isOwnOnly: boolean): Roll {
   const notes = new Map(others.map(row => [byteString(row.key), row]))
   const withNote = (ticket: Row): Participant => ({ ticket, note: notes.get(byteString(noteKey(ticket.key))) })

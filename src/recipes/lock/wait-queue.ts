@@ -203,7 +203,7 @@ export class WaitQueue {
     return { own, others, tickets: tickets.sort(byArrival), revision: revision as number }
   }
 
-  /** Waits for a change of one of some keys after a revision. Also resolves after a gap in the history. */
+  /** Waits until one of these keys has a change after `revision` that `matters`. Also resolves after a gap in the history. */
   async waitForChange (
     keys: readonly Uint8Array[], revision: number, signal: AbortSignal, matters: (event: WatchEvent) => boolean = () => true
   ): Promise<void> {

@@ -1,3 +1,4 @@
+import { checkInteger } from '../../base/arguments.js'
 import { utf8Bytes } from '../../base/bytes.js'
 import { warnOnce } from '../../base/warn.js'
 
@@ -11,7 +12,7 @@ export interface RetentionOption {
 /** The last byte of the key of a stored retention. It sorts before the entries, so a merge imports it before them. */
 export const RETENTION_ROW = 'a'
 
-/** Stands for "no handle has passed the option" where a recipe must tell that from data of a version that stored nothing. */
+/** Stored in a log whose handles all use the default. A missing row could also mean that an older version has written the log. */
 export const DEFAULT_RETENTION = 0
 
 export const encodeRetention = (count: number): Uint8Array => utf8Bytes(String(count))
@@ -23,13 +24,20 @@ export function decodeRetention (value: Uint8Array | undefined): number | undefi
 }
 
 /**
- * How many entries one handle keeps. The number belongs to the data, because handles without the option write there too. Versions up to
- * 0.3.0 stored no number.
+ * Decides how many entries a handle keeps. The number belongs to the data, because handles without the option write there too.
+ * Versions up to 0.3.0 stored no number.
  */
 export class Retention {
-  /** @param what - names the data in messages, for example `The log "orders"` */
-  constructor (private readonly option: RetentionOption, readonly given: number | undefined, private readonly what: string) {}
+  /** The handle's option, if it has one. */
+  readonly given: number | undefined
 
+  /** @param what - names the data in messages, for example `The log "orders"` */
+  constructor (private readonly option: RetentionOption, given: number | undefined, private readonly what: string) {
+    this.given = given ?? undefined
+    if (this.given !== undefined) checkInteger(this.given, 1, option.max, option.name)
+  }
+
+  /** Returns the number of entries to keep: the handle's option, or else the larger of the stored number and the default. */
   kept (stored: number | undefined): number {
     const { fallback, max } = this.option
     return this.given ?? Math.min(Math.max(stored ?? 0, fallback), max)

@@ -178,7 +178,8 @@ export type WaitQueueCommand =
    * this claim already, it changes nothing. The result is that of a transaction with gets: the ticket, then those ahead of it. `succeeded`
    * says that these are all. Values are empty, except for those ahead with `withValues`. `peer` is what the sender calls itself, or empty.
    *
-   * A `uniform` join changes nothing if one of the first tickets has another value. Its result then has no row, and that ticket.
+   * A `uniform` join changes nothing if one of the first tickets has another value. The first get then has no row, and the second
+   * has that ticket.
    */
   | {
     readonly type: 'line-join', readonly claim: Uint8Array, readonly ttl: number, readonly withValues: boolean, readonly peer: string,

@@ -43,7 +43,7 @@ export function runSharedTick (view: View, { date, entries }: CommandOf<'shared-
   return runSteps(view, handleNamed(view, date === undefined ? byTime(now) : byDate(now), entries, context))
 }
 
-/** Returns the start of an entry's key that it shares with all entries for that time of the same queue, or of any key with a ttl. */
+/** Returns the prefix of an entry's key that has its due time and its owner. The owner is one queue, or all keys with a ttl together. */
 export function ownerPrefix (key: Uint8Array, { rows }: DueIndex): Uint8Array {
   const subject = rows.length + 9
   return key.subarray(0, subject + (key[subject - 1] === DueKind.queue ? queuePrefixLength(key.subarray(subject)) ?? 0 : 0))
