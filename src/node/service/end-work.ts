@@ -7,6 +7,8 @@ import type { RunningWork } from '../../recipes/shared/running-work.js'
 const GRACE_MS = 10_000
 /** Time that handlers and holders of locks get after their signals have aborted, in ms. */
 const WIND_DOWN_MS = 2_000
+/** Maximum of that time in a process that is too busy to send its last acknowledgements and releases. */
+const BUSY_WIND_DOWN_MS = 10_000
 const POLL_MS = 10
 
 /** @throws InvalidArgumentError */
@@ -50,11 +52,19 @@ export async function endWork (work: RunningWork, graceMs: number): Promise<Drai
   work.isClosed = true
   work.abortHandlers(graceIsOver(graceMs))
   for (const position of work.positions) position.warn()
-  await until(isIdle, WIND_DOWN_MS)
+  await windDown(work, isIdle)
   // A handler that ignores its signal may still work under any of the locks. They end after their ttl, as after a crash.
   const abandoned = work.handlers
   if (abandoned === 0) await Promise.all(work.positions.map(async held => { await held.giveUp() }))
   return { finished, abandoned }
+}
+
+/** Waits for the work to end. Once no handler runs, it counts polls and not time, or a busy process would lose the ack of a job. */
+async function windDown (work: RunningWork, isIdle: () => boolean): Promise<void> {
+  const endsAt = performance.now() + WIND_DOWN_MS
+  let polls = 0
+  const isOver = (): boolean => ++polls >= WIND_DOWN_MS / POLL_MS || (work.handlers > 0 && performance.now() >= endsAt)
+  await until(() => isOver() || isIdle(), BUSY_WIND_DOWN_MS)
 }
 
 /** Returns whether the condition has come true within `ms`. */
