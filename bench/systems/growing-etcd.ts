@@ -16,6 +16,8 @@ import type { ServerKind, ServerMember, ServerPlan } from './server-cluster.js'
 
 /** Number of log entries after which etcd takes a snapshot, and deletes all but the last 5,000. Its default is 10,000 or more. */
 const SNAPSHOT_COUNT = 5_100
+/** Time in ms between two log entries while a member is awaited. */
+const NUDGE_MS = 1_000
 /** Counts the snapshots that a member has received and saved. */
 const SNAPSHOTS_METRIC = /^etcd_snap_db_save_total_duration_seconds_count (\d+)$/m
 
@@ -35,10 +37,18 @@ export async function startGrowingEtcd (program: PeerProgram): Promise<GrowingGr
   }
   const transactAt = (address: string) => async (pairs: Pair[]): Promise<unknown> =>
     await post(address, 'kv/txn', { success: pairs.map(({ key, value }) => ({ requestPut: put(key, value) })) })
+  // Deleting a key that does not exist adds a log entry, and nothing to the state.
+  const addEntry = async (address: string): Promise<unknown> => await post(address, 'kv/deleterange', { key: base64('absent') })
   const awaitMark = async (address: string, process: ServerProcess): Promise<void> => {
     const request = { method: 'POST', body: JSON.stringify({ key: base64(MARK_KEY), serializable: true }) }
+    let nudgedAt = performance.now()
     await waitFor(`the mark on ${process.name}`, async () => {
       if (!process.running) throw new Error(`${process.name} has ended\n${process.output}`)
+      // If no entry follows its snapshot, a new member of etcd 3.7.4 can refuse its own start with "too many requests", and never serves.
+      if (performance.now() - nudgedAt > NUDGE_MS) {
+        await addEntry((await leader()).client)
+        nudgedAt = performance.now()
+      }
       return (await askServer<{ kvs?: Array<{ value: string }> }>(`http://${address}/v3/kv/range`, request))?.kvs?.[0].value === base64(mark)
     })
   }
@@ -106,8 +116,7 @@ export async function startGrowingEtcd (program: PeerProgram): Promise<GrowingGr
     dropLog: async () => {
       const { client } = await leader()
       const { raftIndex } = await post<{ raftIndex: string }>(client, 'maintenance/status', {})
-      // Deleting a key that does not exist adds a log entry, and nothing to the state.
-      await repeat(SNAPSHOT_COUNT + 100 - Number(raftIndex), 64, async () => await post(client, 'kv/deleterange', { key: base64('absent') }))
+      await repeat(SNAPSHOT_COUNT + 100 - Number(raftIndex), 64, async () => await addEntry(client))
     },
     startQuietWriter: async () => {
       const { client } = await leader()
