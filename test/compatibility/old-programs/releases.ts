@@ -90,6 +90,12 @@ const set5: Release = {
       to: 'await queue.counts(), wait).toMatchObject(',
       reason: 'the counts have new fields'
     },
+    {
+      file: 'integration/long/wire/dns-names.test.ts',
+      from: 'RemoteNode.connect(parsed, soon())',
+      to: 'RemoteNode.connect(parsed, { ...soon(), timeoutMs: 10_000 })',
+      reason: 'this internal class of the command line now needs a timeout'
+    },
     emptyParameter,
     purgeInstead('large'),
     ...pagesFromFloor('integration/gateway/gateway-dashboard.test.ts'),
@@ -163,6 +169,7 @@ const set10: Release = {
       to: 'await hub.libp2p.peerStore.delete(dead.peerId)',
       reason: 'a step of the wall clock no longer empties the peer store, which let new nodes found two groups'
     },
+    skip('integration/long/gateway/gateway-roles.test.ts', 'are tested for every endpoint', 'there are new endpoints'),
     skip('integration/storage/recovery.test.ts', 'keeps its data if somebody recovers it', 'the recovered node refuses to serve beside the working group'),
     {
       file: 'integration/long/storage/permission-model.test.ts',
