@@ -139,7 +139,13 @@ function parse (name: CommandName, spec: CommandSpec, argv: string[]): { values:
       'names can become the same. Convert the argument to UTF-8')
   }
   try {
-    const { values, positionals } = parseArgs({ args, options, allowPositionals: true, strict: true })
+    const { values, positionals, tokens } = parseArgs({ args, options, allowPositionals: true, strict: true, tokens: true })
+    for (const token of tokens) {
+      if (token.kind !== 'option' || token.value === undefined || all[token.name].multiple === true) continue
+      if (token.value === values[token.name]) continue
+      // Without the values, because they may be secrets.
+      warnOnce('RAFTMESH_IGNORED_OPTION', `${name} takes --${token.name} only once, so it uses the last one and ignores the others`)
+    }
     return { values: { ...values, ...switches }, positionals }
   } catch (error) {
     throw new UsageError(inOneLine((error as Error).message, spec), name)

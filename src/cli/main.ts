@@ -4,12 +4,15 @@ import { readFile } from 'node:fs/promises'
 import { systemClock } from '../base/async/clock.js'
 import { COMMAND_SET } from '../base/command-set.js'
 import { isError } from '../errors.js'
+import { markOwnProcess } from '../node/health/lateness.js'
 import { execute, parseCommand } from './args.js'
 import { helpText } from './help.js'
 import { errorLines, exitCode, printLines, warningLine } from './output.js'
 import { stopSignal } from './stop-signal.js'
 import { streamOutput } from './stream-output.js'
 import { emptyCredentials, unknownVariables } from './environment.js'
+
+markOwnProcess()
 
 const output = streamOutput(process, cause => {
   printError(new Error('Cannot write to standard output, so the data there is incomplete', { cause }))

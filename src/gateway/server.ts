@@ -1,7 +1,10 @@
 import { createServer } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
+import { createSecureContext } from 'node:tls'
 import { withSummary } from '../base/print-as.js'
-import { InvalidArgumentError } from '../errors.js'
+import { describe } from '../base/arguments.js'
+import { warnOnce } from '../base/warn.js'
+import { InvalidArgumentError, isError, messageOf } from '../errors.js'
 import { isLoopbackAddress } from './connection.js'
 import { gateway } from './gateway.js'
 import { handleClientErrors } from './client-errors.js'
@@ -28,13 +31,11 @@ const MAX_CONNECTIONS = 8_000
  *
  * @throws InvalidArgumentError if other machines could reach it, but it has no secret, or neither TLS nor a proxy that speaks it
  */
-export async function serveHttp (
-  node: GatewayNode, { host = '127.0.0.1', port = 0, tls, ...options }: HttpServerOptions = {}
-): Promise<HttpServer> {
+export async function serveHttp (node: GatewayNode, given: HttpServerOptions = {}): Promise<HttpServer> {
+  checkIsObject(given)
+  const { host = '127.0.0.1', port = 0, tls, ...options } = given
   checkExposure(host, tls !== undefined, options)
-  if (tls !== undefined && [tls.cert, tls.key].some(pem => pem === undefined || Buffer.from(pem).toString().trim() === '')) {
-    throw new InvalidArgumentError('The certificate or the key in the option tls is empty: give both in PEM format, or leave out tls')
-  }
+  if (tls !== undefined) checkTls(tls)
   const web = gateway(node, options)
   const settings = {
     headersTimeout: HEADERS_MS, requestTimeout: REQUEST_MS, keepAliveTimeout: IDLE_MS, connectionsCheckingInterval: 1_000,
@@ -60,6 +61,8 @@ export async function serveHttp (
     })
   } catch (cause) {
     web.close()
+    // Its frames are Node's own, and would bury the message.
+    if (isError(cause)) cause.stack = `${cause.name}: ${cause.message}`
     throw new InvalidArgumentError(`Cannot serve HTTP on ${host}, port ${port}: ${(cause as Error).message}`, { cause })
   }
   const close = async (): Promise<void> => {
@@ -72,6 +75,33 @@ export async function serveHttp (
   const name = family === 'IPv6' ? `[${address}]` : address
   const url = `${tls === undefined ? 'http' : 'https'}://${name}:${actual}`
   return withSummary('HttpServer', ['url'], { url, close, [Symbol.asyncDispose]: close })
+}
+
+/** A number only gets a warning, because earlier releases ignored it. */
+function checkIsObject (given: unknown): void {
+  if (typeof given === 'number') {
+    warnOnce('RAFTMESH_IGNORED_OPTION', `serveHttp() ignores the number ${given}, and takes any free port: pass { port: ${given} }`)
+  } else if (given === null || (typeof given === 'string' && given !== '')) {
+    throw new InvalidArgumentError(`The options of serveHttp must be an object such as { port: 8080 }, got ${describe(given)}`)
+  }
+}
+
+/** The errors quote neither value, because the key is a secret. */
+function checkTls (tls: NonNullable<HttpServerOptions['tls']>): void {
+  for (const name of ['cert', 'key'] as const) {
+    const text = Buffer.from(tls[name] ?? '').toString()
+    if (text.trim() === '') {
+      throw new InvalidArgumentError('The certificate or the key in the option tls is empty: give both in PEM format, or leave out tls')
+    }
+    if (text.includes('-----BEGIN')) continue
+    throw new InvalidArgumentError(`tls.${name} is not in PEM format: give the content of a PEM file, and not its name`)
+  }
+  try {
+    createSecureContext({ cert: toPem(tls.cert), key: toPem(tls.key) })
+  } catch (cause) {
+    throw new InvalidArgumentError(`The certificate and the key in the option tls cannot be used (${messageOf(cause)}): check that ` +
+      'they belong together, are not swapped, and that the key has no passphrase', { cause })
+  }
 }
 
 /** A name other than localhost may mean any address, so it counts as one that others can reach. */

@@ -2,8 +2,11 @@
 import '../base/polyfill.js'
 import { Socket } from 'node:net'
 import { inspect } from 'node:util'
+import { markOwnProcess } from '../node/health/lateness.js'
 import { Pipe, PIPE_FD } from './pipe.js'
 import type { Message } from './calls.js'
+
+markOwnProcess()
 
 // Supervisors and file watchers signal all processes of a service, and the shutdown of the application still needs this one.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR2']) process.on(signal, () => {})

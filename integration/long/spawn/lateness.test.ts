@@ -4,8 +4,10 @@ import { promisify } from 'node:util'
 import { afterEach, expect, it, vi } from 'vitest'
 import { serveHttp } from '../../../src/gateway/index.js'
 import { JournaledStore } from '../../../src/storage/node/journaled-store.js'
+import { ALONE, Nodes } from '../../kinds/kinds.js'
 import { LocalNodes } from '../../support/local-nodes.js'
 import type { LateCause } from '../../../src/index.js'
+import type { SpawnedNode } from '../../../src/spawn/index.js'
 
 const CAUSES: Record<LateCause, { remedy: RegExp, disturb: () => Promise<unknown> }> = {
   'event-loop': {
@@ -54,4 +56,19 @@ it.each(Object.keys(CAUSES) as LateCause[])('a late node names the cause %s and 
   expect(isTold()).toBe(true)
   await using server = await serveHttp(node, { port: 0 })
   expect(await (await fetch(`${server.url}/metrics`)).text()).toMatch(new RegExp(`raft_late_seconds\\{cause="${cause}"\\} [1-9]`))
+})
+
+it('a late node of spawnNode does not advise spawnNode', async () => {
+  await using nodes = await Nodes.create()
+  const warnings: string[] = []
+  const logger = { debug: () => {}, info: () => {}, warn: (line: string) => { warnings.push(line) }, error: () => {} }
+  const node = await nodes.add('spawnNode', 'a', { logger }) as SpawnedNode
+  const cluster = await node.join('/raft/shop', ALONE)
+  const advice = (): string | undefined => warnings.find(line => line.includes('event loop was blocked'))
+  for (let round = 0; round < 20 && advice() === undefined; round++) {
+    await cluster.set('a', '1')
+    process.kill(node.pid, 'SIGSTOP')
+    await pause(1_500).finally(() => process.kill(node.pid, 'SIGCONT'))
+  }
+  expect(advice()).toMatch(/blocked for \d+ s. It has a process of its own/)
 })

@@ -10,10 +10,24 @@ const LATE = { ms: 3_000, windowMs: 30_000 }
 const WARNING_MS = 5 * 60_000
 
 const SPAWN = 'run the node in a process of its own, with spawnNode of raftmesh/spawn'
-export const FULL_POOL = `Other tasks, such as hashing or resizing, fill libuv's thread pool. Raise UV_THREADPOOL_SIZE, or ${SPAWN}`
+let isOwnProcess = false
+
+/** Says that this process runs only nodes and no application, so `spawnNode` is no advice for it. */
+export function markOwnProcess (): void { isOwnProcess = true }
+
+export function fullPoolAdvice (): string {
+  return isOwnProcess
+    ? "Its own work fills libuv's thread pool. Raise UV_THREADPOOL_SIZE, or give it a faster disk or more CPU time"
+    : `Other tasks, such as hashing or resizing, fill libuv's thread pool. Raise UV_THREADPOOL_SIZE, or ${SPAWN}`
+}
+
+const blockedLoopAdvice = (): string => isOwnProcess
+  ? 'It has a process of its own, so the machine or its container lacks CPU time, or the process was paused'
+  : `If your own code blocks it, ${SPAWN}. Otherwise the machine lacks CPU time`
+
 const CAUSES: Readonly<Record<LateCause, (seconds: number) => string>> = {
-  'event-loop': s => `its event loop was blocked for ${s} s. If your own code blocks it, ${SPAWN}. Otherwise the machine lacks CPU time`,
-  'thread-pool': s => `it has waited for a thread for ${s} s. ${FULL_POOL}`,
+  'event-loop': s => `its event loop was blocked for ${s} s. ${blockedLoopAdvice()}`,
+  'thread-pool': s => `it has waited for a thread for ${s} s. ${fullPoolAdvice()}`,
   'disk': s => `it has waited for its disk for ${s} s. Give the data directory a faster disk, or one of its own`
 }
 

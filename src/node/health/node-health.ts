@@ -1,6 +1,6 @@
 import { NO_NODE_FACTS } from '../../base/group-safety.js'
 import { HealthReports } from './health-reports.js'
-import { FULL_POOL, LatenessWatch } from './lateness.js'
+import { fullPoolAdvice, LatenessWatch } from './lateness.js'
 import type { ProcessProbes } from './lateness.js'
 import type { Lateness } from '../../api/stats.js'
 import type { HealthReportsInit } from './health-reports.js'
@@ -179,7 +179,7 @@ export class NodeHealth implements EngineObserver {
     if (isStalled && !this.isStalled && clock.now() - this.#warnedAt >= WARNING_MS) {
       this.#warnedAt = clock.now()
       const [seconds, effect] = [Math.round(writingMs / 1_000), 'the node is not ready and does not count as a voter']
-      if (lacksThreads) warn(`A write of this node has waited for a thread for ${seconds} s, so ${effect}. ${FULL_POOL}`, 'late')
+      if (lacksThreads) warn(`A write of this node has waited for a thread for ${seconds} s, so ${effect}. ${fullPoolAdvice()}`, 'late')
       else {
         warn(`The disk of this node has not finished a write for ${seconds} s. Until it does, ${effect}. ` +
           'Check the disk, and stop no other node')

@@ -46,7 +46,8 @@ export async function lockDirectory (path: string): Promise<DirectoryLock> {
     locked = await lock(path)
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
-    throw code === 'EADDRINUSE' || code === 'EAGAIN' ? inUseError(path, error) : diskError(path, error)
+    // Without the cause, which names a socket and looks like a conflict of ports.
+    throw code === 'EADDRINUSE' || code === 'EAGAIN' ? inUseError(path) : diskError(path, error)
   }
   const { unlock, directory } = locked
   let released: Promise<void> | undefined
@@ -69,10 +70,10 @@ export async function assertLevelUnlocked (path: string): Promise<void> {
 }
 
 /** Returns the error for a directory that somebody else has locked. */
-export function inUseError (path: string, cause: unknown): StoreInUseError {
+export function inUseError (path: string, cause?: unknown): StoreInUseError {
   return new StoreInUseError(
     `Another node is using the data directory ${path}, in this process or another one: stop that node, or choose another directory`,
-    { cause })
+    cause === undefined ? undefined : { cause })
 }
 
 async function lock (path: string): Promise<Locked> {
