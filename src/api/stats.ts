@@ -101,6 +101,11 @@ export interface ClusterStats {
    * have no link to. Absent on a node that is no member or has failed.
    */
   readonly unreachable?: readonly string[] | undefined
+  /**
+   * For those of them whose node this one has no link to: the time of the last contact, or of this node's first attempt, in ms since
+   * 1970 by its clock. Absent if there are none.
+   */
+  readonly unreachableSince?: Readonly<Record<string, number>> | undefined
   /** Names running nodes that this one cannot reach while it has no leader, with their addresses and what helps. Absent otherwise. */
   readonly missingPath?: string | undefined
   /** Why this member cannot get back to its group by itself, and what a person must do. Absent otherwise. */

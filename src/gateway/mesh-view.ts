@@ -14,10 +14,12 @@ export interface MemberView {
   readonly voter: boolean
   /** Whether it has answered within the last seconds. Absent while it is not known. */
   readonly answers?: boolean | undefined
+  /** If it does not answer: since when this node cannot reach it, in ms since 1970. */
+  readonly unreachableSince?: number | undefined
   /** Age of its last answer, in ms. `state`, `logBytes`, `disk` and `connections` are that old. Absent for this node. */
   readonly ageMs?: number | undefined
   readonly state?: string | undefined
-  /** Number of committed entries that it does not have yet, as the leader knows. */
+  /** Number of committed entries that it does not have yet, as the leader knows. Absent if it does not answer. */
   readonly behind?: number | undefined
   readonly logBytes?: number | undefined
   readonly disk?: DiskStats | undefined
@@ -56,8 +58,15 @@ export interface MeshSnapshot {
   readonly events: readonly GroupEvent[]
 }
 
-/** The last answer of a member. `at`: when it came, or when the member was asked for the first time. */
-interface Known { readonly stats?: ClusterStats | undefined, readonly at: number, readonly isPending: boolean }
+/** The last answer of a member, and the requests since then. */
+interface Known {
+  readonly stats?: ClusterStats | undefined
+  /** When the answer came. */
+  readonly at: number
+  /** When the first and the last request without an answer were sent. */
+  readonly asked?: { readonly first: number, readonly last: number } | undefined
+  readonly isPending: boolean
+}
 
 /** Maximum number of namespaces in a snapshot. Each of their members is asked for its state. */
 const MOST = 50
@@ -114,26 +123,35 @@ export class MeshView {
       members: cluster.members().map(member => {
         const { name, voter, self } = member
         const peer = member.peer.toString()
-        const facts = self ? { answers: true, ...toFacts(own) } : this.#ask(namespace, peer)
-        return { peer, name, address: mainAddress(member), voter, behind: behindLeader(leading, peer), ...facts }
+        const lostAt = own.unreachableSince?.[peer]
+        // This node may have started after the loss.
+        const earliest = lostAt === undefined ? undefined : Math.min(lostAt, leading?.unreachableSince?.[peer] ?? lostAt)
+        const facts = self ? { answers: true, ...toFacts(own) } : this.#ask(namespace, peer, earliest)
+        const behind = facts.answers === false ? undefined : behindLeader(leading, peer)
+        return { peer, name, address: mainAddress(member), voter, behind, ...facts }
       })
     }
   }
 
-  /** Returns the last answer of a member, and asks it again if that is old. */
-  #ask (namespace: string, peer: string): Omit<MemberView, 'peer' | 'voter'> {
+  /** Returns the last answer of a member, and asks it again if that is old. `lostAt`: since when this node has no link to it. */
+  #ask (namespace: string, peer: string, lostAt: number | undefined): Omit<MemberView, 'peer' | 'voter'> {
     const key = `${namespace} ${peer}`
-    const now = this.clock.now()
-    const known = this.#known.get(key) ?? { at: now, isPending: false }
-    if (!known.isPending && (known.stats === undefined || now - known.at >= ASK_MS)) {
-      this.#known.set(key, { ...known, isPending: true })
+    const [now, wall] = [this.clock.now(), this.clock.wall()]
+    let known = this.#known.get(key) ?? { at: -Infinity, isPending: false }
+    if (!known.isPending && now - known.at >= ASK_MS) {
+      // While nobody looks, nobody asks. That time is not the silence of the member.
+      const first = known.asked !== undefined && now - known.asked.last < UNUSED_MS ? known.asked.first : now
+      const asking = known = { ...known, asked: { first, last: now }, isPending: true }
+      this.#known.set(key, asking)
       this.#clientOf(namespace).stats({ member: peer, signal: AbortSignal.timeout(SILENT_MS) }).then(
         stats => { this.#known.set(key, { stats, at: this.clock.now(), isPending: false }) },
-        () => { this.#known.set(key, { ...known, isPending: false }) })
+        () => { this.#known.set(key, { ...asking, isPending: false }) })
     }
     const age = now - known.at
-    if (known.stats === undefined) return age < SILENT_MS ? {} : { answers: false }
-    return { answers: age < SILENT_MS, ageMs: Math.round(age), ...toFacts(known.stats) }
+    const facts = known.stats === undefined ? {} : { ageMs: Math.round(age), ...toFacts(known.stats) }
+    if (age < SILENT_MS) return { answers: true, ...facts }
+    const since = Math.min(lostAt ?? Infinity, wall - (now - (known.asked?.first ?? now)))
+    return wall - since < SILENT_MS ? facts : { answers: false, unreachableSince: Math.round(since), ...facts }
   }
 
   #freshStats (key: string): ClusterStats | undefined {

@@ -44,6 +44,8 @@ export function bytes (size) {
 
 export const timeOfDay = at => new Date(at).toLocaleTimeString('en-GB')
 
+export const fullTime = at => new Date(at).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'medium' })
+
 export function duration (ms) {
   const seconds = Math.round(Math.abs(ms) / 1_000)
   if (seconds < 60) return `${seconds} s`

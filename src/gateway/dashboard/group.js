@@ -1,9 +1,10 @@
 import { request } from './api.js'
 import { act, confirmed, drawTable, el, say, svg } from './dom.js'
-import { bytes, colourOf, count, shortPeer } from './format.js'
+import { bytes, colourOf, count, duration, fullTime, shortPeer } from './format.js'
 
-/** How many committed entries a member still lacks, as a bar: full means none. */
-function drawLag ({ behind }) {
+/** How many committed entries a member still lacks, as a bar: full means none. For a silent member, since when it is so. */
+function drawLag ({ behind, unreachableSince: since }, now) {
+  if (since !== undefined) return el('span', { class: 'note' }, `unreachable since ${fullTime(since)} (at least ${duration(now - since)})`)
   if (behind === undefined) return '–'
   const part = behind === 0 ? 100 : Math.max(4, 100 - 20 * Math.log10(1 + behind))
   return [
@@ -65,7 +66,7 @@ export function drawMembers (app) {
         el('td', { title: member.peer }, el('i', { class: `dot ${colourOf(member.peer, peers)}` }), shortPeer(member.peer)),
         el('td', { class: 'note' }, member.address ?? '–'),
         el('td', null, el('span', { class: `pill ${role === 'leader' ? 'lead' : role === 'no answer' ? 'bad' : ''}` }, role)),
-        el('td', { class: 'lag' }, drawLag(member)),
+        el('td', { class: 'lag' }, drawLag(member, app.mesh.at)),
         el('td', null, bytes(member.logBytes)),
         el('td', null, bytes(member.disk?.directoryBytes)),
         el('td', null, drawFreeSpace(member.disk)),

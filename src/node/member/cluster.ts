@@ -337,6 +337,8 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
         needsDecision: stranded,
         connections: connectionsTo(group.status().configuration, node.self.toString(), node.components.connectionManager)
       })
+    const lost = (stats.unreachable ?? []).map(peer => [peer, node.engine?.network.downSince?.(peer)]).filter(([, at]) => at !== undefined)
+    if (lost.length > 0) Object.assign(stats, { unreachableSince: Object.fromEntries(lost) })
     if (membership.missingPath !== undefined) Object.assign(stats, { missingPath: membership.missingPath })
     const { catchUp } = this.host
     if (catchUp !== undefined) Object.assign(stats, { catchUp })

@@ -196,6 +196,8 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
     return this.#links.get(peer)?.up === true
   }
 
+  downSince (peer: string): number | undefined { return this.#links.get(peer)?.downSince }
+
   roundTripMs (peer: string): number { return this.#links.get(peer)?.log.roundTripMs ?? 0 }
 
   async sendSnapshot (

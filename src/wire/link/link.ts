@@ -75,6 +75,8 @@ export class Link {
   #held = false
   #closed = false
   #isUp = false
+  /** Time of day at which the peer was last heard before the link went down, or at which the link was made. */
+  #lostAt: number
   /** When the peer last sent something. Undefined after it was declared down. */
   #heardAt: number | undefined
   /** When the last lane was opened. The peer's silence is measured from this or `heardAt`, whichever is later. */
@@ -88,11 +90,13 @@ export class Link {
 
   constructor (readonly peer: string, readonly peerId: PeerId, private readonly host: LinkHost) {
     this.#backoff = new Backoff({ minMs: host.timings.redialMinMs, maxMs: host.timings.redialMaxMs }, host.random)
+    this.#lostAt = host.clock.wall()
     this.control = this.#createLane('control', host.maxControlQueueBytes)
     this.log = this.#createLane('log', host.maxLogQueueBytes)
   }
 
   get up (): boolean { return this.#isUp }
+  get downSince (): number | undefined { return this.#isUp ? undefined : this.#lostAt }
   get queuedBytes (): number { return this.control.queuedBytes + this.log.queuedBytes }
 
   /** Holds the link, and dials until it is open. Or releases it, and closes it unless the peer holds it. */
@@ -298,6 +302,8 @@ export class Link {
   }
 
   #down (reason: string): void {
+    const { clock } = this.host
+    if (this.#isUp) this.#lostAt = Math.round(clock.wall() - clock.now() + (this.#heardAt ?? clock.now()))
     this.#heardAt = undefined
     if (!this.#isUp) return
     this.#isUp = false
