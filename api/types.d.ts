@@ -307,6 +307,7 @@ declare module 'raftmesh' {
     readonly diskStalled?: boolean | undefined;
     readonly late?: Lateness | undefined;
     readonly unreachable?: readonly string[] | undefined;
+    readonly unreachableSince?: Readonly<Record<string, number>> | undefined;
     readonly missingPath?: string | undefined;
     readonly needsDecision?: string | undefined;
     readonly damage?: string | undefined;
@@ -534,11 +535,14 @@ declare module 'raftmesh' {
     pause: (name: string, options?: CronUpdateOptions) => Promise<Job>;
     resume: (name: string, options?: CronUpdateOptions) => Promise<Job>;
     rewind: (name: string, options?: AbortOptions) => Promise<Job>;
-    trigger: (name: string, options?: AbortOptions) => Promise<Run>;
+    trigger: (name: string, options?: CronTriggerOptions) => Promise<Run>;
     run: (name: string, handler: RunHandler, options?: RunOptions) => Promise<Subscription>;
   }
   export interface CronHistoryOptions extends AbortOptions {
     readonly limit?: number | undefined;
+  }
+  export interface CronTriggerOptions extends AbortOptions {
+    readonly whilePaused?: boolean | undefined;
   }
   export interface CronUpdateOptions extends AbortOptions {
     readonly version?: number | undefined;
@@ -900,7 +904,7 @@ declare module 'raftmesh' {
   export interface JsonPage<T> extends Omit<Page, 'rows'> {
     readonly rows: ReadonlyArray<JsonRow<T>>;
   }
-  export interface JsonQueue<T = unknown, Input = T, Result = unknown> extends Pick<Queue, 'name' | 'length' | 'counts' | 'settings' | 'configure' | 'limits' | 'setLimits' | 'pause' | 'resume' | 'remove' | 'purge' | 'delete'> {
+  export interface JsonQueue<T = unknown, Input = T, Result = unknown> extends Pick<Queue, 'name' | 'length' | 'counts' | 'settings' | 'configure' | 'limits' | 'setLimits' | 'pause' | 'resume' | 'remove' | 'purge' | 'delete' | 'promote' | 'promoteAll'> {
     push: (value: Input, options?: PushOptions) => Promise<Pushed>;
     pushMany: (items: ReadonlyArray<JsonNewItem<Input>>, options?: WriteOptions) => Promise<Pushed[]>;
     pop: (options?: PopOptions) => Promise<Array<JsonQueueItem<T, Result>>>;
@@ -1626,9 +1630,7 @@ declare module 'raftmesh' {
     counts(options?: AbortOptions): Promise<QueueCounts>;
     length(options?: AbortOptions): Promise<QueueLength>;
     settings(options?: AbortOptions): Promise<QueueSettings>;
-    configure(settings: Changes<Removable<Omit<QueueSettings, 'keep'> & {
-      keep: KeepSetting<Duration>;
-    }>>, options?: WriteOptions): Promise<void>;
+    configure(settings: Changes<Removable<Omit<QueueSettings, 'keep' | 'keepDead'> & Record<'keep' | 'keepDead', KeepSetting<Duration>>>>, options?: WriteOptions): Promise<void>;
     limits(options?: AbortOptions): Promise<QueueLimits>;
     setLimits(limits: Changes<Removable<Omit<QueueLimits, 'period'> & {
       period: Duration;
@@ -1636,6 +1638,8 @@ declare module 'raftmesh' {
     pause(options?: WriteOptions): Promise<void>;
     resume(options?: WriteOptions): Promise<void>;
     remove(item: ItemName, options?: WriteOptions): Promise<boolean>;
+    promote(item: ItemName, options?: WriteOptions): Promise<boolean>;
+    promoteAll(options?: WriteOptions): Promise<number>;
     purge(options?: PurgeOptions): Promise<number>;
     delete(options?: WriteOptions): Promise<number>;
   }
@@ -1646,6 +1650,7 @@ declare module 'raftmesh' {
     readonly paused: boolean;
     readonly done?: number | undefined;
     readonly unattendedFor?: number | undefined;
+    readonly oldestReadyFor?: number | undefined;
   }
   export interface QueueEntry {
     readonly sequence: number;
@@ -1724,6 +1729,8 @@ declare module 'raftmesh' {
     readonly maxLength: number;
     readonly dedupe: number;
     readonly keep?: KeepSetting | undefined;
+    readonly maxExpiries?: number | undefined;
+    readonly keepDead?: KeepSetting | undefined;
   }
   export type QueueState = 'ready' | 'delayed' | 'taken' | 'dead';
   export class QuotaExceededError extends TooLargeError {
@@ -2287,7 +2294,7 @@ declare module 'raftmesh/gateway' {
   export { HttpServer };
   export { HttpServerOptions };
   export function gateway(node: GatewayNode, options?: GatewayOptions): Gateway;
-  export function serveHttp(node: GatewayNode, { host, port, tls, ...options }?: HttpServerOptions): Promise<HttpServer>;
+  export function serveHttp(node: GatewayNode, given?: HttpServerOptions): Promise<HttpServer>;
 }
 
 declare module 'raftmesh/keyv' {
@@ -2447,6 +2454,7 @@ declare module 'raftmesh/spawn' {
   import { CronAddOptions } from 'raftmesh';
   import { CronApi } from 'raftmesh';
   import { CronHistoryOptions } from 'raftmesh';
+  import { CronTriggerOptions } from 'raftmesh';
   import { CronUpdateOptions } from 'raftmesh';
   import { DeadLetters } from 'raftmesh';
   import { DeleteOptions } from 'raftmesh';
@@ -2774,6 +2782,7 @@ declare module 'raftmesh/spawn' {
   export { CronAddOptions };
   export { CronApi };
   export { CronHistoryOptions };
+  export { CronTriggerOptions };
   export { CronUpdateOptions };
   export { DeadLetters };
   export { DeleteOptions };

@@ -5,6 +5,7 @@ export type { EntryToImport, ImportedEntry, ImportOptions } from './recipes/impo
 export type { NamedBarrier } from './recipes/lock/barrier.js'
 // These get longer names, because other exported types are also called HistoryOptions and UpdateOptions.
 export type {
+  TriggerOptions as CronTriggerOptions,
   AddOptions as CronAddOptions, CronApi, Delivery, HistoryOptions as CronHistoryOptions, Job, JobOptions, Missed, NewJob, Overlap, Retries,
   RemovableOptions, Run, RunContext, RunHandler, RunOptions, RunState, Schedule, Skip, SkipReason, Subscription,
   UpdateOptions as CronUpdateOptions

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. Add this file to `rule_files`.
+# Alert rules for Prometheus. Add this file to `rule_files`. docs/troubleshooting.md has a runbook for each alert.
 #
 # A scraper in Kubernetes puts the namespace of the pod into the label `namespace`, and renames that of raftmesh to `exported_namespace`.
 # The rules use both labels, so they work with either kind of scraper.
@@ -110,6 +110,24 @@ groups:
         annotations:
           summary: Nobody takes the items of the queue {{ $labels.queue }} of {{ or $labels.exported_namespace $labels.namespace }}
           description: Start a consumer, and check that it uses this name. If the items are meant to wait, pause the queue.
+
+      - alert: RaftQueueBacklog
+        expr: max by (namespace, exported_namespace, queue) (raft_queue_oldest_ready_seconds) > 600 unless max by (namespace, exported_namespace, queue) (raft_queue_paused) == 1
+        # Raise the limit if items may wait longer.
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: An item of the queue {{ $labels.queue }} of {{ or $labels.exported_namespace $labels.namespace }} has been ready for {{ $value | humanizeDuration }}
+          description: Its consumers do not keep up. Start more of them, or find out what slows their handlers down.
+
+      - alert: RaftLockHeldLong
+        expr: max by (namespace, exported_namespace, lock) (raft_lock_held_seconds) > 1800
+        # Leave out the locks that are meant to be held for long, as in raft_lock_held_seconds{lock!="singleton"}.
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The lock {{ $labels.lock }} of {{ or $labels.exported_namespace $labels.namespace }} has been held for {{ $value | humanizeDuration }}
+          description: Its holder hangs, or has forgotten to release it. "raftmesh lock ls" names the holder.
 
       - alert: RaftCronRunStuck
         expr: max by (namespace, exported_namespace, cron_job) (raft_cron_oldest_run_seconds) > 1800

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { builtCheckout, hasCheckout, importBuilt, SET_11_RELEASE } from '../../test/compatibility/old-version.js'
-import { ConflictError } from '../../src/index.js'
+import { ConflictError, MembershipError } from '../../src/index.js'
 import { LocalNodes } from '../support/local-nodes.js'
 import type { Raftmesh } from '../../test/compatibility/old-version.js'
 
@@ -48,4 +48,21 @@ it.for(['old', 'new'])(`callers of ${SET_11_RELEASE} and of today share the reci
   await today.eventLog('l', { retain: 500 }).append('a')
   await old.eventLog('l').append('b')
   expect(await old.eventLog('l').read()).toHaveLength(2)
+
+  await old.cron.add({ name: 'job', schedule: '@yearly', delivery: 'at-least-once', retries: { backoff: 1 }, paused: true })
+  const { sequence } = await old.queue('q').push('job', { delay: '1d' })
+  const calls = [
+    async () => { await today.queue('q').configure({ maxAttempts: 1, maxExpiries: 2, keepDead: { count: 1 } }) },
+    async () => await today.queue('q').promote(sequence),
+    async () => await today.cron.trigger('job', { whilePaused: true })
+  ]
+  for (const call of calls) await (member === 'old' ? expect(call()).rejects.toThrow(MembershipError) : call())
+  expect((await old.queue('q').settings()).maxAttempts).toBe(member === 'old' ? 5 : 1)
+  if (member === 'old') return
+
+  await old.queue('q').pop({ visibility: 500 })
+  expect(await old.queue('q').pop({ wait: '1m' })).toMatchObject([{ attempts: 2, errors: [{ expired: true }] }])
+  await using worker = await old.cron.run('job', ({ attempt }) => { if (attempt === 1) throw new Error('no paper') })
+  await expect.poll(async () => await today.cron.history('job'), { timeout: 30_000 }).toMatchObject([{ state: 'done', attempt: 2 }])
+  await worker.close()
 })

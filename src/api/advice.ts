@@ -59,6 +59,7 @@ export const REWORDINGS: readonly Rewording[] = [
   [/ \(option (?:encoding|ignoreFields|format)\)/g, ''],
   [/(?<=, )(or leave with|(?:or )?delete it with|or use) force\b/g, '$1 --force', '$1 force=true'],
   [/pass ifExists, update it, or remove it first/g, 'change it with "raftmesh cron update", or remove it first', 'change or remove it'],
+  [/run it once with whilePaused/g, 'run it once with --while-paused', 'run it once with whilePaused=true'],
   [/confirm that with missingStayOff/g, 'confirm that with --missing-stay-off', 'confirm that with "missingStayOff": true'],
   [/restore it with replace/g, 'restore it with --replace'],
   [/recover it with force/g, 'recover it with --force', 'recover it with "force": true'],

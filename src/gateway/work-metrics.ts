@@ -5,6 +5,7 @@ import { MAX_MONITORED } from '../kv-service/leader/queue-monitor.js'
 import { memberInternals } from '../node/service/node-readiness.js'
 import { histogram } from './histogram.js'
 import type { Cluster } from '../api/api.js'
+import type { LockReading } from '../kv-service/leader/lock-monitor.js'
 import type { QueueReading } from '../kv-service/leader/queue-monitor.js'
 import type { JobReading } from '../recipes/cron/job-states.js'
 import type { Registry } from 'prom-client'
@@ -13,8 +14,10 @@ import type { Registry } from 'prom-client'
 const MOST = 100
 /** Number of namespaces to read before other work gets its turn. */
 const PER_TURN = 100
-/** An item or a run that takes more ms than this counts as trouble. */
+/** An item, a wait or a run that takes more ms than this counts as trouble. */
 const SLOW_MS = 300_000
+/** A lock has a time series after this many ms. Programs may use a new name for each short hold. */
+const NAMED_LOCK_MS = 60_000
 
 interface Labelled<T> { readonly labels: Readonly<Record<string, string>>, readonly reading: T }
 
@@ -40,13 +43,22 @@ const ofJob: ReadonlyArray<Definition<JobReading>> = [
   ['raft_cron_last_run_seconds', 'Duration of the last run', job => job.lastRunMs === undefined ? undefined : job.lastRunMs / 1_000]
 ]
 
-/** Adds the metrics of the queues and cron jobs in those namespaces that this node leads. */
+const ofLock: ReadonlyArray<Definition<LockReading>> = [
+  ['raft_lock_held_seconds', 'How long the lock has been held, if that is over a minute', lock => lock.heldMs / 1_000]
+]
+
+/** Adds the metrics of the queues, cron jobs and locks in those namespaces that this node leads. */
 export async function addWorkMetrics (registry: Registry, clusters: readonly Cluster[]): Promise<void> {
   const queues = new Selection<QueueReading>('queue', [
-    queue => queue.unattendedMs > 0, queue => queue.items.dead > 0, queue => queue.oldestTakenMs > SLOW_MS
+    queue => queue.unattendedMs > 0, queue => queue.items.dead > 0, queue => queue.oldestTakenMs > SLOW_MS,
+    queue => queue.oldestReadyMs > SLOW_MS && !queue.isPaused
   ])
   // Prometheus has a label `job` of its own.
   const jobs = new Selection<JobReading>('cron_job', [job => job.overdueMs > 0, job => job.oldestRunMs > SLOW_MS])
+  const locks: Array<Labelled<LockReading>> = []
+  const oldestLock = new Gauge({
+    name: 'raft_lock_oldest_held_seconds', help: 'How long the oldest lock has been held', labelNames: ['namespace'], registers: []
+  })
   const atLimit = new Gauge({
     name: 'raft_queue_monitor_full', help: '1 if further queues would not be monitored', labelNames: ['namespace'], registers: []
   })
@@ -60,8 +72,13 @@ export async function addWorkMetrics (registry: Registry, clusters: readonly Clu
       if (work.queues.length === MAX_MONITORED) atLimit.set({ namespace }, 1)
       for (const queue of work.queues) queues.offer(namespace, queue)
       for (const job of work.jobs) jobs.offer(namespace, job)
+      for (const reading of work.locks ?? []) locks.push({ labels: { namespace, lock: reading.name }, reading })
     }
   }
+  locks.sort((a, b) => b.reading.heldMs - a.reading.heldMs)
+  for (const { labels: { namespace }, reading } of locks.toReversed()) oldestLock.set({ namespace }, reading.heldMs / 1_000)
+  if (locks.length > 0) registry.registerMetric(oldestLock)
+  addMetrics(registry, ofLock, { label: 'lock', chosen: locks.filter(({ reading }) => reading.heldMs > NAMED_LOCK_MS).slice(0, MOST) })
   addMetrics(registry, ofQueue, queues)
   addMetrics(registry, ofJob, jobs)
   if (queues.chosen.length === 0) return
@@ -89,7 +106,9 @@ class Selection<T extends { readonly name: string }> {
   }
 }
 
-function addMetrics<T extends { readonly name: string }> (registry: Registry, all: ReadonlyArray<Definition<T>>, of: Selection<T>): void {
+function addMetrics<T extends { readonly name: string }> (
+  registry: Registry, all: ReadonlyArray<Definition<T>>, of: Pick<Selection<T>, 'label' | 'chosen'>
+): void {
   if (of.chosen.length === 0) return
   for (const [name, help, read, label] of all) {
     const options = { name, help, labelNames: ['namespace', of.label, ...label === undefined ? [] : [label]], registers: [registry] }

@@ -384,7 +384,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
       live: this.#live,
       watchUrgently: async options => await this.#watch(options, this.context.clock.now() + URGENT_MS),
       waitForItems: async (wanted, signal) => await this.ask({ type: 'items', ...wanted, waitMs: this.pollMs }, { signal }),
-      unattendedFor: async (queue, signal) => await this.ask({ type: 'unattended', queue }, { signal }),
+      waitsOf: async (queue, signal) => await this.ask({ type: 'unattended', queue }, { signal }),
       hasClaim: async (lease, claim, signal) => await hasClaim(this, lease, claim, signal),
       keepLease: async (grant, options) => await keepLease(this.#leaseContext, grant, options),
       keepRenewing: lease => this.#leaseContext.renewals.keep(lease),

@@ -1,7 +1,7 @@
 import type { Consistency, QuotaStatus } from '../api/api.js'
 import type { KeySpan } from '../machine/types.js'
 import type { KvChange, KvRow } from '../machine/kv/commands/kv-types.js'
-import type { ItemsOutcome, ItemsWanted } from '../recipes/shared/context.js'
+import type { ItemsOutcome, ItemsWanted, QueueWaits } from '../recipes/shared/context.js'
 import type { RefusedItem } from './refused-items.js'
 import type { WaitAnswer } from '../wire/index.js'
 
@@ -114,8 +114,8 @@ export interface Queries {
   }
   /** Waits up to `waitMs` until the leader calls an idle consumer of a queue. */
   items: { asks: ItemsWanted & { readonly waitMs: number }, answer: ItemsOutcome }
-  /** Asks the leader for how many ms nobody has taken the ready items of a queue. 0 if it is not unattended. */
-  unattended: { asks: { readonly queue: string }, answer: number }
+  /** Asks the leader how long the ready items of a queue have waited. */
+  unattended: { asks: { readonly queue: string }, answer: QueueWaits }
   /** Changes a set of waits, which the first request opens. The answers are the refusals of single waits. */
   updateWaits: { asks: SetRequest & { readonly add: readonly NumberedWait[], readonly cancel: readonly number[] }, answer: SetAnswers }
   /** Waits up to `waitMs` for answers. A wait leaves its set with its answer. `updates`: the number of those that were answered. */

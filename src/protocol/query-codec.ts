@@ -203,8 +203,11 @@ const items: QueryCodec<'items'> = {
 const unattended: QueryCodec<'unattended'> = {
   encodeRequest: ({ queue }) => ({ readUnattended: { queue } }),
   decodeRequest: ({ readUnattended }) => readUnattended === undefined ? undefined : { type: 'unattended', queue: readUnattended.queue },
-  encodeResponse: ms => ({ unattended: { ms } }),
-  decodeResponse: (response, peer) => requireField(response.unattended, 'the time for which a queue is unattended', peer).ms
+  encodeResponse: ({ unattendedFor, oldestReadyFor }) => ({ unattended: { ms: unattendedFor, oldestReadyMs: oldestReadyFor } }),
+  decodeResponse: (response, peer) => {
+    const { ms, oldestReadyMs } = requireField(response.unattended, 'the time for which a queue is unattended', peer)
+    return { unattendedFor: ms, oldestReadyFor: oldestReadyMs }
+  }
 }
 
 const setAnswers = {

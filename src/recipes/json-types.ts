@@ -187,7 +187,7 @@ export interface JsonConsumeOptions<T> extends Omit<ConsumeOptions, 'onError'> {
 /** A queue whose items are JSON. */
 export interface JsonQueue<T = unknown, Input = T, Result = unknown> extends Pick<Queue,
   'name' | 'length' | 'counts' | 'settings' | 'configure' | 'limits' | 'setLimits' | 'pause' | 'resume' | 'remove' | 'purge' |
-  'delete'
+  'delete' | 'promote' | 'promoteAll'
 > {
   push: (value: Input, options?: PushOptions) => Promise<Pushed>
   /** Adds all items or none. Nothing is sent if one of the values is invalid. */

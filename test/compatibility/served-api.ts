@@ -12,7 +12,7 @@ import type { Endpoint } from '../../src/gateway/endpoint.js'
 const OTHER_ROUTES = ['GET /', 'GET /health', 'GET /ready', 'GET /safe-to-stop', 'GET /openapi.json', 'POST /v1/session', 'DELETE /v1/session']
 
 /** Labels whose values are no part of the API. */
-const OPEN_LABELS = new Set(['namespace', 'le', 'queue', 'cron_job'])
+const OPEN_LABELS = new Set(['namespace', 'le', 'queue', 'cron_job', 'lock'])
 
 export interface ServedApi {
   readonly openapi: OpenApi
@@ -20,6 +20,13 @@ export interface ServedApi {
   readonly routes: string[]
   /** The type of each metric, and its series with their labels. */
   readonly metrics: string[]
+}
+
+/** A lock has a series of its own only after a minute. */
+async function twoMinutesLater<T> (run: () => Promise<T>): Promise<T> {
+  const { now } = Date
+  Date.now = () => now() + 120_000
+  return await run().finally(() => { Date.now = now })
 }
 
 /** Runs a node of a built checkout, and returns what its gateway offers. */
@@ -34,7 +41,8 @@ export async function readServedApi (checkout: string): Promise<ServedApi> {
     // Some metrics exist only with a quota.
     await cluster.setQuota({ bytes: '1MiB', keys: 100 })
     await cluster.set('key', 'value')
-    // Others exist only with a queue, and with a cron job that has run.
+    // Others exist only with a lock, with a queue, and with a cron job that has run.
+    await cluster.lock('lock')
     await cluster.queue('queue').push('item')
     await cluster.cron.add({ name: 'job', schedule: { at: Date.now() - 1_000 }, missed: 'once', delivery: 'at-least-once' })
     await cluster.cron.run('job', () => {})
@@ -51,7 +59,7 @@ export async function readServedApi (checkout: string): Promise<ServedApi> {
     return {
       openapi: JSON.parse((await request('GET /openapi.json')).text) as OpenApi,
       routes: routes.sort(),
-      metrics: parseMetrics((await request('GET /metrics')).text)
+      metrics: parseMetrics((await twoMinutesLater(async () => await request('GET /metrics'))).text)
     }
   } finally {
     await rm(dataDir, { recursive: true })

@@ -11,7 +11,7 @@ import { MAX_DEPTH, MAX_ENTRY_LENGTH } from '../../src/base/json-source.js'
 import { MAX_CHANGE_BYTES, MAX_CHANGE_EVENTS, MAX_ROW_BYTES } from '../../src/machine/kv/store/kv-snapshot.js'
 import { MAX_EXPIRING_BATCH } from '../../src/api/kv-limits.js'
 import { MAX_KEY_TTL, MAX_LEASE_KEYS, MAX_LEASES, MAX_RANGE_DELETE, MAX_SESSION_ANSWERS, MAX_TXN_RANGES, MAX_TXN_READ } from '../../src/machine/kv/commands/kv-types.js'
-import { MAX_QUEUE_ID, MAX_QUEUE_NAME } from '../../src/machine/kv/rules/queue-rows.js'
+import { MAX_QUEUE_ID, MAX_QUEUE_ITEMS, MAX_QUEUE_NAME } from '../../src/machine/kv/rules/queue-rows.js'
 import { MAX_FAILURE_MESSAGE, MAX_QUEUE_DELAY, MAX_QUEUE_PRIORITY, MAX_TXN_QUEUES, MAX_WORKER_NAME } from '../../src/machine/kv/commands/queue-codec.js'
 import { QUEUE_LIMITS } from '../../src/machine/kv/commands/queue-options.js'
 import { MAX_PROGRESS_BYTES, MAX_RESULT_BYTES } from '../../src/machine/kv/commands/result-codec.js'
@@ -22,6 +22,7 @@ import { MAX_POLICY_LENGTH } from '../../src/raft/configuration.js'
 import { MAX_CONFIG_KEY } from '../../src/recipes/config/config-rows.js'
 import { MAX_DATA } from '../../src/recipes/cron/job.js'
 import { MAX_SCHEDULE_LENGTH } from '../../src/recipes/cron/schedule.js'
+import { MAX_CONSUMER_CONCURRENCY } from '../../src/recipes/queue/queue-consumer.js'
 import { MAX_COUNT } from '../../src/recipes/lock/double-barrier.js'
 import { MAX_NAME_BYTES } from '../../src/recipes/shared/names.js'
 import { MAX_FIELDS } from '../../src/recipes/import/parse-entries.js'
@@ -71,6 +72,7 @@ const expected: ReadonlyArray<readonly [string, ...number[]]> = [
   ['result of an item', MAX_RESULT_BYTES, MAX_PROGRESS_BYTES],
   ['items that one transaction acknowledges', MAX_TXN_KEPT],
   ['name of a queue\'s worker', MAX_WORKER_NAME],
+  ['`concurrency` of one', MAX_CONSUMER_CONCURRENCY, MAX_QUEUE_ITEMS],
   ['queues that one transaction', MAX_TXN_QUEUES],
   ['permits', MAX_PERMITS],
   ['participants', MAX_COUNT],

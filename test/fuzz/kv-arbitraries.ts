@@ -51,6 +51,12 @@ const queueCommand: fc.Arbitrary<QueueCommand> = fc.oneof(
   fc.record({ type: type('queue-keep'), queue, count, age: count }, { requiredKeys: ['type', 'queue'] }),
   fc.record({ type: type('queue-progress'), queue, lease: count, sequence: count, value }),
   fc.record({ type: type('queue-prune'), queue, to: count }),
+  fc.record({
+    type: type('queue-fail'), queue, lease: count, sequence: count, final: fc.boolean(), delay: count, worker: fc.string(), message: fc.string(),
+    stack: fc.string(), age: count, interrupted: fc.constant(true as const)
+  }),
+  fc.record({ type: type('queue-promote'), queue, from: count, to: count }),
+  fc.record({ type: type('queue-dead-rules'), queue, maxExpiries: count, count, age: count }, { requiredKeys: ['type', 'queue'] }),
   fc.record({ type: type('queue-erase'), queue, sequence: count }),
   fc.record({ type: type('queue-redrive'), queue, limit: count }),
   fc.record({ type: fc.constantFrom('queue-discard', 'queue-remove', 'queue-retry'), queue, items }),

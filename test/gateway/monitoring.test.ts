@@ -50,7 +50,7 @@ describe('the examples for monitoring', () => {
     const grafana = JSON.parse(readFileSync(`${folder}grafana.json`, 'utf8')) as { panels: Array<{ targets: Array<{ expr: string }> }> }
     const alerts = [...readFileSync(`${folder}alerts.yml`, 'utf8').matchAll(/^ +expr: (.*)$/mg)].map(([, expression = '']) => expression)
     const panels = grafana.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr))
-    expect([alerts.length, panels.length]).toEqual([22, 13])
+    expect([alerts.length, panels.length]).toEqual([24, 13])
     const used = usedBy([...alerts, ...panels])
     expect(used.length).toBeGreaterThan(15)
     expect(used.filter(([name, labels]) => !exported.has(name) || labels.some(label => exported.get(name)?.has(label) !== true))).toEqual([])

@@ -152,6 +152,25 @@ const situations: Record<string, () => Promise<void>> = {
     }
   },
 
+  RaftQueueBacklog: async () => {
+    const queue = (await form('/raft/swamped'))[1].queue('mail')
+    await queue.pushMany([{ value: 'in work' }, { value: 'waiting' }])
+    await queue.pop({ visibility: '5m' })
+    expect(await alerts()).toEqual([])
+    expect(await alertsInAnHour()).toContain('RaftQueueBacklog /raft/swamped mail')
+    expect([await status(0, '/health'), await status(0, '/ready')]).toEqual([200, 200])
+    await queue.pause()
+    expect(await alertsInAnHour()).not.toContain('RaftQueueBacklog /raft/swamped mail')
+  },
+
+  RaftLockHeldLong: async () => {
+    const lock = await (await form('/raft/blocked'))[1].lock('backup')
+    expect(await alerts()).toEqual([])
+    expect(await alertsInAnHour()).toEqual([expect.stringMatching(/^RaftLockHeldLong \/raft\/blocked/)])
+    await lock.release()
+    expect(await alertsInAnHour()).toEqual([])
+  },
+
   RaftCronRunStuck: async () => {
     const [, { cron }] = await form('/raft/failing')
     await cron.add({ name: 'job', schedule: { at: Date.now() - 1_000 }, missed: 'once', delivery: 'at-least-once', retries: { max: 100 } })

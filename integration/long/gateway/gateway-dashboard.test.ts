@@ -236,6 +236,46 @@ describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
     await page.getByText('No lock is held').waitFor()
   })
 
+  it('promotes items, limits dead letters, runs a paused job, and ends the lease of a holder after a warning', async () => {
+    const queue = cluster.queue('later')
+    const [{ sequence }] = await queue.pushMany(['a', 'b', 'c'].map(value => ({ value, delay: '1d' })))
+    const [card, dialog] = [page.locator('[data-key=later]'), page.getByRole('dialog')]
+    await page.getByRole('link', { name: 'Queues' }).click()
+    await page.getByLabel('Changes').setChecked(true, { force: true })
+    await card.getByRole('button', { name: 'delayed' }).click()
+    await card.locator(`[data-key="${sequence}"]`).getByRole('button', { name: 'Promote' }).click()
+    await expect.poll(async () => (await queue.counts()).ready, wait).toBe(1)
+    await card.getByRole('button', { name: 'Promote all' }).click()
+    await dialog.getByRole('button', { name: 'Promote' }).click()
+    await expect.poll(async () => (await queue.counts()).ready, wait).toBe(3)
+    await card.getByText('The oldest item has been ready for').waitFor()
+
+    await card.getByRole('button', { name: 'dead letters' }).click()
+    const form = card.locator('details', { hasText: 'Keeps all dead letters' })
+    await form.getByText('Keeps all dead letters').click()
+    await form.getByLabel('At most').fill('7')
+    await form.getByRole('button', { name: 'Save' }).click()
+    await dialog.getByRole('button', { name: 'Change' }).click()
+    await card.getByText('Keeps dead letters, at most 7').waitFor()
+
+    await cluster.cron.add({ name: 'resting', schedule: '@yearly', delivery: 'at-most-once', paused: true })
+    const worker = await cluster.cron.run('resting', () => {})
+    await page.getByRole('link', { name: 'Cron' }).click()
+    await page.getByRole('button', { name: 'Run once' }).click()
+    await expect.poll(async () => await cluster.cron.history('resting'), wait).toMatchObject([{ state: 'done' }])
+    await worker.close()
+
+    const { token } = await cluster.lock('stuck')
+    const waiting = cluster.lock('stuck')
+    await page.getByRole('link', { name: 'Locks' }).click()
+    await page.getByText('Held since').waitFor()
+    await page.getByRole('button', { name: 'End lease' }).click()
+    await dialog.getByText('may go on working beside the next holder').waitFor()
+    await dialog.getByRole('button', { name: 'End lease' }).click()
+    await using next = await waiting
+    expect(next.token).toBeGreaterThan(token)
+  })
+
   it('warns when a node is killed, and stays usable by keyboard and on a phone', async () => {
     await page.getByRole('link', { name: 'Overview' }).focus()
     await page.keyboard.press('Enter')
@@ -244,6 +284,7 @@ describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
     await victim.kill('SIGKILL')
     await page.getByText('If one more voter fails, writes stop').waitFor()
     await page.getByRole('row', { name: victim.peer.slice(-6) }).getByText('no answer').waitFor()
+    expect(await page.getByRole('row', { name: victim.peer.slice(-6) }).locator('.lag').innerText()).toMatch(/^unreachable since .*\(at least \d+ s\)$/)
     await page.setViewportSize({ width: 390, height: 800 })
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(390)
     expect(complaints).toEqual([])

@@ -173,6 +173,13 @@ const cases: Record<string, Case[]> = {
   'DELETE /v1/queues/{name}/done/{sequence}': [['write queue', 204, async () => [`/v1/queues/mail/done/${await finished()}`]]],
   'POST /v1/queues/{name}/keep': [['write queue', 204, ['/v1/queues/mail/keep', { body: { count: 5, age: '1h' } }]]],
   'DELETE /v1/queues/{name}/keep': [['write queue', 204, ['/v1/queues/mail/keep']]],
+  'POST /v1/queues/{name}/keep-dead': [['write queue', 204, ['/v1/queues/mail/keep-dead', { body: { count: 500 } }]]],
+  'DELETE /v1/queues/{name}/keep-dead': [['write queue', 204, ['/v1/queues/mail/keep-dead']]],
+  'POST /v1/queues/{name}/promote': [
+    ['write queue', 204, async () => ['/v1/queues/mail/promote', { body: { item: (await cluster.queue('mail').push('v', { delay: '1h' })).sequence } }]],
+    ['write queue', 404, ['/v1/queues/mail/promote', { body: { item: 'none' } }]]
+  ],
+  'POST /v1/queues/{name}/promote-all': [['write queue', 200, ['/v1/queues/mail/promote-all']]],
   'POST /v1/queues/{name}/release': [['write queue', 200, async () => ['/v1/queues/mail/release', { body: await take() }]]],
   'POST /v1/queues/{name}/redrive': [
     ['write queue', 200, ['/v1/queues/mail/redrive', { body: {} }]],

@@ -174,8 +174,8 @@ export const rewindJob: RecipeHandler = async (client, { positionals: [, name = 
   return 0
 }
 
-export const triggerJob: RecipeHandler = async (client, { positionals: [, name = ''] }, { signal, output, json }) => {
-  const run = await client.cron.trigger(name, { signal })
+export const triggerJob: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
+  const run = await client.cron.trigger(name, { whilePaused: parsed.flag('while-paused'), signal })
   output.out(json ? toJson(run) : `triggered ${name}, as the run of ${time(run.tick)}`)
   return 0
 }
@@ -323,7 +323,7 @@ export const cronCommands = {
   'cron trigger': {
     positionals: ['NS', 'NAME'],
     summary: 'let a worker run a job now, in addition to its schedule',
-    options: reach,
+    options: { 'while-paused': { type: 'boolean', help: 'also run a paused job, which stays paused' }, ...reach },
     run: withClient(triggerJob)
   },
   'cron history': {

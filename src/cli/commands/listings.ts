@@ -1,7 +1,9 @@
+import { systemClock } from '../../base/async/clock.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { NotAuthorizedError } from '../../errors.js'
 import { lockState } from '../../recipes/lock/lock-state.js'
 import { listNames, NAMES_PER_PAGE } from '../../recipes/shared/list-names.js'
+import { durationText } from '../duration-text.js'
 import { nodeNames } from '../node-names.js'
 import { printLines, table, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
@@ -25,6 +27,8 @@ interface Listing<Entry> {
   readonly cells: (entry: Entry) => Array<string | number>
   /** Returns a line for standard error if the entry needs attention. */
   readonly warning?: (entry: Entry) => string | undefined
+  /** Returns a last line for standard error. */
+  readonly advice?: (entries: readonly Entry[], namespace: string) => string | undefined
 }
 
 const MAX_LIMIT = 10_000
@@ -32,7 +36,7 @@ const MAX_LIMIT = 10_000
 const AT_ONCE = 16
 
 /** Makes a command that prints one page of a list. */
-const listing = <Entry> ({ kind, heads, read, cells, warning }: Listing<Entry>) => async (
+const listing = <Entry> ({ kind, heads, read, cells, warning, advice }: Listing<Entry>) => async (
   client: Client, parsed: Parsed, { signal, output, json }: DataContext
 ): Promise<number> => {
   const limit = parsed.number('limit') ?? NAMES_PER_PAGE
@@ -53,7 +57,8 @@ const listing = <Entry> ({ kind, heads, read, cells, warning }: Listing<Entry>) 
   const entries = found.filter(entry => entry !== undefined)
   if (json) output.out(toJson({ [`${kind}s`]: entries, next }))
   else if (entries.length > 0) printLines(output, table([heads, ...entries.map(entry => cells(entry).map(String))]))
-  if (!json) for (const line of entries.flatMap(entry => warning?.(entry) ?? [])) output.err(line)
+  const notes = [...entries.map(entry => warning?.(entry)), advice?.(entries, parsed.positionals[0])]
+  if (!json) for (const line of notes) if (line !== undefined) output.err(line)
   if (!json && next !== undefined) output.err(`There are more ${kind}s: go on with --after=${toJson(next)}`)
   return 0
 }
@@ -71,15 +76,26 @@ export const listQueues = listing({
   warning: counts => unattendedWarning(counts.name, counts)
 })
 
+/** The list says how to free a lock if one is held for more ms than this. */
+const LONG_HOLD_MS = 60_000
+
+const heldFor = (since: string | undefined): number => since === undefined ? 0 : systemClock.wall() - Date.parse(since)
+
 export const listLocks = listing({
   kind: 'lock',
-  heads: ['NAME', 'HOLDER', 'TOKEN', 'LEASE', 'LEFT', 'WAITING', 'NODE'],
+  heads: ['NAME', 'HOLDER', 'TOKEN', 'LEASE', 'LEFT', 'HELD FOR', 'WAITING', 'NODE'],
   read: async (client, name, signal, nodeName) => {
-    const { holder, waiting } = await lockState(client, name, signal, 0)
-    return holder === undefined ? undefined : { name, holder, waiting, nodeName: await nodeName(holder.by) }
+    const { holder, heldSince, waiting } = await lockState(client, name, signal, 0)
+    return holder === undefined ? undefined : { name, holder, heldSince, waiting, nodeName: await nodeName(holder.by) }
   },
-  cells: ({ name, holder: { by = '', token, lease, remaining }, waiting, nodeName = '' }) =>
-    [name, by, token, lease, remaining === undefined ? '' : `${Math.ceil(remaining / 1_000)} s`, waiting, nodeName]
+  cells: ({ name, holder: { by = '', token, lease, remaining }, heldSince, waiting, nodeName = '' }) => [
+    name, by, token, lease, remaining === undefined ? '' : `${Math.ceil(remaining / 1_000)} s`,
+    heldSince === undefined ? '' : durationText(heldFor(heldSince)), waiting, nodeName
+  ],
+  advice: (locks, namespace) => locks.some(({ heldSince }) => heldFor(heldSince) > LONG_HOLD_MS)
+    ? `To free a lock, stop its holder, or run "raftmesh lease revoke ${namespace} LEASE". That does not stop the holder: it may go on ` +
+      'working beside the next one, unless its writes check the token'
+    : undefined
 })
 
 const options = {

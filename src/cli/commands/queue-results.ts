@@ -86,6 +86,9 @@ export async function getItem (
       [String(sequence), state, String(attempts), holder, JSON.stringify(progress) ?? '', errors.at(-1)?.message ?? '', resultText(status)]
     ]))
     printLines(output, timelineLines(status))
+    output.out('')
+    if (parsed.flag('value')) printData(output, status.value)
+    else output.out(`The value has ${status.value.length} byte${status.value.length === 1 ? '' : 's'}: --value shows it`)
     await nameHolders(client, [status], { signal, output, json })
   }
   return 0
@@ -118,38 +121,50 @@ export const awaitResult: RecipeHandler = async (client, { positionals: [, name 
   }
 }
 
-/** Replaces the setting if an option is given, and prints it. */
-export const keepItems: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
+/** Makes a command that replaces a setting if an option is given, and prints it. The flag `unset` removes the setting. */
+const keeping = (setting: 'keep' | 'keepDead', items: string, unset: 'none' | 'all'): RecipeHandler => async (
+  client, { positionals: [, name = ''], ...parsed }, { signal, output, json }
+) => {
   const queue = client.queue(name)
   const age = parsed.number('age')
   // An age with a unit stays a text, because only a bare number gets the warning that it may mean seconds.
   const hasUnit = age !== undefined && parseNumber(parsed.text('age') ?? '') === undefined
   const wanted = { count: parsed.number('count'), age: hasUnit ? `${age}ms` as const : age }
   const isGiven = (wanted.count ?? wanted.age) !== undefined
-  if (isGiven && parsed.flag('none')) throw new UsageError('Give either --none, or --count and --age', parsed.command)
-  if (isGiven || parsed.flag('none')) await queue.configure({ keep: isGiven ? wanted : null }, { signal })
-  const { keep } = await queue.settings({ signal })
+  if (isGiven && parsed.flag(unset)) throw new UsageError(`Give either --${unset}, or --count and --age`, parsed.command)
+  if (isGiven || parsed.flag(unset)) await queue.configure({ [setting]: isGiven ? wanted : null }, { signal })
+  const { [setting]: keep } = await queue.settings({ signal })
   const limits = `${keep?.count === undefined ? '' : `, at most ${keep.count}`}${keep?.age === undefined ? '' : `, for ${keep.age} ms`}`
-  output.out(json ? toJson({ keep: keep ?? null }) : keep === undefined ? 'keeps no finished items' : `keeps finished items${limits}`)
+  const kept = keep === undefined ? `${unset === 'all' ? 'all' : 'no'} ${items}` : `${items}${limits}`
+  output.out(json ? toJson({ [setting]: keep ?? null }) : `keeps ${kept}`)
   return 0
 }
+
+export const keepItems = keeping('keep', 'finished items', 'none')
+export const keepDeadLetters = keeping('keepDead', 'dead letters', 'all')
+
+const KEEP_FLAGS = {
+  count: { type: 'string', value: 'N', least: 1, help: 'keep at most N items' },
+  age: { type: 'string', value: 'MS', least: 1, help: 'keep each item for this long' }
+} as const
 
 export const resultCommands = {
   'queue keep': {
     positionals: ['NS', 'NAME'],
     summary: 'print or replace the setting that keeps finished items with their results',
-    options: {
-      count: { type: 'string', value: 'N', least: 1, help: 'keep at most N items' },
-      age: { type: 'string', value: 'MS', least: 1, help: 'keep each item for this long' },
-      none: { type: 'boolean', help: 'keep none, and delete those that are there' },
-      ...reach
-    },
+    options: { ...KEEP_FLAGS, none: { type: 'boolean', help: 'keep none, and delete those that are there' }, ...reach },
     run: withClient(keepItems)
+  },
+  'queue keep-dead': {
+    positionals: ['NS', 'NAME'],
+    summary: 'print or replace the limits of dead letters; those beyond them are deleted, the oldest first',
+    options: { ...KEEP_FLAGS, all: { type: 'boolean', help: 'keep all, which is the default' }, ...reach },
+    run: withClient(keepDeadLetters)
   },
   'queue get': {
     positionals: ['NS', 'NAME'],
     summary: 'print the state, progress, result, times and errors of an item (exit code 1 if there is none)',
-    options: { ...ITEM_FLAGS, ...reach },
+    options: { ...ITEM_FLAGS, value: { type: 'boolean', help: 'also print its value' }, ...reach },
     run: withClient(getItem)
   },
   'queue result': {

@@ -162,6 +162,19 @@ export const removeItem: RecipeHandler = async (client, { positionals: [, name =
   return removed ? 0 : 1
 }
 
+export const promoteItems: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
+  const isAll = parsed.flag('all')
+  if (isAll === Object.keys(ITEM_FLAGS).some(flag => parsed.text(flag) !== undefined)) {
+    throw new UsageError(`${parsed.command} needs one of --id, --item, --pending-id and --all`, parsed.command)
+  }
+  const [queue, item] = [client.queue(name), isAll ? undefined : namedItem(parsed)]
+  const promoted = item === undefined ? await queue.promoteAll({ signal }) : Number(await queue.promote(item, { signal }))
+  if (json) output.out(toJson({ promoted }))
+  else if (item === undefined || promoted > 0) output.out(`promoted ${itemsText(promoted)}`)
+  else output.err(`queue ${name} has no item ${nameText(item)} that waits for a time: "raftmesh queue get" shows its state`)
+  return isAll || promoted > 0 ? 0 : 1
+}
+
 export const purgeItems: RecipeHandler = async (client, { positionals: [, name = ''], ...parsed }, { signal, output, json }) => {
   const states = parsed.list('state').map(state => toState(state, parsed.command))
   const deleted = await purgeStates(client.queue(name), states.length === 0 ? undefined : states, signal)
@@ -372,6 +385,12 @@ export const queueCommands = {
     summary: 'remove an item that is ready or delayed (exit code 1 if there is none)',
     options: { ...ITEM_FLAGS, done: { type: 'boolean', help: 'remove a finished item with its result instead' }, ...reach },
     run: withClient(removeItem)
+  },
+  'queue promote': {
+    positionals: ['NS', 'NAME'],
+    summary: 'end the delay of an item, or of all; items with a key keep their order (exit code 1 if the item has no delay)',
+    options: { ...ITEM_FLAGS, all: { type: 'boolean', help: 'or all delayed items' }, ...reach },
+    run: withClient(promoteItems)
   },
   'queue purge': {
     positionals: ['NS', 'NAME'],

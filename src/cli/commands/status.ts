@@ -3,6 +3,7 @@ import { NotAuthorizedError } from '../../errors.js'
 import { describeCatchUp } from '../../base/catch-up-progress.js'
 import { isShuttingDown } from '../../base/group-safety.js'
 import { splitWarning } from '../../node/member/membership/split-warning.js'
+import { backlogTexts, readBacklogs } from '../backlogs.js'
 import { printLines, table, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
@@ -10,11 +11,13 @@ import { quotaRows } from './quota.js'
 import { nodeOrNamespace, showNodeStatus } from './whole-node.js'
 import type { BackupStats, Client, ClusterStats, RemoteMembers } from '../../api/api.js'
 import type { RelayedLink } from '../../api/stats.js'
+import type { Backlogs } from '../backlogs.js'
 import type { Command, Context, Parsed } from '../command.js'
 
 async function showStatus (client: Client, _parsed: Parsed, { signal, output, json }: Context): Promise<number> {
   const stats = await client.stats({ signal })
-  printLines(output, json ? [toJson(stats)] : statusLines(stats))
+  const backlogs = await readBacklogs(client, stats, signal)
+  printLines(output, json ? [toJson({ ...stats, ...backlogs })] : statusLines(stats, backlogs))
   return 0
 }
 
@@ -97,7 +100,7 @@ function memberLines (
   ]
 }
 
-function statusLines (stats: ClusterStats): string[] {
+function statusLines (stats: ClusterStats, backlogs: Backlogs): string[] {
   const {
     namespace, clusterId, state, term, leader, commitIndex, appliedIndex, firstIndex, lastIndex, logBytes, progress, provisional,
     faultTolerance, needsDecision, otherGroups, pendingMerges = [], damage, dispute, commandSet, outdated
@@ -117,6 +120,7 @@ function statusLines (stats: ClusterStats): string[] {
     ['applied', String(appliedIndex)],
     ...stats.quota === undefined ? [] : quotaRows(stats.quota),
     ...backupRows(stats.backups),
+    ...backlogTexts(backlogs).map(text => ['backlog', text]),
     ...commandSet === undefined ? [] : [['command set', String(commandSet)]]
   ])
   if (stats.missingPath !== undefined) lines.push('', `No leader here: ${fitAdvice(stats.missingPath, 'cli')}`)

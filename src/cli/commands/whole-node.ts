@@ -6,6 +6,7 @@ import { LinkedSignal } from '../../base/async/signals.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { UnavailableError } from '../../errors.js'
 import { isTransient } from '../../recipes/shared/waiting.js'
+import { backlogTexts, readBacklogs } from '../backlogs.js'
 import { keyChoice, withKeyRing } from '../key-file.js'
 import { nodeNames } from '../node-names.js'
 import { errorText, printLines, table, toJson } from '../output.js'
@@ -13,6 +14,7 @@ import { reachNode, reachStartingNode, READY_MS, requestTimeout } from '../reach
 import { UsageError } from '../usage-error.js'
 import { waitForPool, waitForProbe } from './pool-members.js'
 import type { ClusterStats } from '../../api/api.js'
+import type { Backlogs } from '../backlogs.js'
 import type { Command, Parsed, RunContext } from '../command.js'
 import type { ReachedNode } from '../reached-node.js'
 
@@ -53,7 +55,7 @@ export function problemsOf (stats: ClusterStats): string[] {
   ].filter(problem => typeof problem === 'string')
 }
 
-interface Health { namespace: string, problems: string[], leaderName?: string | undefined, stats?: ClusterStats }
+interface Health extends Backlogs { namespace: string, problems: string[], leaderName?: string | undefined, stats?: ClusterStats }
 
 function failedJoins ({ greeting }: ReachedNode): Health[] {
   return Object.entries(greeting?.failedJoins ?? {})
@@ -70,7 +72,7 @@ export async function showNodeStatus (parsed: Parsed, { signal, output }: RunCon
       await using client = await node.client(namespace, { encryptionKey, timeoutMs: requestTimeout(parsed), signal })
       const stats = await client.stats({ signal })
       const leaderName = stats.leader === undefined ? undefined : (await nodeNames(client, signal)).get(stats.leader)
-      return { namespace, problems: problemsOf(stats), leaderName, stats }
+      return { namespace, problems: problemsOf(stats), leaderName, stats, ...await readBacklogs(client, stats, signal) }
     } catch (error) {
       signal.throwIfAborted()
       return { namespace, problems: [errorText(error)] }
@@ -86,6 +88,8 @@ export async function showNodeStatus (parsed: Parsed, { signal, output }: RunCon
   if (parsed.flag('json')) output.out(toJson({ ok, node: node.peerId.toString(), namespaces }))
   else if (rows.length === 0) output.err('This node has joined no namespace yet')
   else printLines(output, table([['NAMESPACE', 'STATE', 'LEADER', 'MAY FAIL', 'HEALTH'], ...rows]))
+  const backlogs = namespaces.flatMap(one => backlogTexts(one).map(text => `Backlog in ${one.namespace}, ${text}`))
+  if (!parsed.flag('json')) for (const line of backlogs) output.err(line)
   return ok ? 0 : 1
 }
 

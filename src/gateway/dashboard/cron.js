@@ -34,8 +34,8 @@ function drawRun ({ tick, state: outcome, attempt, startedAt, endedAt, error }) 
 function drawJob (app, job) {
   const now = app.mesh.at
   const query = { ns: state.ns }
-  const send = (method, path, text) => act(async () => {
-    await request(path, { method, query })
+  const send = (method, path, text, more) => act(async () => {
+    await request(path, { method, query: { ...query, ...more } })
     say(text)
     await load(app)
   })
@@ -57,6 +57,9 @@ function drawJob (app, job) {
     job.runs.length > 0 && el('ol', { class: 'runs', 'aria-label': 'Latest runs, newest last' }, [...job.runs].reverse().map(drawRun)),
     app.mayChange && el('menu', null,
       !job.paused && el('button', { type: 'button', onclick: send('POST', `${path}/trigger`, `${job.name} runs as soon as a worker is free`) }, 'Run now'),
+      job.paused && el('button', {
+        type: 'button', onclick: send('POST', `${path}/trigger`, `${job.name} runs once, and stays paused`, { whilePaused: true })
+      }, 'Run once'),
       isAhead && el('button', { type: 'button', onclick: send('POST', `${path}/rewind`, `${job.name} is rewound`) }, 'Rewind'),
       job.paused
         ? el('button', { type: 'button', onclick: send('POST', `${path}/resume`, `${job.name} continues`) }, 'Resume')

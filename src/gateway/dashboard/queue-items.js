@@ -1,7 +1,7 @@
 /** The items of a queue: their lists, the search for one, and the links to them. */
 import { inPath, NotFound, request } from './api.js'
 import { el, say } from './dom.js'
-import { duration, plural, shortPeer } from './format.js'
+import { duration, fullTime, plural, shortPeer } from './format.js'
 import { sinceText } from './overview.js'
 
 const PAGE_ITEMS = 20
@@ -92,6 +92,10 @@ function drawPage (view, open, page) {
         label: 'Retry all', kind: 'primary', path: '/redrive', body: {}, done: ({ redriven }) => `Returned ${plural(redriven, 'item')}`,
         ask: [`Return all dead letters to ${name}?`, 'They keep their places in the queue, and their attempts count anew.', 'Return']
       }),
+      open.state === 'delayed' && changeButton({
+        label: 'Promote all', path: '/promote-all', body: {}, done: ({ promoted }) => `Promoted ${plural(promoted, 'item')}`,
+        ask: [`End all delays in ${name}?`, 'Items that wait for a date or a retry become ready too. Items with a key keep their order.', 'Promote']
+      }),
       changeButton({
         label: 'Delete all', kind: 'danger', path: '/purge', body: { states: [open.state] },
         ask: [`Delete all ${one}s of ${name}?`, 'Their values are lost.', 'Delete'], done: ({ deleted }) => `Deleted ${plural(deleted, one)}`
@@ -142,7 +146,7 @@ function drawItem ({ app, changeButton }, { name, wanted }, item) {
 /** Shows when an item was pushed and started, and how long its last attempt has waited and run. */
 function drawTimes ({ state, pushedAt, readyAt, startedAt, finishedAt, diedAt }) {
   const endedAt = finishedAt ?? diedAt
-  const at = (label, time) => time && `${label} ${new Date(time).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'medium' })}`
+  const at = (label, time) => time && `${label} ${fullTime(time)}`
   const span = (label, from, to) => {
     const ms = Math.max(0, Date.parse(to) - Date.parse(from))
     return from && to && `${label} ${ms < 1_000 ? `${ms} ms` : duration(ms)}`
@@ -158,8 +162,9 @@ function drawValue (value) {
   return el('details', null, el('summary', null, el('code', { class: 'short' }, `${value.slice(0, SHORT_VALUE)}…`)), el('code', null, value))
 }
 
-function drawItemMenu (changeButton, { sequence, state: which }) {
+function drawItemMenu (changeButton, { sequence, state: which, dueIn }) {
   return el('menu', null,
+    dueIn !== undefined && changeButton({ label: 'Promote', path: '/promote', body: { item: sequence }, done: () => `Promoted item ${sequence}` }),
     which === 'dead' && changeButton({ label: 'Retry', path: `/dead/${sequence}/retry`, done: () => `Returned item ${sequence}` }),
     changeButton({
       label: 'Delete', kind: 'danger', done: () => `Deleted item ${sequence}`,

@@ -10,6 +10,12 @@ import { refreshing } from './refresh.js'
  */
 const state = { ns: undefined, queues: [], open: undefined, page: undefined }
 const REFRESH_MS = 2_000
+/** A queue has a backlog if an item has been ready for this long, as in the alert rule. */
+const BACKLOG_MS = 600_000
+
+/** The texts and routes of the two settings that limit ended items. */
+const KEEP = { path: 'keep', items: 'finished items', lost: 'results', without: 'no', hint: 'none' }
+const KEEP_DEAD = { path: 'keep-dead', items: 'dead letters', lost: 'values', without: 'all', hint: 'all' }
 
 async function load (app) {
   const { ns, open } = state
@@ -47,7 +53,7 @@ function changeButton (app, name, { label, kind = '', method = 'POST', path, bod
 }
 
 function drawQueue (app, queue) {
-  const { name, paused } = queue
+  const { name, paused, oldestReadyFor } = queue
   const open = state.open?.name === name ? state.open : undefined
   const part = ([which, { label, one }]) => {
     const isShown = open?.state === which
@@ -60,12 +66,15 @@ function drawQueue (app, queue) {
     el('div', { class: 'summary' },
       el('div', { class: 'title' },
         el('h2', null, name, paused && el('span', { class: 'pill warn' }, 'paused'),
-          queue.unattendedFor !== undefined && el('span', { class: 'pill bad' }, 'unattended')),
+          queue.unattendedFor !== undefined && el('span', { class: 'pill bad' }, 'unattended'),
+          !paused && oldestReadyFor > BACKLOG_MS && el('span', { class: 'pill bad' }, 'backlog')),
+        oldestReadyFor !== undefined && el('p', { class: 'note' }, `The oldest item has been ready for ${duration(oldestReadyFor)}`),
         queue.unattendedFor !== undefined && el('p', { class: 'note' }, `No consumer has taken an item for ${duration(queue.unattendedFor)}`),
         open && state.page && el('p', { class: 'note' }, limitsText(state.page.limits)),
         app.mayChange && drawQueueMenu(app, queue)),
       el('div', { class: 'parts' }, Object.entries(STATES).filter(([which]) => queue[which] !== undefined).map(part))),
-    open && state.page && drawKeep(app, name, state.page.keep),
+    open && state.page && drawKeep(app, name, KEEP, state.page.keep),
+    open?.state === 'dead' && state.page && drawKeep(app, name, KEEP_DEAD, state.page.keepDead),
     open && state.page && drawList({
       app, show: next => show(app, next), changeButton: button => changeButton(app, name, button)
     }, open, state.page))
@@ -77,19 +86,20 @@ function exactDuration (ms) {
   return `${ms / size}${unit}`
 }
 
-/** Shows the setting `keep`, and a form that replaces it. */
-function drawKeep (app, name, keep) {
+/** Shows the setting `keep` or `keepDead`, and a form that replaces it. */
+function drawKeep (app, name, { path, items, lost, without, hint }, keep) {
   const age = keep?.age === undefined ? undefined : exactDuration(keep.age)
   const limits = [keep?.count && `at most ${count(keep.count)}`, age && `for ${age}`].filter(Boolean)
-  const text = keep === undefined ? 'Keeps no finished items' : `Keeps finished items, ${limits.join(', ')}`
+  const text = keep === undefined ? `Keeps ${without} ${items}` : `Keeps ${items}, ${limits.join(', ')}`
   if (!app.mayChange) return el('p', { class: 'note keep' }, text)
   const save = act(async ({ target: { elements } }) => {
     const body = { count: elements.count.value === '' ? undefined : Number(elements.count.value), age: elements.age.value.trim() || undefined }
     const isNone = (body.count ?? body.age) === undefined
-    const lost = isNone ? 'All its finished items' : 'Finished items beyond these limits'
-    if (keep !== undefined && !await confirmed(`Change what ${name} keeps?`, `${lost} are deleted with their results.`, 'Change')) return
-    await request(`queues/${inPath(name)}/keep`, { query: { ns: state.ns }, ...isNone ? { method: 'DELETE' } : { method: 'POST', body } })
-    say(`${name} keeps ${isNone ? 'no ' : ''}finished items`)
+    const mayDelete = without === 'all' ? !isNone : keep !== undefined
+    const warning = `${isNone ? `All its ${items}` : `The ${items} beyond these limits`} are deleted with their ${lost}.`
+    if (mayDelete && !await confirmed(`Change what ${name} keeps?`, warning, 'Change')) return
+    await request(`queues/${inPath(name)}/${path}`, { query: { ns: state.ns }, ...isNone ? { method: 'DELETE' } : { method: 'POST', body } })
+    say(`${name} keeps ${isNone ? `${without} ` : ''}${items}`)
     await load(app)
   })
   return el('details', { class: 'keep' }, el('summary', { class: 'note' }, text),
@@ -99,7 +109,7 @@ function drawKeep (app, name, keep) {
         name: 'age', type: 'text', value: age, placeholder: '7d', pattern: '.*[a-z] *', title: 'A duration with its unit, such as 7d'
       })),
       el('button', { type: 'submit', class: 'small primary' }, 'Save'),
-      el('span', { class: 'note' }, 'Leave both empty to keep none')))
+      el('span', { class: 'note' }, `Leave both empty to keep ${hint}`)))
 }
 
 function limitsText ({ concurrency, rate, period }) {

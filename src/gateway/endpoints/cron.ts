@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { ConflictError, NotFoundError } from '../../errors.js'
 import { checkMayWrite } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
-import { bytesSchema, durationSchema, optionalBytes, queryNumber, timeSchema, toBytesFields } from '../schemas.js'
+import { bytesSchema, durationSchema, optionalBytes, queryFlag, queryNumber, timeSchema, toBytesFields } from '../schemas.js'
 import { dialectWarning } from '../../recipes/cron/dialects.js'
 import { jobKey } from '../../recipes/cron/rows.js'
 import { checkExistence, failedExistence } from '../preconditions.js'
@@ -158,9 +158,10 @@ export const cronEndpoints: readonly Endpoint[] = [
     path: '/v1/cron/{name}/trigger',
     tag,
     summary: 'Run a job now, in addition to its schedule',
+    query: z.strictObject({ whilePaused: queryFlag.optional().describe('Also run a paused job, which stays paused') }),
     answers: { 202: { description: 'The run, which waits for a worker', body: run } },
     handle: async call => {
-      return json(toRunJson(await call.client.cron.trigger(jobToChange(call), { signal: call.signal })), 202)
+      return json(toRunJson(await call.client.cron.trigger(jobToChange(call), { ...call.query, signal: call.signal })), 202)
     }
   }),
   ...(['pause', 'resume', 'rewind'] as const).map(action => namespaceEndpoint({

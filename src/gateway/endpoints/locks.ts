@@ -56,6 +56,7 @@ const contender = z.object({
 const state = z.object({
   name: z.string(),
   holder: contender.optional().describe('Absent if nobody holds it'),
+  heldSince: z.iso.datetime().optional().describe('When the holder got it, by the clock of the leader. It may be up to 5 s early'),
   waiting: z.int().describe('Number of others that wait for it'),
   waiters: z.array(contender).optional().describe('With "waiters": the first of them, in the order of their turns')
 })

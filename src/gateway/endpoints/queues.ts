@@ -30,6 +30,7 @@ const counts = z.object({
   dead: z.int().describe('Items that failed too often'),
   done: z.int().optional().describe('Finished items. Missing if the queue keeps none'),
   unattendedFor: z.int().optional().describe('Only if nobody has taken the ready items for more than 10 s: for how many ms'),
+  oldestReadyFor: z.int().optional().describe('Only if the oldest item has been ready for more than 10 s: for how many ms'),
   paused: z.boolean()
 })
 const LIMIT_TEXTS = {
@@ -76,6 +77,8 @@ const details = item.extend({
   place: z.int().optional().describe('With newest: position in the order in which the items have finished')
 })
 const keep = z.object({ count: z.int().optional(), age: z.int().optional().describe('In ms') })
+const itemName = z.union([z.string(), z.int().min(0), z.strictObject({ pendingId: z.string() })])
+  .describe('Its id as a text, its sequence as a number, or its pending id in an object')
 const held = z.strictObject({ token: z.int().min(1), items: z.array(z.int().min(0)).min(1).max(100).describe('Sequences of the items') })
 
 const toIso = (time: number | undefined): string | undefined => time === undefined ? undefined : new Date(time).toISOString()
@@ -116,6 +119,35 @@ const settled = {
   409: { description: 'No item is held any more: another consumer may have them' }
 }
 
+/** Returns the endpoints that set and remove the setting `keep` or `keepDead`. */
+function keepEndpoints (setting: 'keep' | 'keepDead', route: string, summaries: { set: string, remove: string }): Endpoint[] {
+  const shared = { path: `/v1/queues/{name}/${route}`, tag, answers: { 204: { description: 'Done' } } } as const
+  return [
+    namespaceEndpoint({
+      ...shared,
+      method: 'POST',
+      summary: summaries.set,
+      body: z.strictObject({ count: z.int().min(1).optional(), age: durationSchema().optional().describe('In ms, or such as 7d') }),
+      needsBody: true,
+      handle: async call => {
+        const { body: { count, age }, signal } = call
+        // With its unit, because a warning about a bare number would reach the operator of the gateway, and not the caller.
+        await queueToChange(call).configure({ [setting]: { count, age: age === undefined ? undefined : `${age}ms` } }, { signal })
+        return noContent()
+      }
+    }),
+    namespaceEndpoint({
+      ...shared,
+      method: 'DELETE',
+      summary: summaries.remove,
+      handle: async call => {
+        await queueToChange(call).configure({ [setting]: null }, { signal: call.signal })
+        return noContent()
+      }
+    })
+  ]
+}
+
 export const queueEndpoints: readonly Endpoint[] = [
   namespaceEndpoint({
     method: 'GET',
@@ -153,6 +185,7 @@ export const queueEndpoints: readonly Endpoint[] = [
         body: counts.extend({
           limits,
           keep: keep.optional().describe('Which finished items are kept'),
+          keepDead: keep.optional().describe('Which dead letters are kept. Missing if all are'),
           items: z.array(details.partial({ state: true, priority: true, errors: true })),
           more: z.boolean().describe('Whether further items follow. A page of large values has fewer items than limit')
         })
@@ -172,8 +205,8 @@ export const queueEndpoints: readonly Endpoint[] = [
       const last = items.at(-1)
       const rest = page.newest === true ? { newest: true, before: last?.place } : { after: last?.sequence }
       const more = last !== undefined && (await list({ ...rest, limit: 1, signal })).length > 0
-      const { keep } = await queue.settings({ signal })
-      return { ...await queue.counts({ signal }), limits: await queue.limits({ signal }), keep, items, more }
+      const { keep, keepDead } = await queue.settings({ signal })
+      return { ...await queue.counts({ signal }), limits: await queue.limits({ signal }), keep, keepDead, items, more }
     }
   }),
   namespaceEndpoint({
@@ -283,32 +316,11 @@ export const queueEndpoints: readonly Endpoint[] = [
       return noContent()
     }
   }),
-  namespaceEndpoint({
-    method: 'POST',
-    path: '/v1/queues/{name}/keep',
-    tag,
-    summary: 'Keep finished items with their results, up to a count, an age or both',
-    body: z.strictObject({ count: z.int().min(1).optional(), age: durationSchema().optional().describe('In ms, or such as 7d') }),
-    needsBody: true,
-    answers: { 204: { description: 'Done' } },
-    handle: async call => {
-      const { body: { count, age }, signal } = call
-      // With its unit, because a warning about a bare number would reach the operator of the gateway, and not the caller.
-      await queueToChange(call).configure({ keep: { count, age: age === undefined ? undefined : `${age}ms` } }, { signal })
-      return noContent()
-    }
+  ...keepEndpoints('keep', 'keep', {
+    set: 'Keep finished items with their results, up to a count, an age or both',
+    remove: 'Keep no finished items, and delete those that are there'
   }),
-  namespaceEndpoint({
-    method: 'DELETE',
-    path: '/v1/queues/{name}/keep',
-    tag,
-    summary: 'Keep no finished items, and delete those that are there',
-    answers: { 204: { description: 'Done' } },
-    handle: async call => {
-      await queueToChange(call).configure({ keep: null }, { signal: call.signal })
-      return noContent()
-    }
-  }),
+  ...keepEndpoints('keepDead', 'keep-dead', { set: 'Delete the dead letters beyond a count or an age', remove: 'Keep all dead letters' }),
   namespaceEndpoint({
     method: 'POST',
     path: '/v1/queues/{name}/release',
@@ -399,16 +411,35 @@ export const queueEndpoints: readonly Endpoint[] = [
     path: '/v1/queues/{name}/remove',
     tag,
     summary: 'Delete an item that is ready or delayed',
-    body: z.strictObject({
-      item: z.union([z.string(), z.int().min(0), z.strictObject({ pendingId: z.string() })])
-        .describe('Its id as a text, its sequence as a number, or its pending id in an object')
-    }),
+    body: z.strictObject({ item: itemName }),
     answers: { 204: { description: 'It is deleted' }, 404: { description: 'No such item is waiting' } },
     handle: async call => {
       const { body: { item }, signal } = call
       if (await queueToChange(call).remove(item, { signal })) return noContent()
       throw new NotFoundError(`No item ${describeItem(item)} is waiting in the queue`)
     }
+  }),
+  namespaceEndpoint({
+    method: 'POST',
+    path: '/v1/queues/{name}/promote',
+    tag,
+    summary: 'End the delay of an item. It still waits for earlier items with its key',
+    body: z.strictObject({ item: itemName }),
+    answers: { 204: { description: 'Its delay is over' }, 404: { description: 'No such item waits for a time' } },
+    handle: async call => {
+      const { body: { item }, signal } = call
+      if (await queueToChange(call).promote(item, { signal })) return noContent()
+      throw new NotFoundError(`No item ${describeItem(item)} waits for a time in the queue`)
+    }
+  }),
+  namespaceEndpoint({
+    method: 'POST',
+    path: '/v1/queues/{name}/promote-all',
+    tag,
+    summary: 'End the delays of all items',
+    body: z.strictObject({}),
+    answers: { 200: { description: 'Their delays are over', body: z.object({ promoted: z.int().describe('Number of items') }) } },
+    handle: async call => ({ promoted: await queueToChange(call).promoteAll({ signal: call.signal }) })
   }),
   ...(['pause', 'resume'] as const).map(action => namespaceEndpoint({
     method: 'POST',

@@ -103,6 +103,8 @@ export function jsonQueue<T, Input, Result> (context: RecipeContext, codec: Json
     pause: queue.pause.bind(queue),
     resume: queue.resume.bind(queue),
     remove: queue.remove.bind(queue),
+    promote: queue.promote.bind(queue),
+    promoteAll: queue.promoteAll.bind(queue),
     purge: queue.purge.bind(queue),
     delete: queue.delete.bind(queue),
     settings: queue.settings.bind(queue),

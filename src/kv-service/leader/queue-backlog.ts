@@ -5,8 +5,8 @@ import type { PriorityLevel } from '../../machine/kv/rules/queue-extras.js'
 import type { QueueCounters, QueueKeys } from '../../machine/kv/rules/queue-rows.js'
 import type { KvState } from '../../machine/types.js'
 
-/** A queue counts as unattended after this many ms, so that the restart of a consumer goes unnoticed. */
-const UNATTENDED_MS = 10_000
+/** Callers are told only of waits that are longer than this many ms, so that the restart of a consumer goes unnoticed. */
+const NOTABLE_MS = 10_000
 /** Number of items of each priority whose age is read. The first ones may have just returned from an attempt. */
 const FRONT_ITEMS = 32
 
@@ -53,9 +53,11 @@ export async function readBacklog (state: Rows, name: string, unknownTime: numbe
 export function unattendedFor (backlog: Backlog, activeAt: number, limitedAt: number, now: number): number {
   const { items, isPaused, readyAt, takenAt, heldBackMs } = backlog
   if (readyAt === undefined || items.taken > 0 || isPaused) return 0
-  const ms = now - Math.max(readyAt, limitedAt, activeAt, Math.min(activeAt, takenAt) + heldBackMs)
-  return ms > UNATTENDED_MS ? Math.round(ms) : 0
+  return ifNotable(now - Math.max(readyAt, limitedAt, activeAt, Math.min(activeAt, takenAt) + heldBackMs))
 }
+
+/** Returns a wait in whole ms, or 0 if it is short. */
+export const ifNotable = (ms: number): number => ms > NOTABLE_MS ? Math.round(ms) : 0
 
 /** Returns the first ready items of each priority. Like a take, it starts at the heads, and so avoids the tombstones before them. */
 async function readFront (state: Rows, keys: QueueKeys, counters: QueueCounters, levels: readonly PriorityLevel[]): Promise<KvRow[]> {

@@ -3,13 +3,14 @@ import { NEEDED_SETS } from '../../base/command-set.js'
 import { decodeLimits } from '../../machine/kv/rules/queue-extras.js'
 import { listNames } from '../../recipes/shared/list-names.js'
 import { QueueActivity, queueChanges } from './queue-activity.js'
-import { readBacklog, unattendedFor } from './queue-backlog.js'
+import { ifNotable, readBacklog, unattendedFor } from './queue-backlog.js'
 import type { QueueChange } from './queue-activity.js'
 import type { Backlog } from './queue-backlog.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { KvRow } from '../../machine/kv/commands/kv-types.js'
 import type { StoredLimits } from '../../machine/kv/commands/queue-options.js'
 import type { KvState } from '../../machine/types.js'
+import type { QueueWaits } from '../../recipes/shared/context.js'
 
 /** Maximum number of queues of a namespace that the monitor keeps in memory. */
 export const MAX_MONITORED = 1_000
@@ -62,9 +63,9 @@ export class QueueMonitor {
     })
   }
 
-  /** Returns for how many ms nobody has taken the ready items of a queue, or 0 if it is not unattended. */
-  async unattendedFor (name: string): Promise<number> {
-    return this.#view(name, await readBacklog(this.state, name, this.#startedAt)).unattendedMs
+  async waitsOf (name: string): Promise<QueueWaits> {
+    const { unattendedMs, oldestReadyMs } = this.#view(name, await readBacklog(this.state, name, this.#startedAt))
+    return { unattendedFor: unattendedMs, oldestReadyFor: ifNotable(oldestReadyMs) }
   }
 
   /** Returns up to {@link MAX_MONITORED} queues. Concurrent calls share one reading. */

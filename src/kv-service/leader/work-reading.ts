@@ -1,5 +1,8 @@
+import type { LockReading } from './lock-monitor.js'
 import type { QueueReading } from './queue-monitor.js'
 import type { JobReading } from '../../recipes/cron/job-states.js'
 
 /** The queues and cron jobs of a namespace, for its metrics. */
-export interface WorkReading { readonly queues: readonly QueueReading[], readonly jobs: readonly JobReading[] }
+export interface WorkReading {
+  readonly queues: readonly QueueReading[], readonly jobs: readonly JobReading[], readonly locks?: readonly LockReading[] | undefined
+}

@@ -9,6 +9,7 @@ import { HistoryKeeper } from '../leader/history-keeper.js'
 import { IdleConsumers } from '../leader/idle-consumers.js'
 import { LeaseKeeper } from '../leader/lease-keeper.js'
 import { LiveTopics } from '../leader/live.js'
+import { LockMonitor } from '../leader/lock-monitor.js'
 import { QueueMonitor } from '../leader/queue-monitor.js'
 import { QuotaCounter } from '../leader/quota-counter.js'
 import { isMember } from '../../protocol/group-view.js'
@@ -80,6 +81,8 @@ interface OpenKv {
   leader?: LeaderServices
   /** Set while this member leads. */
   queues?: QueueMonitor | undefined
+  /** Set from the first scrape at which this member leads. */
+  locks?: LockMonitor | undefined
   /**
    * Log index that the state must have applied before it answers a read without the leader: that of the configuration that made this
    * incarnation a member. It comes after everything that an earlier incarnation on this node has applied, so no read goes back behind an
@@ -185,7 +188,11 @@ export class LocalKv {
     services?.history.update(leads)
     services?.quota.update(leads)
     if (!leads) services?.consumers.dismiss()
-    if (!leads) open.queues?.close()
+    if (!leads) {
+      open.queues?.close()
+      open.locks?.close()
+      open.locks = undefined
+    }
     open.queues = leads
       ? open.queues ?? new QueueMonitor(open.state, this.init.clock, () => commandSetOf(open.group.status().configuration))
       : undefined
@@ -197,9 +204,11 @@ export class LocalKv {
   /** Never rejects, because one namespace that has closed or failed must not cost a node all its metrics. */
   async readWork (): Promise<WorkReading> {
     try {
-      return { queues: await this.queues?.read() ?? [], jobs: this.scheduler?.readJobs() ?? [] }
+      const open = this.#open
+      const locks = open?.queues === undefined ? undefined : await (open.locks ??= new LockMonitor(open.state, this.init.clock)).read()
+      return { queues: await this.queues?.read() ?? [], jobs: this.scheduler?.readJobs() ?? [], locks }
     } catch (error) {
-      this.init.log.error('cannot read the queues and cron jobs for their metrics: %s', messageOf(error))
+      this.init.log.error('cannot read the queues, cron jobs and locks for their metrics: %s', messageOf(error))
       return { queues: [], jobs: [] }
     }
   }
@@ -209,9 +218,10 @@ export class LocalKv {
 
   close (): void {
     if (this.#open === undefined) return
-    const { cron, leader, feed, time, queues } = this.#open
+    const { cron, leader, feed, time, queues, locks } = this.#open
     time.close()
     queues?.close()
+    locks?.close()
     cron.stop()
     leader?.leases.close()
     leader?.live.close()

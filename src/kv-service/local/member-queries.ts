@@ -125,7 +125,8 @@ export class MemberQueries {
     }),
     unattended: async (query, options) => {
       checkKey(queueKeys(query.queue).counters, this.init.options.limits)
-      const here = async (): Promise<number> => await this.init.kv.queues?.unattendedFor(query.queue) ?? 0
+      const here = async (): Promise<Answer<'unattended'>> =>
+        await this.init.kv.queues?.waitsOf(query.queue) ?? { unattendedFor: 0, oldestReadyFor: 0 }
       return await this.#atLeader(query, queryNames.unattended, options, here)
     },
     leaseStatus: async (query, options, sender) => {

@@ -18,7 +18,7 @@ const COPIES: { readonly [K in QueryType]: (answer: Answer<K>) => Answer<K> } = 
   leases: page => page,
   quota: found => found,
   items: outcome => outcome,
-  unattended: ms => ms,
+  unattended: waits => waits,
   updateWaits: refusals => refusals,
   pollWaits: found => ({ ...found, answers: found.answers.map(copyResponseBytes) }),
   publish: listeners => listeners,

@@ -44,6 +44,6 @@ export interface NodeInternals {
 export interface MemberInternals {
   /** Says what the member lacks since its start. Returns undefined after it has caught up once. */
   catchingUp: () => string | undefined
-  /** Returns the queues and cron jobs of the namespace. The result is empty unless the member leads. */
+  /** Returns the queues, cron jobs and locks of the namespace. The result is empty unless the member leads. */
   readWork: () => Promise<WorkReading>
 }

@@ -33,6 +33,8 @@ export interface ImportPart {
   readonly keepsTies?: boolean
   /** Whether this group has command set 4. Without it, rows with a ttl, delayed items and the limits of queues go to quarantine. */
   readonly hasClock?: boolean
+  /** Whether this group has command set 12. Without it, `maxExpiries` and `keepDead` go to quarantine. */
+  readonly hasDeadRules?: boolean
   /** Whether the ids of the queues are imported after the last row. */
   readonly keepsIds?: boolean
 }
@@ -219,6 +221,7 @@ function kindOf (row: KvRow, part: ImportPart): Kind {
 function queueKind (row: KvRow, queue: string, table: string, part: ImportPart): Kind {
   const { fullQueues, timings, hasClock = false, keepsTies = false } = part
   if (table === 's' || (table === 'l' && hasClock)) return { type: 'row' }
+  if (table === 'b') return { type: part.hasDeadRules === true ? 'row' : 'quarantine' }
   if (table === 'k') return { type: !isKeeping(row) ? 'ended' : keepsTies ? 'keep' : 'quarantine' }
   // The sequence of a finished item means another item in this group.
   if (table === 'f') return { type: 'quarantine' }

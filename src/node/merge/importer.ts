@@ -18,6 +18,8 @@ export interface ImporterPorts {
   readonly keepsIds?: boolean
   /** Whether this group's command set has keys, pending ids and finished items. Default: the same as `keepsIds`. */
   readonly keepsTies?: boolean
+  /** Whether this group has command set 12. */
+  readonly hasDeadRules?: boolean
   /** Returns the time of day, by which dates become delays. Only set if this group's command set has no dates. */
   readonly wall?: (() => number) | undefined
   /** Reads a row of this group as this leader has applied it. */
@@ -31,7 +33,7 @@ const MAX_ROWS = 500
 
 /** Imports the whole state of another group, page by page. Goes on where an earlier leader has stopped. */
 export async function importState (ports: ImporterPorts, onSplit: OnSplit): Promise<void> {
-  const { source, read, own, propose, hasClock, wall, keepsIds = true, keepsTies = keepsIds } = ports
+  const { source, read, own, propose, hasClock, hasDeadRules, wall, keepsIds = true, keepsTies = keepsIds } = ports
   const now = await readOtherClock(read)
   const isQuarantined = async (key: Uint8Array): Promise<boolean> => await own(quarantineKey(source, key)) !== undefined
   const fullQueues = new Set<string>()
@@ -57,7 +59,7 @@ export async function importState (ports: ImporterPorts, onSplit: OnSplit): Prom
     const ttls = now === undefined ? undefined : await readRemainingTtls(read, rows, after, now)
     const timings = await readItemTimings(read, rows, now ?? 0)
     const ties = await readItemTies(read, rows)
-    const part = { source, rows, more, progress, fullQueues, ttls, timings, ties, hasClock, keepsIds, keepsTies }
+    const part = { source, rows, more, progress, fullQueues, ttls, timings, ties, hasClock, hasDeadRules, keepsIds, keepsTies }
     const command = await planImport(part, own, onSplit)
     const result = await run(propose, wall === undefined ? command : { ...command, txn: withDelays(command.txn, wall()) })
     if (!result.ok && result.reason !== 'queue-full') throw refused(source, result.reason)

@@ -257,6 +257,7 @@ export class Merger {
       wall: commandSetOf(group.status().configuration) >= NEEDED_SETS.dates ? undefined : () => this.init.clock.wall(),
       keepsIds: commandSetOf(group.status().configuration) >= NEEDED_SETS.importedIds,
       keepsTies: commandSetOf(group.status().configuration) >= NEEDED_SETS.keyedJobs,
+      hasDeadRules: commandSetOf(group.status().configuration) >= NEEDED_SETS.deadRules,
       source: other.facts.clusterId,
       propose,
       own: async key => await this.init.ownRow(key, signal),

@@ -1,9 +1,9 @@
 import { ConflictError, InvalidArgumentError, MembershipError, NotAuthorizedError, NotFoundError } from '../../errors.js'
-import { checkInteger, checkOptions, warnOfIgnored, withOwnBytes } from '../../base/arguments.js'
+import { checkBoolean, checkInteger, checkOptions, warnOfIgnored, withOwnBytes } from '../../base/arguments.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { NEEDED_SETS } from '../../base/command-set.js'
 import { checkName } from '../shared/names.js'
-import { checkExtraRun, extraTick } from './extra-run.js'
+import { checkExtraRun, extraTick, withExtraRun } from './extra-run.js'
 import { BEGINNING, changedDefinition, newDefinition, sameSchedule, viewJob } from './job.js'
 import { overdueBy } from './overdue.js'
 import {
@@ -15,7 +15,7 @@ import type { Definition, JobProgress } from './types.js'
 import type { RunRecord, Seen } from './rows.js'
 import type {
   AddOptions, CronApi, HistoryOptions, Job, JobOptions, NewJob, RemovableOptions, Run, RunHandler, RunOptions, Subscription,
-  UpdateOptions
+  TriggerOptions, UpdateOptions
 } from './types.js'
 import type { Changes, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -84,7 +84,7 @@ export class Cron implements CronApi {
 
   async update (name: string, changes: Changes<RemovableOptions<JobOptions>>, options?: UpdateOptions): Promise<Job> {
     const own = withOwnBytes(changes)
-    return await this.#change(name, options, (definition, now) => changedDefinition(definition, own, now))
+    return await this.#change(name, options, (definition, now) => changedDefinition(definition, own, now), own?.paused !== undefined)
   }
 
   async pause (name: string, options?: UpdateOptions): Promise<Job> { return await this.update(name, { paused: true }, options) }
@@ -166,8 +166,9 @@ export class Cron implements CronApi {
     return runs
   }
 
-  async trigger (name: string, options: AbortOptions = {}): Promise<Run> {
-    checkOptions(options, ['signal'], 'the options of trigger')
+  async trigger (name: string, options: TriggerOptions = {}): Promise<Run> {
+    checkOptions(options, ['whilePaused', 'signal'], 'the options of trigger')
+    const whilePaused = checkBoolean(options.whilePaused, false, 'whilePaused')
     checkName(name, 'The name of a job')
     const { signal } = options
     for (let tries = 0; tries < TRIES; tries++) {
@@ -177,14 +178,19 @@ export class Cron implements CronApi {
       const runs = new Map<number, RunRecord>()
       for await (const [tick, run] of this.#runs(name, PAGE, signal)) runs.set(tick, run)
       const rows = { definition: job.record, progress: progress.record, runs }
-      checkExtraRun(name, rows)
+      checkExtraRun(name, rows, whilePaused)
+      // An older leader would not start the run.
+      if (job.record.paused && await this.group.commandSet({ signal }) < NEEDED_SETS.pausedRuns) {
+        throw new MembershipError(`Cannot run the paused job "${name}": not all members of the group know command set ` +
+          `${NEEDED_SETS.pausedRuns}. Upgrade them, or resume the job`)
+      }
       const tick = extraTick(rows, this.context.clock.wall())
       const run: RunRecord = { state: 'waiting', failures: 0, losses: 0 }
       // Every transaction that adds a run compares and writes the progress. So a concurrent step of the scheduler fails, or this one does.
       const { succeeded } = await this.context.kv.txn({
         compare: [{ key: jobKey(name), modRevision: job.revision }, { key: progressKey(name), modRevision: progress.revision }],
         then: [
-          { type: 'set', key: progressKey(name), value: encodeRecord(progress.record) },
+          { type: 'set', key: progressKey(name), value: encodeRecord(withExtraRun(rows, tick)) },
           { type: 'set', key: runKey(name, tick), value: encodeRecord(run) }
         ]
       }, { signal })
@@ -206,8 +212,9 @@ export class Cron implements CronApi {
     })
   }
 
+  /** `setsPause`: the caller pauses or resumes the job, even if it is so already. */
   async #change (
-    name: string, options: UpdateOptions | undefined, to: (definition: Definition, now: number) => Definition
+    name: string, options: UpdateOptions | undefined, to: (definition: Definition, now: number) => Definition, setsPause = false
   ): Promise<Job> {
     checkName(name, 'The name of a job')
     const { version, signal } = checkUpdate(options)
@@ -219,9 +226,11 @@ export class Cron implements CronApi {
       if (version !== undefined && job.version !== version) throw otherVersion(name, version, job.version)
       const now = this.context.clock.wall()
       const definition = to(job.record, now)
+      const unpaused = setsPause || !definition.paused ? undefined : progress.record.unpaused
       // Many processes may declare the same job at once. Nothing is written, so they do not get in each other's way.
-      if (encodeRecord(definition) === encodeRecord(job.record)) return this.#view(name, found)
-      const moved: JobProgress = { ...progress.record, restart: restartAfter(job.record, definition, progress.record) }
+      const isSame = encodeRecord(definition) === encodeRecord(job.record) && unpaused === progress.record.unpaused
+      if (isSame) return this.#view(name, found)
+      const moved: JobProgress = { ...progress.record, unpaused, restart: restartAfter(job.record, definition, progress.record) }
       const { succeeded } = await this.context.kv.txn({
         compare: [{ key: jobKey(name), modRevision: job.revision }, { key: progressKey(name), modRevision: progress.revision }],
         then: [

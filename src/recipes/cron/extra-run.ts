@@ -1,5 +1,5 @@
 import { ConflictError } from '../../errors.js'
-import { isOver } from './rows.js'
+import { isHeldBack, isOver } from './rows.js'
 import { ticksOf } from './schedule.js'
 import { MAX_WAITING } from './types.js'
 import type { Definition, JobProgress } from './types.js'
@@ -12,16 +12,23 @@ export interface JobRows {
   readonly runs: ReadonlyMap<number, RunRecord>
 }
 
-/** Throws ConflictError if the job would not run a tick of its schedule now. */
-export function checkExtraRun (name: string, { definition: { paused, overlap }, runs }: JobRows): void {
-  if (paused) throw new ConflictError(`The job "${name}" is paused: resume it first`)
-  const open = [...runs.values()].filter(run => !isOver(run))
+/** Throws ConflictError if the job would not run a tick of its schedule now. With `whilePaused`, a pause is no obstacle. */
+export function checkExtraRun (name: string, { definition, progress, runs }: JobRows, whilePaused: boolean): void {
+  const { paused, overlap } = definition
+  if (paused && !whilePaused) throw new ConflictError(`The job "${name}" is paused: resume it first, or run it once with whilePaused`)
+  const open = [...runs].filter(([tick, run]) => !isOver(run) && !isHeldBack(definition, progress, tick, run)).map(([, run]) => run)
   if (overlap === 'skip' && open.length > 0) {
     throw new ConflictError(`The job "${name}" has an unfinished run, and its overlap is "skip": try again when that run has ended`)
   }
   if (open.filter(({ state }) => state === 'waiting').length >= MAX_WAITING) {
     throw new ConflictError(`The job "${name}" has ${MAX_WAITING} waiting runs already: start a worker, or try again later`)
   }
+}
+
+/** Returns the progress with which the run at `tick` may start, if the job is paused. */
+export function withExtraRun ({ definition, progress, runs }: JobRows, tick: number): JobProgress {
+  const isOpen = (run: RunRecord | undefined): boolean => run !== undefined && !isOver(run)
+  return definition.paused ? { ...progress, unpaused: [...progress.unpaused?.filter(at => isOpen(runs.get(at))) ?? [], tick] } : progress
 }
 
 /** Returns the tick of an extra run: the first time from `now` on that follows all earlier runs and is not a tick of the schedule. */

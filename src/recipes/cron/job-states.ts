@@ -1,5 +1,5 @@
 import { overdueBy } from './overdue.js'
-import { parseKey, seen } from './rows.js'
+import { isHeldBack, parseKey, seen } from './rows.js'
 import { ticksOutside } from './rewind.js'
 import { ticksOf } from './schedule.js'
 import type { Definition, JobProgress } from './types.js'
@@ -66,7 +66,9 @@ export class JobState {
       : overdueBy(job.record, progress.record, [...this.runs].map(([tick, { record }]) => [tick, record] as const), wall)
     let oldestRunMs = 0
     for (const [tick, startedAt] of this.#startedAt) {
-      if (!job.record.paused || this.runs.get(tick)?.record.state === 'running') oldestRunMs = Math.max(oldestRunMs, wall - startedAt)
+      const run = this.runs.get(tick)
+      if (run !== undefined && isHeldBack(job.record, progress.record, tick, run.record)) continue
+      oldestRunMs = Math.max(oldestRunMs, wall - startedAt)
     }
     return { name, workers, overdueMs: overdue ?? 0, oldestRunMs, outcomes: this.#outcomes, lastRunMs: this.#lastRunMs }
   }

@@ -111,9 +111,10 @@ export function readDefinition (found: object): Definition | undefined {
 }
 
 export function isProgress (found: object): found is JobProgress {
-  const { cursor, skipped, skips = [], from = 0, restart, gaps = [], spent = [] } = found as Partial<JobProgress>
+  const { cursor, skipped, skips = [], from = 0, restart, gaps = [], spent = [], unpaused = [] } = found as Partial<JobProgress>
   return isTime(cursor) && Number.isFinite(skipped) && isTime(from) && [undefined, 'schedule', 'pause'].includes(restart) &&
-    Array.isArray(skips) && skips.every(isSkip) && [gaps, spent].every(spans => Array.isArray(spans) && spans.every(isSpan))
+    Array.isArray(skips) && skips.every(isSkip) && [gaps, spent].every(spans => Array.isArray(spans) && spans.every(isSpan)) &&
+    Array.isArray(unpaused)
 }
 
 function isSpan (found: unknown): boolean { return Array.isArray(found) && found.length === 2 && found.every(isTime) }
@@ -133,10 +134,10 @@ export function settled (definition: Definition, progress: JobProgress, now: num
 function restarted ({ schedule }: Definition, progress: JobProgress, now: number): JobProgress {
   const { from, restart, ...rest } = progress
   if (restart === undefined) return progress
-  const { cursor, skipped, skips } = rest
+  const { cursor, skipped, skips, unpaused } = rest
   // A single time that has just passed must still be run.
   if (restart === 'schedule' && 'at' in schedule) {
-    return { cursor: Math.min(now, schedule.at - 1), skipped, ...(skips === undefined ? {} : { skips }) }
+    return { cursor: Math.min(now, schedule.at - 1), skipped, ...(skips === undefined ? {} : { skips }), ...unpaused && { unpaused } }
   }
   const start = 'every' in schedule ? { from: restart === 'schedule' ? now : from } : {}
   return { ...(now > cursor ? advanced(rest, now, now) : rest), ...start }
@@ -169,10 +170,14 @@ function complete (options: Omit<JobOptions, 'schedule' | 'timeZone'>, schedule:
 
 function toSchedule (schedule: Schedule, timeZone: string | undefined, now: number): StoredSchedule {
   if (typeof schedule === 'string') return toCron(schedule, timeZone ?? 'UTC', now)
-  if (timeZone !== undefined) throw new InvalidArgumentError('timeZone is only allowed with a cron expression')
-  if (typeof schedule !== 'object' || schedule === null || Object.keys(schedule).length !== 1) {
-    throw new InvalidArgumentError('schedule must be a cron expression, { every: ms } or { at: time }')
+  const fields = typeof schedule === 'object' && schedule !== null ? Object.keys(schedule) : []
+  if (fields.length !== 1 || !('every' in schedule || 'at' in schedule)) {
+    const advice = fields.includes('pattern') || fields.includes('cron')
+      ? ". Pass the expression itself, as in schedule: '0 3 * * *', and its zone in timeZone"
+      : ''
+    throw new InvalidArgumentError(`schedule must be a cron expression, { every: ms } or { at: time }${advice}`)
   }
+  if (timeZone !== undefined) throw new InvalidArgumentError('timeZone is only allowed with a cron expression')
   if ('every' in schedule) return { every: checkEvery(schedule.every) }
   const at = typeof schedule.at === 'string' ? parseTime(schedule.at) : schedule.at
   if (at === undefined) throw new InvalidArgumentError(`at must be ${FORMS.time}, got ${describe(schedule.at)}`)

@@ -1,7 +1,7 @@
 import { backoffMs } from '../../base/async/backoff.js'
 import { settled } from './job.js'
 import { advanced } from './rewind.js'
-import { attemptsOf, isOver } from './rows.js'
+import { attemptsOf, isHeldBack, isOver } from './rows.js'
 import { lastTicks } from './schedule.js'
 import { MAX_CATCH_UP, MAX_SKIPS, MAX_WAITING } from './types.js'
 import type { RunRecord, Seen, WorkerRecord } from './rows.js'
@@ -55,9 +55,9 @@ export function plan (view: JobView, moment: Moment): Plan {
   const { restart, rewind } = view.progress.record
   // These change which ticks are due, so the rest waits for the next step.
   if (restart !== undefined || rewind !== undefined) draft.settle()
-  else if (!view.job.record.paused) {
+  else {
     draft.skipLate()
-    draft.decideTicks()
+    if (!view.job.record.paused) draft.decideTicks()
     draft.assignRuns()
   }
   draft.trim()
@@ -120,7 +120,7 @@ class Draft {
     const { missed, grace, overlap } = this.#definition
     if (missed !== 'skip' || overlap !== 'skip') return
     for (const [tick, run] of this.#runs) {
-      if (run.state !== 'waiting' || attemptsOf(run) > 0 || tick >= this.moment.wall - grace) continue
+      if (!this.#mayStart(tick, run) || attemptsOf(run) > 0 || tick >= this.moment.wall - grace) continue
       this.#changed.set(tick, undefined)
       this.#skip('late', [tick])
     }
@@ -192,7 +192,7 @@ class Draft {
     const all = this.#runs
     if (serial && all.some(([, { state }]) => state === 'claimed' || state === 'running')) return
     for (const [tick, run] of all) {
-      if (run.state !== 'waiting') continue
+      if (!this.#mayStart(tick, run)) continue
       const pause = this.#pauseLeft(tick, run)
       if (pause > 0) this.#wakeIn(pause)
       else {
@@ -216,6 +216,10 @@ class Draft {
     if (before === 0) return 0
     const seenAt = this.#changed.has(tick) ? this.moment.now : this.view.runs.get(tick)?.seenAt ?? this.moment.now
     return seenAt + backoffMs(before - 1, { minMs: backoff, maxMs: maxBackoff }) - this.moment.now
+  }
+
+  #mayStart (tick: number, run: RunRecord): boolean {
+    return run.state === 'waiting' && !isHeldBack(this.#definition, this.#progress, tick, run)
   }
 
   #doubtOf (lease: number): number { return this.view.doubts?.get(lease) ?? 0 }

@@ -120,6 +120,11 @@ export function attemptsOf ({ state, failures, losses }: RunRecord): number {
 
 export const isOver = ({ state }: RunRecord): boolean => state === 'done' || state === 'failed' || state === 'lost'
 
+/** Returns whether a pause of its job keeps a run from starting. */
+export function isHeldBack ({ paused }: Definition, { unpaused }: JobProgress, tick: number, { state }: RunRecord): boolean {
+  return paused && (state === 'waiting' || state === 'claimed') && unpaused?.includes(tick) !== true
+}
+
 /** A decoded row with its revision and version. */
 export interface Seen<T> { readonly record: T, readonly revision: number, readonly version: number }
 

@@ -199,6 +199,10 @@ export interface AddOptions extends AbortOptions {
    */
   readonly ifExists?: 'replace' | 'update' | 'keep' | undefined
 }
+export interface TriggerOptions extends AbortOptions {
+  /** Also runs a paused job. It stays paused, so no tick comes due, and its other runs go on waiting. Default false. */
+  readonly whilePaused?: boolean | undefined
+}
 export interface HistoryOptions extends AbortOptions { readonly limit?: number | undefined }
 
 /** Scheduled jobs. The group decides which worker runs each tick. */
@@ -218,6 +222,7 @@ export interface CronApi {
   list: (options?: AbortOptions) => Promise<Job[]>
   /** Returns the runs, newest first, including unfinished ones. */
   history: (name: string, options?: HistoryOptions) => Promise<Run[]>
+  /** Starts no more runs. On a paused job, it also holds back those that were triggered with `whilePaused`. */
   pause: (name: string, options?: UpdateOptions) => Promise<Job>
   /** Ends a pause. Ticks of the paused time are not run. */
   resume: (name: string, options?: UpdateOptions) => Promise<Job>
@@ -234,9 +239,11 @@ export interface CronApi {
    * options apply to it as to any other run.
    *
    * @throws NotFoundError if there is no such job
-   * @throws ConflictError if the job is paused, has 100 waiting runs, or has an unfinished run and its `overlap` is `skip`
+   * @throws ConflictError if the job is paused and `whilePaused` is not set, has 100 waiting runs, or has an unfinished run and its
+   * `overlap` is `skip`
+   * @throws MembershipError for a paused job with `whilePaused`, until the group has command set 12
    */
-  trigger: (name: string, options?: AbortOptions) => Promise<Run>
+  trigger: (name: string, options?: TriggerOptions) => Promise<Run>
   /** Starts a worker for a job. Resolves when the group knows the worker. The job may be added later. */
   run: (name: string, handler: RunHandler, options?: RunOptions) => Promise<Subscription>
 }
@@ -279,6 +286,8 @@ export interface JobProgress {
   readonly restart?: 'schedule' | 'pause'
   /** Set by `rewind`. The scheduler carries it out, for the same reason. */
   readonly rewind?: true
+  /** Ticks of the runs that were triggered during the pause, and may start in it. The next `pause` or `resume` clears them. */
+  readonly unpaused?: readonly number[]
   /** Some spans before the cursor in which no tick has had a run, oldest first. */
   readonly gaps?: readonly Span[]
   /** Spans after the cursor whose ticks may have had a run before a rewind. Undefined if there was no rewind. */

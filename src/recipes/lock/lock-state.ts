@@ -1,23 +1,27 @@
 import { LeaseNotFoundError, NotAuthorizedError } from '../../errors.js'
 import { ownPrefix } from '../shared/names.js'
-import type { KeyValue, Row } from '../key-value.js'
+import type { KvRow } from '../../machine/kv/commands/kv-types.js'
+import type { KeyValue } from '../key-value.js'
 
 type Reader = Pick<KeyValue, 'rows' | 'leases'>
 
 /** The holder of a lock, or one that waits for it. `by` names the owner of the lease, and `remaining` is its time left in ms. */
 interface Contender { lease: number, token: number, by?: string | undefined, remaining?: number | undefined }
 
-export interface LockState { name: string, holder: Contender | undefined, waiting: number, waiters?: Contender[] }
+/** `heldSince` is a time of day by the clock of a leader, as ISO text. */
+export interface LockState { name: string, holder: Contender | undefined, heldSince?: string, waiting: number, waiters?: Contender[] }
 
 /** Returns who holds a lock and how many wait for it. The oldest key holds it. With `named`, it names the holder and that many waiters. */
 export async function lockState (client: Reader, name: string, signal: AbortSignal, named?: number): Promise<LockState> {
-  const rows: Row[] = []
+  const rows: KvRow[] = []
   for await (const row of client.rows({ prefix: ownPrefix('lock', name), keysOnly: true, signal })) rows.push(row)
   const first = rows.sort((a, b) => a.createRevision - b.createRevision).slice(0, 1 + (named ?? 0))
   const [holder, ...waiters] = await Promise.all(first.map(async ({ lease, createRevision: token }) => {
     return { lease, token, ...(named === undefined || lease === 0 ? {} : await aboutLease(client, lease, signal)) }
   }))
-  return { name, holder, waiting: Math.max(0, rows.length - 1), ...(named === undefined ? {} : { waiters }) }
+  const since = first.at(0)?.modTime
+  const held = since === undefined ? {} : { heldSince: new Date(since).toISOString() }
+  return { name, holder, ...held, waiting: Math.max(0, rows.length - 1), ...(named === undefined ? {} : { waiters }) }
 }
 
 async function aboutLease (client: Reader, lease: number, signal: AbortSignal): Promise<Pick<Contender, 'by' | 'remaining'>> {

@@ -12,6 +12,7 @@ import { LinkedSignal } from '../../base/async/signals.js'
 import { counted } from '../shared/running-work.js'
 import type { HandlingInit } from './queue-handling.js'
 import type { QueueItem, TakenItem } from './queue-item.js'
+import type { ItemLimits } from './queue-taker.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Duration } from '../../base/values.js'
@@ -63,6 +64,8 @@ export interface RetryOptions {
   jitter?: number | undefined
 }
 
+export const MAX_CONSUMER_CONCURRENCY = 100
+
 type Handler = (item: QueueItem) => unknown
 
 interface Source extends Pick<HandlingInit, 'encodeResult' | 'validate'> { readonly name: string }
@@ -83,15 +86,18 @@ async function takeAndHandle (queue: Source, context: RecipeContext, handler: Ha
   const taker = new Taker(context, queue.name)
   const giveBack = async (items: readonly QueueItem[]): Promise<void> => { await taker.giveBack(items) }
   const { encodeResult, validate } = queue
-  const init = { ...checked, queue: queue.name, context, handler, encodeResult, validate, giveBack, ending: signal }
-  const work = new ConsumerItems(new ConsumerHandling(init))
   const { visibility, worker } = checked
+  const attemptsOf: HandlingInit['attemptsOf'] = item => expiriesOf(item) === 0
+    ? item.attempts
+    : taker.itemLimits(visibility / 4, signal).then(limits => Math.max(1, item.attempts - (limits?.maxExpiries ? expiriesOf(item) : 0)))
+  const init = { ...checked, queue: queue.name, context, handler, encodeResult, validate, giveBack, attemptsOf, ending: signal }
+  const work = new ConsumerItems(new ConsumerHandling(init))
   const pop = async (limit: number): Promise<TakenItem[]> =>
     await retryTransient(context, signal, async () => await taker.pop({ limit, visibility, worker, wait: Infinity }, signal))
   const findSuspect = async (items: readonly TakenItem[]): Promise<TakenItem | undefined> => {
-    // If the setting is unknown, any attempt may be the last.
-    const maxAttempts = await taker.maxAttempts(visibility / 4, signal) ?? 1
-    return items.find(item => isSuspect(item, maxAttempts))
+    // If the settings are unknown, any attempt may be the last.
+    const limits = await taker.itemLimits(visibility / 4, signal) ?? { maxAttempts: 1, maxExpiries: 0 }
+    return items.find(item => isSuspect(item, limits))
   }
   try {
     // Suspects come in a row, because their worker died with all of them. After one, a larger take would mostly be given back.
@@ -121,8 +127,9 @@ const expiriesOf = ({ errors }: QueueItem): number => errors.filter(({ expired }
  * Returns whether an item must run alone, so that one which kills its process does not use up the attempts of its neighbours. One expiry
  * proves little, because every item of a killed worker has one. It is enough only if another would make the item a dead letter.
  */
-function isSuspect (item: QueueItem, maxAttempts: number): boolean {
-  if (maxAttempts > 0 && item.attempts >= maxAttempts) return expiriesOf(item) > 0
+function isSuspect (item: QueueItem, { maxAttempts, maxExpiries }: ItemLimits): boolean {
+  const isLast = maxExpiries > 0 ? expiriesOf(item) + 1 >= maxExpiries : maxAttempts > 0 && item.attempts >= maxAttempts
+  if (isLast) return expiriesOf(item) > 0
   const last = item.errors.at(-1)
   return last !== undefined && last.expired && last.attempt === item.attempts - 1 && expiriesOf(item) > 1
 }
@@ -179,7 +186,7 @@ function checkConsumeOptions (options: ConsumeOptions): Checked {
     throw new InvalidArgumentError('consume has both retry and backoff: set the first wait with retry.delay, and leave out backoff')
   }
   return {
-    concurrency: checkInteger(options.concurrency ?? 1, 1, 100, 'concurrency'),
+    concurrency: checkInteger(options.concurrency ?? 1, 1, MAX_CONSUMER_CONCURRENCY, 'concurrency'),
     visibility: checkVisibility(options.visibility),
     timeout: timeout === undefined ? undefined : checkDuration(timeout, 0, 'timeout', { min: 1, max: MAX_QUEUE_DELAY, integer: true }),
     backoff: checkDuration(options.backoff ?? undefined, 1_000, 'backoff', { min: 0, max: MAX_BACKOFF_MS, integer: true }),

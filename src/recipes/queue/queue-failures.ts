@@ -23,7 +23,10 @@ export interface QueueFailure {
   readonly time: number | undefined
   /** Name of the consumer that reported the error, or that held the item when its visibility ended. */
   readonly worker: string | undefined
-  /** No error was reported, and the visibility ended: the consumer died, hung or was cut off. */
+  /**
+   * No error was reported, and the visibility ended: the consumer died, hung or was cut off. With the setting `maxExpiries`, it is also
+   * true for the error of a handler whose `signal` was aborted by an outage or a shutdown.
+   */
   readonly expired: boolean
   /** The stack of the error, cut to 2,048 bytes. Only the last failure has it, and only in `get` and in lists. Needs command set 10. */
   readonly stack?: string | undefined
@@ -64,7 +67,8 @@ export function checkWorker (worker: string | undefined): string | undefined {
 
 export function readFailure ({ attempt, time, expired, worker, message }: StoredFailure): QueueFailure {
   return {
-    attempt, expired, message: expired ? EXPIRED : message, time: time === 0 ? undefined : time, worker: worker === '' ? undefined : worker
+    attempt, expired, message: expired && message === '' ? EXPIRED : message, time: time === 0 ? undefined : time,
+    worker: worker === '' ? undefined : worker
   }
 }
 

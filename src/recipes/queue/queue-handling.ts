@@ -35,6 +35,8 @@ export interface HandlingInit {
   readonly ending: AbortSignal
   /** Returns items to the queue without an attempt. Never rejects. */
   readonly giveBack: (items: readonly QueueItem[]) => Promise<void>
+  /** Returns the number of attempts that count. It is a promise only if the item has expired. */
+  readonly attemptsOf: (item: QueueItem) => number | Promise<number>
   readonly handler: (item: QueueItem) => unknown
   /** Resolves with an error if the value of an item is invalid. Its attempt then fails without a call of the handler. */
   readonly validate?: ((item: QueueItem) => Promise<Error | undefined>) | undefined
@@ -151,16 +153,18 @@ export class ConsumerHandling {
     // A transaction has found that the item belongs to another consumer by now. The handler did nothing wrong.
     if (error instanceof LockLostError && TakenItem.hasEnded(item)) throw error
     const { backoff, retry, worker, context: { clock, signal: closed } } = this.init
-    const thrownAt = clock.now()
+    const final = error instanceof FinalError
+    const thrown = { thrownAt: clock.now(), interrupted: !final && TakenItem.isUnwanted(item) || undefined }
     this.#report(item, error, `the handler failed for ${this.#nameOf(item)}, on attempt ${item.attempts}`)
     if (TakenItem.hasEnded(item) || closed.aborted) return
-    const final = error instanceof FinalError
     const waitsHere = retry === undefined && !final
-    const wait = this.#retryDelay(item) ?? backoffMs(item.attempts - 1, { minMs: backoff, maxMs: MAX_BACKOFF_MS })
+    const counting = this.init.attemptsOf(item)
+    const attempts = typeof counting === 'number' ? counting : await counting
+    const wait = this.#retryDelay({ attempts }) ?? backoffMs(attempts - 1, { minMs: backoff, maxMs: MAX_BACKOFF_MS })
     if (waitsHere) await this.#hold(item, wait)
     try {
       const options = { final, worker, delay: waitsHere ? 0 : wait }
-      await this.#giveUp(item, async () => { await TakenItem.failSince(item, thrownAt, error, options) }, stopExtending)
+      await this.#giveUp(item, async () => { await TakenItem.failSince(item, thrown, error, options) }, stopExtending)
     } catch (refusal) {
       if (isTransient(refusal)) throw refusal
       // A group with older members knows only a release, and so does a peer that has lost its role.
@@ -173,7 +177,7 @@ export class ConsumerHandling {
   }
 
   /** Returns the wait in ms that the option `retry` sets after this attempt. */
-  #retryDelay ({ attempts }: QueueItem): number | undefined {
+  #retryDelay ({ attempts }: Pick<QueueItem, 'attempts'>): number | undefined {
     const { retry, context: { random } } = this.init
     return retry === undefined ? undefined : backoffMs(attempts - 1, retry) * (1 - retry.jitter * random())
   }

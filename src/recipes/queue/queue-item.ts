@@ -35,7 +35,8 @@ export interface AckOptions<Result = Value> extends AbortOptions {
 const ACK_RETRY_MS = 100
 
 /**
- * An item of a queue. `sequence` is its permanent position, and `attempts` the number of times that it was taken.
+ * An item of a queue. `sequence` is its permanent position, and `attempts` the number of times that it was taken. That includes
+ * expiries, also with the setting `maxExpiries`.
  */
 export interface QueueEntry {
   readonly sequence: number
@@ -375,14 +376,17 @@ export class TakenItem implements QueueItem {
 
   async fail (error: unknown, options: FailOptions = {}): Promise<void> {
     checkOptions(options, FAIL_OPTIONS, 'the options of fail')
-    await TakenItem.failSince(this, undefined, error, options)
+    await TakenItem.failSince(this, {}, error, options)
   }
 
-  /** Like `fail`, for an error that was thrown at the time `thrownAt` of the monotonic clock. */
-  static async failSince (item: TakenItem, thrownAt: number | undefined, error: unknown, options: FailOptions): Promise<void> {
+  /** Like `fail`, for an error that was thrown at the time `thrownAt` of the monotonic clock, perhaps by an `interrupted` handler. */
+  static async failSince (
+    item: TakenItem, { thrownAt, interrupted }: { thrownAt?: number, interrupted?: true }, error: unknown, options: FailOptions
+  ): Promise<void> {
     const context = item.#context
     const age = thrownAt === undefined ? undefined : Math.floor(context.clock.now() - thrownAt)
-    const command = { ...toFailure(context, error, options), queue: item.queue, lease: item.token, sequence: item.sequence, age }
+    const { queue, token: lease, sequence } = item
+    const command = { ...toFailure(context, error, options), queue, lease, sequence, age, interrupted }
     await item.#giveUp(async own => await sendFailure(context, command, own), options.signal)
   }
 

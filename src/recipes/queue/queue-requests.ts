@@ -14,7 +14,6 @@ const FIRST_ATTEMPT_MS = 2_000
 const EQUAL_ATTEMPTS = 5
 
 const claimedTake = new NewerCommand()
-const failureWithStack = new NewerCommand()
 
 export interface TakeRequest {
   readonly queue: string
@@ -61,17 +60,26 @@ export function runExpecting<T extends KvAnswer['type']> (
   })
 }
 
-/** Reports a failure. A group without command set 10 gets it without its stack and age. */
-export async function sendFailure (context: RecipeContext, command: CommandOf<'queue-fail'>, options: CommandOptions): Promise<KvAnswer> {
-  if ((command.stack ?? command.age) !== undefined && !failureWithStack.isRefused(context)) {
+/** The newer fields of a failure, the newest first. Each entry has the command that needs them, and the fields without them. */
+const NEWER_FAILURES = [
+  [new NewerCommand(), { interrupted: undefined }],
+  [new NewerCommand(), { stack: undefined, age: undefined }]
+] as const
+
+/** Reports a failure. An older group gets it without the fields that it does not know. */
+export async function sendFailure (context: RecipeContext, failure: CommandOf<'queue-fail'>, options: CommandOptions): Promise<KvAnswer> {
+  let command = failure
+  for (const [newer, without] of NEWER_FAILURES) {
+    const usesThem = Object.keys(without).some(field => Reflect.get(failure, field) !== undefined)
     try {
-      return await runExpecting(context, 'counted', command, options)
+      if (usesThem && !newer.isRefused(context)) return await runExpecting(context, 'counted', command, options)
     } catch (error) {
       if (!(error instanceof MembershipError)) throw error
-      failureWithStack.noteRefusal(context)
+      newer.noteRefusal(context)
     }
+    command = { ...command, ...without }
   }
-  return await runExpecting(context, 'counted', { ...command, stack: undefined, age: undefined }, options)
+  return await runExpecting(context, 'counted', command, options)
 }
 
 /** Takes items. If the response is lost, repeats the take with the same claim. A group without command set 6 gets one plain take. */

@@ -12,27 +12,30 @@ import type { Value } from '../key-value.js'
 import type { CommandOptions, RecipeContext } from '../shared/context.js'
 import type { Duration } from '../../base/values.js'
 
-/** Checks the shape of the setting `keep`, and returns both of its options. `null` stands for the default. */
-export function keepChanges (keep: KeepSetting<Duration> | null): Record<keyof KeepSetting, unknown> {
+/** The settings that limit ended items, with those items and with the meaning of `null`. */
+const KEPT = { keep: ['finished items', 'none'], keepDead: ['dead letters', 'all'] } as const
+
+/** Checks the shape of such a setting, and returns both of its options. `null` stands for the default. */
+export function keepChanges (setting: keyof typeof KEPT, keep: KeepSetting<Duration> | null): Record<keyof KeepSetting, unknown> {
   if (keep === null) return { count: null, age: null }
-  if (typeof keep === 'object') checkOptions(keep, QUEUE_KEEP.names, 'the setting keep')
+  if (typeof keep === 'object') checkOptions(keep, QUEUE_KEEP.names, `the setting ${setting}`)
   if (typeof keep !== 'object' || (keep.count ?? keep.age) === undefined) {
-    throw new InvalidArgumentError(`keep must be an object such as { count: 1000, age: '7d' }, or null, got ${describe(keep)}`)
+    throw new InvalidArgumentError(`${setting} must be an object such as { count: 1000, age: '7d' }, or null, got ${describe(keep)}`)
   }
-  for (const name of QUEUE_KEEP.names) {
-    if (keep[name] === 0) throw new InvalidArgumentError(`keep.${name} is 0: leave it out for no limit, or set keep to null to keep none`)
-  }
-  return { count: keep.count ?? null, age: keep.age ?? null }
+  const zero = QUEUE_KEEP.names.find(name => keep[name] === 0)
+  if (zero === undefined) return { count: keep.count ?? null, age: keep.age ?? null }
+  const advice = `leave it out for no limit, or set ${setting} to null to keep ${KEPT[setting][1]}`
+  throw new InvalidArgumentError(`${setting}.${zero} is 0: ${advice}`)
 }
 
 const MINUTE_MS = 60_000
 const DAY_IN_SECONDS = 86_400
 
 /** Warns of an age that was probably meant in seconds, as BullMQ counts it: less than a minute, or the seconds of whole days. */
-export function warnIfSeconds (age: Duration | undefined): void {
+export function warnIfSeconds (setting: keyof typeof KEPT, age: Duration | undefined): void {
   if (typeof age !== 'number' || (age >= MINUTE_MS && (age % DAY_IN_SECONDS !== 0 || age % MINUTE_MS === 0))) return
-  warnOnce('RAFTMESH_DURATION_UNIT', `The age ${age} of the setting keep is in ms, so finished items are deleted after ${age / 1_000} s. ` +
-    `Write '${age}s' if you mean seconds, or '${age}ms' to confirm it`)
+  warnOnce('RAFTMESH_DURATION_UNIT', `The age ${age} of the setting ${setting} is in ms, so ${KEPT[setting][0]} are deleted after ` +
+    `${age / 1_000} s. Write '${age}s' if you mean seconds, or '${age}ms' to confirm it`)
 }
 
 /**

@@ -2,6 +2,7 @@ import { raceSignal } from 'race-signal'
 import { setMaxListeners } from 'node:events'
 import { copyOf } from '../../base/bytes.js'
 import { LockLostError, messageOf } from '../../errors.js'
+import { decodeDeadRules } from '../../machine/kv/rules/queue-dead-rows.js'
 import { decodeNotes } from '../../machine/kv/rules/queue-extras.js'
 import { decodeSettings, queueKeys } from '../../machine/kv/rules/queue-rows.js'
 import { readFailure } from './queue-failures.js'
@@ -26,6 +27,9 @@ export const GIVE_BACK_MS = 10_000
 
 /** The checked options of a `pop`. */
 export interface Wanted extends Pick<TakeRequest, 'limit' | 'visibility' | 'worker' | 'isLimited'> { readonly wait: number }
+
+/** The settings after which an item is dead. 0 stands for none. */
+export interface ItemLimits { readonly maxAttempts: number, readonly maxExpiries: number }
 
 /** Takes items from one queue, waits for them, and gives back those that arrive after their caller has given up. */
 export class Taker {
@@ -57,11 +61,13 @@ export class Taker {
     }))
   }
 
-  /** Reads the setting `maxAttempts`. Returns undefined if that fails or takes longer than `timeout` ms. */
-  async maxAttempts (timeout: number, signal: AbortSignal): Promise<number | undefined> {
+  /** Reads the limits of items. Returns undefined if that fails or takes longer than `timeout` ms. */
+  async itemLimits (timeout: number, signal: AbortSignal): Promise<ItemLimits | undefined> {
     using linked = this.#limit(signal, timeout)
     try {
-      return decodeSettings(await this.context.kv.get(this.#keys.settings, { signal: linked.signal })).maxAttempts
+      const [settings, rules] = await Promise.all([this.#keys.settings, this.#keys.deadRules].map(async key =>
+        await this.context.kv.get(key, { signal: linked.signal })))
+      return { maxAttempts: decodeSettings(settings).maxAttempts, maxExpiries: decodeDeadRules(rules).maxExpiries }
     } catch (error) {
       this.context.log('the settings of queue %s were not read: %s', this.queue, messageOf(error))
       return undefined

@@ -1,6 +1,7 @@
 import { isBytes } from '../../base/realms.js'
 import { ITEM_TABLES } from '../../machine/kv/commands/queue-codec.js'
-import { CONSUMER_LIMITS, QUEUE_KEEP, QUEUE_SETTINGS } from '../../machine/kv/commands/queue-options.js'
+import { CONSUMER_LIMITS, QUEUE_DEAD, QUEUE_KEEP, QUEUE_SETTINGS } from '../../machine/kv/commands/queue-options.js'
+import { decodeDeadRules } from '../../machine/kv/rules/queue-dead-rows.js'
 import { decodeExtras, decodeLimits } from '../../machine/kv/rules/queue-extras.js'
 import { decodeFinishedCounters, decodeKeep, keepsItems } from '../../machine/kv/rules/queue-finished-rows.js'
 import { decodeLinkCounts, hasTies } from '../../machine/kv/rules/queue-link-rows.js'
@@ -27,7 +28,7 @@ import { inSteps } from '../shared/steps.js'
 import { printAs } from '../../base/print-as.js'
 import type { Tally } from '../shared/steps.js'
 import type { KvAnswer, QueueCommand } from '../../machine/kv/commands/kv-types.js'
-import type { OptionTable } from '../../machine/kv/commands/queue-options.js'
+import type { OptionTable, StoredKeep } from '../../machine/kv/commands/queue-options.js'
 import type { KeepSetting, QueueKeys, QueueSettings } from '../../machine/kv/rules/queue-rows.js'
 import type { ConsumeOptions, PopOptions, RetryOptions } from './queue-consumer.js'
 import type { FailOptions, QueueFailure } from './queue-failures.js'
@@ -37,7 +38,7 @@ import type { AckOptions, QueueEntry, QueueItem, ReleaseOptions } from './queue-
 import type { PeekOptions, QueueEntryDetails, QueueItemStatus, QueueState } from './queue-listing.js'
 import type { ItemName } from './queue-operations.js'
 import type { Changes, ItemOptions, Removable, Value, WriteOptions } from '../key-value.js'
-import type { RecipeContext } from '../shared/context.js'
+import type { QueueWaits, RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Duration } from '../../base/values.js'
 
@@ -71,6 +72,8 @@ export interface QueueCounts extends QueueLength {
    * of a used-up rate does not count.
    */
   readonly unattendedFor?: number | undefined
+  /** Time in ms since the oldest ready item became ready, among the first 32 of each priority. Missing unless that is more than 10 s. */
+  readonly oldestReadyFor?: number | undefined
 }
 
 /** Limits for all consumers of a queue together. */
@@ -90,7 +93,7 @@ export interface PurgeOptions extends WriteOptions {
 
 /**
  * Items that were taken `maxAttempts` times without being acknowledged, or whose failure was final. They count towards `maxLength` until
- * they are redriven or removed.
+ * they are redriven or removed, or the setting `keepDead` deletes them.
  */
 export interface DeadLetters {
   list: (options?: PeekOptions) => Promise<QueueEntry[]>
@@ -316,15 +319,14 @@ export class Queue {
     const { first, next, erased } = decodeFinishedCounters(values[3])
     const done = next > first || keepsItems(decodeKeep(values[4]) ?? QUEUE_KEEP.defaults) ? { done: next - first - erased } : {}
     const [{ delayed }, { paused }, { blocked }] = [decodeExtras(values[1]), decodeLimits(values[2]), decodeLinkCounts(values[5])]
-    const unattended = ready > 0 && taken === 0 && paused === 0 ? await this.#unattended(options?.signal) : {}
-    return { ready, delayed, ...blocked === 0 ? {} : { blocked }, taken, dead, paused: paused === 1, ...done, ...unattended }
+    const waits = ready > 0 ? await this.#waits(options?.signal) : {}
+    return { ready, delayed, ...blocked === 0 ? {} : { blocked }, taken, dead, paused: paused === 1, ...done, ...waits }
   }
 
   /** Asks the leader, because the rows look the same between two takes of a busy consumer. */
-  async #unattended (signal: AbortSignal | undefined): Promise<Pick<QueueCounts, 'unattendedFor'>> {
+  async #waits (signal: AbortSignal | undefined): Promise<Partial<QueueWaits>> {
     try {
-      const ms = await this.#context.unattendedFor?.(this.name, signal) ?? 0
-      return ms === 0 ? {} : { unattendedFor: ms }
+      return withoutZeros(await this.#context.waitsOf?.(this.name, signal) ?? {})
     } catch (error) {
       // An older member does not know the request.
       if (error instanceof InvalidArgumentError) return {}
@@ -340,29 +342,36 @@ export class Queue {
 
   async settings (options?: AbortOptions): Promise<QueueSettings> {
     checkOptions(options, ['signal'], 'the options of settings')
-    const values = await Promise.all([this.#keys.settings, this.#keys.keep].map(async key => await this.#context.kv.get(key, options)))
-    const keep = Object.entries(decodeKeep(values[1]) ?? {}).filter(([, value]) => value > 0)
-    return { ...decodeSettings(values[0]), ...keep.length > 0 ? { keep: Object.fromEntries(keep) } : {} }
+    const wanted = [this.#keys.settings, this.#keys.keep, this.#keys.deadRules]
+    const values = await Promise.all(wanted.map(async key => await this.#context.kv.get(key, options)))
+    const [keep, { maxExpiries, ...keepDead }] = [decodeKeep(values[1]) ?? QUEUE_KEEP.defaults, decodeDeadRules(values[2])]
+    return {
+      ...decodeSettings(values[0]), ...keepsItems(keep) ? { keep: withoutZeros(keep) } : {},
+      ...withoutZeros({ maxExpiries }), ...keepsItems(keepDead) ? { keepDead: withoutZeros(keepDead) } : {}
+    }
   }
 
   /**
-   * Changes the given settings for all users of the queue. They apply to existing items, too. `null` restores the default. `keep` is
-   * replaced as a whole.
+   * Changes the given settings for all users of the queue. They apply to existing items, too. `null` restores the default. `keep` and
+   * `keepDead` are replaced as a whole.
+   *
+   * @throws MembershipError for `maxExpiries` or `keepDead`, until the group has command set 12. Nothing has changed then
    */
   async configure (
-    settings: Changes<Removable<Omit<QueueSettings, 'keep'> & { keep: KeepSetting<Duration> }>>, options?: WriteOptions
+    settings: Changes<Removable<Omit<QueueSettings, 'keep' | 'keepDead'> & Record<'keep' | 'keepDead', KeepSetting<Duration>>>>,
+    options?: WriteOptions
   ): Promise<void> {
-    checkOptions(settings, [...QUEUE_SETTINGS.names, 'keep'], 'the options of a queue')
+    checkOptions(settings, [...QUEUE_SETTINGS.names, 'keep', 'maxExpiries', 'keepDead'], 'the options of a queue')
     checkOptions(options, WRITE, 'the options of configure')
     // Only the changes are sent. Writing back all settings could undo a concurrent change of another one.
     const changes = checkChanges(QUEUE_SETTINGS, settings)
-    if (settings.keep !== undefined) {
-      // First, so that a group which refuses it has changed nothing.
-      const keep = checkChanges(QUEUE_KEEP, keepChanges(settings.keep))
-      warnIfSeconds(settings.keep?.age)
-      await this.#run('written', { type: 'queue-keep', queue: this.name, ...keep }, options)
-      if (Object.values(changes).every(value => value === undefined)) return
-    }
+    const keep = checkKeep('keep', settings.keep)
+    const dead = { maxExpiries: checkMaxExpiries(settings.maxExpiries), ...checkKeep('keepDead', settings.keepDead) }
+    const [hasChanges, hasDead] = [changes, dead].map(all => Object.values(all).some(value => value !== undefined))
+    // The newest commands first, so that a group which refuses one has changed nothing.
+    if (hasDead) await this.#run('written', { type: 'queue-dead-rules', queue: this.name, ...dead }, options)
+    if (keep !== undefined) await this.#run('written', { type: 'queue-keep', queue: this.name, ...keep }, options)
+    if (!hasChanges && (hasDead || keep !== undefined)) return
     await this.#run('written', { type: 'queue-configure', queue: this.name, ...changes }, options)
   }
 
@@ -399,6 +408,32 @@ export class Queue {
     const sequence = typeof item === 'number' ? checkSequence(item) : await this.#sequenceOfName(item, options.signal)
     if (sequence === undefined) return false
     return (await this.#run('counted', { type: 'queue-remove', queue: this.name, items: [sequence] }, options)).count > 0
+  }
+
+  /**
+   * Ends the delay of an item, or its wait for a date or a retry, by its sequence, its id or its pending id. It still waits for earlier
+   * items with its key. Resolves with false if no such item waits for a time. An unknown id costs as much as in `remove`.
+   *
+   * @throws MembershipError until the group has command set 12
+   */
+  async promote (item: ItemName, options: WriteOptions = {}): Promise<boolean> {
+    checkOptions(options, WRITE, 'the options of promote')
+    const from = typeof item === 'number' ? checkSequence(item) : await this.#sequenceOfName(item, options.signal)
+    if (from === undefined || from === Number.MAX_SAFE_INTEGER) return false
+    return (await this.#run('purged', { type: 'queue-promote', queue: this.name, from, to: from + 1 }, options)).count > 0
+  }
+
+  /** Like `promote`, for all items that were pushed before the call. Resolves with their number. It takes one step for 250 items. */
+  async promoteAll (options: WriteOptions = {}): Promise<number> {
+    checkOptions(options, WRITE, 'the options of promoteAll')
+    const { next: to } = decodeCounters(await this.#context.kv.get(this.#keys.counters, { signal: options.signal }))
+    return await inSteps(`The promotion in queue ${this.name}`, async tally => {
+      for (let from = 0; from < to;) {
+        const promoted = await this.#run('purged', { type: 'queue-promote', queue: this.name, from, to }, options)
+        tally.count += promoted.count
+        from = promoted.next
+      }
+    })
   }
 
   /**
@@ -543,6 +578,23 @@ function checkChanges<Name extends string> (
     if (changes[name] === undefined) return undefined
     return (isDuration === true ? checkDuration : checkNumber)(changes[name] ?? fallback, fallback, name, { min, max, integer: true })
   })
+}
+
+/** Checks the setting `keep` or `keepDead`, and returns the values of both its options. */
+function checkKeep (setting: 'keep' | 'keepDead', keep: KeepSetting<Duration> | null | undefined): Partial<StoredKeep> | undefined {
+  if (keep === undefined) return undefined
+  const changes = checkChanges(QUEUE_KEEP, keepChanges(setting, keep))
+  warnIfSeconds(setting, keep?.age)
+  return changes
+}
+
+/** The stored value 0 stands for no setting, so it cannot mean "without limit" as it does for `maxAttempts`. */
+function checkMaxExpiries (given: number | null | undefined): number | undefined {
+  return given === undefined ? undefined : given === null ? 0 : checkInteger(given, 1, QUEUE_DEAD.options.maxExpiries.max, 'maxExpiries')
+}
+
+function withoutZeros<T extends object> (numbers: T): Partial<T> {
+  return Object.fromEntries(Object.entries(numbers).filter(([, value]) => value > 0)) as Partial<T>
 }
 
 /** Also reads a single sequence, and a collection such as a Set. Other values without a length are ignored with a warning. */

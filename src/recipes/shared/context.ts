@@ -21,6 +21,9 @@ export interface ItemsWanted { readonly queue: string, readonly limit: number, r
 /** `take`: items are ready, or about to be. `none`: the wait is over, so ask again. `declined`: the leader cannot serve this consumer. */
 export type ItemsOutcome = 'take' | 'none' | 'declined'
 
+/** The ms for which nobody has taken the ready items of a queue, and for which the oldest has been ready. Short times are given as 0. */
+export interface QueueWaits { readonly unattendedFor: number, readonly oldestReadyFor: number }
+
 /** Everything that recipes may use: they access the namespace, the clock and randomness only through this. */
 export interface RecipeContext extends ClaimContext {
   readonly kv: KeyValue
@@ -38,8 +41,8 @@ export interface RecipeContext extends ClaimContext {
   readonly watchUrgently?: (options: WatchOptions) => Promise<Watch>
   /** One long poll at the leader, which tells idle consumers in turn when to take. */
   readonly waitForItems: (wanted: ItemsWanted, signal: AbortSignal) => Promise<ItemsOutcome>
-  /** Asks the leader for how many ms nobody has taken the ready items of a queue. 0 if it is not unattended. */
-  readonly unattendedFor?: (queue: string, signal: AbortSignal | undefined) => Promise<number>
+  /** Asks the leader how long the ready items of a queue have waited. */
+  readonly waitsOf?: (queue: string, signal: AbortSignal | undefined) => Promise<QueueWaits>
   /** Keeps a lease alive that a command has just granted. */
   readonly keepLease: (grant: Grant, options: KeepOptions) => Promise<GrantedLease>
   /** Renews a lease whose deadline the caller watches itself, until the returned function is called. */

@@ -40,7 +40,7 @@ describe('queue ls and lock ls', () => {
     const waiting = world.client().lock('backup', { wait: 1_000 }).catch((error: unknown) => error)
     await world.advance(200)
     expect(JSON.parse((await ls('lock', '--json'))[0])).toMatchObject({ locks: [{ name: 'backup', holder: { token }, waiting: 1 }] })
-    expect((await ls('lock'))[1]).toMatch(new RegExp(`^backup .* ${token} .* \\d+ s +1$`))
+    expect((await ls('lock'))[1]).toMatch(new RegExp(`^backup .* ${token} .* \\d+ s +\\d.* +1$`))
     await world.run(waiting)
   })
 

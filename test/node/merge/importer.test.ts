@@ -104,6 +104,16 @@ describe('the import of the ids of queues', () => {
     expect(await winner.machine.get(keys.position(0))).toBeDefined()
   })
 
+  it('comes with the rules for dead letters, or puts them into quarantine without command set 12', async () => {
+    const [{ winner, loser }, old, { deadRules, deadPruning }] = [await pair(), await Group.open(), queueKeys('a')]
+    await loser.do({ type: 'queue-dead-rules', queue: 'a', maxExpiries: 3, count: 5 })
+    await importState(winner.ports(loser, { hasDeadRules: true }), 'keep-both')
+    await importState(old.ports(loser), 'keep-both')
+    const rules = await loser.machine.get(deadRules)
+    expect([await winner.machine.get(deadRules), await old.machine.get(deadRules), await old.machine.get(quarantineKey(SOURCE, deadRules))]).toEqual([rules, undefined, rules])
+    expect(await winner.machine.get(deadPruning)).toBeDefined()
+  })
+
   it('takes the setting keep if this group has none, and puts it into quarantine without command set 7', async () => {
     const [{ winner, loser }, old, { keep }] = [await pair(), await Group.open(), queueKeys('a')]
     await loser.do({ type: 'queue-keep', queue: 'a', count: 5 })

@@ -54,6 +54,45 @@ describe('trigger', () => {
     expect(await history()).toEqual([])
   })
 
+  it('runs a paused job once with whilePaused, with its retries, while its ticks and its older run wait', async () => {
+    await add({ delivery: 'at-least-once', retries: { backoff: 5_000 } })
+    await world.run(world.work(world.client(), 'j', () => { if (world.calls.length <= 2) throw new Error('no paper') }))
+    const older = await trigger()
+    await world.until(() => world.calls.length === 1)
+    await world.run(leader.cron.pause('j'))
+    await pass(1_000)
+    const tick = (await world.run(leader.cron.trigger('j', { whilePaused: true }))).tick.getTime()
+    await expect(world.run(leader.cron.trigger('j', { whilePaused: true }))).rejects.toThrow(/has an unfinished run/)
+    await pass(60_000)
+    expect(world.ticks()).toEqual([older, tick, tick])
+    expect(await world.run(leader.cron.get('j'))).toMatchObject({ paused: true, skipped: 0 })
+    await world.run(leader.cron.resume('j'))
+    await pass(1_000)
+    expect(world.ticks()).toEqual([older, tick, tick, older])
+  })
+
+  it.each([['pause'], ['resume', 'pause']] as const)('stops the retries of such a run at the next %s', async (...calls) => {
+    await add({ delivery: 'at-least-once', retries: { max: 100 }, schedule: '@yearly', paused: true })
+    await world.run(world.work(world.client(), 'j', () => { throw new Error('no paper') }))
+    await world.run(leader.cron.trigger('j', { whilePaused: true }))
+    await world.run(leader.cron.update('j', { data: 'mended' }))
+    await world.until(() => world.calls.length === 3)
+    for (const call of calls) await world.run(leader.cron[call]('j'))
+    await pass(600_000)
+    expect(world.calls).toHaveLength(3)
+  })
+
+  it('needs command set 12 only for a paused job, and a later pause holds an ordinary run back', async () => {
+    await add({ overlap: 'queue' })
+    leader.groupCommandSet = 11
+    await world.run(leader.cron.trigger('j', { whilePaused: true }))
+    await world.run(leader.cron.pause('j'))
+    await expect(world.run(leader.cron.trigger('j', { whilePaused: true }))).rejects.toThrow(/command set 12/)
+    await world.run(world.work(leader, 'j'))
+    await pass(60_000)
+    expect(world.ticks()).toEqual([])
+  })
+
   it.each([['skip', 1], ['queue', 5], ['allow', 5]] as const)('with overlap %s, accepts %i of five concurrent calls', async (overlap, count) => {
     await add({ overlap, schedule: { every: 3_600_000 } })
     const results = await world.run(Promise.allSettled(Array.from({ length: 5 }, async () => await world.client().cron.trigger('j'))))

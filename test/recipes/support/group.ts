@@ -122,7 +122,7 @@ export class SimGroup {
       }
       case 'unattended': {
         if (this.calls === 'unknown') throw new InvalidArgumentError('The request holds nothing that this version knows')
-        return await this.queues.unattendedFor(query.queue)
+        return await this.queues.waitsOf(query.queue)
       }
       case 'quota': throw new Error('quotas are not simulated here')
       case 'updateWaits': case 'pollWaits': throw new Error('sets of waits are not simulated here')

@@ -1,5 +1,5 @@
 import type { ItemTable } from './queue-codec.js'
-import type { StoredKeep, StoredLimits, StoredSettings } from './queue-options.js'
+import type { DeadRules, StoredKeep, StoredLimits, StoredSettings } from './queue-options.js'
 
 /**
  * The types of the key-value machine: its commands, results and changes. Every member must always read a command the same way, and change
@@ -212,6 +212,10 @@ export type QueueCommand =
   }
   /** Changes which finished items are kept. Missing options stay as they are. */
   | { readonly type: 'queue-keep', readonly queue: string } & Partial<StoredKeep>
+  /** Changes the limit of expiries, and which dead letters are kept. Missing options stay as they are. */
+  | { readonly type: 'queue-dead-rules', readonly queue: string } & Partial<DeadRules>
+  /** Ends the delays of the first items whose sequences are from `from` (inclusive) to `to` (exclusive). */
+  | { readonly type: 'queue-promote', readonly queue: string, readonly from: number, readonly to: number }
   /** Replaces the progress of an item that `lease` holds. */
   | {
     readonly type: 'queue-progress', readonly queue: string, readonly lease: number, readonly sequence: number, readonly value: Uint8Array
@@ -235,11 +239,13 @@ export type QueueCommand =
   | { readonly type: 'queue-configure', readonly queue: string } & Partial<StoredSettings>
   /**
    * Like a release of one item, and keeps the error. `final`: the item is dead at once. Otherwise it is ready after `delay` milliseconds.
-   * `age`: the milliseconds since the error was thrown.
+   * `age`: the milliseconds since the error was thrown. `interrupted`: the consumer had aborted the handler. In a queue with `maxExpiries`,
+   * that counts as an expiry.
    */
   | {
     readonly type: 'queue-fail', readonly queue: string, readonly lease: number, readonly sequence: number, readonly final: boolean,
-    readonly delay: number, readonly worker: string, readonly message: string, readonly stack?: string, readonly age?: number
+    readonly delay: number, readonly worker: string, readonly message: string, readonly stack?: string, readonly age?: number,
+    readonly interrupted?: true
   }
   /** Changes the limits for all consumers. Missing ones stay as they are. `paused` is 0 or 1. */
   | { readonly type: 'queue-limit', readonly queue: string } & Partial<StoredLimits>
@@ -324,7 +330,7 @@ export type KvResult =
   }
   /** `fresh` is false if the id was known. `sequence` is then that of the earlier item. */
   | { readonly ok: true, readonly type: 'pushed', readonly revision: number, readonly sequence: number, readonly fresh: boolean }
-  /** `count` items were deleted. The purge goes on at the sequence `next`. */
+  /** `count` items were deleted or promoted. The next command goes on at the sequence `next`. */
   | { readonly ok: true, readonly type: 'purged', readonly revision: number, readonly count: number, readonly next: number }
   /** Only a take with a claim has `lease`, if an earlier copy has granted it, and `keepsResults`, if the queue has the setting `keep`. */
   | {

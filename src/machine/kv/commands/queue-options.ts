@@ -80,7 +80,13 @@ export const QUEUE_KEEP = new OptionTable({
   count: { min: 0, max: 1_000_000, default: 0, set: NEEDED_SETS.followedJobs },
   age: { min: 0, max: MAX_QUEUE_DELAY, default: 0, set: NEEDED_SETS.followedJobs, isDuration: true }
 })
+/** The limit of expiries, with 0 if they count as attempts. And which dead letters a queue keeps, where 0 is no limit. */
+export const QUEUE_DEAD = new OptionTable({
+  maxExpiries: { min: 0, max: 1_000_000, default: 0, set: NEEDED_SETS.deadRules },
+  ...QUEUE_KEEP.map(option => ({ ...option, set: NEEDED_SETS.deadRules }))
+})
 
+export type DeadRules = typeof QUEUE_DEAD.defaults
 export type StoredKeep = typeof QUEUE_KEEP.defaults
 export type StoredSettings = typeof QUEUE_SETTINGS.defaults
 export type StoredLimits = typeof QUEUE_LIMITS.defaults

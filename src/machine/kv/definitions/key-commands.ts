@@ -5,7 +5,7 @@ import { Input, Output } from '../commands/kv-bytes.js'
 import { CRON_ROWS } from '../commands/kv-types.js'
 import { LEAST_COMPARE, LEAST_OP, MAX_TXN_OPS, readCompare, readLease, readTtl, writeCompare } from '../commands/txn-codec.js'
 import { runPut } from '../rules/expiry.js'
-import { adoptQueueId, adoptQueueKeep, adoptSequences } from '../rules/queue.js'
+import { adoptQueueId, adoptQueueSetting, adoptSequences } from '../rules/queue.js'
 import { hasTies } from '../rules/queue-link-rows.js'
 import { runSteps } from '../rules/steps.js'
 import { batchSteps, txnSteps } from '../rules/txn.js'
@@ -173,7 +173,7 @@ function runImport (view: View, { txn, pushes, ids = [], sequences = [] }: Comma
   const done = runSteps(view, txnSteps(view, txn, { ...context, time: undefined }, operationOf))
   if (!done.ok) return done
   const holds = done.type === 'txn' && done.succeeded
-  for (const op of holds ? txn.then : []) if (op.type === 'put') adoptQueueKeep(view, op.key, context)
+  for (const op of holds ? txn.then : []) if (op.type === 'put') adoptQueueSetting(view, op.key, context)
   for (const push of holds ? pushes : []) {
     const pushed = QUEUE_COMMANDS['queue-push'].run(view, push, context)
     if (!pushed.ok) return pushed

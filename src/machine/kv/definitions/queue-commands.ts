@@ -4,7 +4,7 @@ import { CLAIM_BYTES, MAX_LEASE_TTL, MIN_LEASE_TTL } from '../commands/kv-types.
 import {
   ITEM_TABLES, MAX_FAILURE_MESSAGE, MAX_FAILURE_STACK, MAX_QUEUE_DELAY, MAX_WORKER_NAME, readTable, readName
 } from '../commands/queue-codec.js'
-import { QUEUE_KEEP, QUEUE_LIMITS, QUEUE_SETTINGS } from '../commands/queue-options.js'
+import { QUEUE_DEAD, QUEUE_KEEP, QUEUE_LIMITS, QUEUE_SETTINGS } from '../commands/queue-options.js'
 import { MAX_PROGRESS_BYTES, readResult, resultTakesSpace, writeResult } from '../commands/result-codec.js'
 import { writeClaim } from '../commands/txn-codec.js'
 import { isItemId, Queue } from '../rules/queue.js'
@@ -62,6 +62,10 @@ function readFail (input: Input): CommandOf<'queue-fail'> {
   }
 }
 
+function readAgedFail (input: Input): CommandOf<'queue-fail'> {
+  return { ...readFail(input), stack: input.text(MAX_FAILURE_STACK), age: input.number() }
+}
+
 /** The commands of queues. Each has the queue's name after its tag. */
 export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefinition<CommandOf<T>> } = {
   'queue-push': ofQueue({
@@ -116,6 +120,21 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
     read: { 33: input => ({ type: 'queue-keep', queue: readName(input), ...QUEUE_KEEP.read(input) }) },
     isValid: command => QUEUE_KEEP.allows(command),
     run: (queue, command) => queue.finished.configure(command)
+  }),
+  'queue-dead-rules': ofQueue({
+    set: NEEDED_SETS.deadRules, needsTime: false, takesSpace: false, obeysQuota: isNewQueue, grantsLease: false,
+    load: ONE_ITEM, feature: 'The setting maxExpiries or keepDead of a queue',
+    write: (out, command) => QUEUE_DEAD.write(out.byte(103).text(command.queue), command),
+    read: { 103: input => ({ type: 'queue-dead-rules', queue: readName(input), ...QUEUE_DEAD.read(input) }) },
+    isValid: command => QUEUE_DEAD.allows(command),
+    run: (queue, command) => queue.configureDead(command)
+  }),
+  'queue-promote': ofQueue({
+    ...TIDIES, set: NEEDED_SETS.promotions, load: ONE_RANGE, feature: 'The promotion of an item',
+    write: (out, { queue, from, to }) => out.byte(104).text(queue).number(from).number(to),
+    read: { 104: input => ({ type: 'queue-promote', queue: readName(input), from: input.number(), to: input.number() }) },
+    isValid: ({ from, to }) => from < to,
+    run: (queue, command) => queue.promoteRange(command)
   }),
   'queue-progress': ofQueue({
     set: NEEDED_SETS.followedJobs, needsTime: false, takesSpace: true, obeysQuota: true, grantsLease: false,
@@ -176,19 +195,22 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
     run: (queue, { items }) => queue.discard(items)
   }),
   'queue-fail': ofQueue({
-    ...TIDIES, set: ({ stack, age }) => (stack ?? age) === undefined ? NEEDED_SETS.kvCommands : NEEDED_SETS.errorStacks,
+    ...TIDIES,
+    set: ({ stack, age, interrupted }) =>
+      interrupted === true ? NEEDED_SETS.deadRules : (stack ?? age) === undefined ? NEEDED_SETS.kvCommands : NEEDED_SETS.errorStacks,
     needsTime: ({ delay }) => delay > 0, load: endingLoad(1),
-    write: (out, { queue, lease, sequence, final, delay, worker, message, stack, age }) => {
-      const code = stack === undefined ? 25 : 37
-      out.byte(age === undefined ? code : 38).text(queue).number(lease).number(sequence).flag(final).number(delay)
+    write: (out, { queue, lease, sequence, final, delay, worker, message, stack, age, interrupted }) => {
+      const code = interrupted === true ? 105 : age !== undefined ? 38 : stack === undefined ? 25 : 37
+      out.byte(code).text(queue).number(lease).number(sequence).flag(final).number(delay)
       out.text(worker).text(message)
-      if (age !== undefined) return out.text(stack ?? '').number(age)
+      if (age !== undefined || interrupted === true) return out.text(stack ?? '').number(age ?? 0)
       return stack === undefined ? out : out.text(stack)
     },
     read: {
       25: readFail,
       37: input => ({ ...readFail(input), stack: input.text(MAX_FAILURE_STACK) }),
-      38: input => ({ ...readFail(input), stack: input.text(MAX_FAILURE_STACK), age: input.number() })
+      38: readAgedFail,
+      105: input => ({ ...readAgedFail(input), interrupted: true })
     },
     isValid: ({ delay }) => delay <= MAX_QUEUE_DELAY,
     run: (queue, command) => queue.settle(command.lease, [command.sequence], command)

@@ -2,15 +2,14 @@ import { Output } from '../commands/kv-bytes.js'
 import { MAX_WORKER_NAME } from '../commands/queue-codec.js'
 import { QUEUE_KEEP } from '../commands/queue-options.js'
 import { readResult, writeResult } from '../commands/result-codec.js'
+import { readMarks, writeMarks } from './queue-ages.js'
 import { decodeRow, upTo } from './queue-extras.js'
 import { readTies, writeTies } from './queue-link-rows.js'
 import type { ItemResult } from '../commands/kv-types.js'
 import type { StoredKeep } from '../commands/queue-options.js'
+import type { AgeMark } from './queue-ages.js'
 
 /** Encodes the rows of a queue for finished items and for progress. See queue-rows.ts. */
-
-/** All items with a position below `until` had finished at `time` of the group's clock. */
-export interface AgeMark { readonly until: number, readonly time: number }
 
 /** The counters of finished items and of progress. Finished items have the positions from `first` to `next`, without gaps. */
 export interface FinishedCounters {
@@ -36,7 +35,7 @@ export interface StoredFinished {
   readonly item: Uint8Array
 }
 
-/** Returns whether a setting keeps any items. */
+/** Returns whether a setting has a count or an age. Without either, a queue keeps no finished items, and all dead letters. */
 export const keepsItems = ({ count, age }: StoredKeep): boolean => count > 0 || age > 0
 
 export function encodeKeep (keep: StoredKeep): Uint8Array { return QUEUE_KEEP.write(new Output(), keep).finish() }
@@ -48,7 +47,7 @@ export function decodeKeep (value: Uint8Array | undefined): StoredKeep | undefin
 
 export function encodeFinishedCounters ({ first, next, erased, progress, wake, marks }: FinishedCounters): Uint8Array {
   const out = new Output().number(first).number(next - first).number(erased).number(progress).number(wake)
-  return out.list(marks, ({ until, time }) => { out.number(until).number(time) }).finish()
+  return writeMarks(out, marks).finish()
 }
 
 export function decodeFinishedCounters (value: Uint8Array | undefined): FinishedCounters {
@@ -56,7 +55,7 @@ export function decodeFinishedCounters (value: Uint8Array | undefined): Finished
     const first = upTo(input)
     const positions = upTo(input, QUEUE_KEEP.options.count.max * 2)
     const [next, erased, progress, wake] = [first + positions, Math.min(positions, upTo(input)), upTo(input), upTo(input)]
-    return { first, next, erased, progress, wake, marks: input.list(2, () => ({ until: upTo(input), time: upTo(input) })) }
+    return { first, next, erased, progress, wake, marks: readMarks(input) }
   }) ?? { first: 0, next: 0, erased: 0, progress: 0, wake: 0, marks: [] }
 }
 

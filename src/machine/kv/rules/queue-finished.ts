@@ -1,10 +1,10 @@
 import { u64 } from '../../../base/codec.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { MAX_VALUE_BYTES } from '../../../base/size-limits.js'
-import { MAX_TIME } from '../commands/kv-types.js'
 import { QUEUE_KEEP } from '../commands/queue-options.js'
 import { MAX_RESULT_BYTES } from '../commands/result-codec.js'
-import { DueKind, schedule, timeOf, unschedule } from './clock.js'
+import { timeOf } from './clock.js'
+import { expiredUntil, firstExpiry, MAX_PRUNED_ITEMS, moveWake, nextMarkAt, PRUNED_BYTES, withMark } from './queue-ages.js'
 import {
   decodeFinishedCounters, decodeKeep, encodeFinished, encodeFinishedCounters, encodeKeep, keepsItems
 } from './queue-finished-rows.js'
@@ -17,15 +17,8 @@ import type { QueueExtras } from './queue-extras.js'
 import type { FinishedCounters, StoredFinished } from './queue-finished-rows.js'
 import type { QueueKeys } from './queue-rows.js'
 
-/** Maximum number of finished items that a tick prunes from one queue. */
-export const MAX_PRUNED_ITEMS = 250
 /** Maximum bytes of the items that one transaction keeps. Each is written again, and snapshots limit the changes of one revision. */
 export const MAX_TXN_KEPT = 32 * 1024 * 1024
-/** An age is measured in this many steps, so the list of marks stays short. */
-const AGE_STEPS = 32
-const MIN_AGE_STEP = 1_000
-/** A pruned item counts as this many bytes for the limit of a tick. */
-const PRUNED_BYTES = 1_024
 
 /** The part of a queue's state that finished items use. */
 interface Rows {
@@ -39,10 +32,7 @@ interface Rows {
 
 /**
  * The finished items of a queue and the progress of its taken ones, while one command runs. The extras say whether the queue uses either,
- * so an ordinary queue reads no row for them.
- *
- * A plain ack has no stamp, so an item does not know when it has finished by the group's clock. A tick soon afterwards marks all items so
- * far with its time, and the age counts from that mark. So an item is never pruned early, and at most one step late.
+ * so an ordinary queue reads no row for them. See queue-ages.ts for their ages.
  */
 export class FinishedItems {
   /** Size of the timelines that {@link add} has written. */
@@ -150,9 +140,8 @@ export class FinishedItems {
     if (!this.rows.extras.isFollowed || this.#counters.wake !== due) return 0
     const [counters, { age }, now] = [this.#counters, this.#keep, timeOf(this.rows.view, this.rows.context)]
     counters.wake = 0
-    if (this.#nextMark <= now) counters.marks = [...counters.marks.slice(0, 2 * AGE_STEPS), { until: counters.next, time: now }]
-    const expired = age === 0 ? [] : counters.marks.filter(({ time }) => time + age < now)
-    const { positions } = this.#prune(Math.max(this.#firstByCount, expired.at(-1)?.until ?? 0), MAX_PRUNED_ITEMS)
+    if (this.#nextMark <= now) counters.marks = withMark(counters.marks, { until: counters.next, time: now })
+    const { positions } = this.#prune(Math.max(this.#firstByCount, expiredUntil(counters.marks, age, now)), MAX_PRUNED_ITEMS)
     this.#save()
     return positions * PRUNED_BYTES
   }
@@ -160,9 +149,7 @@ export class FinishedItems {
   /** The time at which the next age mark is due. Infinity if no item needs one. */
   get #nextMark (): number {
     const [{ first, next, marks }, { age }] = [this.#counters, this.#keep]
-    const last = marks.at(-1)
-    if (age === 0 || (last?.until ?? first) >= next) return Infinity
-    return last === undefined ? 0 : last.time + Math.max(MIN_AGE_STEP, Math.ceil(age / AGE_STEPS))
+    return age === 0 || (marks.at(-1)?.until ?? first) >= next ? Infinity : nextMarkAt(marks, age)
   }
 
   /** Returns the result, or the reason why it is dropped. `freed`: the bytes that pruning has just made room for. */
@@ -210,17 +197,8 @@ export class FinishedItems {
   /** Writes the counters, and schedules the next pruning. */
   #save (): void {
     const [{ view, keys, context, extras }, counters, { age }] = [this.rows, this.#counters, this.#keep]
-    const expiry = age === 0 || counters.marks.length === 0 ? Infinity : counters.marks[0].time + age + 1
-    const next = this.#firstByCount > counters.first ? 0 : Math.min(this.#nextMark, expiry)
-    const soonest = timeOf(view, context) + 1
-    const isInTime = counters.wake > 0 && counters.wake <= Math.max(next, soonest)
-    const wake = next === Infinity ? 0 : isInTime ? counters.wake : Math.min(MAX_TIME, Math.max(next, soonest))
-    if (wake !== counters.wake) {
-      const entry = { kind: DueKind.queue, subject: keys.finishedCounters }
-      if (counters.wake > 0) unschedule(view, { ...entry, due: counters.wake })
-      if (wake > 0) schedule(view, { ...entry, due: wake }, context)
-      counters.wake = wake
-    }
+    const next = this.#firstByCount > counters.first ? 0 : Math.min(this.#nextMark, firstExpiry(counters.marks, age))
+    counters.wake = moveWake(view, context, keys.finishedCounters, counters.wake, next)
     // The positions go on while items are kept, so that a purge which is under way deletes no later ones.
     extras.isFollowed = this.areKept || counters.first < counters.next || counters.progress > 0
     if (extras.isFollowed) this.rows.write(keys.finishedCounters, encodeFinishedCounters(counters))

@@ -48,6 +48,13 @@ import type { ItemTable } from '../commands/queue-codec.js'
  *
  * In such a group, the `modTime` of a taken item is that of its ready row, and the `modTime` of the counters is that of the last take.
  *
+ * Only the settings `maxExpiries` and `keepDead` create these (see queue-dead.ts):
+ *
+ *   b                       the two settings
+ *   B                       the state of the pruning of dead letters
+ *   D<revision><sequence>   an empty row for each dead letter, so that they can be pruned in the order of their deaths
+ *   E<sequence>             the number of an item's expiries that are no attempts
+ *
  * Only a merge creates this one:
  *
  *   a   the next sequence of the other group's queue. A lower sequence may have named an item in either group
@@ -81,6 +88,10 @@ export interface QueueKeys {
   readonly pending: (pendingId: Uint8Array) => Uint8Array
   readonly linkCounts: Uint8Array
   readonly ambiguous: Uint8Array
+  readonly deadRules: Uint8Array
+  readonly deadPruning: Uint8Array
+  readonly death: (revision: number, sequence: number) => Uint8Array
+  readonly expiries: (sequence: number) => Uint8Array
 }
 
 export interface QueueCounters {
@@ -100,11 +111,11 @@ export interface QueueCounters {
   readonly firstId: number
 }
 
-/** Which finished items a queue keeps. An item is pruned as soon as either limit says so. */
+/** Which finished items or dead letters a queue keeps. An item is pruned as soon as either limit says so. */
 export interface KeepSetting<Age = number> {
-  /** Maximum number of finished items. Those that finished first are pruned first. Default and at most 1,000,000. */
+  /** Maximum number of items. Those that ended first are pruned first. Default and at most 1,000,000. */
   readonly count?: number | undefined
-  /** Time in ms for which a finished item is kept. It may stay a thirty-second longer, or a second. Default: without limit. */
+  /** Time in ms for which an item is kept after its end. It may stay a thirty-second longer, or a second. Default: without limit. */
   readonly age?: Age | undefined
 }
 
@@ -117,6 +128,13 @@ export interface QueueSettings {
   readonly dedupe: number
   /** Which finished items are kept with their results. Default: none. */
   readonly keep?: KeepSetting | undefined
+  /**
+   * Counts expiries apart from failures. A take whose consumer died, hung or was cut off then does not count towards `maxAttempts`, and an
+   * item is dead after this many of them. Default: none, so each take counts.
+   */
+  readonly maxExpiries?: number | undefined
+  /** Which dead letters are kept. The others are deleted with their values. Default: all are kept. */
+  readonly keepDead?: KeepSetting | undefined
 }
 
 /** An item as its row has it. `attempts`: how often it was taken. */
@@ -140,6 +158,7 @@ const NO_KEY = new Uint8Array(0)
 const tags = {
   keep: 0x6b, finishedCounters: 0x67, finished: 0x66, position: 0x65, progress: 0x79,
   link: 0x6e, last: 0x7a, pending: 0x75, linkCounts: 0x71, ambiguous: 0x61,
+  deadRules: 0x62, deadPruning: 0x42, death: 0x44, expiries: 0x45,
   counters: 0x63, settings: 0x73, ready: 0x72, taken: 0x74, dead: 0x64, id: 0x69, order: 0x6f, limits: 0x6c, extras: 0x78, delayed: 0x77,
   notes: 0x6d, priority: 0x70, holder: 0x68, timeline: 0x6a, finishedTimeline: 0x76
 } as const
@@ -230,6 +249,10 @@ function keysUnder (prefix: Uint8Array): QueueKeys {
     pending: pendingId => under(tags.pending, pendingId),
     linkCounts: under(tags.linkCounts, NOTHING),
     ambiguous: under(tags.ambiguous, NOTHING),
+    deadRules: under(tags.deadRules, NOTHING),
+    deadPruning: under(tags.deadPruning, NOTHING),
+    death: (revision, sequence) => under(tags.death, concat(u64(revision), u64(sequence))),
+    expiries: sequence => numbered(tags.expiries, sequence),
     id: id => under(tags.id, id),
     order: sequence => numbered(tags.order, sequence)
   }

@@ -4,6 +4,7 @@ import { u64 } from '../../../base/codec.js'
 import { ITEM_TABLES } from '../commands/queue-codec.js'
 import { DATES, DueKind, schedule, timeOf, unschedule } from './clock.js'
 import { attachedKey } from './leases.js'
+import { DeadLetterRules } from './queue-dead.js'
 import { dateOf, decodeExtras, decodeNotes, encodeExtras, encodeNotes, NO_NOTES } from './queue-extras.js'
 import { FinishedItems } from './queue-finished.js'
 import { QueueLinks } from './queue-links.js'
@@ -38,6 +39,7 @@ export class QueueState {
   #storedExtras: Uint8Array | undefined
   #settings: QueueSettings | undefined
   #finished: FinishedItems | undefined
+  #dead: DeadLetterRules | undefined
   #hasTaken = false
 
   constructor (
@@ -55,6 +57,8 @@ export class QueueState {
   get settings (): QueueSettings { return this.#settings ??= decodeSettings(this.view.row(this.keys.settings)?.value) }
 
   get finished (): FinishedItems { return this.#finished ??= new FinishedItems(this) }
+
+  get dead (): DeadLetterRules { return this.#dead ??= new DeadLetterRules(this) }
 
   /** Number of items in all tables. */
   get length (): number { return this.counters.ready + this.counters.taken + this.counters.dead + this.extras.delayed }
@@ -104,7 +108,9 @@ export class QueueState {
     const { priority } = table === 'ready' ? this.notes(sequence) : NO_NOTES
     if (priority > 0) this.#index(priority, sequence)
     if (table === 'delayed') schedule(this.view, this.#dueEntry(sequence), this.context)
-    else if (table === 'dead') this.links.died(sequence)
+    if (table !== 'dead') return
+    this.links.died(sequence)
+    this.dead.died(sequence)
   }
 
   /** Adds an item to the taken ones, under the lease that this command has granted. */
@@ -139,6 +145,7 @@ export class QueueState {
 
   /** Takes an item out of a table. Its notes stay. */
   remove (table: ItemTable, sequence: number): void {
+    if (table === 'dead') this.dead.leaves(sequence)
     deleteKey(this.view, this.keys.item(table, sequence))
     this.#count(table, -1)
     if (table === 'ready' && this.extras.levels.length > 0) this.unindex(this.notes(sequence).priority, sequence)
@@ -152,8 +159,9 @@ export class QueueState {
     this.deleteTraces(sequence)
   }
 
-  /** Deletes the notes, the link and the timeline of an item that has no row any more. */
+  /** Deletes the notes, the expiries, the link and the timeline of an item that has no row any more. */
   deleteTraces (sequence: number): void {
+    if (this.extras.notes > 0) this.dead.forgetExpiries(sequence)
     this.setNotes(sequence, NO_NOTES)
     this.links.deleted(sequence)
     deleteTimeline(this, sequence)

@@ -2,7 +2,7 @@ import { equalBytes, utf8Bytes } from '../../../base/bytes.js'
 import { u64 } from '../../../base/codec.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { MAX_QUEUE_DELAY, MAX_QUEUE_PRIORITY } from '../commands/queue-codec.js'
-import { QUEUE_LIMITS, QUEUE_SETTINGS } from '../commands/queue-options.js'
+import { QUEUE_DEAD, QUEUE_LIMITS, QUEUE_SETTINGS } from '../commands/queue-options.js'
 import { dueIn } from './clock.js'
 import { dateOf, decodeLimits, encodeLimits, MAX_KEPT_FAILURES, NO_NOTES } from './queue-extras.js'
 import { MAX_TXN_KEPT } from './queue-finished.js'
@@ -29,6 +29,8 @@ import type { Found, Unblocked } from './queue-state.js'
 
 /** Maximum number of ids that one push forgets. A push adds one id, so more are forgotten only after the limit was lowered. */
 const MAX_FORGOTTEN_IDS = 100
+/** Maximum number of delayed items that one promotion looks at. */
+const MAX_PROMOTED_ITEMS = 250
 
 type NewItem = Pick<StoredItem, 'id' | 'value'> & Ties & { readonly priority?: number, readonly delay?: number, readonly at?: number }
 
@@ -44,10 +46,11 @@ export function adoptSequences (view: View, { queue, next }: UsedSequences, cont
 
 const isQueueName = (name: string): boolean => name !== '' && !name.includes('\0') && utf8Bytes(name).length <= MAX_QUEUE_NAME
 
-/** Makes a queue obey its setting `keep`, if this is the key of that row. A merge has just written it. */
-export function adoptQueueKeep (view: View, key: Uint8Array, context: CommandContext): void {
+/** Makes a queue obey its setting `keep` or `keepDead`, if this is the key of that row. A merge has just written it. */
+export function adoptQueueSetting (view: View, key: Uint8Array, context: CommandContext): void {
   const keys = hasSet(context, NEEDED_SETS.followedJobs) ? queueOfRow(key) : undefined
   if (keys !== undefined && equalBytes(key, keys.keep)) new Queue(view, keys, context).finished.adoptSetting()
+  if (keys !== undefined && equalBytes(key, keys.deadRules)) new Queue(view, keys, context).dead.configure({})
 }
 
 /** Runs the operations of one transaction on queues. */
@@ -129,12 +132,13 @@ export function queueLeaseEnded (view: View, row: KvRow, context: CommandContext
   return true
 }
 
-/** Handles a due time of a queue. The subject is the key of a delayed item, or of the counters for a rate or for pruning. */
+/** Handles a due time of a queue. The subject is the key of a delayed item, of the counters for a rate, or of a row for pruning. */
 export const queueDue: DueHandler = (view, { due, subject }, context) => {
   const keys = queueOfRow(subject)
   if (keys === undefined) return 0
   const queue = new Queue(view, keys, context)
   if (equalBytes(subject, keys.finishedCounters)) return queue.finished.onDue(due)
+  if (equalBytes(subject, keys.deadPruning)) return queue.dead.onDue(due)
   if (equalBytes(subject, keys.counters)) {
     if (queue.counters.ready > 0) queue.save()
     return 0
@@ -238,10 +242,12 @@ export class Queue extends QueueState {
   /** Makes an item available again whose lease has ended. The caller deletes the lease. */
   leaseEnded (row: KvRow, sequence: number, { holder, noted }: EndedTake): void {
     const { worker = '', since = 0 } = holder ?? {}
-    saveTimeline(this, sequence, { table: 'taken', row, takenAt: since }, noted ? '' : undefined)
+    const isCounted = this.dead.rules.maxExpiries > 0
+    saveTimeline(this, sequence, { table: 'taken', row, takenAt: since }, noted || isCounted ? '' : undefined)
     this.remove('taken', sequence)
     const item = decodeItem(row.value)
-    if (noted) this.#note(sequence, { attempt: item.attempts, expired: true, worker, message: '' })
+    if (noted || isCounted) this.#note(sequence, { attempt: item.attempts, expired: true, worker, message: '' })
+    if (isCounted) this.dead.countExpiry(sequence)
     this.#returnItem(sequence, item)
     this.save()
   }
@@ -259,6 +265,24 @@ export class Queue extends QueueState {
     return row.value.length
   }
 
+  /** Ends the delays of the first items of a range, but rewrites little more than {@link MAX_TAKE_BYTES}. */
+  promoteRange ({ from, to }: CommandOf<'queue-promote'>): KvResult {
+    const span = { from: this.keys.item('delayed', from), to: this.keys.item('delayed', to) }
+    const rows = this.view.rows({ ...span, limit: MAX_PROMOTED_ITEMS, withoutValues: true })
+    let [count, bytes, next] = [0, 0, from]
+    for (const { key } of rows) {
+      if (bytes >= MAX_TAKE_BYTES) break
+      // A program may have written a longer key directly. Only the first bytes are in the range.
+      const sequence = sequenceOf(key.subarray(0, span.from.length)) ?? next
+      const size = this.promote(sequence, ({ due, dueWall }) => due + dueWall > 0)
+      count += Number(size > 0)
+      bytes += size
+      next = Math.min(sequence + 1, to)
+    }
+    if (rows.length < MAX_PROMOTED_ITEMS && bytes < MAX_TAKE_BYTES) next = to
+    return { ok: true, type: 'purged', revision: this.context.revision, count, next }
+  }
+
   /** Returns dead items to their positions, but not more than one command may rewrite: {@link MAX_TAKE_BYTES}, and at least one. */
   redrive (dead: Iterable<Found>): KvResult {
     let [count, bytes] = [0, 0]
@@ -267,6 +291,7 @@ export class Queue extends QueueState {
       if (count > 0 && bytes > MAX_TAKE_BYTES) break
       saveTimeline(this, sequence, { table: 'dead', row })
       this.remove('dead', sequence)
+      this.dead.forgetExpiries(sequence)
       const item = { ...decodeItem(row.value), attempts: 0 }
       if (this.links.revive(sequence)) this.block(sequence, item)
       else this.putBack(sequence, item)
@@ -299,6 +324,12 @@ export class Queue extends QueueState {
 
   configure (changes: CommandOf<'queue-configure'>): KvResult {
     this.write(this.keys.settings, encodeSettings(QUEUE_SETTINGS.map((_, name) => changes[name] ?? this.settings[name])))
+    return { ok: true, type: 'written', revision: this.context.revision }
+  }
+
+  configureDead (changes: CommandOf<'queue-dead-rules'>): KvResult {
+    this.dead.configure(changes)
+    this.save()
     return { ok: true, type: 'written', revision: this.context.revision }
   }
 
@@ -344,6 +375,7 @@ export class Queue extends QueueState {
     if (forgotten > 0) return this.#counted(forgotten)
     const orphans = this.links.orphans(to, MAX_QUEUE_ITEMS)
     if (orphans.length > 0) return this.withdraw(orphans)
+    this.dead.configure(QUEUE_DEAD.defaults)
     const { settings, limits, extras, counters } = this.keys
     const isEmpty = this.length + this.counters.ids === 0
     for (const key of isEmpty ? [settings, limits, extras, counters] : [settings, limits]) deleteKey(this.view, key)
@@ -376,10 +408,12 @@ export class Queue extends QueueState {
     this.finished.add(sequence, row, { worker, result, itemKey: this.links.keyOf(sequence) }, timeline)
   }
 
-  #fail (sequence: number, item: StoredItem, { final, delay, worker, message, age }: CommandOf<'queue-fail'>): void {
-    this.#note(sequence, { attempt: item.attempts, expired: false, worker, message }, age)
+  #fail (sequence: number, item: StoredItem, { final, delay, worker, message, age, interrupted }: CommandOf<'queue-fail'>): void {
+    const expired = interrupted === true && this.dead.rules.maxExpiries > 0
+    this.#note(sequence, { attempt: item.attempts, expired, worker, message }, age)
+    if (expired) this.dead.countExpiry(sequence)
     if (final) this.put('dead', sequence, item)
-    else this.#returnItem(sequence, item, delay)
+    else this.#returnItem(sequence, item, expired ? 0 : delay)
   }
 
   #note (sequence: number, failure: Omit<StoredFailure, 'time'>, age = 0): void {
@@ -389,13 +423,19 @@ export class Queue extends QueueState {
   }
 
   #returnItem (sequence: number, item: StoredItem, delay = 0): void {
-    const { maxAttempts } = this.settings
-    if (maxAttempts > 0 && item.attempts >= maxAttempts) this.put('dead', sequence, item)
+    if (this.#isSpent(sequence, item)) this.put('dead', sequence, item)
     else if (delay === 0) this.putBack(sequence, item)
     else {
       this.setNotes(sequence, { ...this.notes(sequence), ...this.#dueIn(delay) })
       this.put('delayed', sequence, item)
     }
+  }
+
+  /** Returns whether an item has used up its attempts or its expiries. */
+  #isSpent (sequence: number, { attempts }: StoredItem): boolean {
+    const reaches = (count: number, limit: number): boolean => limit > 0 && count >= limit
+    const expiries = this.dead.expiries(sequence)
+    return reaches(attempts - expiries, this.settings.maxAttempts) || (expiries > 0 && reaches(expiries, this.dead.rules.maxExpiries))
   }
 
   #dueIn (delay: number): Pick<ItemNotes, 'due' | 'dueWall'> {

@@ -4426,6 +4426,7 @@ export namespace ReadUnattended {
 
 export interface Unattended {
   ms: number
+  oldestReadyMs: number
 }
 
 export namespace Unattended {
@@ -4443,12 +4444,18 @@ export namespace Unattended {
           w.uint64Number(obj.ms)
         }
 
+        if ((obj.oldestReadyMs != null && obj.oldestReadyMs !== 0)) {
+          w.uint32(16)
+          w.uint64Number(obj.oldestReadyMs)
+        }
+
         if (opts.lengthDelimited !== false) {
           w.ldelim()
         }
       }, (reader, length, opts = {}) => {
         const obj: any = {
-          ms: 0
+          ms: 0,
+          oldestReadyMs: 0
         }
 
         const end = length == null ? reader.len : reader.pos + length
@@ -4459,6 +4466,10 @@ export namespace Unattended {
           switch (tag >>> 3) {
             case 1: {
               obj.ms = reader.uint64Number()
+              break
+            }
+            case 2: {
+              obj.oldestReadyMs = reader.uint64Number()
               break
             }
             default: {

@@ -6,7 +6,7 @@ import { withoutResults } from '../../../../src/machine/kv/definitions/dropped-r
 import { decodeKvCommand, encodeKvCommand, neededSet, takesSpace } from '../../../../src/machine/kv/definitions/kv-command.js'
 import { DUE_ROWS, dueOf, TIMES } from '../../../../src/machine/kv/rules/clock.js'
 import { decodeExtras, encodeExtras } from '../../../../src/machine/kv/rules/queue-extras.js'
-import { MAX_PRUNED_ITEMS } from '../../../../src/machine/kv/rules/queue-finished.js'
+import { MAX_PRUNED_ITEMS } from '../../../../src/machine/kv/rules/queue-ages.js'
 import { decodeFinished, decodeFinishedCounters, encodeFinishedCounters, encodeKeep } from '../../../../src/machine/kv/rules/queue-finished-rows.js'
 import { MAX_PURGED_ITEMS, queueKeys, sequenceOf } from '../../../../src/machine/kv/rules/queue-rows.js'
 import { quotaAt } from '../../../../src/machine/kv/rules/quota-record.js'

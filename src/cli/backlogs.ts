@@ -1,0 +1,57 @@
+import { systemClock } from '../base/async/clock.js'
+import { LinkedSignal } from '../base/async/signals.js'
+import { TaskLimit } from '../base/async/task-limit.js'
+import { InvalidArgumentError, NotAuthorizedError, RaftMeshError, UnavailableError } from '../errors.js'
+import { listNames } from '../recipes/shared/list-names.js'
+import { durationText } from './duration-text.js'
+import type { Client, ClusterStats } from '../api/api.js'
+
+/** Maximum numbers of queues that are read, read at a time, and named. */
+const MAX_READ = 1_000
+const AT_ONCE = 16
+const MAX_NAMED = 5
+/** A status must come soon, also if the group is in trouble. */
+const LIMIT_MS = 3_000
+
+interface Backlog { queue: string, ready: number, oldestReadyFor: number, paused: boolean }
+
+/** The queues whose ready items have waited longest, the oldest first. `unreadQueues` says why the list may lack some. */
+export interface Backlogs { backlogs?: Backlog[], unreadQueues?: string }
+
+/** Returns nothing for a namespace without a leader, with a machine of its own, or whose queues the caller may not list. */
+export async function readBacklogs (client: Client, { leader }: ClusterStats, stop: AbortSignal): Promise<Backlogs> {
+  if (leader === undefined) return {}
+  using limit = new LinkedSignal([stop])
+  limit.limit(systemClock, LIMIT_MS, () => new UnavailableError(`they were not read within ${LIMIT_MS / 1_000} s`))
+  const { signal } = limit
+  const found: Backlog[] = []
+  let unreadQueues: string | undefined
+  try {
+    // Stale, so that an idle group without queues sleeps on.
+    const names = await listNames(client, 'queue', { limit: MAX_READ + 1, consistency: 'stale', signal })
+    const turns = new TaskLimit(AT_ONCE)
+    await Promise.all(names.slice(0, MAX_READ).map(async name => await turns.run(async () => {
+      const queue = client.queue(name)
+      if ((await queue.length({ signal })).ready === 0) return
+      const { ready, oldestReadyFor, paused } = await queue.counts({ signal })
+      if (oldestReadyFor !== undefined) found.push({ queue: name, ready, oldestReadyFor, paused })
+    })))
+    if (names.length > MAX_READ) unreadQueues = `there are more than ${MAX_READ}`
+  } catch (error) {
+    stop.throwIfAborted()
+    if (error instanceof NotAuthorizedError || error instanceof InvalidArgumentError) return {}
+    if (!(error instanceof RaftMeshError)) throw error
+    unreadQueues = error.message
+  }
+  // Paused queues last, because their items are meant to wait.
+  const backlogs = found.toSorted((a, b) => Number(a.paused) - Number(b.paused) || b.oldestReadyFor - a.oldestReadyFor).slice(0, MAX_NAMED)
+  return { ...backlogs.length === 0 ? {} : { backlogs }, ...unreadQueues === undefined ? {} : { unreadQueues } }
+}
+
+export function backlogTexts ({ backlogs = [], unreadQueues }: Backlogs): string[] {
+  return [
+    ...backlogs.map(({ queue, ready, oldestReadyFor, paused }) =>
+      `queue ${queue}${paused ? ' (paused)' : ''}: ${ready} ready, the oldest for ${durationText(oldestReadyFor)}`),
+    ...unreadQueues === undefined ? [] : [`not known for all queues: ${unreadQueues}`]
+  ]
+}
