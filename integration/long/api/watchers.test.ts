@@ -65,6 +65,8 @@ describe('a thousand watchers over HTTP', () => {
     await measure()
     const alone = await measure()
     const others = await watch('others/')
+    // Like the first round above. The work of accepting the watchers must not count as that of writes.
+    await measure()
     const withOthers = await measure()
     await others.stop()
     const watchers = await watch('w/')
