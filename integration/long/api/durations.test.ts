@@ -332,6 +332,7 @@ describe('a duration of the command line works, or is refused by name', () => {
     'queue work': async (name, flag) => { await waits(async signal => { await run('queue work', [NS, name, ...flag, ...CHILD], signal) }) },
     'queue limits': async (name, flag) => { await run('queue limits', [NS, name, '--rate', '1', ...flag]) },
     'queue keep': async (name, flag) => { await run('queue keep', [NS, name, ...flag]) },
+    'queue keep-dead': async (name, flag) => { await run('queue keep-dead', [NS, name, ...flag]) },
     'pool restore': async (name, flag) => { await findsNothing(run('pool restore', [POOL, '--from', nodes.directory, '--name', name, ...flag])) },
     'pool recover': async (name, flag) => { await findsNothing(run('pool recover', [POOL, name, ...flag])) }
   }

@@ -261,7 +261,7 @@ describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
     await cluster.cron.add({ name: 'resting', schedule: '@yearly', delivery: 'at-most-once', paused: true })
     const worker = await cluster.cron.run('resting', () => {})
     await page.getByRole('link', { name: 'Cron' }).click()
-    await page.getByRole('button', { name: 'Run once' }).click()
+    await page.locator('[data-key=resting]').getByRole('button', { name: 'Run once' }).click()
     await expect.poll(async () => await cluster.cron.history('resting'), wait).toMatchObject([{ state: 'done' }])
     await worker.close()
 

@@ -4,7 +4,7 @@ import { promisify } from 'node:util'
 import { afterEach, expect, it, vi } from 'vitest'
 import { serveHttp } from '../../../src/gateway/index.js'
 import { JournaledStore } from '../../../src/storage/node/journaled-store.js'
-import { ALONE, Nodes } from '../../kinds/kinds.js'
+import { Nodes } from '../../kinds/kinds.js'
 import { LocalNodes } from '../../support/local-nodes.js'
 import type { LateCause } from '../../../src/index.js'
 import type { SpawnedNode } from '../../../src/spawn/index.js'
@@ -63,10 +63,11 @@ it('a late node of spawnNode does not advise spawnNode', async () => {
   const warnings: string[] = []
   const logger = { debug: () => {}, info: () => {}, warn: (line: string) => { warnings.push(line) }, error: () => {} }
   const node = await nodes.add('spawnNode', 'a', { logger }) as SpawnedNode
-  const cluster = await node.join('/raft/shop', ALONE)
+  const both = [node, await nodes.add('createNode', 'b')]
+  const [cluster] = await Promise.all(both.map(async each => await each.join('/raft/shop', { bootstrap: { mode: 'expect', expect: 2 } })))
   const advice = (): string | undefined => warnings.find(line => line.includes('event loop was blocked'))
   for (let round = 0; round < 20 && advice() === undefined; round++) {
-    await cluster.set('a', '1')
+    await Promise.allSettled([cluster.set('a', '1')])
     process.kill(node.pid, 'SIGSTOP')
     await pause(1_500).finally(() => process.kill(node.pid, 'SIGCONT'))
   }

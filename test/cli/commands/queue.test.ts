@@ -84,7 +84,7 @@ it('keeps, shows, awaits and purges finished items', async () => {
   expect((await run(getItem, 'get', '--id', 'first')).lines[1]).toMatch(/^1 +taken +1 +w +42/)
   await world.run(item.ack({ result: 'fine' }))
   expect(await run(awaitResult, 'result', '--item', '1')).toEqual({ code: 0, lines: ['fine'] })
-  expect((await run(getItem, 'get', '--item', '1')).lines.slice(3).map(line => line.replace(/^\S+Z +/, ''))).toEqual(['pushed', 'started', 'done'])
+  expect((await run(getItem, 'get', '--item', '1')).lines.slice(3, -2).map(line => line.replace(/^\S+Z +/, ''))).toEqual(['pushed', 'started', 'done'])
   expect((await run(listItems, 'list', 'done', '--newest')).lines).toHaveLength(2)
   await expect(run(listItems, 'list', 'ready', '--newest')).rejects.toThrow('only with the state done')
   expect((await run(listItems, 'list', 'done')).lines[1]).toMatch(/^1 +first +1 +w +fine/)

@@ -124,6 +124,13 @@ const excludedSinceSet7: Release['excluded'] = {
 
 const searchOfDurations = skip('integration/long/api/durations.test.ts', 'and this test has all of them', 'it searches the sources of its own repository')
 
+const newDurationFlag: Release['edits'][number] = {
+  file: 'integration/long/api/durations.test.ts',
+  from: "command !== 'start' &&",
+  to: "command !== 'start' && command !== 'queue keep-dead' &&",
+  reason: "it tries the flags of today's commands, and does not know this one"
+}
+
 const set7: Release = {
   ...layout,
   commit: SET_7_RELEASE,
@@ -141,6 +148,7 @@ const set7: Release = {
     },
     { file: 'integration/long/docs/from-bullmq.test.ts', from: 'queue.get(1)', to: 'queue.get(sequence)', reason: FLOOR },
     searchOfDurations,
+    newDurationFlag,
     {
       file: 'integration/long/cli/pool.test.ts',
       from: '/^a is empty, but the directory still needs it/',
@@ -163,6 +171,7 @@ const set10: Release = {
   },
   edits: [
     searchOfDurations,
+    newDurationFlag,
     {
       file: 'integration/long/wire/dht.test.ts',
       from: "vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 7 * HOUR, shouldAdvanceTime: true })",
