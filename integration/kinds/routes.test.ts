@@ -118,7 +118,11 @@ async function useWork (tour: Tour): Promise<void> {
   await tour.call(200, `DELETE /v1/queues/mail/dead/${dead}`)
   await tour.call(200, `DELETE /v1/queues/mail/done/${done}`)
   await post('/remove', { item: 'five' })
-  for (const action of ['redrive', 'pause', 'resume', 'purge']) await post(`/${action}`)
+  await post('?id=later&delay=1h', 'six')
+  await post('/promote', { item: 'later' })
+  await post('/keep-dead', { count: 10 })
+  await tour.call(200, 'DELETE /v1/queues/mail/keep-dead')
+  for (const action of ['redrive', 'promote-all', 'pause', 'resume', 'purge']) await post(`/${action}`)
   await tour.call(200, 'DELETE /v1/queues/mail/keep')
   await tour.call(200, 'DELETE /v1/queues/mail')
 }

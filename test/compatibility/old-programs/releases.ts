@@ -210,6 +210,12 @@ const set11: Release = {
   edits: [
     ...set10.edits,
     {
+      file: 'integration/kinds/routes.test.ts',
+      from: 'expect(unvisited).toEqual([])',
+      to: 'expect(unvisited.filter(route => !/keep-dead|promote/.test(route))).toEqual([])',
+      reason: 'there are new endpoints'
+    },
+    {
       file: 'integration/security/lease-rights.test.ts',
       from: 'toBe(places + 4)',
       to: 'toBe(places + 5)',
