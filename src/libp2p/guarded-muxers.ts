@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { serviceCapabilities } from '@libp2p/interface'
 import type { MessageStream, StreamMuxer, StreamMuxerFactory } from '@libp2p/interface'
 
@@ -12,8 +13,18 @@ interface FrameSender { sendFrame?: (...frame: unknown[]) => unknown }
 export function guardMuxers (factories: Iterable<StreamMuxerFactory>): void {
   for (const factory of factories) {
     const { createStreamMuxer } = factory
-    factory.createStreamMuxer = connection => guard(createStreamMuxer.call(factory, connection), connection)
+    factory.createStreamMuxer = connection => closingQuietly(guard(createStreamMuxer.call(factory, connection), connection))
   }
+}
+
+/** Each stream listens to the signal of `close`. A node that stops with more than ten streams would make Node report a leak. */
+function closingQuietly (muxer: StreamMuxer): StreamMuxer {
+  const { close } = muxer
+  muxer.close = options => {
+    if (options?.signal instanceof AbortSignal) setMaxListeners(0, options.signal)
+    return close.call(muxer, options)
+  }
+  return muxer
 }
 
 function guard (muxer: StreamMuxer, connection: MessageStream): StreamMuxer {
@@ -61,6 +72,6 @@ export class GuardedMuxerFactory implements StreamMuxerFactory {
         return typeof value === 'function' && name !== 'log' ? value.bind(connection) : value
       }
     }))
-    return muxer
+    return closingQuietly(muxer)
   }
 }

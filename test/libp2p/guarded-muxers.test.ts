@@ -55,3 +55,14 @@ describe('guardMuxers', () => {
     remote.abort(new Error('the test is over'))
   })
 })
+
+it.each(['patch', 'view'])('closes many streams with one signal and no warning of a leak, with the %s', async way => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  const close = async ({ signal }: { signal: AbortSignal }): Promise<void> => { for (let i = 0; i < 20; i++) signal.addEventListener('abort', () => {}) }
+  const factory = { protocol: '/yamux/1.0.0', createStreamMuxer: () => ({ close }) } as unknown as StreamMuxerFactory
+  if (way === 'patch') guardMuxers([factory])
+  await (way === 'patch' ? factory : new GuardedMuxerFactory(factory)).createStreamMuxer({} as MessageStream).close({ signal: new AbortController().signal })
+  const calls = [...warn.mock.calls]
+  warn.mockRestore()
+  expect(calls).toEqual([])
+})
