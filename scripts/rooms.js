@@ -80,7 +80,11 @@ export const fences = [
   ...['tuning', 'noise-shortcuts', 'yamux-shortcuts', 'guarded-muxers'].map(name => {
     return { path: `libp2p/${name}.ts`, only: ['libp2p/'], why: 'get patches from libp2p/patches.ts, which has their switch' }
   }),
-  { path: 'base/memory/free.ts', only: ['wire/', 'storage/', 'libp2p/'], why: 'a freed buffer reads as empty, without an error' },
+  {
+    path: 'base/memory/free.ts',
+    only: ['wire/', 'storage/', 'libp2p/', 'crypto/aead.ts', 'machine/kv/store/kv-tables.ts'],
+    why: 'a freed buffer reads as empty, without an error'
+  },
   { path: 'offline/format-1/', only: ['offline/format-1/', 'offline/migrate.ts'], why: 'only the migration reads format 1' },
   { path: 'client/', only: ['client/', 'node/service/', 'offline/', 'spawn/', 'cli/'], why: 'a member does not know clients: the assembly gives it one' },
   { path: 'wire/link/', only: ['wire/link/', 'wire/index.ts', 'engine/', 'formation/', 'net/', 'node/', 'offline/', 'index.ts', 'handle-types.ts'], why: 'commands do not know links' }

@@ -1,18 +1,23 @@
-import { createCipheriv, createDecipheriv, createHmac } from 'node:crypto'
+import { createCipheriv, createDecipheriv } from 'node:crypto'
+import { allocateShared, asPlainBytes } from '../base/bytes.js'
+import { writeU32, writeU64 } from '../base/codec.js'
+import { free } from '../base/memory/free.js'
+import { writeHmac } from './hmac.js'
 
 const ALGORITHM = 'aes-256-gcm'
 const COUNTER_NONCE_BYTES = 12
 const CONTENT_NONCE_BYTES = 16
 /** Bytes that sealing adds to a text. */
 export const TAG_BYTES = 16
+const OPEN_OPTIONS = { authTagLength: TAG_BYTES }
 
 /** Sealed bytes cannot be opened: they were sealed with another key or other associated data, or were changed since. */
 export class SealError extends Error {
   override readonly name = 'SealError'
 }
 
-/** A sealed text. `box`: the ciphertext, followed by the tag. */
-export interface SealedBox { readonly nonce: Uint8Array, readonly box: Uint8Array }
+/** The start of the HMAC's input: the counter, and the length of the associated data. Without the length, two inputs could be equal. */
+const noncePrefix = new Uint8Array(12)
 
 /**
  * Seals with AES-256-GCM. The nonce is an HMAC-SHA-256 of a counter, the associated data and the text.
@@ -26,38 +31,41 @@ export class Sealer {
   #next = 0
   constructor (private readonly key: Uint8Array, private readonly nonceKey: Uint8Array) {}
 
-  seal (plain: Uint8Array, associated: Uint8Array): SealedBox {
-    // Without the length, different inputs could give the same bytes.
-    const prefix = new Uint8Array(12 + associated.length)
-    const view = new DataView(prefix.buffer)
-    const counter = this.#next++
-    view.setUint32(0, Math.floor(counter / 0x1_0000_0000))
-    view.setUint32(4, counter >>> 0)
-    view.setUint32(8, associated.length)
-    prefix.set(associated, 12)
-    const nonce = new Uint8Array(createHmac('sha256', this.nonceKey).update(prefix).update(plain).digest().subarray(0, CONTENT_NONCE_BYTES))
-    return { nonce, box: sealWith(this.key, nonce, plain, associated) }
+  /** Returns the header, the nonce, the ciphertext and the tag. They may share their buffer; see `allocateShared`. */
+  seal (plain: Uint8Array, associated: Uint8Array, header: Uint8Array): Uint8Array {
+    const boxStart = header.length + CONTENT_NONCE_BYTES
+    const out = allocateShared(boxStart + plain.length + TAG_BYTES)
+    out.set(header)
+    const nonce = out.subarray(header.length, boxStart)
+    writeU64(noncePrefix, 0, this.#next++)
+    writeU32(noncePrefix, 8, associated.length)
+    writeHmac(nonce, this.nonceKey, [noncePrefix, associated, plain])
+    return sealInto(out, this.key, nonce, plain, associated)
   }
 }
 
 /**
  * Seals with AES-256-GCM and a counter as the nonce. The caller must never use a counter twice with one key. A second use would reveal both
- * texts, and would let an attacker forge others (Joux 2006). Returns the ciphertext, followed by the tag.
+ * texts, and would let an attacker forge others (Joux 2006). Returns the ciphertext, followed by the tag. They may share
+ * their buffer; see `allocateShared`.
  *
  * @throws SealError if the counter is not a safe integer of 0 or more
  */
 export function sealAt (key: Uint8Array, counter: number, plain: Uint8Array, associated: Uint8Array): Uint8Array {
-  return sealWith(key, counterNonce(counter), plain, associated)
+  const nonce = counterNonce(counter)
+  return sealInto(allocateShared(plain.length + TAG_BYTES), key, nonce, plain, associated)
 }
 
-function sealWith (key: Uint8Array, nonce: Uint8Array, plain: Uint8Array, associated: Uint8Array): Uint8Array {
+/** Fills the end of `out` with the ciphertext and the tag, and returns `out`. */
+function sealInto (out: Uint8Array, key: Uint8Array, nonce: Uint8Array, plain: Uint8Array, associated: Uint8Array): Uint8Array {
   const cipher = createCipheriv(ALGORITHM, key, nonce)
   cipher.setAAD(associated)
   const body = cipher.update(plain)
   cipher.final()
-  const out = new Uint8Array(body.length + TAG_BYTES)
-  out.set(body)
-  out.set(cipher.getAuthTag(), body.length)
+  const tagStart = out.length - TAG_BYTES
+  out.set(body, tagStart - plain.length)
+  out.set(cipher.getAuthTag(), tagStart)
+  free(body)
   return out
 }
 
@@ -77,7 +85,7 @@ export function openAt (key: Uint8Array, counter: number, sealed: Uint8Array, as
  */
 export function openSealed (key: Uint8Array, nonce: Uint8Array, sealed: Uint8Array, associated: Uint8Array): Uint8Array {
   if (sealed.length < TAG_BYTES) throw new SealError(`sealed data has at least ${TAG_BYTES} bytes, not ${sealed.length}`)
-  const decipher = createDecipheriv(ALGORITHM, key, nonce, { authTagLength: TAG_BYTES })
+  const decipher = createDecipheriv(ALGORITHM, key, nonce, OPEN_OPTIONS)
   decipher.setAAD(associated)
   decipher.setAuthTag(sealed.subarray(sealed.length - TAG_BYTES))
   const plain = decipher.update(sealed.subarray(0, sealed.length - TAG_BYTES))
@@ -87,7 +95,7 @@ export function openSealed (key: Uint8Array, nonce: Uint8Array, sealed: Uint8Arr
     // Decrypted bytes must not be returned before their tag has been verified.
     throw new SealError('it was sealed with another key or for another place, or was changed since', { cause: error })
   }
-  return plain
+  return asPlainBytes(plain)
 }
 
 /**
@@ -99,9 +107,9 @@ export function counterNonce (counter: number): Uint8Array {
   if (!Number.isSafeInteger(counter) || counter < 0) {
     throw new SealError(`counter ${counter} is not a safe integer of 0 or more: seal with a new key`)
   }
-  const out = new Uint8Array(COUNTER_NONCE_BYTES)
-  const view = new DataView(out.buffer)
-  view.setUint32(4, Math.floor(counter / 0x1_0000_0000))
-  view.setUint32(8, counter >>> 0)
+  // A short array of its own would be in V8's heap, and the cipher would have to move it out.
+  const out = allocateShared(COUNTER_NONCE_BYTES)
+  writeU32(out, 0, 0)
+  writeU64(out, 4, counter)
   return out
 }

@@ -23,9 +23,14 @@ export interface RangeOptions {
 export interface Vault {
   /**
    * Returns the operation that stores `value` under `key`. The store reads the operation's value when it accepts it, and only then is the
-   * value sealed.
+   * value sealed. A value that is marked with `markFreeable` may be freed then.
    */
   put: (key: Uint8Array, value: Uint8Array) => StoreOp
+  /**
+   * Runs `write`, which passes operations of this vault to the store's `largeBatch`. Those are sealed long before they land, so a change
+   * of the key must wait for them.
+   */
+  duringLargeBatch: (write: () => Promise<void>) => Promise<void>
   /**
    * Returns the value that was put.
    *
@@ -67,8 +72,8 @@ export interface OrderedStore {
   batch: (ops: readonly StoreOp[], options: { sync: boolean }) => Promise<void>
   /**
    * Like `batch`, for many operations. It takes them in parts and waits for `pause` in between, so that this thread can do other work. The
-   * batch is as atomic as any other, and lands like one that was passed to `batch` after the last pause. Don't pass operations of a vault
-   * that encrypts, because they would be sealed too early. The store owns the values from then on, and may free them.
+   * batch is as atomic as any other, and lands like one that was passed to `batch` after the last pause. Pass operations of a vault only
+   * within its `duringLargeBatch`. The store owns the values from then on, and may free them.
    */
   largeBatch: (ops: Iterable<StoreOp>, options: { sync: boolean, pause: () => Promise<void> }) => Promise<void>
   /**

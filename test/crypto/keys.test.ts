@@ -42,14 +42,16 @@ describe('sealing', () => {
   it('uses a different nonce for each text, place and call', () => {
     const nonces = [['text', 'place'], ['other', 'place'], ['text', 'elsewhere'], ['etext', 'plac']].flatMap(([plain, place]) => {
       const sealer = new Sealer(SECRET, OTHER)
-      return [1, 2].map(() => hex(sealer.seal(text(plain), text(place)).nonce))
+      return [1, 2].map(() => hex(sealer.seal(text(plain), text(place), new Uint8Array(0)).subarray(0, 16)))
     })
     expect(new Set(nonces).size).toBe(8)
   })
 
   it('opens what was sealed, and nothing else', () => {
     fc.assert(fc.property(fc.uint8Array({ maxLength: 64 }), fc.uint8Array({ maxLength: 16 }), fc.nat(), fc.nat(255), (plain, place, at, flip) => {
-      const { nonce, box: sealed } = new Sealer(SECRET, OTHER).seal(plain, place)
+      const record = new Sealer(SECRET, OTHER).seal(plain, place, Uint8Array.of(7))
+      const [nonce, sealed] = [record.subarray(1, 17), record.subarray(17)]
+      expect(record[0]).toBe(7)
       expect(hex(openSealed(SECRET, nonce, sealed, place))).toBe(hex(plain))
       expect(hex(openAt(SECRET, 1, sealAt(SECRET, 1, plain, place), place))).toBe(hex(plain))
       const damaged = Uint8Array.from(sealed)

@@ -4,7 +4,6 @@ import { describe, expect, it } from 'vitest'
 import { rendezvousCids } from '../../src/formation/rendezvous.js'
 import { EncryptionKey, KeyRing } from '../../src/crypto/index.js'
 import { Epoch } from '../../src/storage/at-rest/epochs.js'
-import { encodeSealed } from '../../src/storage/at-rest/sealed-record.js'
 import { encodeBatches } from '../../src/wire/link/link-frames.js'
 import { CommandFrame } from '../../src/wire/command/pb/command.js'
 import { StreamSeal } from '../../src/wire/stream/stream-seal.js'
@@ -113,7 +112,7 @@ describe('the vectors of docs/security.md', () => {
 
   it('are the same in raftmesh: at rest', () => {
     const epoch = new Epoch(3, keyId, epochSalt, new EncryptionKey(secret), namespace)
-    for (let counter = 0; counter < 5; counter++) epoch.sealer.seal(none, none)
-    expect(hex(encodeSealed({ epoch: 3, ...epoch.sealer.seal(record, storeKey) }))).toBe(vectors['at rest'].stored)
+    for (let counter = 0; counter < 5; counter++) epoch.seal(none, none)
+    expect(hex(epoch.seal(storeKey, record))).toBe(vectors['at rest'].stored)
   })
 })

@@ -1,10 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { EncryptionKeyError } from '../../src/errors.js'
+import { defer } from '../../src/base/async/deferred.js'
 import { byteString } from '../../src/base/bytes.js'
 import { openGroupStorage } from '../../src/storage/group/group-storage.js'
 import { KeyLayout } from '../../src/storage/keys.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
-import { entry, kvDelete, kvPut } from '../machine/support.js'
+import { entry, keysIn, kvDelete, kvPut } from '../machine/support.js'
 import { dumpRows, held, idOf, ids, Lines, NEW, OLD, open, OTHER, populate, rewritten, ring } from './at-rest-support.js'
 import { bytes, collect, command, gated, metaAt, NAMESPACE, random, settled, store, stream, text, write } from './support.js'
 import type { ByteRange } from '../../src/base/bytes.js'
@@ -63,6 +64,31 @@ describe('a new key', () => {
     expect(ranges.slice(1).map(({ gte }) => gte)).toEqual(ranges.slice(0, -1).map(({ lt }) => lt))
     expect(ranges.at(-1)?.lt).toEqual(keys.all.lt)
     for (const ids of needed) expect(ids).toEqual([idOf(OLD), idOf(NEW)])
+  })
+
+  it('waits for a large write that the old key has sealed, and seals that again too', async () => {
+    const on = new MemoryOrderedStore()
+    const both = ring(OLD, NEW)
+    const [sealed, mayLand] = [defer(), defer()]
+    const pause = async (): Promise<void> => {
+      sealed.resolve()
+      await mayLand.promise
+    }
+    on.largeBatch = async (ops, { sync }) => { await MemoryOrderedStore.prototype.largeBatch.call(on, ops, { sync, pause }) }
+    const opened = await open(on, both)
+    await opened.kv.apply(Array.from({ length: 600 }, (_, i) => entry(i + 1, kvPut(`k${i}`, 'v'))))
+    const flushed = opened.kv.flush()
+    await sealed.promise
+    both.use(idOf(NEW))
+    for (let turn = 0; turn < 100; turn++) await new Promise(resolve => setImmediate(resolve))
+    expect(opened.group.atRest).toMatchObject({ key: idOf(NEW), needs: [idOf(OLD), idOf(NEW)] })
+    mayLand.resolve()
+    await flushed
+    await rewritten(opened)
+    await opened.group.close()
+    expect(opened.group.atRest.needs).toEqual([idOf(NEW)])
+    await sameEpoch(on)
+    expect(await keysIn((await open(on, ring(NEW))).kv)).toHaveLength(600)
   })
 
   it('is applied at the start if the key changed while the node was stopped', async () => {

@@ -1,13 +1,15 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { EncryptionKeyError, StoreCorruptError } from '../../src/errors.js'
 import { counterNonce, EncryptionKey, sealAt } from '../../src/crypto/index.js'
-import { decodeEpochs, encodeEpochs } from '../../src/storage/at-rest/epochs.js'
+import { decodeEpochs, encodeEpochs, Epoch } from '../../src/storage/at-rest/epochs.js'
 import { KeyLayout } from '../../src/storage/keys.js'
-import { encodeSealed } from '../../src/storage/at-rest/sealed-record.js'
+import { encodeSealed } from './sealed-records.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import { openGroupStorage } from '../../src/storage/group/group-storage.js'
 import { copyOf, dumpRows, held, idOf, ids, Lines, NEW, OLD, open, OTHER, populate, rewritten, ring } from './at-rest-support.js'
 import { byteString } from '../../src/base/bytes.js'
+import { freeIfMarked, markFreeable } from '../../src/base/memory/free.js'
+import { entry, kvPut } from '../machine/support.js'
 import { bytes, collect, NAMESPACE, metaAt, stream, text } from './support.js'
 import type { KeyRing } from '../../src/crypto/index.js'
 import type { GroupStorage, OrderedStore } from '../../src/storage/types.js'
@@ -49,6 +51,31 @@ describe('encryption at rest', () => {
       'data/m', 'data/r/h', 'data/r/k', 'epochs', 'log/', 'snap/chunk/', 'snap/manifest/', 'stable/named/promise', 'stable/raft/hard-state',
       'stable/raft/identity', 'stable/raft/log-start', 'stage/manifest'
     ]))
+  })
+
+  it('lets other work run while it seals many rows', async () => {
+    const { kv } = await open(new MemoryOrderedStore(), ring(OLD))
+    await kv.apply(Array.from({ length: 5_000 }, (_, i) => entry(i + 1, kvPut(`k${i}`, 'v'))))
+    const seal = vi.spyOn(Epoch.prototype, 'seal')
+    onTestFinished(() => { seal.mockRestore() })
+    const flushed = kv.flush()
+    while (seal.mock.calls.length === 0) await new Promise(resolve => setImmediate(resolve))
+    expect(seal.mock.calls.length).toBeLessThan(5_000)
+    await flushed
+    expect(seal.mock.calls.length).toBeGreaterThan(5_000)
+  })
+
+  it('frees a large value that may be freed once it is sealed, and no other', async () => {
+    const { vault } = (await open(new MemoryOrderedStore(), ring(OLD))).group
+    const at = bytes('place')
+    const [kept, spent] = [new Uint8Array(100_000).fill(7), markFreeable(new Uint8Array(100_000).fill(7))]
+    for (const value of [kept, spent]) {
+      const op = vault.put(at, value) as { value: Uint8Array }
+      expect(value).toHaveLength(100_000)
+      expect(Buffer.compare(vault.open(at, op.value), kept)).toBe(0)
+      expect(freeIfMarked(op.value)).toBe(value === spent)
+    }
+    expect([kept.length, spent.length]).toEqual([100_000, 0])
   })
 
   it('does not change the format of a namespace without a key', async () => {

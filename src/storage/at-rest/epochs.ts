@@ -2,6 +2,7 @@ import { createHmac } from 'node:crypto'
 import { CodecError, Reader, withChecksum, verifyChecksum, Writer } from '../../base/codec.js'
 import { equalBytes, hex } from '../../base/bytes.js'
 import { Sealer } from '../../crypto/index.js'
+import { sealedHeader } from './sealed-record.js'
 import type { EncryptionKey } from '../../crypto/index.js'
 
 /**
@@ -12,17 +13,21 @@ import type { EncryptionKey } from '../../crypto/index.js'
 export class Epoch {
   readonly keyId: string
   readonly check: Uint8Array
-  readonly sealer: Sealer
   readonly key: Uint8Array
+  readonly #sealer: Sealer
+  #header: Uint8Array | undefined
   readonly #tagKey: Uint8Array
 
   constructor (readonly number: number, readonly idBytes: Uint8Array, readonly salt: Uint8Array, key: EncryptionKey, namespace: string) {
     this.keyId = hex(idBytes)
     this.key = key.derive('at rest', salt, [namespace])
-    this.sealer = new Sealer(this.key, key.derive('at rest nonces', salt, [namespace]))
+    this.#sealer = new Sealer(this.key, key.derive('at rest nonces', salt, [namespace]))
     this.check = key.derive('at rest check', salt, [namespace]).subarray(0, CHECK_BYTES)
     this.#tagKey = key.derive('at rest epochs', salt, [namespace])
   }
+
+  /** Returns a value as the sealed record for the key `at`. */
+  seal (at: Uint8Array, value: Uint8Array): Uint8Array { return this.#sealer.seal(value, at, this.#header ??= sealedHeader(this.number)) }
 
   /** Returns the tag that proves that a holder of the key wrote the record of epochs. */
   tag (at: Uint8Array, body: Uint8Array): Uint8Array {

@@ -1,6 +1,5 @@
 import { counterNonce } from '../../crypto/index.js'
 import { CodecError, Reader, readU32, writeU32 } from '../../base/codec.js'
-import type { SealedBox } from '../../crypto/index.js'
 
 /**
  * A sealed record: format, epoch (4 bytes), nonce (16), ciphertext, tag (16).
@@ -14,27 +13,23 @@ const SEALED = 0x82
 const NONCE_BYTES = 16
 /** Format of earlier versions. It has a counter of 8 bytes instead of the nonce. */
 const SEALED_BY_COUNTER = 0x81
-const COUNTER_NONCE_BYTES = 12
-const COUNTER_BYTES = 8
 
 const EPOCH_END = 5
 
-export interface SealedRecord extends SealedBox { readonly epoch: number }
+/** `box`: the ciphertext, followed by the tag. */
+export interface SealedRecord { readonly epoch: number, readonly nonce: Uint8Array, readonly box: Uint8Array }
 
 export const isSealed = (stored: Uint8Array): boolean => stored[0] === SEALED || stored[0] === SEALED_BY_COUNTER
 
 /** Returns the epoch of a stored record, or 0 if it is not sealed. Epochs begin at 1. */
 export const epochOf = (stored: Uint8Array): number => isSealed(stored) && stored.length >= EPOCH_END ? readU32(stored, 1) : 0
 
-export function encodeSealed ({ epoch, nonce, box }: SealedRecord): Uint8Array {
-  const byCounter = nonce.length === COUNTER_NONCE_BYTES
-  const written = byCounter ? nonce.subarray(-COUNTER_BYTES) : nonce
-  const out = new Uint8Array(EPOCH_END + written.length + box.length)
-  out[0] = byCounter ? SEALED_BY_COUNTER : SEALED
-  writeU32(out, 1, epoch)
-  out.set(written, EPOCH_END)
-  out.set(box, EPOCH_END + written.length)
-  return out
+/** Returns the bytes before the nonce in each record of an epoch. */
+export function sealedHeader (epoch: number): Uint8Array {
+  const header = new Uint8Array(EPOCH_END)
+  header[0] = SEALED
+  writeU32(header, 1, epoch)
+  return header
 }
 
 export function decodeSealed (stored: Uint8Array): SealedRecord {

@@ -1,12 +1,14 @@
+import { raceSignal } from 'race-signal'
 import { ClosedError, EncryptionKeyError } from '../../errors.js'
 import { openSealed, SealError } from '../../crypto/index.js'
 import { equalBytes, hex } from '../../base/bytes.js'
 import { CodecError } from '../../base/codec.js'
+import { freeIfMarked, markFreeable } from '../../base/memory/free.js'
 import { corruptError, decodeStored } from '../damage.js'
 import { firstKey } from '../delete-range.js'
 import { decodeEpochs, Epoch, isTagged, SALT_BYTES, taggedEpochs } from './epochs.js'
 import { reseal } from './reseal.js'
-import { decodeSealed, encodeSealed, epochOf, isSealed } from './sealed-record.js'
+import { decodeSealed, epochOf, isSealed } from './sealed-record.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { EpochRecord } from './epochs.js'
 import type { KeyLayout } from '../keys.js'
@@ -51,6 +53,8 @@ export class SealedVault implements Vault {
   #rewriting: Promise<void> | undefined
   /** Ends with the last change of the record of epochs. Changes run one at a time. */
   #turn: Promise<void> = Promise.resolve()
+  /** Ends when all large batches that have begun have ended. */
+  #largeBatches: Promise<void> | undefined
   #unsubscribe = (): void => {}
 
   private constructor (init: SealedVaultOptions, epochs: Epoch[], plain: boolean) {
@@ -88,11 +92,12 @@ export class SealedVault implements Vault {
     this.#ringChanged()
   }
 
-  put (key: Uint8Array, value: Uint8Array): StoreOp {
-    const seal = (): Uint8Array => this.#seal(key, value)
-    let sealed: Uint8Array | undefined
-    // The value is sealed when the store accepts the operation. By then, the epoch in which the operation was created may have ended.
-    return { type: 'put', key, get value () { return (sealed ??= seal()) } }
+  put (key: Uint8Array, value: Uint8Array): StoreOp { return new SealedPut(key, value, this.#seal) }
+
+  async duringLargeBatch (write: () => Promise<void>): Promise<void> {
+    const done = write()
+    this.#largeBatches = Promise.allSettled([this.#largeBatches, done]).then(() => {})
+    await done
   }
 
   open (key: Uint8Array, stored: Uint8Array): Uint8Array {
@@ -104,9 +109,7 @@ export class SealedVault implements Vault {
     const epoch = this.#known.get(number)
     if (epoch === undefined) throw new CodecError(`it is sealed in the unknown epoch ${number}`)
     try {
-      const { buffer, byteOffset, length } = openSealed(epoch.key, nonce, box, key)
-      // Node returns a Buffer, whose `slice` returns a view, where a Uint8Array's returns a copy.
-      return new Uint8Array(buffer, byteOffset, length)
+      return openSealed(epoch.key, nonce, box, key)
     } catch (error) {
       throw error instanceof SealError ? new CodecError(error.message) : error
     }
@@ -131,10 +134,7 @@ export class SealedVault implements Vault {
 
   get #current (): Epoch { return this.#epochs[this.#epochs.length - 1] }
 
-  #seal (key: Uint8Array, value: Uint8Array): Uint8Array {
-    const { number, sealer } = this.#current
-    return encodeSealed({ epoch: number, ...sealer.seal(value, key) })
-  }
+  readonly #seal = (key: Uint8Array, value: Uint8Array): Uint8Array => this.#current.seal(key, value)
 
   #ringChanged (): void {
     const { ring, namespace, log } = this.#init
@@ -203,7 +203,8 @@ export class SealedVault implements Vault {
       const erase = this.#hasOtherKeys
       this.#unreadable = 0
       this.#failure = undefined
-      // When this empty batch has landed, all operations of older epochs have landed, too. New ones use the current epoch.
+      // After these two waits, all operations of older epochs have landed. New ones use the current epoch.
+      if (this.#largeBatches !== undefined) await raceSignal(this.#largeBatches, signal)
       await store.batch([], { sync: false })
       const change = (key: Uint8Array, stored: Uint8Array): Uint8Array | undefined => this.#sealAgain(key, stored)
       const bulk = await reseal(store, keys.bulk,
@@ -247,6 +248,27 @@ export class SealedVault implements Vault {
     if (this.#closing.signal.aborted || store.failure !== undefined || error instanceof ClosedError) return
     this.#failure = (error as Error).message
     log.error('%s: sealing data again with the current key failed, and the next start tries again: %s', namespace, this.#failure)
+  }
+}
+
+/** A put whose value is sealed when the store accepts it. By then, the epoch in which the operation was created may have ended. */
+class SealedPut {
+  readonly type = 'put'
+  #value: Uint8Array
+  /** Undefined once the value is sealed. */
+  #seal: ((key: Uint8Array, value: Uint8Array) => Uint8Array) | undefined
+
+  constructor (readonly key: Uint8Array, value: Uint8Array, seal: (key: Uint8Array, value: Uint8Array) => Uint8Array) {
+    this.#value = value
+    this.#seal = seal
+  }
+
+  get value (): Uint8Array {
+    if (this.#seal === undefined) return this.#value
+    const sealed = this.#seal(this.key, this.#value)
+    if (freeIfMarked(this.#value)) markFreeable(sealed)
+    this.#seal = undefined
+    return (this.#value = sealed)
   }
 }
 

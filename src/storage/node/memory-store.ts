@@ -111,7 +111,11 @@ export class MemoryOrderedStore implements OrderedStore {
 
   async largeBatch (ops: Iterable<StoreOp>, { sync, pause }: { sync: boolean, pause: () => Promise<void> }): Promise<void> {
     const taken: StoreOp[] = []
-    for (const op of ops) if (taken.push(op) % PART_OPS === 0) await pause()
+    for (const op of ops) {
+      // Reading the value seals it now, as in LevelDB's store.
+      taken.push(op.type === 'put' ? { type: 'put', key: op.key, value: op.value } : op)
+      if (taken.length % PART_OPS === 0) await pause()
+    }
     await this.batch(taken, { sync })
   }
 

@@ -1,13 +1,14 @@
 import { allocateShared, byteString, concat, isWithin, equalBytes, keyAfter, prefixEnd } from '../../../base/bytes.js'
 import { corruptError, decodeStored } from '../../../storage/damage.js'
 import { Reader, u64, Writer } from '../../../base/codec.js'
-import { firstKey, KEYS_PER_BATCH, plainVault } from '../../../storage/index.js'
+import { firstKey, KEYS_PER_BATCH } from '../../../storage/index.js'
 import { changeSize, decodeChanges } from '../history/kv-change.js'
 import {
   CELL_TABLES, decodeHistoryChunk, decodeRecord, decodeRow, encodeHistoryChunk, encodeMeta, encodeRecord, encodeRow, KvKeys
 } from '../rows/kv-rows.js'
 import { cellName, isDeleted, pendingCells } from '../rows/overlay.js'
 import { LazyMap } from '../../../base/memory/lazy-collections.js'
+import { markFreeable } from '../../../base/memory/free.js'
 import { ChangeList } from '../history/change-list.js'
 import { HISTORY_CHUNK_BYTES, HistoryChunkBuilder } from '../history/history-chunk-builder.js'
 import { loadValues } from '../history/logged-values.js'
@@ -59,8 +60,6 @@ export class KvTables {
   }
 
   get keys (): KvKeys { return this.#keys ??= new KvKeys(this.#namespace, this.#parts.slot) }
-
-  get isEncrypted (): boolean { return this.#vault !== plainVault }
 
   dropCache (): void {
     this.#keys = undefined
@@ -120,7 +119,12 @@ export class KvTables {
   put (cell: Cell): StoreOp {
     const at = this.storeKey(cell)
     if (isDeleted(cell)) return { type: 'del', key: at }
-    return this.#vault.put(at, cell.row !== undefined ? encodeRow(cell.row) : encodeRecord(at, cell.value as Uint8Array))
+    return this.#vault.put(at, markFreeable(cell.row !== undefined ? encodeRow(cell.row) : encodeRecord(at, cell.value as Uint8Array)))
+  }
+
+  /** Writes many operations of these tables as one synced batch, and waits for `pause` now and then. */
+  async writeLarge (ops: Iterable<StoreOp>, pause: () => Promise<void>): Promise<void> {
+    await this.#vault.duringLargeBatch(async () => { await this.#store.largeBatch(ops, { sync: true, pause }) })
   }
 
   putMeta (meta: Omit<KvMeta, 'generation'>): StoreOp {

@@ -46,7 +46,7 @@ export async function writeOverlay (write: OverlayWrite): Promise<void> {
   const ops = lastBatch(write, chunks)
   const isLarge = changes.size > LARGE_WRITE_ROWS || changes.bytes > LARGE_WRITE_BYTES
   const pause = (): Promise<void> => nextTurn(clock)
-  await (isLarge && !tables.isEncrypted ? store.largeBatch(ops, { sync: true, pause }) : store.batch([...ops], { sync: true }))
+  await (isLarge ? tables.writeLarge(ops, pause) : store.batch([...ops], { sync: true }))
   // The deletion comes last, because the previous state still needs these chunks. It needs no sync, because the next start repeats it.
   await tables.deleteChunks(compactedChunks, { sync: false })
 }
