@@ -33,9 +33,11 @@ export function withoutHeader (bytes: Uint8Array, headerBytes: number): Uint8Arr
   return body
 }
 
-/** Frees an array if it was marked as freeable. Other views of such an array do not count. */
-export function freeIfMarked (bytes: Uint8Array): void {
-  if (freeable.delete(bytes)) detach(bytes)
+/** Frees an array if it was marked as freeable, and returns whether it was. Other views of such an array do not count. */
+export function freeIfMarked (bytes: Uint8Array): boolean {
+  const isMarked = freeable.delete(bytes)
+  if (isMarked) detach(bytes)
+  return isMarked
 }
 
 /** Node 20 has no `ArrayBuffer.transfer`. But a closed port takes the buffers of a message, and drops them. */

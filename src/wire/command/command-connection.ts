@@ -191,13 +191,13 @@ export class CommandConnection implements AsyncDisposable {
   }
 
   #onBox (box: SealedCommands): void {
-    const ring = this.#ringFor(box)
+    const keyId = keyName(box.keyId)
+    const ring = this.#ringFor(box.namespace, keyId)
     // No request for this namespace and key is waiting any more.
     if (ring === undefined || this.#seal === undefined) return
-    const key = ring.get(keyName(box.keyId))
+    const key = ring.get(keyId)
     if (key === undefined) {
-      const { namespace, keyId } = box
-      const text = `dropped responses of ${this.peer} for ${namespace} sealed with key ${keyName(keyId)}: this node has key ${ring.ids}`
+      const text = `dropped responses of ${this.peer} for ${box.namespace} sealed with key ${keyId}: this node has key ${ring.ids}`
       this.init.onDropped?.('other key', text)
       return
     }
@@ -226,17 +226,16 @@ export class CommandConnection implements AsyncDisposable {
     const why = failure?.name === UnknownNamespaceError.name
       ? new UnknownNamespaceError(message)
       : withFacts(new EncryptionKeyError(message), { isBlank: failure?.isBlank })
-    for (const id of this.#boxes.get(boxName(namespace, keyId, sequence))?.ids ?? []) this.#settle(id)?.reject(why)
+    for (const id of this.#boxes.get(boxName(namespace, keyName(keyId), sequence))?.ids ?? []) this.#settle(id)?.reject(why)
   }
 
-  /** Returns the key ring of the requests that wait for responses in this box. */
-  #ringFor ({ namespace, keyId }: SealedCommands): KeyRing | undefined {
-    const id = keyName(keyId)
+  /** Returns the key ring of the requests that wait for responses in a box. */
+  #ringFor (namespace: string, keyId: string): KeyRing | undefined {
     let ring: KeyRing | undefined
     for (const { pending } of this.#pending.values()) {
       if (pending?.keys === undefined || pending.request.namespace !== namespace) continue
       ring = pending.keys
-      if (ring.get(id) !== undefined) break
+      if (ring.get(keyId) !== undefined) break
     }
     return ring
   }
@@ -256,8 +255,8 @@ export class CommandConnection implements AsyncDisposable {
       if ('cancels' in i) commands.cancels.push(request.id)
       else commands.requests.push(request)
     }
-    return builder.build(this.#seal, [], (box, { requests }) => {
-      const name = boxName(box.namespace, box.keyId, box.sequence)
+    return builder.build(this.#seal, [], (box, { key, commands: { requests } }) => {
+      const name = boxName(box.namespace, key.id, box.sequence)
       const boxed: SentBox = { name, ids: requests.map(r => r.id), unanswered: requests.length }
       if (requests.length > 0) this.#boxes.set(boxed.name, boxed)
       for (const { id } of requests) {
@@ -332,4 +331,4 @@ export class CommandConnection implements AsyncDisposable {
 /** Maximum length of a refusal's message, in characters. The rest is cut off. */
 const MAX_REFUSAL = 1_024
 
-function boxName (namespace: string, keyId: Uint8Array, sequence: number): string { return `${keyName(keyId)} ${sequence} ${namespace}` }
+function boxName (namespace: string, keyId: string, sequence: number): string { return `${keyId} ${sequence} ${namespace}` }

@@ -1,7 +1,7 @@
 import { MalformedFrameError } from '../../errors.js'
 import { decodeCommandFrame } from './commands.js'
 import { CommandFrame } from './pb/command.js'
-import { StreamSeal } from '../stream/stream-seal.js'
+import { freeBoxes, StreamSeal } from '../stream/stream-seal.js'
 import { encodeFrame } from '../stream/writer.js'
 import type { EncryptionKey } from '../../crypto/index.js'
 import type { Request, Response, Sealed, SealedCommands } from './pb/command.js'
@@ -22,7 +22,8 @@ export class CommandSeal {
   constructor (init: Omit<StreamSealInit, 'use'>) { this.#stream = new StreamSeal({ ...init, use: 'commands' }) }
 
   box (namespace: string, key: EncryptionKey, commands: Commands): SealedCommands {
-    return { namespace, ...this.#stream.seal(namespace, key, encodeFrame(CommandFrame.codec(), commands)) }
+    const { keyId, sequence, sealed } = this.#stream.seal(namespace, key, encodeFrame(CommandFrame.codec(), commands))
+    return { namespace, keyId, sequence, sealed }
   }
 
   /** Opens a sealed box. Throws MalformedFrameError if it is broken. The stream must then be closed. */
@@ -41,34 +42,41 @@ export class CommandSeal {
   }
 }
 
-interface SealedPart { readonly namespace: string, readonly key: EncryptionKey, readonly commands: Commands }
+interface SealedPart { readonly key: EncryptionKey, readonly commands: Commands }
 
 /** Builds one frame. Commands that leave sealed are grouped by namespace and key, so that each group shares a box. */
 export class CommandFrameBuilder {
   readonly #unsealed = noCommands()
-  readonly #sealed = new Map<string, SealedPart>()
+  /** For each namespace, a part for each key. There are several keys only during a rotation. */
+  readonly #sealed = new Map<string, SealedPart[]>()
 
   /** Returns the lists to which commands of `namespace` must be added. They leave sealed with `key`, or unsealed if it is undefined. */
   commandsFor (namespace: string, key: EncryptionKey | undefined): Commands {
     if (key === undefined) return this.#unsealed
-    const name = `${key.id} ${namespace}`
-    let found = this.#sealed.get(name)
-    if (found === undefined) this.#sealed.set(name, found = { namespace, key, commands: noCommands() })
+    let parts = this.#sealed.get(namespace)
+    if (parts === undefined) this.#sealed.set(namespace, parts = [])
+    let found = parts.find(part => part.key.id === key.id)
+    if (found === undefined) parts.push(found = { key, commands: noCommands() })
     return found.commands
   }
 
   /** Encodes the frame. Calls `onBox` with each sealed box. */
   build (
-    seal: CommandSeal | undefined, refusals: Sealed['refusals'], onBox?: (box: SealedCommands, commands: Commands) => void
+    seal: CommandSeal | undefined, refusals: Sealed['refusals'], onBox?: (box: SealedCommands, part: SealedPart) => void
   ): Uint8Array {
     if (this.#sealed.size === 0 && refusals.length === 0) return encodeFrame(CommandFrame.codec(), this.#unsealed)
     const boxes: SealedCommands[] = []
-    for (const { namespace, key, commands } of this.#sealed.values()) {
-      // Callers add commands to be sealed only when there is a seal.
-      const box = (seal as CommandSeal).box(namespace, key, commands)
-      boxes.push(box)
-      onBox?.(box, commands)
+    for (const [namespace, parts] of this.#sealed) {
+      for (const part of parts) {
+        // Callers add commands to be sealed only when there is a seal.
+        const box = (seal as CommandSeal).box(namespace, part.key, part.commands)
+        boxes.push(box)
+        onBox?.(box, part)
+      }
     }
-    return encodeFrame(CommandFrame.codec(), { ...this.#unsealed, sealed: { boxes, refusals } })
+    const { requests, responses, cancels } = this.#unsealed
+    const frame = encodeFrame(CommandFrame.codec(), { requests, responses, cancels, sealed: { boxes, refusals } })
+    freeBoxes(boxes)
+    return frame
   }
 }

@@ -5,7 +5,7 @@ import {
 import { checkedInteger, decoding } from '../stream/checks.js'
 import { checkLists } from '../stream/list-budget.js'
 import { CommandFrame } from './pb/command.js'
-import { checkSalt, keyName } from '../stream/stream-seal.js'
+import { checkKeyId, checkSalt } from '../stream/stream-seal.js'
 import { encodeFrame } from '../stream/writer.js'
 import type { Lists } from '../stream/list-budget.js'
 import type { Failure, LeaderLoad, Refused, Request, Response, Row } from './pb/command.js'
@@ -96,7 +96,7 @@ export function decodeCommandFrame (bytes: Uint8Array): CommandFrame {
 }
 
 function checkBox ({ keyId, sequence }: { keyId: Uint8Array, sequence: number }): void {
-  keyName(keyId)
+  checkKeyId(keyId)
   checkedInteger(sequence, 'sequence of a sealed box')
 }
 

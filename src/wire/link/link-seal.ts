@@ -1,5 +1,6 @@
 import { BrokenSealError } from '../stream/errors.js'
 import { MalformedFrameError } from '../../errors.js'
+import { equalBytes } from '../../base/bytes.js'
 import { decodeLinkFrame } from './link-frames.js'
 import { StreamSeal, keyName } from '../stream/stream-seal.js'
 import { isSealed } from './group-key-rings.js'
@@ -28,10 +29,11 @@ export class LinkSeal {
     this.#stream = new StreamSeal({ ...init, use: `raft link, ${lane} lane` })
   }
 
-  /** Seals a frame of one group. */
+  /** Seals a frame of one group, and frees it if it is large. */
   box ({ namespace, keys, clusterId }: SealedGroup, frame: Uint8Array): SealedBox {
     this.counters.sealedOut++
-    return { clusterId, ...this.#stream.seal(namespace, keys.current, frame, clusterId) }
+    const { keyId, sequence, sealed } = this.#stream.seal(namespace, keys.current, frame, clusterId)
+    return { clusterId, keyId, sequence, sealed }
   }
 
   /** Opens a sealed box, or returns why it is dropped. Throws MalformedFrameError if the box is broken. The stream must then be closed. */
@@ -56,8 +58,8 @@ export class LinkSeal {
       throw new MalformedFrameError(`a sealed box of ${group.namespace} contains more than the messages of that group`)
     }
     // The sender has proved that it holds the key of one group. It must not send messages for another.
-    for (const { clusterId } of [...frame.batches, ...(frame.offer === undefined ? [] : [frame.offer])]) {
-      if (Buffer.compare(clusterId, box.clusterId) !== 0) {
+    for (const { clusterId } of frame.offer === undefined ? frame.batches : [...frame.batches, frame.offer]) {
+      if (!equalBytes(clusterId, box.clusterId)) {
         throw new MalformedFrameError(`a sealed box of ${group.namespace} contains messages of another group`)
       }
     }

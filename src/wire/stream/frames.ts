@@ -3,7 +3,7 @@ import { isBytes } from '../../base/realms.js'
 import { isPaddedVarint, readVarint, varintEnd, varintSize, writeVarint } from '../../base/varint.js'
 import { allocateShared, asPlainBytes } from '../../base/bytes.js'
 import { MalformedFrameError } from '../../errors.js'
-import { freeIfMarked } from '../../base/memory/free.js'
+import { freeIfMarked, markFreeable, withoutHeader } from '../../base/memory/free.js'
 
 /** Default for the maximum size of a frame. Large enough for a log entry with the largest command, which has 4 MiB. */
 export const DEFAULT_MAX_FRAME_BYTES = 8 * 1024 * 1024
@@ -47,8 +47,8 @@ export class FrameDecoder {
   constructor (readonly maxFrameBytes: number) {}
 
   /**
-   * Returns the frames that `data` completes, without empty ones. They may be views of `data`, so copy what must be kept. Throws
-   * MalformedFrameError. The decoder cannot be used after that.
+   * Returns the frames that `data` completes, without empty ones. They may be views of `data`, so copy what must be kept. A large
+   * frame that is alone in its buffer is marked as freeable. Throws MalformedFrameError. The decoder cannot be used after that.
    */
   * decode (data: Uint8Array | Uint8ArrayList): Generator<Uint8Array> {
     const bytes = this.#withIncomplete(data)
@@ -70,8 +70,9 @@ export class FrameDecoder {
         this.#keep(bytes, at, end - bytes.byteLength)
         return
       }
+      const isAlone = at === 0 && end === bytes.byteLength
       at = end
-      if (length > 0) yield bytes.subarray(start, end)
+      if (length > 0) yield isAlone ? withoutHeader(bytes, start) : bytes.subarray(start, end)
     }
   }
 
@@ -88,7 +89,7 @@ export class FrameDecoder {
     for (const part of this.#parts) freeIfMarked(part)
     this.#parts = []
     this.#held = 0
-    return bytes
+    return markFreeable(bytes)
   }
 
   #keep (bytes: Uint8Array, at: number, missing: number): void {

@@ -1,7 +1,9 @@
 import { encodeFields, openAt, sealAt, SealError } from '../../crypto/index.js'
 import { MalformedFrameError } from '../../errors.js'
 import { BrokenSealError } from './errors.js'
-import { asPlainBytes, hex } from '../../base/bytes.js'
+import { equalBytes, hex } from '../../base/bytes.js'
+import { free } from '../../base/memory/free.js'
+import { freeFrame } from './writer.js'
 import type { EncryptionKey } from '../../crypto/index.js'
 
 /** Length of the salt that each side contributes to the keys of a stream. */
@@ -24,7 +26,13 @@ export interface StreamSealInit {
 export interface Box { readonly keyId: Uint8Array, readonly sequence: number, readonly sealed: Uint8Array }
 
 interface Counter { next: number }
-interface DerivedKey { readonly key: Uint8Array, readonly counter: Counter, readonly context: Uint8Array, readonly associated: Uint8Array }
+interface DerivedKey {
+  readonly key: Uint8Array
+  readonly keyId: Uint8Array
+  readonly counter: Counter
+  readonly context: Uint8Array
+  readonly associated: Uint8Array
+}
 
 const NO_CONTEXT = new Uint8Array(0)
 
@@ -48,11 +56,16 @@ export class StreamSeal {
     this.#in = opens ? back : there
   }
 
-  /** Seals `text`. `context` is other data, such as a cluster id, that is sent unencrypted with the box but must not be changed. */
-  seal (namespace: string, key: EncryptionKey, text: Uint8Array, context: Uint8Array = NO_CONTEXT): Box {
-    const { key: derived, counter, associated } = this.#out.of(namespace, key, context)
+  /**
+   * Seals a frame of `encodeFrame`, and frees it if it is large. `context` is other data, such as a cluster id, that is sent unencrypted
+   * with the box but must not be changed. Call {@link freeBoxes} when the box has been copied into a frame.
+   */
+  seal (namespace: string, key: EncryptionKey, frame: Uint8Array, context: Uint8Array = NO_CONTEXT): Box {
+    const { key: derived, keyId, counter, associated } = this.#out.of(namespace, key, context)
     const sequence = counter.next++
-    return { keyId: key.idBytes, sequence, sealed: sealAt(derived, sequence, text, associated) }
+    const sealed = sealAt(derived, sequence, frame, associated)
+    freeFrame(frame)
+    return { keyId, sequence, sealed }
   }
 
   /** Opens a box. Throws {@link BrokenSealError} if it is broken, repeated or out of order. The stream must then be closed. */
@@ -63,8 +76,7 @@ export class StreamSeal {
         `sealed box ${box.sequence} of ${namespace} arrived after box ${counter.next - 1}: it is repeated or out of order`)
     }
     try {
-      // Return a plain array. A slice of a Buffer would be a view that keeps the whole box in memory.
-      const text = asPlainBytes(openAt(derived, box.sequence, box.sealed, associated))
+      const text = openAt(derived, box.sequence, box.sealed, associated)
       counter.next = box.sequence + 1
       return text
     } catch (err) {
@@ -91,7 +103,7 @@ class Direction {
     let byNamespace = this.#derived.get(key)
     if (byNamespace === undefined) this.#derived.set(key, byNamespace = new Map())
     const known = byNamespace.get(namespace)
-    if (known !== undefined && Buffer.compare(known.context, context) === 0) return known
+    if (known !== undefined && equalBytes(known.context, context)) return known
     const made = this.#derive(namespace, key, context)
     byNamespace.set(namespace, made)
     return made
@@ -104,6 +116,7 @@ class Direction {
     if (counter === undefined) this.#counters.set(name, counter = { next: 0 })
     return {
       counter,
+      keyId: key.idBytes,
       context: context.slice(),
       key: key.derive(use, this.salt, [namespace, opener, acceptor, this.name]),
       associated: encodeFields([use, this.name, namespace, key.idBytes, context])
@@ -116,8 +129,12 @@ export function checkSalt (salt: Uint8Array): Uint8Array {
   return salt.slice()
 }
 
-/** Returns a key id in hex, as key rings use it. */
-export function keyName (id: Uint8Array): string {
+export function freeBoxes (boxes: readonly Box[]): void { for (const { sealed } of boxes) free(sealed) }
+
+export function checkKeyId (id: Uint8Array): Uint8Array {
   if (id.byteLength !== KEY_ID_BYTES) throw new MalformedFrameError(`a key id has ${id.byteLength} bytes, expected ${KEY_ID_BYTES}`)
-  return hex(id)
+  return id
 }
+
+/** Returns a key id in hex, as key rings use it. */
+export const keyName = (id: Uint8Array): string => hex(checkKeyId(id))

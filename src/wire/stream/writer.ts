@@ -1,3 +1,4 @@
+import { free } from '../../base/memory/free.js'
 import { MAX_VARINT_BYTES, varintSize, writeVarint } from '../../base/varint.js'
 import type { Codec, Writer } from 'protons-runtime'
 
@@ -27,6 +28,9 @@ export function encodeFrame<T> (codec: Codec<T>, message: T, into?: Uint8Array):
 
 /** Returns whether a result of {@link encodeFrame} without `into` is too long to share its buffer with others. */
 export const hasOwnBuffer = (frame: Uint8Array): boolean => frame.length > SHARED_BYTES
+
+/** Frees a result of {@link encodeFrame} without `into`, if it has its own buffer. */
+export function freeFrame (frame: Uint8Array): void { if (hasOwnBuffer(frame)) free(new Uint8Array(frame.buffer)) }
 
 function encodeWith<T> (writer: FrameWriter, codec: Codec<T>, message: T): Uint8Array {
   // FrameWriter has only the methods that the generated code calls. A test compares its result with the library's for every message.
