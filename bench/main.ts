@@ -44,7 +44,10 @@ async function run (options: BenchOptions): Promise<void> {
   const machine = { cpu: cpus()[0]?.model ?? 'unknown', cores: cpus().length, platform: `${platform()} ${release()}`, node: process.version }
   // The processes of the nodes inherit these.
   if (options.tuned) Object.assign(process.env, { BENCH_TUNED: '1', MALLOC_ARENA_MAX: '1' })
-  const method = `median of ${options.rounds} × ${options.seconds} s, ${machine.cores} cores, fsync on`
+  const key = options.key ? 'with a key and TLS' : 'without a key or TLS'
+  const method = `median of ${options.rounds} × ${options.seconds} s, ${machine.cores} cores, fsync on, ${key}`
+  const setting = `${machine.cores} cores for everything, ${key}`
+  if (options.plain) say('"plain" is this tree without a key or TLS')
   const callers = options.parts.includes('callers') ? await compareCallers(options, say) : []
   if (callers.length > 0) console.log(`\nIndependent callers, values of ${options.valueBytes} B, ${method}\n\n${callersReport(callers)}\n`)
   const bench = new Bench(options, results, say)
@@ -52,47 +55,50 @@ async function run (options: BenchOptions): Promise<void> {
     await using running = bench
     await running.run()
     console.log(`\n${systemsTable(bench.systems)}`)
+    if (options.key && bench.systems.some(({ name }) => name === 'hashicorp-raft')) console.log('\nhashicorp-raft runs without TLS.')
   }
   const groups = options.parts.includes('groups') ? await compareGroups(options, say) : []
   if (groups.length > 0) console.log(`\nWrites of ${options.valueBytes} B to groups in turn, ${WRITE_CONCURRENCY} at a time, ${method}\n\n${groupsReport(groups)}`)
   const namespaces: ManyResult[] = []
   if (options.parts.includes('namespaces')) {
     for (const count of options.namespaces) namespaces.push(await measureNamespaces(count, say))
-    console.log(`\nNamespaces on the same three nodes, ${machine.cores} cores for everything\n\n${namespacesTable(namespaces)}`)
+    console.log(`\nNamespaces on the same three nodes, ${setting}\n\n${namespacesTable(namespaces)}`)
   }
   const pool = options.parts.includes('pool') ? await measurePool(options.pool, say) : undefined
   if (pool !== undefined) {
     const { nodes, namespaces } = pool.sizes
-    console.log(`\nA pool of ${nodes} processes with ${namespaces} namespaces, ${machine.cores} cores for everything\n\n${poolTable(pool)}`)
+    console.log(`\nA pool of ${nodes} processes with ${namespaces} namespaces, ${setting}\n\n${poolTable(pool)}`)
     if (pool.faults.length > 0) process.exitCode = 1
   }
   const planner = options.parts.includes('planner') ? measurePlanner(PLANNER_SIZES) : []
   if (planner.length > 0) console.log(`\nThe planner alone: 1,000 nodes in three zones, a million namespaces\n\n${plannerTable(planner)}`)
 
-  const writing = `Writes, ${WRITE_CONCURRENCY} at a time, ${machine.cores} cores for everything`
+  const writing = `Writes, ${WRITE_CONCURRENCY} at a time, ${setting}`
   const sizes = options.parts.includes('sizes') ? await measureSizes(options, say) : []
   if (sizes.length > 0) console.log(`\n${writing}\n\n${sizesTable(sizes)}`)
   const growth = options.parts.includes('growth') ? await compareGrowth(options, say) : undefined
-  if (growth !== undefined) console.log(`\nGrowing groups of three voters, ${machine.cores} cores for everything, fsync on\n\n${growthReport(growth, options.valueBytes)}`)
+  if (growth !== undefined) console.log(`\nGrowing groups of three voters, ${setting}, fsync on\n\n${growthReport(growth, options.valueBytes)}`)
   const ranges = options.parts.includes('ranges') ? await measureRanges(options, say) : []
-  if (ranges.length > 0) console.log(`\nRanges, on a group of one member\n\n${rangesTable(ranges)}`)
+  if (ranges.length > 0) console.log(`\nRanges, on a group of one member, ${key}\n\n${rangesTable(ranges)}`)
   const endurance = options.parts.includes('endurance') ? await measureEndurance(options, say) : undefined
   if (endurance !== undefined) console.log(`\n${writing}\n\n${enduranceTable(endurance)}`)
   const locks = options.parts.includes('locks') ? await compareLocks(options, say) : []
   const queues = options.parts.includes('queues') ? await compareQueues(options, say) : []
   if (locks.length > 0) console.log(`\nLock and release per second, ${method}\n\n${recipeTable(locks)}`)
   if (queues.length > 0) console.log(`\nJobs of ${options.valueBytes} B pushed and done per second, ${method}\n\n${recipeTable(queues)}`)
-  if (queues[0]?.systems.some(({ name }) => name.startsWith('BullMQ'))) console.log('\nRedis responds without waiting for its replicas. raftmesh waits for a majority.')
+  if (queues[0]?.systems.some(({ name }) => name.startsWith('BullMQ'))) {
+    console.log(`\nRedis ${options.key ? 'runs without TLS, and ' : ''}responds without waiting for its replicas. raftmesh waits for a majority.`)
+  }
   const cold = options.parts.includes('cold') ? await compareColdStarts(options, say) : []
   if (cold.length > 0) console.log(`\nWrites per second in the first ${options.seconds} s of a new group, ${method}\n\n${recipeTable(cold)}`)
   const distance = options.parts.includes('distance') ? await compareDistances(options, say) : []
-  if (distance.length > 0) console.log(`\nLong distances, ${machine.cores} cores for everything\n\n${distanceReport(distance)}`)
+  if (distance.length > 0) console.log(`\nLong distances, ${setting}\n\n${distanceReport(distance)}`)
   const overload = options.parts.includes('overload') ? await compareOverload(options, say) : []
-  if (overload.length > 0) console.log(`\nFloods of ${options.overload.seconds} s, ${machine.cores} cores for everything\n\n${overloadReport(overload)}`)
+  if (overload.length > 0) console.log(`\nFloods of ${options.overload.seconds} s, ${setting}\n\n${overloadReport(overload)}`)
   const hosted = options.parts.includes('hosted') ? await compareHosted(options, say) : undefined
-  if (hosted !== undefined) console.log(`\nThree applications, ${machine.cores} cores for everything\n\n${hostedReport(hosted)}`)
+  if (hosted !== undefined) console.log(`\nThree applications, ${setting}\n\n${hostedReport(hosted)}`)
   const calls = options.parts.includes('calls') ? await measureCalls(options, say) : []
-  if (calls.length > 0) console.log(`\nThe work of one call from a follower, on all three members\n\n${callsTable(calls)}`)
+  if (calls.length > 0) console.log(`\nThe work of one call from a follower, on all three members, ${key}\n\n${callsTable(calls)}`)
   const mesh = options.parts.includes('mesh') ? await measureMeshes(options.mesh, say) : []
   if (mesh.length > 0) console.log(`\nMeshes in memory, in test time, idle for ${options.mesh.idleMinutes} min\n\n${meshReport(mesh)}`)
   if (mesh.some(({ faults }) => faults.length > 0)) process.exitCode = 1
@@ -105,10 +111,10 @@ async function run (options: BenchOptions): Promise<void> {
     console.log(`\n${what} of ${options.valueBytes} B, ${method}\n`)
     console.log(loadTable(bench.loads, operation))
   }
-  if (bench.loads.length > 0) console.log(`\nCPU (in cores) and memory of each process\n\n${usageTable(bench.loads)}`)
+  if (bench.loads.length > 0) console.log(`\nCPU (in cores) and memory of each process, ${key}\n\n${usageTable(bench.loads)}`)
   if (bench.failovers.length > 0) {
     const timeouts = `heartbeat ${TIMEOUTS.heartbeat} ms, election timeout ${TIMEOUTS.election} ms`
-    console.log(`\nTime from SIGKILL of the leader to the next acknowledged write (${timeouts})\n\n${failoverTable(bench.failovers)}`)
+    console.log(`\nTime from SIGKILL of the leader to the next acknowledged write (${timeouts}), ${key}\n\n${failoverTable(bench.failovers)}`)
   }
 
   const path = join(results, `${startedAt.replaceAll(':', '-')}.json`)

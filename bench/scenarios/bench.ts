@@ -1,13 +1,16 @@
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { now } from '../../test/support/rpc.js'
 import { startEtcd } from '../systems/etcd-system.js'
 import { startHashicorp } from '../systems/hashicorp-system.js'
+import { programsForBaseline } from '../support/baseline.js'
 import { EtcdLoader, NodeLoader } from '../support/loader.js'
 import { describeErrors, median, warmupTurns } from '../support/measure.js'
 import { findEtcd, findHashicorp } from '../systems/peers.js'
 import { RaftmeshSystem } from '../systems/raftmesh-system.js'
+import { secretsFor } from '../support/secrets.js'
 import { watchUsage } from '../support/usage.js'
+import type { BaselinePrograms } from '../support/baseline.js'
 import type { BenchOptions } from '../support/options.js'
 import type { LoadOptions } from '../support/load-api.js'
 import type { Loader } from '../support/loader.js'
@@ -63,6 +66,8 @@ export class Bench implements AsyncDisposable {
   readonly failovers: FailoverResult[] = []
   readonly profiles: Array<{ name: string, path: string }> = []
   readonly #contestants: Contestant[] = []
+  #secrets: Awaited<ReturnType<typeof secretsFor>>
+  #baseline: BaselinePrograms | undefined
 
   /** The systems that are measured. */
   get systems (): System[] { return [...new Set(this.#contestants.map(({ system }) => system))] }
@@ -84,21 +89,22 @@ export class Bench implements AsyncDisposable {
 
   async #start (): Promise<void> {
     const { peers, baseline, ownHandle } = this.options
+    const secrets = this.#secrets = await secretsFor(this.options)
     this.say('starting three raftmesh nodes')
-    const own = await RaftmeshSystem.start(TIMEOUTS)
+    const own = await RaftmeshSystem.start(TIMEOUTS, { secrets })
     await this.#enter(own, new NodeLoader(own.name))
     if (ownHandle) {
       this.#contestants.push({ name: OWN_HANDLE, system: own, load: undefined, measure: async options => await own.measureMember(options) })
     }
     if (baseline !== undefined) {
       this.say(`starting three raftmesh nodes of ${baseline}`)
-      const root = resolve(baseline, 'dist')
-      await this.#enter(await RaftmeshSystem.start(TIMEOUTS, { root }), new NodeLoader('baseline', root), 'baseline')
+      const { root } = this.#baseline = await programsForBaseline(baseline)
+      await this.#enter(await RaftmeshSystem.start(TIMEOUTS, { root, secrets }), new NodeLoader('baseline', root), 'baseline')
     }
     const etcd = peers.includes('etcd') ? findEtcd(this.say) : undefined
     if (etcd !== undefined) {
       this.say(`starting three members of etcd ${etcd.server.version}`)
-      await this.#enter(await startEtcd(etcd.server, TIMEOUTS), new EtcdLoader(etcd.client))
+      await this.#enter(await startEtcd(etcd.server, TIMEOUTS, secrets?.tls), new EtcdLoader(etcd.client))
     }
     const hashicorp = peers.includes('hashicorp-raft') ? findHashicorp(this.say) : undefined
     if (hashicorp !== undefined) {
@@ -184,5 +190,6 @@ export class Bench implements AsyncDisposable {
   async [Symbol.asyncDispose] (): Promise<void> {
     for (const { load } of this.#contestants) await load?.[Symbol.asyncDispose]()
     for (const system of this.systems) await system[Symbol.asyncDispose]()
+    for (const files of [this.#baseline, this.#secrets]) await files?.[Symbol.asyncDispose]()
   }
 }

@@ -1,11 +1,12 @@
 /** The systems of the part `callers`. Each takes the same loads, through its own client or over HTTP. */
-import { ETCD_HTTP, startEtcd } from '../systems/etcd-system.js'
+import { ETCD_HTTP, EtcdGateway, startEtcd } from '../systems/etcd-system.js'
 import { RAFTMESH_HTTP, RaftmeshSystem } from '../systems/raftmesh-system.js'
 import { EtcdLoader, NodeLoader } from '../support/loader.js'
 import { TIMEOUTS } from './bench.js'
 import type { HttpApi } from '../support/http-load.js'
 import type { Loader } from '../support/loader.js'
 import type { LoopDelay } from '../support/loop-delay.js'
+import type { Secrets, Variant } from '../support/secrets.js'
 import type { PeerPrograms } from '../systems/peers.js'
 import type { System } from '../systems/system.js'
 
@@ -21,10 +22,9 @@ export interface Contestant extends AsyncDisposable {
   readonly watchLoop?: () => Promise<() => Promise<LoopDelay>>
 }
 
-/** @param root - directory with the compiled programs of another version. Default: those of this one */
-export async function raftmeshContestant (name: string, root?: string): Promise<Contestant> {
-  const system = await RaftmeshSystem.start(TIMEOUTS, { root })
-  const loader = new NodeLoader(name, root)
+export async function raftmeshContestant (name: string, variant: Variant = {}): Promise<Contestant> {
+  const system = await RaftmeshSystem.start(TIMEOUTS, variant)
+  const loader = new NodeLoader(name, variant.root)
   return {
     name,
     system,
@@ -41,14 +41,14 @@ export async function raftmeshContestant (name: string, root?: string): Promise<
   }
 }
 
-export async function etcdContestant ({ server, client }: PeerPrograms): Promise<Contestant> {
-  const system = await startEtcd(server, TIMEOUTS)
+export async function etcdContestant ({ server, client }: PeerPrograms, secrets?: Secrets): Promise<Contestant> {
+  const system = await startEtcd(server, TIMEOUTS, secrets?.tls)
   const loader = new EtcdLoader(client)
   return {
     name: 'etcd',
     system,
     api: ETCD_HTTP,
-    url: async () => `http://${(await system.target()).leader}`,
+    url: async () => new EtcdGateway(server, secrets?.tls).url(await system.leader()),
     loader: following(system, loader),
     [Symbol.asyncDispose]: async () => {
       await loader[Symbol.asyncDispose]()

@@ -9,23 +9,26 @@ type Cells = (score: CallerScore, result: CallerResult) => ReadonlyArray<number 
 export function callersReport (results: readonly CallerResult[]): string {
   const { systems } = results[0]
   const names = systems.map(({ name }) => name)
-  const rates = table(['', ...names.map(name => `${name} /s`), ...names.slice(1).map(name => `raftmesh ÷ ${name}`)], results.map(({ load, systems }) => {
-    const [own, ...others] = systems.map(({ maximum }) => maximum.perSecond)
-    return [load, ...[own, ...others].map(figure), ...others.map(rate => (own / rate).toFixed(2))]
-  }))
+  const withRatios = (unit: string, figureOf: (score: CallerScore) => number): string =>
+    table(['', ...names.map(name => `${name} ${unit}`), ...names.slice(1).map(name => `raftmesh ÷ ${name}`)], results.map(({ load, systems }) => {
+      const [own, ...others] = systems.map(figureOf)
+      return [load, ...[own, ...others].map(figure), ...others.map(other => (own / other).toFixed(2))]
+    }))
   const bySystem = (header: readonly string[], cells: Cells, isShown = (_: CallerScore) => true): string =>
     table(['', '', ...header], results.flatMap(result => result.systems.filter(isShown).map((score, i) =>
       [i === 0 ? result.load : '', score.name, ...cells(score, result).map(value => figure(value ?? NaN))])))
   const delays = (run: CallerRun | undefined): ReturnType<Cells> => [run?.loopDelay?.p50, run?.loopDelay?.p99, run?.loopDelay?.max]
   return [
     systems.map(({ name, version }) => `${name}: ${version}`).join(', '),
-    rates,
+    withRatios('/s', ({ maximum }) => maximum.perSecond),
+    'CPU time of a call in all four processes: the three members and the load. Less is better.',
+    withRatios('µs', ({ cpu }) => cpu.total),
     'Latency in ms and peak memory of the largest member. The fixed rate is half the maximum of the slowest system of the row, and its\n' +
     'latency counts from the planned start. For HTTP, wrk measures the maximum, and a Go program the fixed rate.',
     bySystem(
-      ['maximum /s', 'p50', 'p99', 'CPU µs each', 'fixed rate /s', 'p50', 'p99', 'resident MB', 'without files', 'failed'],
-      ({ maximum, paced, peakRss, peak, errors }, { rate }) => [
-        maximum.perSecond, maximum.p50, maximum.p99, maximum.cpuMicros, paced && rate, paced?.p50, paced?.p99, peakRss / 1e6, peak / 1e6,
+      ['maximum /s', 'p50', 'p99', 'CPU µs: members', 'load', 'fixed rate /s', 'p50', 'p99', 'resident MB', 'without files', 'failed'],
+      ({ maximum, cpu, paced, peakRss, peak, errors }, { rate }) => [
+        maximum.perSecond, maximum.p50, maximum.p99, cpu.members, cpu.load, paced && rate, paced?.p50, paced?.p99, peakRss / 1e6, peak / 1e6,
         countErrors(errors)
       ]
     ),

@@ -5,20 +5,24 @@ import { programsForBaseline } from '../support/baseline.js'
 import { GoProgram } from '../support/go-program.js'
 import { hasWrk, measureHttp } from '../support/http-load.js'
 import { describeErrors, median, sumErrors, warmupTurns } from '../support/measure.js'
+import { secretsFor } from '../support/secrets.js'
 import { watchUsage } from '../support/usage.js'
 import { buildHttpLoad, findEtcd } from '../systems/peers.js'
 import { etcdContestant, raftmeshContestant } from './caller-contestants.js'
 import type { Contestant } from './caller-contestants.js'
+import type { HttpClient, HttpMeasurement } from '../support/http-load.js'
 import type { LoadOptions } from '../support/load-api.js'
 import type { LoopDelay } from '../support/loop-delay.js'
 import type { Measurement } from '../support/measure.js'
 import type { BenchOptions } from '../support/options.js'
 
+/** CPU time for each request, in µs. `total` is the sum of all members and the load process. */
+export interface CallCpu { readonly members: number, readonly load: number, readonly total: number }
+
 export interface CallerRun extends Measurement {
   /** Delay of the leader's event loop. Undefined for etcd. */
   readonly loopDelay: LoopDelay | undefined
-  /** CPU time of all members for each request, in µs. */
-  readonly cpuMicros: number
+  readonly cpu: CallCpu
   /** Peak resident memory of the largest member, in bytes. */
   readonly peakRss: number
   /** The same without the pages of files. */
@@ -33,6 +37,8 @@ export interface CallerScore {
   readonly maximum: CallerRun
   /** Requests per second of each round, in order. */
   readonly rounds: readonly number[]
+  /** The CPU time of the round that has the median of it. */
+  readonly cpu: CallCpu
   /** The run at the fixed rate. Undefined if there was none. */
   readonly paced: CallerRun | undefined
   /** Peaks of all runs, like those of a single one. */
@@ -86,15 +92,17 @@ export async function compareCallers (options: BenchOptions, say: Say): Promise<
   await using programs = options.baseline === undefined ? undefined : await programsForBaseline(options.baseline)
   const httpProgram = loads.some(({ http }) => http) ? buildHttpLoad(say) : undefined
   const etcdPrograms = options.peers.includes('etcd') ? findEtcd(say) : undefined
+  await using secrets = await secretsFor(options)
   say('starting three members of each system')
   await using paced = httpProgram === undefined ? undefined : new GoProgram('HTTP load', httpProgram)
-  await using own = await raftmeshContestant('raftmesh')
-  await using baseline = programs === undefined ? undefined : await raftmeshContestant('baseline', programs.root)
-  await using etcd = etcdPrograms === undefined ? undefined : await etcdContestant(etcdPrograms)
-  const contestants = [own, baseline, etcd].filter(contestant => contestant !== undefined)
+  await using own = await raftmeshContestant('raftmesh', { secrets })
+  await using plain = options.plain ? await raftmeshContestant('plain') : undefined
+  await using baseline = programs === undefined ? undefined : await raftmeshContestant('baseline', { root: programs.root, secrets })
+  await using etcd = etcdPrograms === undefined ? undefined : await etcdContestant(etcdPrograms, secrets)
+  const contestants = [own, plain, baseline, etcd].filter(contestant => contestant !== undefined)
   for (const { loader } of contestants) await (await loader()).fill(dataOf(options.keys, options.valueBytes))
   const results: CallerResult[] = []
-  for (const load of loads) results.push(await compare(contestants, load, paced, options, say))
+  for (const load of loads) results.push(await compare(contestants, load, { paced, certFile: secrets?.tls.certFile }, options, say))
   return results
 }
 
@@ -104,7 +112,7 @@ function dataOf (keys: number, valueBytes: number): Pick<LoadOptions, 'keys' | '
 
 /** Measures one load with the systems in turns, so that other work on the machine affects them equally. */
 async function compare (
-  contestants: readonly Contestant[], load: Load, paced: GoProgram | undefined, options: BenchOptions, say: Say
+  contestants: readonly Contestant[], load: Load, httpClient: HttpClient, options: BenchOptions, say: Say
 ): Promise<CallerResult> {
   const { name, http = false, valueBytes = options.valueBytes, ...shape } = load
   const inTurns = async (what: string, timing: Timing): Promise<CallerRun[]> => {
@@ -113,8 +121,10 @@ async function compare (
     for (const contestant of contestants) {
       const { api, url, loader } = contestant
       await pause(REST_MS)
-      const run = await observe(contestant, async () =>
-        http ? await measureHttp(await url(), api, loadOptions, paced) : await (await loader()).measure(loadOptions))
+      const target = await (http ? url() : loader())
+      const run = typeof target === 'string'
+        ? await observe(contestant, httpClient.paced, timing, async () => await measureHttp(target, api, loadOptions, httpClient))
+        : await observe(contestant, target, timing, async () => await target.measure(loadOptions))
       say([`${name}, ${what}, ${contestant.name}: ${figure(run.perSecond)}/s`, ...describeErrors(run.errors)].join(', '))
       runs.push(run)
     }
@@ -128,7 +138,7 @@ async function compare (
   for (let round = 1; round <= options.rounds; round++) rounds.push(await inTurns(`round ${round}`, timing))
   const maxima = contestants.map((_, i) => median(rounds.map(runs => runs[i]), ({ perSecond }) => perSecond))
   const rate = Math.min(...maxima.map(({ perSecond }) => perSecond)) / 2
-  const pacedRuns = rate > 0 && (!http || paced !== undefined) ? await inTurns('fixed rate', { ...timing, rate }) : []
+  const pacedRuns = rate > 0 && (!http || httpClient.paced !== undefined) ? await inTurns('fixed rate', { ...timing, rate }) : []
   const systems = contestants.map(({ name, system }, i): CallerScore => {
     const all = [...warmups, ...rounds, pacedRuns].flatMap(runs => runs.at(i) ?? [])
     return {
@@ -136,6 +146,7 @@ async function compare (
       version: name === 'baseline' ? options.baseline ?? '' : system.version,
       maximum: maxima[i],
       rounds: rounds.map(runs => runs[i].perSecond),
+      cpu: median(rounds.map(runs => runs[i].cpu), ({ total }) => total),
       paced: pacedRuns.at(i),
       peakRss: Math.max(...all.map(({ peakRss }) => peakRss)),
       peak: Math.max(...all.map(({ peak }) => peak)),
@@ -145,14 +156,20 @@ async function compare (
   return { load: name, rate, systems }
 }
 
-/** Runs a measurement, and watches the memory of the members and the event loop of the leader meanwhile. */
-async function observe ({ system, watchLoop }: Contestant, measure: () => Promise<Measurement>): Promise<CallerRun> {
-  const endUsage = await watchUsage(system.processes(), { peaks: true })
+/** Runs a measurement, and meanwhile watches the CPU time and memory of the processes, and the event loop of the leader. */
+async function observe (
+  { system, watchLoop }: Contestant, loader: { readonly pid: number } | undefined, { warmupMs }: Timing, measure: () => Promise<HttpMeasurement>
+): Promise<CallerRun> {
+  const endUsage = await watchUsage([...system.processes(), ...loader === undefined ? [] : [{ name: 'load', pid: loader.pid }]], { peaks: true })
   const endLoop = await watchLoop?.()
-  const measurement = await measure()
+  const { wrkCpuSeconds, ...measurement } = await measure()
   const loopDelay = await endLoop?.()
-  const usage = Object.values(await endUsage())
+  const { load: loaderUsage, ...memberUsage } = await endUsage()
+  const usage = Object.values(memberUsage)
   const largest = (kind: 'peak' | 'peakRss'): number => Math.max(...usage.map(each => each[kind]))
-  const cpuMicros = 1e6 * usage.reduce((cores, { cpu }) => cores + cpu, 0) / measurement.perSecond
-  return { ...measurement, loopDelay, cpuMicros, peakRss: largest('peakRss'), peak: largest('peak') }
+  // The CPU time includes the requests at the start that are not counted. wrk counts all.
+  const requests = measurement.operations + (wrkCpuSeconds === undefined ? measurement.perSecond * warmupMs / 1_000 : 0)
+  const members = 1e6 * usage.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0) / requests
+  const load = 1e6 * (wrkCpuSeconds ?? loaderUsage?.cpuSeconds ?? NaN) / requests
+  return { ...measurement, loopDelay, cpu: { members, load, total: members + load }, peakRss: largest('peakRss'), peak: largest('peak') }
 }

@@ -8,6 +8,7 @@ import { programPath } from '../../test/support/program.js'
 import { figure, table } from '../../test/support/table.js'
 import { programsForBaseline } from '../support/baseline.js'
 import { median } from '../support/measure.js'
+import { secretsFor } from '../support/secrets.js'
 import type { BenchOptions } from '../support/options.js'
 import type { Call, MeteredMethods, Work } from '../systems/metered-process.js'
 
@@ -22,6 +23,7 @@ const QUIET_MS = 30
 
 type DelayKind = typeof DELAYS[number]
 type Cost = Work & { ms: number }
+interface GroupOptions { readonly countsFunctions: boolean, readonly encryptionKey: string | undefined }
 export interface CallCost extends Cost { readonly call: Call, readonly system: string }
 
 class MeteredGroup {
@@ -31,12 +33,12 @@ class MeteredGroup {
 
   constructor (readonly system: string, script: string) { this.#members = ['a', 'b', 'c'].map(name => new Child({ name, script })) }
 
-  async start (directory: string, countsFunctions: boolean): Promise<void> {
+  async start (directory: string, { countsFunctions, encryptionKey }: GroupOptions): Promise<void> {
     const bootstrap: string[] = []
     for (const member of this.#members) {
       bootstrap.push(await member.call('start', { dataDir: join(directory, this.system, member.name), bootstrap, countsFunctions }))
     }
-    const leads = await Promise.all(this.#members.map(async member => await member.call('join', undefined)))
+    const leads = await Promise.all(this.#members.map(async member => await member.call('join', encryptionKey)))
     this.#leader = leads.indexOf(true)
     this.#follower = leads.indexOf(false)
   }
@@ -70,11 +72,11 @@ class MeteredGroup {
   async kill (): Promise<void> { await Promise.all(this.#members.map(async member => await member.kill())) }
 }
 
-async function withGroups (scripts: Record<string, string>, countsFunctions: boolean, use: (groups: MeteredGroup[]) => Promise<void>): Promise<void> {
+async function withGroups (scripts: Record<string, string>, options: GroupOptions, use: (groups: MeteredGroup[]) => Promise<void>): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-calls-'))
   const groups = Object.entries(scripts).map(([system, script]) => new MeteredGroup(system, script))
   try {
-    await Promise.all(groups.map(async group => { await group.start(directory, countsFunctions) }))
+    await Promise.all(groups.map(async group => { await group.start(directory, options) }))
     await use(groups)
   } finally {
     await Promise.all(groups.map(async group => { await group.kill() }))
@@ -82,12 +84,14 @@ async function withGroups (scripts: Record<string, string>, countsFunctions: boo
   }
 }
 
-export async function measureCalls ({ baseline, loads, rounds }: BenchOptions, say: (text: string) => void): Promise<CallCost[]> {
+export async function measureCalls ({ baseline, key, loads, rounds }: BenchOptions, say: (text: string) => void): Promise<CallCost[]> {
   await using other = baseline === undefined ? undefined : await programsForBaseline(baseline)
+  await using secrets = await secretsFor({ key })
+  const encryptionKey = secrets?.encryptionKey
   const scripts = { raftmesh: programPath(PROGRAM), ...other && { baseline: join(other.root, PROGRAM) } }
   const calls = CALLS.filter(call => loads.test(call))
   const costs = new Map<string, CallCost>()
-  await withGroups(scripts, true, async groups => {
+  await withGroups(scripts, { countsFunctions: true, encryptionKey }, async groups => {
     for (const call of calls) {
       for (const group of groups) {
         const { timers, promises } = await group.measure(call, COUNTED_CALLS, true)
@@ -97,7 +101,7 @@ export async function measureCalls ({ baseline, loads, rounds }: BenchOptions, s
       }
     }
   })
-  await withGroups(scripts, false, async groups => {
+  await withGroups(scripts, { countsFunctions: false, encryptionKey }, async groups => {
     const turns = TIMED.turns * rounds
     for (const call of calls) {
       say(`timing ${turns * TIMED.calls} times a ${call}`)

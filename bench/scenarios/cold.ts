@@ -2,6 +2,7 @@
 import { figure } from '../../test/support/table.js'
 import { programsForBaseline } from '../support/baseline.js'
 import { countErrors, describeErrors, median } from '../support/measure.js'
+import { secretsFor } from '../support/secrets.js'
 import { findEtcd } from '../systems/peers.js'
 import { etcdContestant, raftmeshContestant } from './caller-contestants.js'
 import type { Contestant } from './caller-contestants.js'
@@ -13,9 +14,10 @@ export async function compareColdStarts (options: BenchOptions, say: (text: stri
   const { baseline, peers, rounds, seconds, keys, valueBytes } = options
   await using programs = baseline === undefined ? undefined : await programsForBaseline(baseline)
   const etcd = peers.includes('etcd') ? findEtcd(say) : undefined
-  const starts: Array<() => Promise<Contestant>> = [async () => await raftmeshContestant('raftmesh')]
-  if (programs !== undefined) starts.push(async () => await raftmeshContestant('baseline', programs.root))
-  if (etcd !== undefined) starts.push(async () => await etcdContestant(etcd))
+  await using secrets = await secretsFor(options)
+  const starts: Array<() => Promise<Contestant>> = [async () => await raftmeshContestant('raftmesh', { secrets })]
+  if (programs !== undefined) starts.push(async () => await raftmeshContestant('baseline', { root: programs.root, secrets }))
+  if (etcd !== undefined) starts.push(async () => await etcdContestant(etcd, secrets))
   const rates = new Map<string, number[]>()
   for (let round = 0; round < rounds; round++) {
     for (const start of starts) {

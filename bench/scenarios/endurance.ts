@@ -1,6 +1,7 @@
 /** Measures whether a group becomes slower or needs more memory under long load. */
 import { figure, table } from '../../test/support/table.js'
 import { median } from '../support/measure.js'
+import { secretsFor } from '../support/secrets.js'
 import { COST_COLUMNS, costCells, WriteLoad } from './write-load.js'
 import type { BenchOptions } from '../support/options.js'
 import type { WriteCost } from './write-load.js'
@@ -20,7 +21,8 @@ export async function measureEndurance (options: BenchOptions, say: (text: strin
   const { keys, valueBytes } = options
   const write = async (load: WriteLoad, seconds: number): Promise<WriteCost> => await load.measure({ keys, valueBytes, measureMs: seconds * 1_000 })
   say(`writing for ${options.minutes} minutes`)
-  await using aged = await WriteLoad.start(3)
+  await using secrets = await secretsFor(options)
+  await using aged = await WriteLoad.start(3, secrets)
   const minutes: WriteCost[] = []
   while (minutes.length < options.minutes) {
     const cost = await write(aged, 60)
@@ -28,7 +30,7 @@ export async function measureEndurance (options: BenchOptions, say: (text: strin
     say(`minute ${minutes.length}: ${figure(cost.perSecond)} writes/s, largest node ${figure(cost.rss / 1e6)} MB`)
   }
   say('comparing with a new group')
-  await using fresh = await WriteLoad.start(3)
+  await using fresh = await WriteLoad.start(3, secrets)
   await write(fresh, options.warmupSeconds)
   const rounds: Array<{ aged: WriteCost, fresh: WriteCost }> = []
   while (rounds.length < options.rounds) rounds.push({ aged: await write(aged, options.seconds), fresh: await write(fresh, options.seconds) })

@@ -5,6 +5,7 @@ import { GoProgram } from '../support/go-program.js'
 import { NodeLoader } from '../support/loader.js'
 import { countErrors, describeErrors, median, sumErrors } from '../support/measure.js'
 import { failureLines } from '../support/report.js'
+import { secretsFor } from '../support/secrets.js'
 import { watchUsage } from '../support/usage.js'
 import { startNats } from '../systems/nats-system.js'
 import { findNats } from '../systems/peers.js'
@@ -13,6 +14,7 @@ import { WRITE_CONCURRENCY } from './write-load.js'
 import type { Loader } from '../support/loader.js'
 import type { Measurement } from '../support/measure.js'
 import type { BenchOptions } from '../support/options.js'
+import type { Secrets } from '../support/secrets.js'
 import type { PeerPrograms } from '../systems/peers.js'
 
 /** The median round of one system. `errors` are those of all rounds and the warm-up. */
@@ -29,7 +31,7 @@ export interface GroupsScore extends Measurement {
 /** raftmesh is the first of `systems`. */
 export interface GroupsResult { readonly groups: number, readonly systems: readonly GroupsScore[] }
 
-interface Run { readonly groups: number, readonly options: BenchOptions, readonly say: (text: string) => void }
+interface Run { readonly groups: number, readonly options: BenchOptions, readonly secrets: Secrets | undefined, readonly say: (text: string) => void }
 
 /** Time at the start of a measurement that is not counted. */
 const SETTLE_MS = 250
@@ -38,9 +40,10 @@ const SETTLE_MS = 250
 export async function compareGroups (options: BenchOptions, say: Run['say']): Promise<GroupsResult[]> {
   await using baseline = options.baseline === undefined ? undefined : await programsForBaseline(options.baseline)
   const nats = options.nats ? findNats(say) : undefined
+  await using secrets = await secretsFor(options)
   const results: GroupsResult[] = []
   for (const groups of options.groups) {
-    const run = { groups, options, say: (text: string) => { say(`${figure(groups)} groups: ${text}`) } }
+    const run = { groups, options, secrets, say: (text: string) => { say(`${figure(groups)} groups: ${text}`) } }
     const systems = [await measureRaftmesh('raftmesh', run)]
     if (baseline !== undefined) systems.push(await measureRaftmesh('baseline', run, baseline.root))
     if (nats !== undefined) systems.push(await measureNats(nats, run))
@@ -53,15 +56,16 @@ async function measureRaftmesh (name: string, run: Run, root?: string): Promise<
   run.say(`forming the namespaces of ${name}`)
   const namespaces = namesOf(run.groups)
   await using many = await ManyNodes.start(root)
-  await many.join(namespaces)
+  const encryptionKey = run.secrets?.encryptionKey
+  await many.join(namespaces, encryptionKey)
   await using loader = new NodeLoader(name, root)
-  await loader.open({ system: 'raftmesh-groups', addresses: many.addresses, namespaces })
+  await loader.open({ system: 'raftmesh-groups', addresses: many.addresses, namespaces, encryptionKey })
   return await measureWrites(name, many.nodes, loader, run)
 }
 
 async function measureNats ({ server, client }: PeerPrograms, run: Run): Promise<GroupsScore> {
   run.say('creating the buckets of NATS')
-  await using nats = await startNats(server)
+  await using nats = await startNats(server, run.secrets?.tls)
   await using loader = new GoProgram('load of NATS', client)
   await loader.call('open', { ...await nats.target(), groups: run.groups })
   return await measureWrites(`NATS ${server.version}`, nats.processes(), loader, run)

@@ -3,16 +3,17 @@ import { mkdtemp, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { programPath } from '../../test/support/program.js'
 import { figure, ms } from '../../test/support/table.js'
 import { programsForBaseline } from '../support/baseline.js'
 import { diskUse } from '../support/disk-use.js'
+import { secretsFor } from '../support/secrets.js'
 import { watchUsage } from '../support/usage.js'
 import { startGrowingEtcd } from '../systems/growing-etcd.js'
 import { startGrowingRaftmesh } from '../systems/growing-raftmesh.js'
 import { findEtcdServer } from '../systems/peers.js'
 import type { QuietResult } from '../support/growth-load.js'
 import type { BenchOptions } from '../support/options.js'
+import type { Variant } from '../support/secrets.js'
 import type { Usage } from '../support/usage.js'
 import type { GrowingGroup, Source } from '../systems/growing-group.js'
 
@@ -65,9 +66,12 @@ const REST_MS = 2_000
 export async function compareGrowth (options: BenchOptions, say: Say): Promise<GrowthResult> {
   const etcd = options.peers.includes('etcd') ? findEtcdServer(say) : undefined
   await using baseline = options.baseline === undefined ? undefined : await programsForBaseline(options.baseline)
-  const contestants: Contestant[] = [{ name: 'raftmesh', start: async () => await startGrowingRaftmesh(programPath('')), dropsLog: false }]
-  if (baseline !== undefined) contestants.push({ name: 'baseline', start: async () => await startGrowingRaftmesh(baseline.root), dropsLog: false })
-  if (etcd !== undefined) contestants.push({ name: `etcd ${etcd.version}`, start: async () => await startGrowingEtcd(etcd), dropsLog: true })
+  await using secrets = await secretsFor(options)
+  const raftmesh = (name: string, variant: Variant): Contestant => ({ name, start: async () => await startGrowingRaftmesh(variant), dropsLog: false })
+  const contestants = [raftmesh('raftmesh', { secrets })]
+  if (options.plain) contestants.push(raftmesh('plain', {}))
+  if (baseline !== undefined) contestants.push(raftmesh('baseline', { root: baseline.root, secrets }))
+  if (etcd !== undefined) contestants.push({ name: `etcd ${etcd.version}`, start: async () => await startGrowingEtcd(etcd, secrets?.tls), dropsLog: true })
 
   const orders: OrdersResult[] = []
   for (const size of options.growth.orders) {

@@ -7,11 +7,13 @@ import { presets } from '../../src/index.js'
 import { Child } from '../../test/support/child.js'
 import { programPath } from '../../test/support/program.js'
 import { figure, ms as inMs, percentile, table } from '../../test/support/table.js'
+import { secretsFor } from '../support/secrets.js'
 import { sourcePath } from '../support/source-path.js'
 import { watchUsage } from '../support/usage.js'
-import { startEtcd } from '../systems/etcd-system.js'
+import { etcdUrl, startEtcd } from '../systems/etcd-system.js'
 import { findEtcdServer } from '../systems/peers.js'
 import type { BenchOptions } from '../support/options.js'
+import type { Secrets } from '../support/secrets.js'
 import type { HostedMethods, Kind, Quiet, Work } from '../systems/hosted-process.js'
 
 /** `isOwn`: the calls come from one of the applications, ten a second. Otherwise from a client that holds a lock, five a second. */
@@ -39,25 +41,27 @@ export interface HostedResult { readonly systems: HostedSystem[], readonly impor
 
 export async function compareHosted (options: BenchOptions, say: (text: string) => void): Promise<HostedResult> {
   const server = options.peers.includes('etcd') ? findEtcdServer(say) : undefined
-  const systems = [await measure('createNode', [], options, say), await measure('spawnNode', [], options, say)]
+  await using secrets = await secretsFor(options)
+  const systems = [await measure('createNode', [], secrets, options, say), await measure('spawnNode', [], secrets, options, say)]
   if (server !== undefined) {
-    await using etcd = await startEtcd(server, presets.regional)
-    systems.push(await measure('etcd', (await etcd.target()).endpoints.map(endpoint => `http://${endpoint}`), options, say))
+    await using etcd = await startEtcd(server, presets.regional, secrets?.tls)
+    systems.push(await measure('etcd', (await etcd.target()).endpoints.map(endpoint => etcdUrl(endpoint, secrets?.tls)), secrets, options, say))
   }
   return { systems, importMs: Object.fromEntries(['raftmesh', 'raftmesh/spawn', 'bullmq'].map(name => [name, importTime(name)])) }
 }
 
-async function measure (kind: Kind, hosts: string[], options: BenchOptions, say: (text: string) => void): Promise<HostedSystem> {
+async function measure (kind: Kind, hosts: string[], secrets: Secrets | undefined, options: BenchOptions, say: (text: string) => void): Promise<HostedSystem> {
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-hosted-'))
   const [client, ...apps] = ['client', 'a', 'b', 'c'].map((name): App => new Child({ name, script: programPath('bench/systems/hosted-process.js') }))
+  const keys = { encryptionKey: secrets?.encryptionKey, cert: secrets?.tls.cert }
   try {
     const [peers, pids] = [[...hosts], [] as number[][]]
     for (const app of apps) {
-      const started = await app.call('start', { kind, dataDir: join(directory, app.name), peers })
+      const started = await app.call('start', { kind, dataDir: join(directory, app.name), peers, ...keys })
       if (kind !== 'etcd') peers.push(started.address)
       pids.push(started.pids)
     }
-    await client.call('start', { kind: kind === 'etcd' ? kind : 'createNode', peers })
+    await client.call('start', { kind: kind === 'etcd' ? kind : 'createNode', peers, ...keys })
     await Promise.all(apps.map(async app => { await app.call('join', undefined) }))
     await client.call('join', undefined)
     const usage = await (await watchUsage(pids[0].map(pid => ({ name: String(pid), pid }))))()

@@ -6,6 +6,7 @@ import { createNode } from '../../src/index.js'
 import { profilerMethods } from '../../test/support/profiler.js'
 import { now, release, serve } from '../../test/support/rpc.js'
 import { describeErrors, measure, median } from '../support/measure.js'
+import { randomValue } from '../support/random-value.js'
 import type { ManyMethods } from './many-api.js'
 import type { Cluster } from '../../src/index.js'
 
@@ -61,9 +62,8 @@ const methods: ManyMethods = {
     return now()
   },
   write: async ({ namespaces, concurrency, ms, run = 1 }) => {
-    const value = crypto.getRandomValues(new Uint8Array(256))
     const targets = namespaces.map(namespace => clusters.get(namespace) as Cluster)
-    const write = async (n: number): Promise<void> => { await targets[Math.floor(n / run) % targets.length]?.set(`key/${n % 1_000}`, value) }
+    const write = async (n: number): Promise<void> => { await targets[Math.floor(n / run) % targets.length]?.set(`key/${n % 1_000}`, randomValue(256)) }
     const { perSecond, errors } = await measure(write, { concurrency, warmupMs: ms / 2, measureMs: ms })
     const failed = describeErrors(errors)
     if (failed.length > 0) throw new Error(`Writes failed: ${failed.join(', ')}`)
@@ -74,7 +74,7 @@ const methods: ManyMethods = {
     for (const namespace of namespaces) {
       for (const ofRound of latencies) {
         const began = performance.now()
-        await clusters.get(namespace)?.set('key', 'value')
+        await clusters.get(namespace)?.set('key', randomValue(8))
         ofRound.push(performance.now() - began)
       }
     }

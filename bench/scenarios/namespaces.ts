@@ -86,9 +86,9 @@ export class ManyNodes implements AsyncDisposable {
   }
 
   /** Joins the namespaces on all nodes at once, and waits until each has a leader. */
-  async join (namespaces: readonly string[]): Promise<JoinedAll[]> {
+  async join (namespaces: readonly string[], encryptionKey?: string): Promise<JoinedAll[]> {
     const timeoutMs = limitMs(namespaces.length)
-    const joined = await Promise.all(this.nodes.map(async node => await node.call('join', { namespaces, timeoutMs })))
+    const joined = await Promise.all(this.nodes.map(async node => await node.call('join', { namespaces, timeoutMs, encryptionKey })))
     const missing = Math.max(...joined.map(({ missing }) => missing))
     if (missing > 0) throw new Error(`${missing} of ${namespaces.length} namespaces have no leader after ${timeoutMs / 1_000} s`)
     return joined

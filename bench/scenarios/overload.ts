@@ -3,6 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { latencyOf } from '../../integration/support/overload/bystander.js'
 import { figure, table } from '../../test/support/table.js'
 import { programsForBaseline } from '../support/baseline.js'
+import { secretsFor } from '../support/secrets.js'
 import { watchUsage } from '../support/usage.js'
 import { floodedEtcd, floodedRaftmesh } from '../systems/flooded-systems.js'
 import { findEtcd } from '../systems/peers.js'
@@ -36,9 +37,10 @@ export async function compareOverload (options: BenchOptions, say: (text: string
   const { operation, seconds, factors } = options.overload
   await using baseline = options.baseline === undefined ? undefined : await programsForBaseline(options.baseline)
   const etcd = options.peers.includes('etcd') ? findEtcd(say) : undefined
-  const starts = new Map([['raftmesh', async () => await floodedRaftmesh(operation, options)]])
-  if (baseline !== undefined) starts.set('baseline', async () => await floodedRaftmesh(operation, options, baseline.root))
-  if (etcd !== undefined) starts.set(`etcd ${etcd.server.version}`, async () => await floodedEtcd(etcd, options))
+  await using secrets = await secretsFor(options)
+  const starts = new Map([['raftmesh', async () => await floodedRaftmesh(operation, options, { secrets })]])
+  if (baseline !== undefined) starts.set('baseline', async () => await floodedRaftmesh(operation, options, { root: baseline.root, secrets }))
+  if (etcd !== undefined) starts.set(`etcd ${etcd.server.version}`, async () => await floodedEtcd(etcd, options, secrets?.tls))
   const results: OverloadResult[] = []
   for (const [name, start] of starts) {
     await using system = await start()

@@ -5,6 +5,8 @@ import { join } from 'node:path'
 import { createNode } from '../../src/index.js'
 import { figure, table } from '../../test/support/table.js'
 import { measure } from '../support/measure.js'
+import { randomValue } from '../support/random-value.js'
+import { secretsFor } from '../support/secrets.js'
 import type { Cluster } from '../../src/index.js'
 import type { BenchOptions } from '../support/options.js'
 
@@ -13,14 +15,13 @@ export interface RangeResult { readonly name: string, readonly concurrency: numb
 interface Load { readonly name: string, readonly concurrency: number, readonly run: (cluster: Cluster, n: number) => Promise<void> }
 
 function loadsOf ({ keys, valueBytes }: BenchOptions): Load[] {
-  const value = new Uint8Array(valueBytes)
   const writeOrScan: Load['run'] = async (cluster, n) => {
     const key = `key/${n * 7_919 % keys}`
-    await (n % 20 === 0 ? cluster.scan({ from: key, limit: 10 }) : cluster.set(key, value))
+    await (n % 20 === 0 ? cluster.scan({ from: key, limit: 10 }) : cluster.set(key, randomValue(valueBytes)))
   }
   const passItem: Load['run'] = async cluster => {
     const queue = cluster.queue('queue')
-    await queue.push(value)
+    await queue.push(randomValue(valueBytes))
     const [item] = await queue.pop()
     await item.ack()
   }
@@ -33,13 +34,14 @@ function loadsOf ({ keys, valueBytes }: BenchOptions): Load[] {
 
 /** Runs each load on a group of one member in this process, so that the cost of the state machine is not hidden by the network. */
 export async function measureRanges (options: BenchOptions, say: (text: string) => void): Promise<RangeResult[]> {
+  await using secrets = await secretsFor(options)
   const dataDir = await mkdtemp(join(tmpdir(), 'raftmesh-bench-'))
   try {
     await using node = await createNode({ dataDir })
     const results: RangeResult[] = []
     for (const { name, concurrency, run } of loadsOf(options)) {
       say(name)
-      const cluster = await node.join(`/raft/bench/${results.length}`, { bootstrap: { mode: 'force' } })
+      const cluster = await node.join(`/raft/bench/${results.length}`, { bootstrap: { mode: 'force' }, encryptionKey: secrets?.encryptionKey })
       const perSecond: number[] = []
       while (perSecond.length < options.rounds) {
         const round = await measure(async n => { await run(cluster, n) }, { concurrency, warmupMs: 1_000, measureMs: options.seconds * 1_000 })

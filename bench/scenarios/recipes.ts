@@ -8,6 +8,7 @@ import { programsForBaseline } from '../support/baseline.js'
 import { EtcdLoader } from '../support/loader.js'
 import { countErrors, describeErrors, median, warmupTurns } from '../support/measure.js'
 import { programOf } from '../support/program-of.js'
+import { secretsFor } from '../support/secrets.js'
 import { startEtcd } from '../systems/etcd-system.js'
 import { findEtcd } from '../systems/peers.js'
 import { RaftmeshSystem } from '../systems/raftmesh-system.js'
@@ -15,6 +16,8 @@ import { startRedis } from '../systems/redis-server.js'
 import { TIMEOUTS } from './bench.js'
 import type { BenchOptions } from '../support/options.js'
 import type { LockLoad, RecipeMethods } from '../support/recipe-api.js'
+import type { Variant } from '../support/secrets.js'
+import type { RaftmeshTarget } from '../systems/driver.js'
 
 /** One row of a comparison. */
 export interface RecipeResult {
@@ -27,6 +30,8 @@ interface Load { readonly name: string, readonly concurrency: number, readonly c
 
 /** `measure` returns operations per second. */
 interface Contestant { readonly name: string, readonly label?: string, readonly measure: (load: LockLoad & Pick<Load, 'idle'>) => Promise<number> }
+
+interface LoadProcess extends AsyncDisposable { readonly child: Child<RecipeMethods> }
 
 type Say = (text: string) => void
 
@@ -46,12 +51,15 @@ const REST_MS = 500
 
 export async function compareLocks (options: BenchOptions, say: Say): Promise<RecipeResult[]> {
   const programs = options.peers.includes('etcd') ? findEtcd(say) : undefined
-  await using raftmesh = await RaftmeshSystem.start(TIMEOUTS)
-  await using etcd = programs === undefined ? undefined : await startEtcd(programs.server, TIMEOUTS)
+  await using secrets = await secretsFor(options)
+  await using other = options.baseline === undefined ? undefined : await programsForBaseline(options.baseline)
+  await using own = await startRaftmesh('raftmesh', { secrets })
+  await using plain = options.plain ? await startRaftmesh('plain', {}) : undefined
+  await using baseline = other === undefined ? undefined : await startRaftmesh('baseline', { root: other.root, secrets })
+  await using etcd = programs === undefined ? undefined : await startEtcd(programs.server, TIMEOUTS, secrets?.tls)
   await using client = programs === undefined ? undefined : new EtcdLoader(programs.client)
-  await using own = loadProcess('raftmesh')
-  const target = await raftmesh.target()
-  const contestants: Contestant[] = [{ name: 'raftmesh', measure: async load => await own.child.call('locks', { target, ...load }) }]
+  const contestants = [own, plain, baseline].filter(group => group !== undefined).map(({ name, child, target }): Contestant =>
+    ({ name, measure: async load => await child.call('locks', { target, ...load }) }))
   if (client !== undefined && etcd !== undefined) {
     contestants.push({
       name: `etcd ${etcd.version}`,
@@ -70,21 +78,14 @@ export async function compareQueues (options: BenchOptions, say: Say): Promise<R
   await using redis = options.bullmq ? await startRedis() : undefined
   if (options.bullmq && redis === undefined) say('no comparison with BullMQ: install Redis, so that redis-server is on the PATH')
   await using replicated = redis === undefined ? undefined : await startRedis({ replicas: 2 })
-  await using raftmesh = await RaftmeshSystem.start(TIMEOUTS)
-  await using own = loadProcess('raftmesh')
-  await using other = redis === undefined ? undefined : loadProcess('BullMQ')
+  await using secrets = await secretsFor(options)
   await using programs = options.baseline === undefined ? undefined : await programsForBaseline(options.baseline)
-  await using baseline = programs === undefined ? undefined : await RaftmeshSystem.start(TIMEOUTS, { root: programs.root })
-  await using old = programs === undefined ? undefined : loadProcess('baseline', programs.root)
-  const target = await raftmesh.target()
+  await using own = await startRaftmesh('raftmesh', { secrets })
+  await using baseline = programs === undefined ? undefined : await startRaftmesh('baseline', { root: programs.root, secrets })
+  await using other = redis === undefined ? undefined : loadProcess('BullMQ')
   const { valueBytes } = options
-  const contestants: Contestant[] = [
-    { name: 'raftmesh', measure: async load => await own.child.call('jobs', { target, valueBytes, ...load }) }
-  ]
-  if (baseline !== undefined && old !== undefined) {
-    const target = await baseline.target()
-    contestants.push({ name: 'baseline', measure: async load => await old.child.call('jobs', { target, valueBytes, ...load }) })
-  }
+  const contestants = [own, baseline].filter(group => group !== undefined).map(({ name, child, target }): Contestant =>
+    ({ name, measure: async load => await child.call('jobs', { target, valueBytes, ...load }) }))
   for (const [server, copies] of [[redis, 'one Redis'], [replicated, 'two replicas']] as const) {
     if (server === undefined || other === undefined) continue
     const { version } = createRequire(import.meta.url)('bullmq/package.json') as { version: string }
@@ -111,7 +112,19 @@ export function recipeTable (results: readonly RecipeResult[]): string {
   }))
 }
 
-function loadProcess (system: string, root = programPath('')): AsyncDisposable & { readonly child: Child<RecipeMethods> } {
+/** Starts three members and their load process. */
+async function startRaftmesh (name: string, variant: Variant): Promise<LoadProcess & { readonly name: string, readonly target: RaftmeshTarget }> {
+  const system = await RaftmeshSystem.start(TIMEOUTS, variant)
+  const load = loadProcess(name, variant.root)
+  return {
+    name,
+    child: load.child,
+    target: await system.target(),
+    [Symbol.asyncDispose]: async () => { for (const part of [load, system]) await part[Symbol.asyncDispose]() }
+  }
+}
+
+function loadProcess (system: string, root = programPath('')): LoadProcess {
   const script = programOf(root, 'support/recipe-process.js')
   const child = new Child<RecipeMethods>({ name: `load of ${system}`, script })
   return { child, [Symbol.asyncDispose]: async () => { await child.kill('SIGKILL') } }

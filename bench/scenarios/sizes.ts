@@ -1,5 +1,6 @@
 /** Measures whether the cost of a write stays the same with many keys, large values and more members. */
 import { figure, table } from '../../test/support/table.js'
+import { secretsFor } from '../support/secrets.js'
 import { COST_COLUMNS, costCells, WriteLoad } from './write-load.js'
 import type { BenchOptions } from '../support/options.js'
 import type { WriteCost } from './write-load.js'
@@ -33,7 +34,8 @@ export async function measureSizes (options: BenchOptions, say: (text: string) =
 
 async function measureWith (members: number, cases: readonly Case[], options: BenchOptions, say: (text: string) => void): Promise<SizeResult[]> {
   say(`starting ${members} nodes`)
-  await using load = await WriteLoad.start(members)
+  await using secrets = await secretsFor(options)
+  await using load = await WriteLoad.start(members, secrets)
   await load.measure({ keys: options.keys, valueBytes: options.valueBytes, measureMs: options.warmupSeconds * 1_000 })
   const results: SizeResult[] = []
   for (const { stored, keys, valueBytes } of cases) {

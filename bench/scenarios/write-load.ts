@@ -6,6 +6,7 @@ import { RaftmeshSystem } from '../systems/raftmesh-system.js'
 import { countErrors } from '../support/measure.js'
 import { watchUsage } from '../support/usage.js'
 import type { LoadMethods, LoadOptions } from '../support/load-api.js'
+import type { Secrets } from '../support/secrets.js'
 
 export interface WriteCost {
   readonly perSecond: number
@@ -36,8 +37,8 @@ export class WriteLoad implements AsyncDisposable {
 
   private constructor (private readonly system: RaftmeshSystem) {}
 
-  static async start (members: number): Promise<WriteLoad> {
-    const started = new WriteLoad(await RaftmeshSystem.start(TIMEOUTS, { members }))
+  static async start (members: number, secrets: Secrets | undefined): Promise<WriteLoad> {
+    const started = new WriteLoad(await RaftmeshSystem.start(TIMEOUTS, { members, secrets }))
     await started.#load.call('open', await started.system.target())
     return started
   }

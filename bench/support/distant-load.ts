@@ -1,9 +1,11 @@
 /** The loads of the part `distance`, for any system. */
-import { randomBytes } from 'node:crypto'
 import { median } from './measure.js'
+import { randomValue } from './random-value.js'
 
 export const LARGE_VALUE_BYTES = 256 * 1024
 const WRITERS = 64
+
+export const smallValue = (): Uint8Array => randomValue(8)
 
 /** Milliseconds that each kind of call takes. */
 export type CallTimes = Partial<Record<'write' | 'read' | 'lock' | 'release' | 'push' | 'take', number>>
@@ -31,7 +33,7 @@ export async function writeLargeValues (put: Put, { warmupMs, ms }: { warmupMs: 
   let bytes = 0
   await Promise.all(Array.from({ length: WRITERS }, async (_, writer) => {
     while (performance.now() < from + ms) {
-      await put(`large/${writer}`, randomBytes(LARGE_VALUE_BYTES))
+      await put(`large/${writer}`, randomValue(LARGE_VALUE_BYTES))
       const now = performance.now()
       if (now >= from && now < from + ms) bytes += LARGE_VALUE_BYTES
     }
@@ -43,7 +45,7 @@ export async function writeLargeValues (put: Put, { warmupMs, ms }: { warmupMs: 
 export async function fill (put: Put, { count, mark }: { count: number, mark: string }): Promise<void> {
   let next = 0
   await Promise.all(Array.from({ length: 16 }, async () => {
-    while (next < count) await put(`large/${next++}`, randomBytes(LARGE_VALUE_BYTES))
+    while (next < count) await put(`large/${next++}`, randomValue(LARGE_VALUE_BYTES))
   }))
-  await put(mark, new Uint8Array(1))
+  await put(mark, smallValue())
 }

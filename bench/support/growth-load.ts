@@ -1,7 +1,7 @@
 /** The loads of the part `growth`, which are the same for all systems. */
-import { randomBytes } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import { percentile } from '../../test/support/table.js'
+import { randomValue } from './random-value.js'
 
 export interface Pair { readonly key: string, readonly value: Uint8Array }
 
@@ -14,12 +14,14 @@ export const STOCK_KEYS = 100
 export const ORDERS_AT_A_TIME = 16
 export const MARK_KEY = 'mark'
 const TRANSACTIONS_AT_A_TIME = 8
+const ORDER_BYTES = 64
+const SMALL_VALUE_BYTES = 8
 const QUIET_EVERY_MS = 20
 const POLL_MS = 10
 const WAIT_MS = 600_000
 
-export const stockKey = (n: number): string => `stock/${n % STOCK_KEYS}`
-export const orderText = (n: number): string => `order ${n} `.padEnd(64, 'x')
+export const stockPair = (n: number): Pair => ({ key: `stock/${n % STOCK_KEYS}`, value: randomValue(SMALL_VALUE_BYTES) })
+export const orderValue = (): Uint8Array => randomValue(ORDER_BYTES)
 
 /** Calls `task` with each number below `count`. */
 export async function repeat (count: number, concurrency: number, task: (n: number) => Promise<unknown>): Promise<void> {
@@ -36,29 +38,26 @@ export async function writeValues (
   await repeat(Math.ceil(count / KEYS_PER_TRANSACTION), TRANSACTIONS_AT_A_TIME, async n => {
     const first = n * KEYS_PER_TRANSACTION
     const length = Math.min(KEYS_PER_TRANSACTION, count - first)
-    const bytes = randomBytes(length * valueBytes)
-    await transact(Array.from({ length }, (_, i) => ({
-      key: `key/${String(first + i).padStart(9, '0')}`, value: bytes.subarray(i * valueBytes, (i + 1) * valueBytes)
-    })))
+    await transact(Array.from({ length }, (_, i) => ({ key: `key/${String(first + i).padStart(9, '0')}`, value: randomValue(valueBytes) })))
   })
 }
 
 /** Writes the keys that the orders change. */
 export async function writeStock (transact: (pairs: Pair[]) => Promise<unknown>): Promise<void> {
-  await transact(Array.from({ length: STOCK_KEYS }, (_, n) => ({ key: stockKey(n), value: Buffer.from('0') })))
+  await transact(Array.from({ length: STOCK_KEYS }, (_, n) => stockPair(n)))
 }
 
 /**
  * Begins a write every 20 ms, until the returned function is called. Latency counts from the planned start, so it includes the time for
  * which the writer's own event loop was blocked.
  */
-export function startQuietWriter (write: (key: string, value: string) => Promise<unknown>): () => Promise<QuietResult> {
+export function startQuietWriter (write: (key: string, value: Uint8Array) => Promise<unknown>): () => Promise<QuietResult> {
   const errors: Record<string, number> = {}
   const latencies: Array<Promise<number>> = []
   const first = performance.now()
   const timeWrite = async (planned: number): Promise<number> => {
     try {
-      await write('quiet', String(planned))
+      await write('quiet', randomValue(SMALL_VALUE_BYTES))
     } catch (error) {
       errors[String(error)] = (errors[String(error)] ?? 0) + 1
     }

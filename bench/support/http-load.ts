@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { randomValue, scatteredKeys } from './load.js'
+import { scatteredKeys } from './load.js'
 import { REQUEST_TIMEOUT_MS } from './measure.js'
 import { sourcePath } from './source-path.js'
 import type { GoProgram } from './go-program.js'
@@ -13,8 +13,10 @@ import type { Measurement } from './measure.js'
 
 export interface HttpCall {
   readonly method: string
-  /** Returns the path and the body. Both are text without tabs and line breaks. */
-  readonly request: (key: string, value: string) => readonly [path: string, body: string]
+  /** Returns the path, and the parts of the body before and after the value. All are text without tabs and line breaks. */
+  readonly request: (key: string) => readonly [path: string, before?: string, after?: string]
+  /** The encoding of the value, which the load generates for each request. Default: the body has no value. */
+  readonly value?: 'bytes' | 'base64'
   /** Text that each response must contain, if the status does not tell enough. */
   readonly expected?: string
 }
@@ -22,28 +24,41 @@ export interface HttpCall {
 /** How to write and read a key over HTTP. */
 export type HttpApi = Readonly<Record<LoadOptions['operation'], HttpCall>>
 
+export interface HttpClient {
+  /** The program in `bench/peers/load/http`. A load with a `rate` needs it. */
+  readonly paced?: GoProgram
+  /** The certificate that `paced` trusts. wrk checks none. */
+  readonly certFile?: string
+}
+
+/** wrk reports its own CPU time, because its process has ended before anyone else can read it. */
+export interface HttpMeasurement extends Measurement { readonly wrkCpuSeconds?: number }
+
 export function hasWrk (): boolean { return spawnSync('wrk', ['--version']).error === undefined }
 
-/** Measures with `concurrency` connections. A load with a `rate` needs `paced`, the program in `bench/peers/load/http`. */
-export async function measureHttp (url: string, api: HttpApi, options: LoadOptions, paced?: GoProgram): Promise<Measurement> {
+/** Measures with `concurrency` connections. */
+export async function measureHttp (url: string, api: HttpApi, options: LoadOptions, { paced, certFile }: HttpClient = {}): Promise<HttpMeasurement> {
   const { operation, keys, valueBytes, concurrency, measureMs, rate } = options
-  const { method, request, expected = '' } = api[operation]
+  const { method, request, value = 'none', expected = '' } = api[operation]
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-bench-http-'))
   try {
     const file = join(directory, 'requests')
     const key = scatteredKeys(keys)
-    const values = Array.from({ length: 64 }, () => Buffer.from(randomValue(valueBytes)).toString('base64').slice(0, valueBytes))
-    await writeFile(file, Array.from({ length: keys }, (_, n) => request(key(n), values[n % values.length]).join('\t')).join('\n'))
+    await writeFile(file, Array.from({ length: keys }, (_, n) => {
+      const [path, before = '', after = ''] = request(key(n))
+      return [path, before, after].join('\t')
+    }).join('\n'))
     if (rate !== undefined) {
       if (paced === undefined) throw new Error('wrk cannot send at a fixed rate: pass the Go program for HTTP')
-      return await paced.measure({ ...options, url, method, file, expected })
+      return await paced.measure({ ...options, url, method, file, value, expected, certFile })
     }
     // wrk takes only whole seconds.
     const { stdout } = await promisify(execFile)('wrk', [
       '--threads', '1', '--connections', String(concurrency), '--duration', `${Math.ceil(measureMs / 1_000)}s`,
-      '--timeout', `${REQUEST_TIMEOUT_MS / 1_000}s`, '--script', sourcePath('peers/load/wrk.lua'), url, '--', method, file, expected
+      '--timeout', `${REQUEST_TIMEOUT_MS / 1_000}s`, '--script', sourcePath('peers/load/wrk.lua'), url,
+      '--', method, file, value, String(valueBytes), expected
     ])
-    return JSON.parse(stdout.trim().split('\n').at(-1) ?? '') as Measurement
+    return JSON.parse(stdout.trim().split('\n').at(-1) ?? '') as HttpMeasurement
   } finally {
     await rm(directory, { recursive: true, force: true })
   }

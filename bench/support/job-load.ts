@@ -1,7 +1,7 @@
-import { randomBytes } from 'node:crypto'
 import { EventEmitter, once, setMaxListeners } from 'node:events'
 import { setTimeout as pause } from 'node:timers/promises'
 import { median } from './measure.js'
+import { randomText } from './random-value.js'
 import type { JobLoad } from './recipe-api.js'
 
 /** A queue of a system under test, with a running worker. */
@@ -26,8 +26,6 @@ const IDLE_MS = 30
 export async function measureJobs (
   open: (worker: WorkerOptions) => Promise<JobQueue>, { concurrency, measureMs, valueBytes, idle = false }: JobLoad
 ): Promise<number> {
-  // BullMQ stores JSON, so both systems get text.
-  const values = Array.from({ length: 64 }, () => randomBytes(valueBytes).toString('base64').slice(0, valueBytes))
   const worker = new EventEmitter().setMaxListeners(0)
   const failed = new AbortController()
   setMaxListeners(0, failed.signal)
@@ -39,6 +37,11 @@ export async function measureJobs (
   const backlog = (): number => pushed - handled
   const nextJob = async (): Promise<void> => { await once(worker, 'job', { signal: failed.signal }) }
   await using queue = await open({ concurrency, onJob, onError: error => { failed.abort(error) } })
+  const push = async (): Promise<void> => {
+    pushed++
+    // BullMQ stores JSON, so both systems get text.
+    await queue.push(randomText(valueBytes))
+  }
 
   const start = performance.now()
   if (idle) {
@@ -46,7 +49,7 @@ export async function measureJobs (
     while (performance.now() < start + measureMs) {
       await pause(IDLE_MS)
       const pushedAt = performance.now()
-      await Promise.all([nextJob().then(() => delays.push(performance.now() - pushedAt)), queue.push(values[pushed++ % values.length])])
+      await Promise.all([nextJob().then(() => delays.push(performance.now() - pushedAt)), push()])
     }
     while (await queue.unfinished() > 0) await pause(1, undefined, { signal: failed.signal })
     return 1_000 / median(delays, ms => ms)
@@ -54,7 +57,7 @@ export async function measureJobs (
   await Promise.all(Array.from({ length: concurrency }, async () => {
     while (performance.now() < start + measureMs) {
       if (backlog() >= BACKLOG * concurrency) await nextJob()
-      else await queue.push(values[pushed++ % values.length])
+      else await push()
     }
   }))
   while (backlog() > 0) await nextJob()

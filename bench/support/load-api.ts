@@ -1,3 +1,4 @@
+import type { HttpServerOptions } from '../../src/api/http.js'
 import type { Target } from '../systems/driver.js'
 import type { ProfilerMethods } from '../../test/support/profiler.js'
 import type { LoopDelay } from './loop-delay.js'
@@ -35,7 +36,7 @@ export interface MemberMethods {
   /** Measures requests of the member's own handle. */
   measureMember: (options: LoadOptions & { namespace: string }) => Promise<Measurement>
   /** Starts the HTTP gateway, unless it runs already, and returns its URL. It runs until the process is killed. */
-  serveHttp: (args: null) => Promise<string>
+  serveHttp: (options: Pick<HttpServerOptions, 'namespaces' | 'tls'>) => Promise<string>
   startLoopDelay: (args: null) => Promise<void>
   endLoopDelay: (args: null) => Promise<LoopDelay>
 }

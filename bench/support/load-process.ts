@@ -1,8 +1,9 @@
 /** Generates the load for one system in a separate process, so that its CPU time is not counted for the servers. */
 import { profilerMethods } from '../../test/support/profiler.js'
 import { emit, serve } from '../../test/support/rpc.js'
-import { fill, measureLoad, randomValue } from './load.js'
+import { fill, measureLoad } from './load.js'
 import { probe } from './measure.js'
+import { randomValue } from './random-value.js'
 import type { Driver, Target } from '../systems/driver.js'
 import type { LoadMethods } from './load-api.js'
 
@@ -42,10 +43,10 @@ const methods: LoadMethods = {
   measure: async options => await measureLoad(await connect(options.clients ?? 1), options),
 
   probe: async ({ everyMs, valueBytes }) => {
-    const value = randomValue(valueBytes)
     const [driver] = await connect(1)
     const stop = new AbortController()
-    const done = probe(async n => { await driver.put(`probe/${n}`, value) }, everyMs, stop.signal, (began, at) => { emit('acknowledged', { began, at }) })
+    const write = async (n: number): Promise<void> => { await driver.put(`probe/${n}`, randomValue(valueBytes)) }
+    const done = probe(write, everyMs, stop.signal, (began, at) => { emit('acknowledged', { began, at }) })
     probing = { stop, done }
   },
 

@@ -1,4 +1,5 @@
 import { measure } from './measure.js'
+import { randomValue } from './random-value.js'
 import type { Driver } from '../systems/driver.js'
 import type { FillOptions, LoadOptions } from './load-api.js'
 import type { Measurement } from './measure.js'
@@ -7,23 +8,11 @@ const FILL_CONCURRENCY = 1_024
 
 const keyOf = (n: number, keys: number): string => `bench/${String(n % keys).padStart(8, '0')}`
 
-/** Random bytes cannot be compressed, which keeps the comparison fair if a system compresses its data. */
-export function randomValue (bytes: number): Uint8Array {
-  return crypto.getRandomValues(new Uint8Array(bytes))
-}
-
-/** Returns a function that gives the nth value. Neighbours differ, because a store compresses them together. */
-function valuesOf (bytes: number): (n: number) => Uint8Array {
-  const values = Array.from({ length: 64 }, () => randomValue(bytes))
-  return n => values[n % values.length]
-}
-
 /** Writes every key once, so that reads find them. */
 export async function fill (driver: Driver, { from = 0, keys, valueBytes }: FillOptions): Promise<void> {
-  const value = valuesOf(valueBytes)
   let next = from
   await Promise.all(Array.from({ length: FILL_CONCURRENCY }, async () => {
-    while (next < keys) await driver.put(keyOf(next, keys), value(next++))
+    while (next < keys) await driver.put(keyOf(next++, keys), randomValue(valueBytes))
   }))
 }
 
@@ -37,9 +26,8 @@ export function scatteredKeys (keys: number): (n: number) => string {
 
 /** The workers of the load are spread over the drivers. */
 export async function measureLoad (drivers: readonly Driver[], { operation, keys, valueBytes, ...options }: LoadOptions): Promise<Measurement> {
-  const value = valuesOf(valueBytes)
   const key = scatteredKeys(keys)
-  const write = async (n: number, worker: number): Promise<void> => { await drivers[worker % drivers.length].put(key(n), value(n)) }
+  const write = async (n: number, worker: number): Promise<void> => { await drivers[worker % drivers.length].put(key(n), randomValue(valueBytes)) }
   const read = async (n: number, worker: number): Promise<void> => { await drivers[worker % drivers.length].get(key(n)) }
   return await measure(operation === 'write' ? write : read, options)
 }

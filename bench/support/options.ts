@@ -22,6 +22,10 @@ export interface BenchOptions {
   readonly peers: readonly PeerName[]
   /** Also measure the handle of the leader's own process. */
   readonly ownHandle: boolean
+  /** raftmesh uses an `encryptionKey`, and its gateway, etcd and NATS use TLS. */
+  readonly key: boolean
+  /** Also measure raftmesh without a key, in the parts `callers`, `locks` and `growth`. Only with `key`. */
+  readonly plain: boolean
   /** Compare queues with BullMQ. */
   readonly bullmq: boolean
   /** Compare many groups with NATS JetStream. */
@@ -53,8 +57,9 @@ const PARTS = [
 ] as const
 /** The parts that run by default. The others take a minute or more each. */
 export const DEFAULT_PARTS: readonly Part[] = ['callers', 'writes', 'reads', 'failover']
+const PARTS_WITHOUT_KEY: readonly Part[] = ['namespaces', 'pool', 'planner', 'distance', 'mesh']
 const FOUNDINGS = '50:1,50:100,50:1000,3:1000,23:1:auto,23:60:auto'
-const COMPARED: readonly string[] = ['own', ...PEERS, 'bullmq', 'nats']
+const COMPARED: readonly string[] = ['own', 'plain', ...PEERS, 'bullmq', 'nats']
 
 export const help = `npm run bench [-- OPTIONS]
 
@@ -84,9 +89,12 @@ export const help = `npm run bench [-- OPTIONS]
                         calls       functions, messages, system calls, timers, promises and CPU time of one call
                         mesh        connections, idle traffic and requests of a node and a client, in a small and a large mesh, and founding times
   --load PATTERN      measure only the rows of callers, locks, queues, hosted and calls that match this regular expression
-  --peers LIST        what to compare the client with: own,etcd,hashicorp-raft,bullmq,nats (default), some of them, or none. "own" is
-                      the leader's own handle. etcd, hashicorp-raft and nats need Go, which builds them and their load. An etcd, or a
-                      nats-server from 2.10, on the PATH is used as it is. bullmq needs redis-server on the PATH
+  --key               raftmesh uses an encryptionKey, and its HTTP gateway TLS. etcd and NATS use TLS for clients and peers. HashiCorp Raft
+                      and Redis have no TLS. Not for ${PARTS_WITHOUT_KEY.join(', ')}
+  --peers LIST        what to compare the client with: own,plain,etcd,hashicorp-raft,bullmq,nats (default), some of them, or none. "own" is
+                      the leader's own handle. "plain" is raftmesh without a key, for callers, locks and growth with --key. etcd,
+                      hashicorp-raft and nats need Go, which builds them and their load. An etcd, or a nats-server from 2.10, on the PATH
+                      is used as it is. bullmq needs redis-server on the PATH
   --baseline DIR      also measure another copy of this repository, which must be built, in the same run
   --failovers N       number of times to kill the leader (default 3)
   --namespaces LIST   numbers of namespaces for --only namespaces (default 1,100,1000). Takes six minutes for each, or more
@@ -142,6 +150,10 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
   const peers: readonly string[] = values.peers?.split(',') ?? COMPARED
   const stranger = peers.find(name => name !== 'none' && !COMPARED.includes(name))
   if (stranger !== undefined) throw new UsageError(`--peers takes ${COMPARED.join(', ')} or none, got "${stranger}"`)
+  const key = values.key === true
+  const keyless = parts.find(part => PARTS_WITHOUT_KEY.includes(part))
+  if (key && keyless !== undefined) throw new UsageError(`--key does not work with --only ${keyless}: measure that part in a run without --key`)
+  if (!key && values.peers !== undefined && peers.includes('plain')) throw new UsageError('--peers plain needs --key: add it, or leave out plain')
   return {
     seconds: number(values.seconds, 4, 'seconds', 3_600),
     warmupSeconds: number(values.warmup, 30, 'warmup', 3_600),
@@ -152,6 +164,8 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
     loads: pattern(values.load ?? ''),
     peers: PEERS.filter(name => peers.includes(name)),
     ownHandle: peers.includes('own'),
+    key,
+    plain: key && peers.includes('plain'),
     bullmq: peers.includes('bullmq'),
     nats: peers.includes('nats'),
     baseline: values.baseline,
@@ -209,6 +223,7 @@ interface Values {
   concurrency?: string
   only?: string[]
   load?: string
+  key?: boolean
   peers?: string
   failovers?: string
   namespaces?: string
@@ -246,6 +261,7 @@ function parse (argv: readonly string[]): { values: Values } {
         warmup: { type: 'string' },
         concurrency: { type: 'string' },
         only: { type: 'string', multiple: true },
+        key: { type: 'boolean' },
         peers: { type: 'string' },
         failovers: { type: 'string' },
         namespaces: { type: 'string' },

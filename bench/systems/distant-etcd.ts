@@ -1,11 +1,12 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import { fill, timeCalls, writeLargeValues } from '../support/distant-load.js'
-import { base64, etcdKind, post } from './etcd-system.js'
-import { askServer, ServerCluster } from './server-cluster.js'
+import { fill, smallValue, timeCalls, writeLargeValues } from '../support/distant-load.js'
+import { base64, EtcdGateway, etcdKind } from './etcd-system.js'
+import { ServerCluster } from './server-cluster.js'
 import { presets } from '../../src/index.js'
 import type { DelayingProxy } from '../../integration/support/delaying-proxy.js'
 import type { DistantGroup, Place } from './distant-group.js'
 import type { PeerProgram } from './peers.js'
+import type { ServerPlan } from './server-cluster.js'
 
 const portOf = (address: string): number => Number(address.split(':')[1])
 
@@ -13,24 +14,26 @@ const portOf = (address: string): number => Number(address.split(':')[1])
 export async function startDistantEtcd (proxy: DelayingProxy, program: PeerProgram): Promise<DistantGroup> {
   const peerPorts: number[] = []
   const proxied = await Promise.all([0, 1, 2].map(async i => `127.0.0.1:${await proxy.forward(() => peerPorts[i])}`))
-  const cluster = await ServerCluster.start(etcdKind(program, presets.global, ({ peer }, i) => {
+  const announced = ({ peer }: ServerPlan, i: number): string => {
     peerPorts[i] = portOf(peer)
     return proxied[i]
-  }))
-  const { leader } = await cluster.target()
-  const [follower] = cluster.members.filter(({ client }) => client !== leader)
-  const addresses = { leader, follower: follower.client, client: `127.0.0.1:${await proxy.forward(() => portOf(leader))}` }
-  const putAt = (place: Place) => async (key: string, value: string | Uint8Array): Promise<unknown> =>
-    await post(addresses[place], 'kv/put', { key: base64(key), value: base64(value) })
+  }
+  const cluster = await ServerCluster.start(etcdKind(program, presets.global, { announced }))
+  const gateway = new EtcdGateway(program)
+  const leader = await cluster.leader()
+  const [follower] = cluster.members.filter(member => member !== leader)
+  const addresses = { leader, follower, client: { ...leader, client: `127.0.0.1:${await proxy.forward(() => portOf(leader.client))}` } }
+  const putAt = (place: Place) => async (key: string, value: Uint8Array): Promise<unknown> =>
+    await gateway.post(addresses[place], 'kv/put', { key: base64(key), value: base64(value) })
   return {
     timeCalls: async (place, rounds) => {
       const address = addresses[place]
-      const { ID: lease } = await post<{ ID: string }>(address, 'lease/grant', { TTL: 600 })
+      const { ID: lease } = await gateway.post<{ ID: string }>(address, 'lease/grant', { TTL: 600 })
       return await timeCalls(rounds, async time => {
-        await time('write', async () => await putAt(place)('small', 'value'))
-        await time('read', async () => await post(address, 'kv/range', { key: base64('small') }))
-        const { key } = await time('lock', async () => await post<{ key: string }>(address, 'lock/lock', { name: base64('bench'), lease }))
-        await time('release', async () => await post(address, 'lock/unlock', { key }))
+        await time('write', async () => await putAt(place)('small', smallValue()))
+        await time('read', async () => await gateway.post(address, 'kv/range', { key: base64('small') }))
+        const { key } = await time('lock', async () => await gateway.post<{ key: string }>(address, 'lock/lock', { name: base64('bench'), lease }))
+        await time('release', async () => await gateway.post(address, 'lock/unlock', { key }))
       })
     },
     writeLargeValues: async (place, options) => await writeLargeValues(putAt(place), options),
@@ -38,8 +41,8 @@ export async function startDistantEtcd (proxy: DelayingProxy, program: PeerProgr
     fill: async options => { await fill(putAt('leader'), options) },
     catchUp: async mark => {
       follower.process.restart()
-      const request = { method: 'POST', body: JSON.stringify({ key: base64(mark), serializable: true }) }
-      while ((await askServer<{ kvs?: unknown }>(`http://${follower.client}/v3/kv/range`, request))?.kvs === undefined) {
+      const request = { key: base64(mark), serializable: true }
+      while ((await gateway.ask<{ kvs?: unknown }>(follower, 'kv/range', request))?.kvs === undefined) {
         if (!follower.process.running) throw new Error(`${follower.process.name} has ended\n${follower.process.output}`)
         await pause(20)
       }

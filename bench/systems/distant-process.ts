@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createNode } from '../../src/index.js'
 import { serve } from '../../test/support/rpc.js'
-import { fill, timeCalls, writeLargeValues } from '../support/distant-load.js'
+import { fill, smallValue, timeCalls, writeLargeValues } from '../support/distant-load.js'
 import type { Client, Cluster, RaftNode } from '../../src/index.js'
 
 const NAMESPACE = '/raft/bench'
@@ -36,11 +36,11 @@ const methods = {
   timeCalls: async (rounds: number) => {
     const queue = handle.queue('bench')
     return await timeCalls(rounds, async time => {
-      await time('write', async () => await handle.set('small', 'value'))
+      await time('write', async () => await handle.set('small', smallValue()))
       await time('read', async () => await handle.get('small'))
       const lock = await time('lock', async () => await handle.lock('bench'))
       await time('release', async () => { await lock.release() })
-      await time('push', async () => await queue.push('value'))
+      await time('push', async () => await queue.push(smallValue()))
       const [item] = await time('take', async () => await queue.pop())
       await item.ack()
     })

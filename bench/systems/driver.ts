@@ -6,7 +6,16 @@ export interface Driver {
   close: () => Promise<void>
 }
 
-export interface RaftmeshTarget { readonly system: 'raftmesh', readonly addresses: readonly string[], readonly namespace: string }
-export interface GroupsTarget { readonly system: 'raftmesh-groups', readonly addresses: readonly string[], readonly namespaces: readonly string[] }
-export interface ServerTarget { readonly system: 'etcd' | 'hashicorp-raft' | 'nats', readonly endpoints: readonly string[], readonly leader: string }
+interface Members { readonly addresses: readonly string[], readonly encryptionKey?: string }
+export interface RaftmeshTarget extends Members { readonly system: 'raftmesh', readonly namespace: string }
+export interface GroupsTarget extends Members { readonly system: 'raftmesh-groups', readonly namespaces: readonly string[] }
+
+export interface ServerTarget {
+  readonly system: 'etcd' | 'hashicorp-raft' | 'nats'
+  readonly endpoints: readonly string[]
+  readonly leader: string
+  /** The certificate to trust, if the servers use TLS. */
+  readonly certFile?: string
+}
+
 export type Target = RaftmeshTarget | GroupsTarget | ServerTarget

@@ -4,7 +4,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { tuneHeap } from '../../src/cli/tune-heap.js'
 import { createNode } from '../../src/index.js'
 import { serve } from '../../test/support/rpc.js'
-import { MARK_KEY, ORDERS_AT_A_TIME, orderText, repeat, startQuietWriter, stockKey, waitFor, writeStock, writeValues } from '../support/growth-load.js'
+import { MARK_KEY, ORDERS_AT_A_TIME, orderValue, repeat, startQuietWriter, stockPair, waitFor, writeStock, writeValues } from '../support/growth-load.js'
 import type { Client, Cluster, JoinOptions, RaftNode } from '../../src/index.js'
 import type { Pair, QuietResult } from '../support/growth-load.js'
 
@@ -18,6 +18,7 @@ const timeouts = { request: 60_000 }
 if (process.env.BENCH_TUNED !== undefined) tuneHeap()
 
 let node: RaftNode
+let encryptionKey: string | undefined
 let member: Cluster
 let client: Client
 let endQuietWriter: () => Promise<QuietResult>
@@ -25,11 +26,14 @@ let endQuietWriter: () => Promise<QuietResult>
 const transact = async (pairs: Pair[]): Promise<unknown> => await client.txn({ then: pairs.map(pair => ({ type: 'set', ...pair })) })
 
 const methods = {
-  start: async ({ dataDir, port, bootstrap }: { dataDir: string, port: number, bootstrap: string[] }) => {
+  start: async ({ dataDir, port, bootstrap, key }: { dataDir: string, port: number, bootstrap: string[], key: string | undefined }) => {
+    encryptionKey = key
     node = await createNode({ dataDir, listen: [`/ip4/127.0.0.1/tcp/${port}`], bootstrap, balanceLeaders: false })
     return { peer: node.peerId.toString(), address: node.addresses()[0].toString() }
   },
-  join: async (options: Pick<JoinOptions, 'bootstrap' | 'role' | 'snapshots'>) => { member = await node.join(NAMESPACE, { ...options, timeouts }) },
+  join: async (options: Pick<JoinOptions, 'bootstrap' | 'role' | 'snapshots'>) => {
+    member = await node.join(NAMESPACE, { ...options, timeouts, encryptionKey })
+  },
   close: async () => { await member.close() },
   awaitVoters: async (count: number) => {
     await waitFor(`${count} voters`, () => member.members().filter(({ voter }) => voter).length === count)
@@ -50,9 +54,9 @@ const methods = {
   startQuietWriter: async () => { endQuietWriter = startQuietWriter(async (key, value) => await member.set(key, value)) },
   endQuietWriter: async () => await endQuietWriter(),
 
-  visit: async (peers: string[]) => {
+  visit: async ({ peers, key }: { peers: string[], key: string | undefined }) => {
     node = await createNode({ listen: ['/ip4/127.0.0.1/tcp/0'], bootstrap: peers })
-    client = node.client(NAMESPACE, { peers: peers.map(peer => multiaddr(peer)), timeouts })
+    client = node.client(NAMESPACE, { peers: peers.map(peer => multiaddr(peer)), timeouts, encryptionKey: key })
     await client.barrier()
   },
   writeValues: async (options: { count: number, valueBytes: number }) => { await writeValues(transact, options) },
@@ -62,11 +66,10 @@ const methods = {
     const stop = new AbortController()
     let handled = 0
     const consuming = queue.consume(async () => {
-      const n = handled++
-      await transact([{ key: stockKey(n), value: Buffer.from(String(n)) }])
+      await transact([stockPair(handled++)])
     }, { concurrency: ORDERS_AT_A_TIME, signal: stop.signal })
     const pushing = async (): Promise<void> => {
-      await repeat(count, ORDERS_AT_A_TIME, async n => await queue.push(orderText(n)))
+      await repeat(count, ORDERS_AT_A_TIME, async () => await queue.push(orderValue()))
       await waitFor('the end of all orders', async () => {
         if (handled < count) return false
         const { ready, taken } = await queue.length()

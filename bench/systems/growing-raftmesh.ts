@@ -4,8 +4,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { findFreePorts } from '../../examples/shared/free-ports.js'
 import { Child } from '../../test/support/child.js'
+import { programPath } from '../../test/support/program.js'
 import { waitFor } from '../support/growth-load.js'
 import { programOf } from '../support/program-of.js'
+import type { Variant } from '../support/secrets.js'
 import type { GrowingGroup, MemberProcess } from './growing-group.js'
 import type { GrowingMethods, Mark } from './growing-process.js'
 
@@ -16,12 +18,9 @@ const AS_VOTER = { bootstrap: { mode: 'expect', expect: VOTERS } } as const
 const AS_LEARNER = { bootstrap: { mode: 'join' }, role: 'learner' } as const
 const NONE = undefined as never
 
-/**
- * Starts three voters with the default options for snapshots and history, and a client in a fourth process.
- *
- * @param root - directory with the compiled programs
- */
-export async function startGrowingRaftmesh (root: string): Promise<GrowingGroup> {
+/** Starts three voters with the default options for snapshots and history, and a client in a fourth process. */
+export async function startGrowingRaftmesh ({ root = programPath(''), secrets }: Variant = {}): Promise<GrowingGroup> {
+  const key = secrets?.encryptionKey
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-bench-growth-'))
   const firstPort = await findFreePorts()
   const children: Array<Child<GrowingMethods>> = []
@@ -37,7 +36,7 @@ export async function startGrowingRaftmesh (root: string): Promise<GrowingGroup>
   const startNode = async (name: string, port: number): Promise<Node> => {
     const [child, dataDir] = [startChild(name), join(directory, name)]
     const bootstrap = voters.filter(voter => voter.name !== name).map(({ address }) => address)
-    return { name, pid: child.pid, dataDir, child, ...await child.call('start', { dataDir, port, bootstrap }) }
+    return { name, pid: child.pid, dataDir, child, ...await child.call('start', { dataDir, port, bootstrap, key }) }
   }
   const startVoter = async (i: number): Promise<void> => { voters[i] = await startNode(`raftmesh-${i + 1}`, firstPort + i) }
   const leader = async (): Promise<Node> => {
@@ -65,7 +64,7 @@ export async function startGrowingRaftmesh (root: string): Promise<GrowingGroup>
       await child.call('awaitVoters', VOTERS)
     }))
     const client = startChild('client')
-    await client.call('visit', voters.map(({ address }) => address))
+    await client.call('visit', { peers: voters.map(({ address }) => address), key })
     const writeMark = async (): Promise<void> => { mark = await client.call('writeMark', randomUUID()) }
     return {
       maxLearners: Infinity,

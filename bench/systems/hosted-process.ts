@@ -5,12 +5,16 @@ import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate, setTimeout as pause } from 'node:timers/promises'
 import { serve } from '../../test/support/rpc.js'
+import { randomValue } from '../support/random-value.js'
 import type { Cluster } from '../../src/index.js'
 
 export type Kind = 'createNode' | 'spawnNode' | 'etcd'
 /** The application blocks for `blockMs` and is free for `freeMs`, or keeps `tasks` of 100 ms in libuv's pool. */
 export interface Work { readonly blockMs?: number, readonly freeMs?: number, readonly tasks?: number }
 export interface Quiet { readonly latencies: number[], readonly failed: number }
+
+/** `cert` is the certificate of etcd, if it uses TLS. */
+interface StartOptions { kind: Kind, dataDir?: string, peers: string[], encryptionKey?: string, cert?: string }
 
 interface Store {
   readonly set: (key: string) => Promise<unknown>
@@ -19,7 +23,7 @@ interface Store {
 }
 
 const NAMESPACE = '/raft/hosted'
-const VALUE = 'v'.repeat(256)
+const VALUE_BYTES = 256
 const TASK_MS = 100
 const THREADS = 4
 
@@ -28,15 +32,15 @@ let release: () => Promise<boolean>
 let cluster: Cluster | undefined
 let joinGroup: (() => Promise<void>) | undefined
 
-async function startRaftmesh (kind: Kind, dataDir: string | undefined, bootstrap: string[]): Promise<{ address: string, pids: number[] }> {
+async function startRaftmesh ({ kind, dataDir, peers: bootstrap, encryptionKey }: StartOptions): Promise<{ address: string, pids: number[] }> {
   const start = kind === 'spawnNode' ? (await import('../../src/spawn/index.js')).spawnNode : (await import('../../src/index.js')).createNode
   const node = await start({ dataDir, bootstrap })
   joinGroup = async () => {
-    if (dataDir !== undefined) cluster = await node.join(NAMESPACE, { bootstrap: { mode: 'expect', expect: 3 } })
-    const handle = cluster ?? node.client(NAMESPACE)
+    if (dataDir !== undefined) cluster = await node.join(NAMESPACE, { bootstrap: { mode: 'expect', expect: 3 }, encryptionKey })
+    const handle = cluster ?? node.client(NAMESPACE, { encryptionKey })
     await handle.ready()
     store = {
-      set: async key => await handle.set(key, VALUE),
+      set: async key => await handle.set(key, randomValue(VALUE_BYTES)),
       lock: async () => {
         const lock = await handle.lock('held')
         return async () => lock.signal.aborted || await lock.release().then(() => false, () => true)
@@ -46,10 +50,12 @@ async function startRaftmesh (kind: Kind, dataDir: string | undefined, bootstrap
   return { address: String(node.addresses().at(0)), pids: 'pid' in node ? [process.pid, node.pid] : [process.pid] }
 }
 
-async function startEtcd (hosts: string[]): Promise<{ address: string, pids: number[] }> {
-  const client = new (await import('etcd3')).Etcd3({ hosts })
+async function startEtcd ({ peers: hosts, cert }: StartOptions): Promise<{ address: string, pids: number[] }> {
+  // The name of a TLS server must not be an IP address.
+  const tls = cert === undefined ? {} : { credentials: { rootCertificate: Buffer.from(cert) }, grpcOptions: { 'grpc.ssl_target_name_override': 'localhost' } }
+  const client = new (await import('etcd3')).Etcd3({ hosts, ...tls })
   store = {
-    set: async key => await client.put(key).value(VALUE).exec(),
+    set: async key => await client.put(key).value(Buffer.from(randomValue(VALUE_BYTES))).exec(),
     lock: async () => {
       const lease = client.lease(10)
       await lease.put('held').value('').exec()
@@ -72,9 +78,7 @@ async function fillPool (directory: string, tasks: number, endsAt: number): Prom
 }
 
 const methods = {
-  start: async ({ kind, dataDir, peers }: { kind: Kind, dataDir?: string, peers: string[] }) => {
-    return kind === 'etcd' ? await startEtcd(peers) : await startRaftmesh(kind, dataDir, peers)
-  },
+  start: async (options: StartOptions) => options.kind === 'etcd' ? await startEtcd(options) : await startRaftmesh(options),
   join: async () => { await joinGroup?.() },
   lock: async () => { release = await store.lock() },
   /** Resolves with whether the lock was lost. */

@@ -4,13 +4,14 @@ import { existsSync, readFileSync } from 'node:fs'
 import { Session } from 'node:inspector/promises'
 import { setFlagsFromString } from 'node:v8'
 import { serve } from '../../test/support/rpc.js'
+import { randomValue } from '../support/random-value.js'
 import type { Cluster, Lock, RaftNode } from '../../src/index.js'
 
 export type Call = 'write' | 'read' | 'lock' | 'job'
 /** Totals since the start of the process. */
 export type Work = Record<'functions' | 'ownFunctions' | 'messages' | 'systemCalls' | 'timers' | 'promises' | 'cpuMs', number>
 
-const VALUE = new Uint8Array(256)
+const VALUE_BYTES = 256
 const IO = '/proc/self/io'
 
 const counts = { functions: 0, ownFunctions: 0, timers: 0, promises: 0 }
@@ -28,13 +29,13 @@ let held: Lock
 let onJob: (() => void) | undefined
 
 const calls: Record<Call, () => Promise<unknown>> = {
-  write: async () => await cluster.set('key', VALUE),
+  write: async () => await cluster.set('key', randomValue(VALUE_BYTES)),
   read: async () => await cluster.get('key'),
   lock: async () => { await (await cluster.lock('lock')).release() },
   job: async () => {
     const queue = cluster.queue('jobs')
     if (onJob === undefined) void queue.consume(() => { onJob?.() })
-    await Promise.all([new Promise<void>(resolve => { onJob = resolve }), queue.push(VALUE)])
+    await Promise.all([new Promise<void>(resolve => { onJob = resolve }), queue.push(randomValue(VALUE_BYTES))])
   }
 }
 
@@ -58,8 +59,8 @@ const methods = {
     return String(node.addresses()[0])
   },
   /** Resolves with whether this member leads. The preset has few heartbeats, which would count as the work of calls. */
-  join: async () => {
-    cluster = await node.join('/raft/calls', { preset: 'global', bootstrap: { mode: 'expect', expect: 3 } })
+  join: async (encryptionKey: string | undefined) => {
+    cluster = await node.join('/raft/calls', { preset: 'global', bootstrap: { mode: 'expect', expect: 3 }, encryptionKey })
     await cluster.ready()
     return cluster.isLeader()
   },

@@ -7,9 +7,9 @@ import type { Client, RaftNode } from '../../src/index.js'
 export class RaftmeshDriver implements Driver {
   constructor (readonly node: RaftNode, readonly client: Client) {}
 
-  static async open (target: RaftmeshTarget): Promise<RaftmeshDriver> {
-    const node = await createNode({ bootstrap: [...target.addresses] })
-    const client = node.raft.client(target.namespace, { peers: target.addresses.map(address => multiaddr(address)) })
+  static async open ({ addresses, namespace, encryptionKey }: RaftmeshTarget): Promise<RaftmeshDriver> {
+    const node = await createNode({ bootstrap: [...addresses] })
+    const client = node.raft.client(namespace, { peers: addresses.map(address => multiaddr(address)), encryptionKey })
     await client.barrier()
     return new RaftmeshDriver(node, client)
   }

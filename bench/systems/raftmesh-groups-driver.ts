@@ -7,10 +7,10 @@ import type { Driver, GroupsTarget } from './driver.js'
 const OPEN_CONCURRENCY = 16
 
 /** Returns a driver that uses many namespaces in turn. Their clients share one node without a data directory. */
-export async function openGroups ({ addresses, namespaces }: GroupsTarget): Promise<Driver> {
+export async function openGroups ({ addresses, namespaces, encryptionKey }: GroupsTarget): Promise<Driver> {
   const node = await createNode({ bootstrap: [...addresses] })
   const peers = addresses.map(address => multiaddr(address))
-  const drivers = namespaces.map(namespace => new RaftmeshDriver(node, node.raft.client(namespace, { peers })))
+  const drivers = namespaces.map(namespace => new RaftmeshDriver(node, node.raft.client(namespace, { peers, encryptionKey })))
   for (let i = 0; i < drivers.length; i += OPEN_CONCURRENCY) {
     await Promise.all(drivers.slice(i, i + OPEN_CONCURRENCY).map(async ({ client }) => await client.barrier()))
   }

@@ -11,13 +11,14 @@ import type { LoadOptions, MemberMethods } from '../support/load-api.js'
 import type { HttpApi } from '../support/http-load.js'
 import type { LoopDelay } from '../support/loop-delay.js'
 import type { Measurement } from '../support/measure.js'
+import type { Secrets, Variant } from '../support/secrets.js'
 import type { Timeouts, System } from './system.js'
 
 const NAMESPACE = '/raft/bench'
 
 export const RAFTMESH_HTTP: HttpApi = {
-  write: { method: 'PUT', request: (key, value) => [`/v1/kv/${key}`, value] },
-  read: { method: 'GET', request: key => [`/v1/kv/${key}`, ''] }
+  write: { method: 'PUT', value: 'bytes', request: key => [`/v1/kv/${key}`] },
+  read: { method: 'GET', request: key => [`/v1/kv/${key}`] }
 }
 
 /** Raftmesh nodes. They run the same program as the nodes of the demo and the integration tests. */
@@ -26,15 +27,14 @@ export class RaftmeshSystem implements System {
   readonly version = 'this tree'
   readonly sync = 'one synced write to a log file for each batch of entries'
 
-  private constructor (readonly mesh: Mesh, readonly names: readonly string[], readonly options: RemoteJoinOptions) {}
+  private constructor (readonly mesh: Mesh, readonly names: readonly string[], readonly options: RemoteJoinOptions, readonly secrets?: Secrets) {}
 
-  /** @param options - `root`: directory with the compiled programs of another version. Default: those of this one */
-  static async start (
-    timeouts: Timeouts, { members = 3, root = programPath('') }: { members?: number, root?: string } = {}
-  ): Promise<RaftmeshSystem> {
+  static async start (timeouts: Timeouts, { members = 3, root = programPath(''), secrets }: Variant & { members?: number } = {}): Promise<RaftmeshSystem> {
     const names = Array.from({ length: members }, (_, i) => `raftmesh-${i + 1}`)
     const mesh = await Mesh.create({ prefix: 'raftmesh-bench-', program: programOf(root, 'systems/member-process.js') })
-    const system = new RaftmeshSystem(mesh, names, { timeouts: { ...timeouts, request: REQUEST_TIMEOUT_MS }, bootstrap: { mode: 'expect', expect: members } })
+    const system = new RaftmeshSystem(mesh, names, {
+      timeouts: { ...timeouts, request: REQUEST_TIMEOUT_MS }, bootstrap: { mode: 'expect', expect: members }, encryptionKey: secrets?.encryptionKey
+    }, secrets)
     try {
       await mesh.startAll(names)
       await mesh.joinAll(NAMESPACE, system.options)
@@ -49,7 +49,7 @@ export class RaftmeshSystem implements System {
   processes (): Array<{ name: string, pid: number }> { return this.mesh.nodes.map(({ name, pid }) => ({ name, pid })) }
 
   async target (): Promise<RaftmeshTarget> {
-    return { system: 'raftmesh', addresses: this.mesh.nodes.map(node => node.address), namespace: NAMESPACE }
+    return { system: 'raftmesh', addresses: this.mesh.nodes.map(node => node.address), namespace: NAMESPACE, encryptionKey: this.secrets?.encryptionKey }
   }
 
   async leader (): Promise<NodeProcess> { return await this.mesh.leader(NAMESPACE) }
@@ -61,7 +61,10 @@ export class RaftmeshSystem implements System {
   }
 
   /** Returns the URL of the leader's HTTP gateway. Its node can then only be killed, not stopped. */
-  async httpUrl (): Promise<string> { return await (await this.#leadingMember()).call('serveHttp', null) }
+  async httpUrl (): Promise<string> {
+    const tls = this.secrets && { cert: this.secrets.tls.cert, key: this.secrets.tls.key }
+    return await (await this.#leadingMember()).call('serveHttp', { namespaces: [NAMESPACE], tls })
+  }
 
   /** Starts to sample the delay of the leader's event loop. Call the returned function to end it and get the result. */
   async watchLoopDelay (): Promise<() => Promise<LoopDelay>> {

@@ -1,9 +1,14 @@
 import { mkdtemp, rm } from 'node:fs/promises'
+import { request } from 'node:http'
+import { request as requestWithTls } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { setTimeout as pause } from 'node:timers/promises'
 import { findFreePorts } from '../../examples/shared/free-ports.js'
 import { ServerProcess } from './server-process.js'
+import type { IncomingMessage } from 'node:http'
+import type { Tls } from '../support/secrets.js'
 import type { PeerProgram } from './peers.js'
 import type { System } from './system.js'
 import type { ServerTarget } from './driver.js'
@@ -16,7 +21,7 @@ export interface ServerPlan {
   readonly name: string
   readonly client: string
   readonly peer: string
-  /** For a server that reports its status at a separate address. */
+  /** For a server that serves HTTP at a separate address. */
   readonly monitor: string
   readonly data: string
 }
@@ -25,6 +30,8 @@ export interface ServerPlan {
 export interface ServerKind extends Pick<System, 'sync'> {
   readonly name: ServerTarget['system']
   readonly program: PeerProgram
+  /** Undefined if the servers do not use TLS. */
+  readonly tls?: Tls
   readonly argumentsOf: (plan: ServerPlan, all: readonly ServerPlan[]) => string[]
   /** Returns the member that leads, or undefined if there is none yet. `all`: only if all members have caught up. */
   readonly findLeader: (members: readonly ServerMember[], all: boolean) => Promise<ServerMember | undefined>
@@ -33,12 +40,23 @@ export interface ServerKind extends Pick<System, 'sync'> {
 const MEMBERS = 3
 const STATUS_TIMEOUT_MS = 2_000
 
+/** `ca` is the certificate to trust. */
+export interface ServerRequest { readonly method?: string, readonly body?: string, readonly ca?: string, readonly signal?: AbortSignal }
+
+/** Returns the body of the response. Throws unless the status is 2xx. `fetch` has no option for a certificate to trust. */
+export async function callServer (url: string, { body, ...options }: ServerRequest = {}): Promise<string> {
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    (url.startsWith('https:') ? requestWithTls : request)(url, options, resolve).on('error', reject).end(body)
+  })
+  const received = await text(response)
+  if (Number(response.statusCode) >= 300) throw new Error(`${url} has responded with ${response.statusCode}: ${received}`)
+  return received
+}
+
 /** Returns the JSON with which a server responds. Undefined if it is not ready yet, or was killed. */
-export async function askServer<T> (url: string, request: RequestInit = {}): Promise<T | undefined> {
+export async function askServer<T> (url: string, options: ServerRequest = {}): Promise<T | undefined> {
   try {
-    const response = await fetch(url, { ...request, signal: AbortSignal.timeout(STATUS_TIMEOUT_MS) })
-    const body = await response.json() as T
-    return response.ok ? body : undefined
+    return JSON.parse(await callServer(url, { ...options, signal: AbortSignal.timeout(STATUS_TIMEOUT_MS) })) as T
   } catch {
     return undefined
   }
@@ -80,9 +98,11 @@ export class ServerCluster implements System {
   processes (): ServerProcess[] { return this.#members.map(({ process }) => process).filter(({ running }) => running) }
 
   async target (): Promise<ServerTarget> {
-    return { system: this.name, endpoints: this.#members.map(({ client }) => client), leader: (await this.#leader()).client }
+    const endpoints = this.#members.map(({ client }) => client)
+    return { system: this.name, endpoints, leader: (await this.#leader()).client, certFile: this.kind.tls?.certFile }
   }
 
+  async leader (): Promise<ServerMember> { return await this.#leader() }
   async leaderName (): Promise<string> { return (await this.#leader()).process.name }
 
   async killLeader (): Promise<number> { return await (await this.#leader()).process.kill() }

@@ -1,9 +1,9 @@
 package load
 
 import (
-	"crypto/rand"
+	"encoding/binary"
 	"fmt"
-	random "math/rand/v2"
+	"math/rand/v2"
 )
 
 // KeyOptions describes a load of keys. The keys and values are like those of bench/support/load.ts.
@@ -24,16 +24,15 @@ func Key(n int) string {
 
 // Scattered returns a function that gives the key of the nth request. It starts at a random key, and uses all keys, but not in order.
 func Scattered(keys int) func(n int) string {
-	first := random.IntN(keys)
+	first := rand.IntN(keys)
 	return func(n int) string { return Key((first + n) * 7919 % keys) }
 }
 
-// Values returns random values, which cannot be compressed.
-func Values(bytes int) [][]byte {
-	values := make([][]byte, 64)
-	for i := range values {
-		values[i] = make([]byte, bytes)
-		rand.Read(values[i])
+// Value returns a new random value. Each write needs its own, because a store can compress a small set of values that repeat.
+func Value(bytes int) []byte {
+	value := make([]byte, 0, bytes+8)
+	for len(value) < bytes {
+		value = binary.LittleEndian.AppendUint64(value, rand.Uint64())
 	}
-	return values
+	return value[:bytes]
 }

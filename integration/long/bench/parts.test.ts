@@ -51,7 +51,7 @@ it.runIf(hasGo && hasWrk()).each([undefined, 200])('the HTTP load at the rate %s
   await once(server, 'listening')
   await using paced = new GoProgram('HTTP load', buildHttpLoad(console.warn) ?? '')
   const load = { operation: 'read', keys: 10, valueBytes: 8, concurrency: 2, warmupMs: 0, measureMs: 500, rate } as const
-  const { operations, errors } = await measureHttp(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, ETCD_HTTP, load, paced)
+  const { operations, errors } = await measureHttp(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, ETCD_HTTP, load, { paced })
   expect(Object.keys(errors).sort()).toEqual(['HTTP 302', 'HTTP 503', 'a response without "kvs"'])
   expect(Math.abs(operations - errors['HTTP 503'])).toBeLessThanOrEqual(3)
 })

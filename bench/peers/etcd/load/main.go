@@ -3,6 +3,7 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 
@@ -16,6 +17,8 @@ const fillConcurrency = 256
 type target struct {
 	Endpoints []string
 	Leader    string
+	// CertFile has the certificate to trust. It is empty without TLS.
+	CertFile string
 }
 
 type lockOptions struct {
@@ -27,6 +30,7 @@ type lockOptions struct {
 // etcd has the clients of a cluster. They send to the leader, so that etcd need not forward requests, which gives its best results.
 type etcd struct {
 	target  target
+	tls     *tls.Config
 	clients []*clientv3.Client
 	probe   *probe
 	// observe ends the bystander, and returns its observation.
@@ -50,7 +54,11 @@ func main() {
 }
 
 func (e *etcd) open(target target) (any, error) {
-	e.target = target
+	trust, err := load.Trusting(target.CertFile)
+	if err != nil {
+		return nil, err
+	}
+	e.target, e.tls = target, trust
 	if err := e.connect(0); err != nil {
 		return nil, err
 	}
@@ -60,7 +68,7 @@ func (e *etcd) open(target target) (any, error) {
 // connect opens or closes clients until there are count of them.
 func (e *etcd) connect(count int) error {
 	for len(e.clients) < count {
-		client, err := clientv3.New(clientv3.Config{Endpoints: []string{e.target.Leader}})
+		client, err := clientv3.New(clientv3.Config{Endpoints: []string{e.target.Leader}, TLS: e.tls})
 		if err != nil {
 			return err
 		}
@@ -76,10 +84,9 @@ func (e *etcd) connect(count int) error {
 }
 
 func (e *etcd) fill(options load.KeyOptions) (any, error) {
-	values := texts(options.ValueBytes)
 	return nil, load.Each(options.Keys, fillConcurrency, func(n int) error {
 		return load.Within(func(ctx context.Context) error {
-			_, err := e.clients[0].Put(ctx, load.Key(n), values[n%len(values)])
+			_, err := e.clients[0].Put(ctx, load.Key(n), text(options.ValueBytes))
 			return err
 		})
 	})
@@ -89,11 +96,11 @@ func (e *etcd) measure(options load.KeyOptions) (any, error) {
 	if err := e.connect(max(1, options.Clients)); err != nil {
 		return nil, err
 	}
-	key, values := load.Scattered(options.Keys), texts(options.ValueBytes)
+	key := load.Scattered(options.Keys)
 	return load.Measure(options.Options, func(ctx context.Context, n, worker int) error {
 		client := e.clients[worker%len(e.clients)]
 		if options.Operation == "write" {
-			_, err := client.Put(ctx, key(n), values[n%len(values)])
+			_, err := client.Put(ctx, key(n), text(options.ValueBytes))
 			return err
 		}
 		response, err := client.Get(ctx, key(n))
@@ -134,10 +141,7 @@ func (e *etcd) locks(options lockOptions) (any, error) {
 	}), nil
 }
 
-// texts returns random values as strings, which the client takes.
-func texts(bytes int) (values []string) {
-	for _, value := range load.Values(bytes) {
-		values = append(values, string(value))
-	}
-	return values
+// text returns a random value as a string, which the client takes.
+func text(bytes int) string {
+	return string(load.Value(bytes))
 }

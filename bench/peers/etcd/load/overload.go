@@ -50,7 +50,7 @@ type observation struct {
 
 // silentClient returns a client that logs nothing, because its writes are expected to fail.
 func (e *etcd) silentClient() (*clientv3.Client, error) {
-	return clientv3.New(clientv3.Config{Endpoints: []string{e.target.Leader}, Logger: zap.NewNop()})
+	return clientv3.New(clientv3.Config{Endpoints: []string{e.target.Leader}, TLS: e.tls, Logger: zap.NewNop()})
 }
 
 func put(client *clientv3.Client, key, value string) error {
@@ -72,10 +72,10 @@ func (e *etcd) flood(options floodOptions) (any, error) {
 		mutex  sync.Mutex
 		calls  sync.WaitGroup
 	)
-	values, length, began := texts(options.ValueBytes), load.Milliseconds(options.Ms), time.Now()
+	length, began := load.Milliseconds(options.Ms), time.Now()
 	goesOn := func() bool { return time.Since(began) < length }
 	write := func(n int) {
-		err := put(client, load.Key(n%options.Keys), values[n%len(values)])
+		err := put(client, load.Key(n%options.Keys), text(options.ValueBytes))
 		inTime := goesOn()
 		mutex.Lock()
 		defer mutex.Unlock()

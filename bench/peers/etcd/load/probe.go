@@ -29,20 +29,19 @@ type probeOptions struct {
 
 func (e *etcd) startProbe(options probeOptions) (any, error) {
 	// This client knows all members, so that it goes on without the leader. It logs nothing, because writes are expected to fail.
-	client, err := clientv3.New(clientv3.Config{Endpoints: e.target.Endpoints, Logger: zap.NewNop()})
+	client, err := clientv3.New(clientv3.Config{Endpoints: e.target.Endpoints, TLS: e.tls, Logger: zap.NewNop()})
 	if err != nil {
 		return nil, err
 	}
 	acknowledged, ctx := make(chan write), client.Ctx()
 	e.probe = &probe{client, acknowledged}
-	value := texts(options.ValueBytes)[0]
 	go func() {
 		ticks := time.Tick(load.Milliseconds(options.EveryMs))
 		for n := 0; ctx.Err() == nil; n++ {
 			<-ticks
 			go func() {
 				began := wallTime()
-				if _, err := client.Put(ctx, fmt.Sprintf("probe/%d", n), value); err != nil {
+				if _, err := client.Put(ctx, fmt.Sprintf("probe/%d", n), text(options.ValueBytes)); err != nil {
 					return
 				}
 				select {

@@ -4,6 +4,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"encoding/base64"
 	"fmt"
 	"io"
 	"net/http"
@@ -17,10 +18,25 @@ type options struct {
 	load.Options
 	URL    string
 	Method string
-	// File has a line for each request: its path, a tab and its body.
+	// File has a line for each request: its path, and the parts of its body before and after the value, with tabs between them.
 	File string
+	// Value is the encoding of the value: none, bytes or base64.
+	Value      string
+	ValueBytes int
+	// CertFile has the certificate to trust.
+	CertFile string
 	// Expected is a text that the body of each response must contain.
 	Expected string
+}
+
+func (o options) randomValue() string {
+	switch o.Value {
+	case "bytes":
+		return string(load.Value(o.ValueBytes))
+	case "base64":
+		return base64.StdEncoding.EncodeToString(load.Value(o.ValueBytes))
+	}
+	return ""
 }
 
 func main() {
@@ -33,15 +49,20 @@ func measure(options options) (any, error) {
 		return nil, err
 	}
 	lines := strings.Split(string(text), "\n")
+	trust, err := load.Trusting(options.CertFile)
+	if err != nil {
+		return nil, err
+	}
 	// Each worker has a connection of its own.
 	transports := make([]*http.Transport, options.Concurrency)
 	for i := range transports {
-		transports[i] = &http.Transport{DisableCompression: true}
+		transports[i] = &http.Transport{DisableCompression: true, TLSClientConfig: trust}
 		defer transports[i].CloseIdleConnections()
 	}
 	expected := []byte(options.Expected)
 	return load.Measure(options.Options, func(ctx context.Context, n, worker int) error {
-		path, body, _ := strings.Cut(lines[n%len(lines)], "\t")
+		parts := strings.Split(lines[n%len(lines)], "\t")
+		path, body := parts[0], parts[1]+options.randomValue()+parts[2]
 		request, err := http.NewRequestWithContext(ctx, options.Method, options.URL+path, strings.NewReader(body))
 		if err != nil {
 			return err

@@ -20,6 +20,8 @@ const (
 type target struct {
 	Endpoints []string
 	Groups    int
+	// CertFile has the certificate to trust. It is empty without TLS.
+	CertFile string
 }
 
 var buckets []jetstream.KeyValue
@@ -30,10 +32,14 @@ func main() {
 
 // open creates the buckets. Each is used through a connection to its leader, so that NATS need not forward writes.
 func open(target target) (any, error) {
+	var settings []nats.Option
+	if target.CertFile != "" {
+		settings = append(settings, nats.RootCAs(target.CertFile))
+	}
 	servers := map[string]jetstream.JetStream{}
 	var creator jetstream.JetStream
 	for _, endpoint := range target.Endpoints {
-		connection, err := nats.Connect(endpoint)
+		connection, err := nats.Connect(endpoint, settings...)
 		if err != nil {
 			return nil, err
 		}
@@ -66,9 +72,9 @@ func open(target target) (any, error) {
 
 // measure writes to the buckets in turn.
 func measure(options load.KeyOptions) (any, error) {
-	key, values := load.Scattered(options.Keys), load.Values(options.ValueBytes)
+	key := load.Scattered(options.Keys)
 	return load.Measure(options.Options, func(ctx context.Context, n, _ int) error {
-		_, err := buckets[n%len(buckets)].Put(ctx, key(n), values[n%len(values)])
+		_, err := buckets[n%len(buckets)].Put(ctx, key(n), load.Value(options.ValueBytes))
 		return err
 	}), nil
 }
