@@ -79,8 +79,10 @@ const LOADS: readonly Load[] = [
 ]
 /** A load uses fewer keys if their values would be more than this. */
 const MAX_DATA_BYTES = 64 << 20
-/** Time at the start of a measurement that is not counted. wrk counts all of its time. */
+/** Time at the start of a measurement that is not counted. */
 const SETTLE_MS = 200
+/** The same for HTTP. Each measurement opens new connections, and wrk spins during their TLS handshakes. */
+const HTTP_SETTLE_MS = 1_000
 /** Pause before each measurement. The system that was measured before may still be tidying its store. */
 const REST_MS = 300
 
@@ -130,7 +132,7 @@ async function compare (
     }
     return runs
   }
-  const timing = { warmupMs: SETTLE_MS, measureMs: options.seconds * 1_000 }
+  const timing = { warmupMs: http ? HTTP_SETTLE_MS : SETTLE_MS, measureMs: options.seconds * 1_000 }
   // For each load, because each runs other code, which V8 compiles only after some thousand calls.
   const warmups: CallerRun[][] = []
   for (const measureMs of warmupTurns(options.callersWarmupSeconds)) warmups.push(await inTurns('warm-up', { warmupMs: 0, measureMs }))
@@ -162,14 +164,14 @@ async function observe (
 ): Promise<CallerRun> {
   const endUsage = await watchUsage([...system.processes(), ...loader === undefined ? [] : [{ name: 'load', pid: loader.pid }]], { peaks: true })
   const endLoop = await watchLoop?.()
-  const { wrkCpuSeconds, ...measurement } = await measure()
+  const { wrk, ...measurement } = await measure()
   const loopDelay = await endLoop?.()
   const { load: loaderUsage, ...memberUsage } = await endUsage()
   const usage = Object.values(memberUsage)
   const largest = (kind: 'peak' | 'peakRss'): number => Math.max(...usage.map(each => each[kind]))
-  // The CPU time includes the requests at the start that are not counted. wrk counts all.
-  const requests = measurement.operations + (wrkCpuSeconds === undefined ? measurement.perSecond * warmupMs / 1_000 : 0)
+  // The CPU time includes the requests at the start that are not counted.
+  const requests = wrk?.requests ?? measurement.operations + measurement.perSecond * warmupMs / 1_000
   const members = 1e6 * usage.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0) / requests
-  const load = 1e6 * (wrkCpuSeconds ?? loaderUsage?.cpuSeconds ?? NaN) / requests
+  const load = 1e6 * (wrk === undefined ? (loaderUsage?.cpuSeconds ?? NaN) / requests : wrk.cpuSeconds / measurement.operations)
   return { ...measurement, loopDelay, cpu: { members, load, total: members + load }, peakRss: largest('peakRss'), peak: largest('peak') }
 }

@@ -31,14 +31,16 @@ export interface HttpClient {
   readonly certFile?: string
 }
 
-/** wrk reports its own CPU time, because its process has ended before anyone else can read it. */
-export interface HttpMeasurement extends Measurement { readonly wrkCpuSeconds?: number }
+export interface HttpMeasurement extends Measurement {
+  /** `requests` includes those of the warm-up. `cpuSeconds` is wrk's own CPU time after the warm-up. */
+  readonly wrk?: { readonly requests: number, readonly cpuSeconds: number }
+}
 
 export function hasWrk (): boolean { return spawnSync('wrk', ['--version']).error === undefined }
 
 /** Measures with `concurrency` connections. */
 export async function measureHttp (url: string, api: HttpApi, options: LoadOptions, { paced, certFile }: HttpClient = {}): Promise<HttpMeasurement> {
-  const { operation, keys, valueBytes, concurrency, measureMs, rate } = options
+  const { operation, keys, valueBytes, concurrency, warmupMs, measureMs, rate } = options
   const { method, request, value = 'none', expected = '' } = api[operation]
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-bench-http-'))
   try {
@@ -54,9 +56,9 @@ export async function measureHttp (url: string, api: HttpApi, options: LoadOptio
     }
     // wrk takes only whole seconds.
     const { stdout } = await promisify(execFile)('wrk', [
-      '--threads', '1', '--connections', String(concurrency), '--duration', `${Math.ceil(measureMs / 1_000)}s`,
+      '--threads', '1', '--connections', String(concurrency), '--duration', `${Math.ceil((warmupMs + measureMs) / 1_000)}s`,
       '--timeout', `${REQUEST_TIMEOUT_MS / 1_000}s`, '--script', sourcePath('peers/load/wrk.lua'), url,
-      '--', method, file, value, String(valueBytes), expected
+      '--', method, file, value, String(valueBytes), String(warmupMs / 1_000), expected
     ])
     return JSON.parse(stdout.trim().split('\n').at(-1) ?? '') as HttpMeasurement
   } finally {

@@ -1,12 +1,20 @@
 -- Makes wrk send the requests of a file in turn, check each response, and print the result as a line of JSON.
--- Arguments: the method, the file, the encoding of the value (none, bytes or base64), its size, and a text that each response must contain.
+-- Arguments: the method, the file, the encoding of the value (none, bytes or base64), its size, the seconds at the start that do not count,
+-- and a text that each response must contain.
 -- A line of the file has a path, and the parts of the body before and after the value, with tabs between them.
 local ffi = require("ffi")
+ffi.cdef("struct timeval { long seconds, micros; }; int gettimeofday(struct timeval *time, void *zone);")
 local BASE64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
 
-local threads, heads, tails, position, expected, randomValue = {}, {}, {}, 0, "", nil
+local threads, heads, tails, position, countsFrom, expected, randomValue = {}, {}, {}, 0, 0, "", nil
 -- Global, so that done() can read them from the thread.
-failures, cpuAtStart = {}, 0
+failures, operations, warmup, cpuAtStart = {}, 0, 0, nil
+
+local time = ffi.new("struct timeval")
+local function now()
+  ffi.C.gettimeofday(time, nil)
+  return tonumber(time.seconds) + tonumber(time.micros) / 1e6
+end
 
 -- Returns a function that gives a new random value for each call.
 local function randomValues(encoding, bytes)
@@ -29,7 +37,7 @@ function setup(thread)
 end
 
 function init(args)
-  randomValue, expected = randomValues(args[3], tonumber(args[4])), args[5] or ""
+  randomValue, expected = randomValues(args[3], tonumber(args[4])), args[6] or ""
   local sample = randomValue()
   for line in io.lines(args[2]) do
     local path, before, after = line:match("^(.-)\t(.-)\t(.*)$")
@@ -38,7 +46,8 @@ function init(args)
     table.insert(heads, whole:sub(1, #whole - #sample - #after))
     table.insert(tails, after)
   end
-  cpuAtStart = os.clock()
+  warmup = tonumber(args[5])
+  countsFrom = now() + warmup
 end
 
 function request()
@@ -53,20 +62,25 @@ function response(status, _, body)
   elseif not (body or ""):find(expected, 1, true) then
     failure = "a response without " .. expected
   end
-  if failure then failures[failure] = (failures[failure] or 0) + 1 end
+  if failure then
+    failures[failure] = (failures[failure] or 0) + 1
+  elseif cpuAtStart or now() >= countsFrom then
+    cpuAtStart = cpuAtStart or os.clock()
+    operations = operations + 1
+  end
 end
 
 function done(summary, latency)
-  local errors, failed = {}, 0
-  for failure, count in pairs(threads[1]:get("failures")) do
+  local thread, errors = threads[1], {}
+  for failure, count in pairs(thread:get("failures")) do
     table.insert(errors, string.format("%q:%d", failure, count))
-    failed = failed + count
   end
   for _, kind in ipairs({ "connect", "read", "write", "timeout" }) do
     if summary.errors[kind] > 0 then table.insert(errors, string.format('"socket error: %s":%d', kind, summary.errors[kind])) end
   end
-  local operations, seconds = summary.requests - failed, summary.duration / 1e6
-  print(string.format('{"operations":%d,"seconds":%f,"perSecond":%f,"p50":%f,"p99":%f,"max":%f,"wrkCpuSeconds":%f,"errors":{%s}}',
+  local operations, seconds = thread:get("operations"), summary.duration / 1e6 - thread:get("warmup")
+  local cpuSeconds = os.clock() - (thread:get("cpuAtStart") or os.clock())
+  print(string.format('{"operations":%d,"seconds":%f,"perSecond":%f,"p50":%f,"p99":%f,"max":%f,"wrk":{"requests":%d,"cpuSeconds":%f},"errors":{%s}}',
     operations, seconds, operations / seconds, latency:percentile(50) / 1e3, latency:percentile(99) / 1e3, latency.max / 1e3,
-    os.clock() - threads[1]:get("cpuAtStart"), table.concat(errors, ",")))
+    summary.requests, cpuSeconds, table.concat(errors, ",")))
 end
