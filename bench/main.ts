@@ -47,7 +47,7 @@ async function run (options: BenchOptions): Promise<void> {
   const key = options.key ? 'with a key and TLS' : 'without a key or TLS'
   const method = `median of ${options.rounds} × ${options.seconds} s, ${machine.cores} cores, fsync on, ${key}`
   const setting = `${machine.cores} cores for everything, ${key}`
-  if (options.plain) say('"plain" is this tree without a key or TLS')
+  if (options.plain && options.parts.some(part => ['callers', 'locks', 'growth'].includes(part))) say('"plain" is this tree without a key or TLS')
   const callers = options.parts.includes('callers') ? await compareCallers(options, say) : []
   if (callers.length > 0) console.log(`\nIndependent callers, values of ${options.valueBytes} B, ${method}\n\n${callersReport(callers)}\n`)
   const bench = new Bench(options, results, say)

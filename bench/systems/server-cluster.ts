@@ -85,7 +85,7 @@ export class ServerCluster implements System {
   static async start (kind: ServerKind): Promise<ServerCluster> {
     const system = new ServerCluster(kind, await mkdtemp(join(tmpdir(), `raftmesh-bench-${kind.name}-`)), await findFreePorts())
     try {
-      await system.#leader()
+      await system.leader()
       return system
     } catch (error) {
       await system[Symbol.asyncDispose]()
@@ -99,21 +99,20 @@ export class ServerCluster implements System {
 
   async target (): Promise<ServerTarget> {
     const endpoints = this.#members.map(({ client }) => client)
-    return { system: this.name, endpoints, leader: (await this.#leader()).client, certFile: this.kind.tls?.certFile }
+    return { system: this.name, endpoints, leader: (await this.leader()).client, certFile: this.kind.tls?.certFile }
   }
 
-  async leader (): Promise<ServerMember> { return await this.#leader() }
-  async leaderName (): Promise<string> { return (await this.#leader()).process.name }
+  async leaderName (): Promise<string> { return (await this.leader()).process.name }
 
-  async killLeader (): Promise<number> { return await (await this.#leader()).process.kill() }
+  async killLeader (): Promise<number> { return await (await this.leader()).process.kill() }
 
   async heal (): Promise<void> {
     for (const { process } of this.#members) process.restart()
-    await this.#leader(true)
+    await this.leader(true)
   }
 
   /** Asks the members which of them leads, until one does. These servers do not report that they are ready. */
-  async #leader (all = false): Promise<ServerMember> {
+  async leader (all = false): Promise<ServerMember> {
     for (let attempt = 0; attempt < 300; attempt++) {
       const leader = await this.kind.findLeader(this.#members, all)
       if (leader !== undefined) return leader
