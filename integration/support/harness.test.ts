@@ -2,10 +2,12 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { rm } from 'node:fs/promises'
 import { createInterface } from 'node:readline'
+import { brotliCompressSync, constants } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
 import { canSyncAlways } from '../../bench/systems/peers.js'
 import { measure } from '../../bench/support/measure.js'
 import { parseOptions, UsageError } from '../../bench/support/options.js'
+import { randomValue } from '../../bench/support/random-value.js'
 import { Mesh } from '../../test/support/mesh.js'
 import { programPath } from '../../test/support/program.js'
 import { percentile, table } from '../../test/support/table.js'
@@ -119,6 +121,24 @@ describe('the benchmark', () => {
     for (const bad of [['--seconds', '0'], ['--concurrency', '1,x'], ['--only', 'naps'], ['--peers', 'zookeeper'], ['--nonsense'], ['extra']]) {
       expect(() => parseOptions(bad), bad.join(' ')).toThrow(UsageError)
     }
+  })
+
+  it('compares with raftmesh without a key only if it has --key', () => {
+    expect(parseOptions([])).toMatchObject({ key: false, plain: false })
+    expect(parseOptions(['--key'])).toMatchObject({ key: true, plain: true })
+    expect(parseOptions(['--key', '--peers', 'etcd'])).toMatchObject({ key: true, plain: false })
+    expect(() => parseOptions(['--peers', 'plain'])).toThrow('--peers plain needs --key')
+  })
+
+  it.each(['namespaces', 'pool', 'planner', 'distance', 'mesh'])('refuses --key for the part %s', part => {
+    expect(() => parseOptions(['--key', '--only', 'locks', '--only', part])).toThrow(`--key does not work with --only ${part}`)
+  })
+
+  it.each([16, 256, 100_000])('has values of %i bytes that cannot be compressed together', bytes => {
+    const count = Math.ceil(500_000 / bytes)
+    const all = Buffer.concat(Array.from({ length: count }, () => randomValue(bytes)))
+    expect(all).toHaveLength(count * bytes)
+    expect(brotliCompressSync(all, { params: { [constants.BROTLI_PARAM_QUALITY]: 4 } }).length).toBeGreaterThanOrEqual(all.length)
   })
 
   it('takes only a nats-server that can sync each write', () => {

@@ -4,11 +4,13 @@ import { readFile, rm } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { gzipSync } from 'node:zlib'
 import { expect, it, onTestFinished } from 'vitest'
 import { GoProgram } from '../../../bench/support/go-program.js'
 import { hasWrk, measureHttp } from '../../../bench/support/http-load.js'
 import { ETCD_HTTP } from '../../../bench/systems/etcd-system.js'
 import { buildHttpLoad } from '../../../bench/systems/peers.js'
+import { RAFTMESH_HTTP } from '../../../bench/systems/raftmesh-system.js'
 import { root } from '../../api/linked-project.js'
 import { hasGo } from '../../support/go.js'
 import type { CallerResult } from '../../../bench/scenarios/callers.js'
@@ -24,6 +26,7 @@ interface Report {
   readonly callers: CallerResult[]
   readonly groups: GroupsResult[]
   readonly growth: GrowthResult
+  readonly locks: RecipeResult[]
   readonly overload: OverloadResult[]
   readonly queues: RecipeResult[]
 }
@@ -54,6 +57,41 @@ it.runIf(hasGo && hasWrk()).each([undefined, 200])('the HTTP load at the rate %s
   const { operations, errors } = await measureHttp(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, ETCD_HTTP, load, { paced })
   expect(Object.keys(errors).sort()).toEqual(['HTTP 302', 'HTTP 503', 'a response without "kvs"'])
   expect(Math.abs(operations - errors['HTTP 503'])).toBeLessThanOrEqual(3)
+})
+
+it.runIf(hasGo && hasWrk()).each([
+  ['raftmesh', undefined], ['raftmesh', 200], ['etcd', undefined], ['etcd', 200]
+] as const)('the HTTP load of %s at the rate %s sends a new random value in each request', async (system, rate) => {
+  const bodies: Buffer[] = []
+  const server = createServer((request, response) => {
+    const chunks: Buffer[] = []
+    request.on('data', (chunk: Buffer) => chunks.push(chunk)).on('end', () => {
+      bodies.push(Buffer.concat(chunks))
+      response.end()
+    })
+  }).listen(0, '127.0.0.1')
+  onTestFinished(() => { server.close() })
+  await once(server, 'listening')
+  await using paced = new GoProgram('HTTP load', buildHttpLoad(console.warn) ?? '')
+  const load = { operation: 'write', keys: 10, valueBytes: 256, concurrency: 2, warmupMs: 0, measureMs: 500, rate } as const
+  await measureHttp(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, system === 'etcd' ? ETCD_HTTP : RAFTMESH_HTTP, load, { paced })
+  const values = system === 'etcd' ? bodies.map(body => Buffer.from((JSON.parse(String(body)) as { value: string }).value, 'base64')) : bodies
+  expect(values.length).toBeGreaterThan(load.keys)
+  expect(new Set(values.map(({ length }) => length))).toEqual(new Set([load.valueBytes]))
+  expect(gzipSync(Buffer.concat(values)).length).toBeGreaterThan(values.length * load.valueBytes)
+})
+
+it('with --key, the parts callers and locks also measure raftmesh without a key', async () => {
+  const { callers, locks } = await bench('--key', '--only', 'callers', '--only', 'locks', '--load', 'PUT|one request at a time: reads|^1$')
+  expect([callers.length, locks.length]).toEqual([hasWrk() ? 2 : 1, 1])
+  for (const { load, systems } of [...callers, ...locks]) {
+    expect(systems.map(({ name }) => name.split(' ')[0]), load).toEqual(['raftmesh', 'plain', ...hasGo ? ['etcd'] : []])
+    for (const { name, rounds } of systems) expect(rounds[0], `${load}, ${name}`).toBeGreaterThan(0)
+  }
+  for (const { name, errors, cpu } of callers.flatMap(({ systems }) => systems)) {
+    expect(errors, name).toEqual({})
+    if (process.platform === 'linux') expect(Math.min(cpu.members, cpu.load), name).toBeGreaterThan(0)
+  }
 })
 
 it('the part callers measures each load at its maximum and at half that of the slowest system', async () => {
