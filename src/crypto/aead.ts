@@ -3,12 +3,15 @@ import { allocateShared, asPlainBytes } from '../base/bytes.js'
 import { writeU32, writeU64 } from '../base/codec.js'
 import { free } from '../base/memory/free.js'
 import { writeHmac } from './hmac.js'
+import type { Cipher, Decipher } from 'node:crypto'
 
 const ALGORITHM = 'aes-256-gcm'
 const COUNTER_NONCE_BYTES = 12
 const CONTENT_NONCE_BYTES = 16
 /** Bytes that sealing adds to a text. */
 export const TAG_BYTES = 16
+/** A longer text passes the cipher in slices. Node returns each in new memory, and only small blocks of that are reused at once. */
+const SLICE_BYTES = 96 * 1024
 const OPEN_OPTIONS = { authTagLength: TAG_BYTES }
 
 /** Sealed bytes cannot be opened: they were sealed with another key or other associated data, or were changed since. */
@@ -46,26 +49,34 @@ export class Sealer {
 
 /**
  * Seals with AES-256-GCM and a counter as the nonce. The caller must never use a counter twice with one key. A second use would reveal both
- * texts, and would let an attacker forge others (Joux 2006). Returns the ciphertext, followed by the tag. They may share
- * their buffer; see `allocateShared`.
+ * texts, and would let an attacker forge others (Joux 2006). Returns the ciphertext, followed by the tag.
  *
+ * @param allocate - returns the memory for the result
  * @throws SealError if the counter is not a safe integer of 0 or more
  */
-export function sealAt (key: Uint8Array, counter: number, plain: Uint8Array, associated: Uint8Array): Uint8Array {
+export function sealAt (key: Uint8Array, counter: number, plain: Uint8Array, associated: Uint8Array, allocate = allocateShared): Uint8Array {
   const nonce = counterNonce(counter)
-  return sealInto(allocateShared(plain.length + TAG_BYTES), key, nonce, plain, associated)
+  return sealInto(allocate(plain.length + TAG_BYTES), key, nonce, plain, associated)
 }
 
 /** Fills the end of `out` with the ciphertext and the tag, and returns `out`. */
 function sealInto (out: Uint8Array, key: Uint8Array, nonce: Uint8Array, plain: Uint8Array, associated: Uint8Array): Uint8Array {
   const cipher = createCipheriv(ALGORITHM, key, nonce)
   cipher.setAAD(associated)
-  const body = cipher.update(plain)
-  cipher.final()
   const tagStart = out.length - TAG_BYTES
-  out.set(body, tagStart - plain.length)
+  pass(cipher, plain, out, tagStart - plain.length)
+  cipher.final()
   out.set(cipher.getAuthTag(), tagStart)
-  free(body)
+  return out
+}
+
+/** Passes the input through the cipher, into `out` from `start` on. `out` may be the input itself. */
+function pass (cipher: Cipher | Decipher, input: Uint8Array, out: Uint8Array, start: number): Uint8Array {
+  for (let at = 0; at < input.length; at += SLICE_BYTES) {
+    const slice = cipher.update(input.length > SLICE_BYTES ? input.subarray(at, at + SLICE_BYTES) : input)
+    out.set(slice, start + at)
+    free(slice)
+  }
   return out
 }
 
@@ -74,21 +85,23 @@ function sealInto (out: Uint8Array, key: Uint8Array, nonce: Uint8Array, plain: U
  *
  * @throws SealError
  */
-export function openAt (key: Uint8Array, counter: number, sealed: Uint8Array, associated: Uint8Array): Uint8Array {
-  return openSealed(key, counterNonce(counter), sealed, associated)
+export function openAt (key: Uint8Array, counter: number, sealed: Uint8Array, associated: Uint8Array, inPlace = false): Uint8Array {
+  return openSealed(key, counterNonce(counter), sealed, associated, inPlace)
 }
 
 /**
  * Opens a text that was sealed with the same key, nonce and associated data.
  *
+ * @param inPlace - whether the text takes the place of the ciphertext. After an error, `sealed` must then not be read any more
  * @throws SealError
  */
-export function openSealed (key: Uint8Array, nonce: Uint8Array, sealed: Uint8Array, associated: Uint8Array): Uint8Array {
+export function openSealed (key: Uint8Array, nonce: Uint8Array, sealed: Uint8Array, associated: Uint8Array, inPlace = false): Uint8Array {
   if (sealed.length < TAG_BYTES) throw new SealError(`sealed data has at least ${TAG_BYTES} bytes, not ${sealed.length}`)
   const decipher = createDecipheriv(ALGORITHM, key, nonce, OPEN_OPTIONS)
   decipher.setAAD(associated)
   decipher.setAuthTag(sealed.subarray(sealed.length - TAG_BYTES))
-  const plain = decipher.update(sealed.subarray(0, sealed.length - TAG_BYTES))
+  const body = sealed.subarray(0, sealed.length - TAG_BYTES)
+  const plain = inPlace ? pass(decipher, body, body, 0) : decipher.update(body)
   try {
     decipher.final()
   } catch (error) {

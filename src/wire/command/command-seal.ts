@@ -1,7 +1,7 @@
 import { MalformedFrameError } from '../../errors.js'
 import { decodeCommandFrame } from './commands.js'
 import { CommandFrame } from './pb/command.js'
-import { freeBoxes, StreamSeal } from '../stream/stream-seal.js'
+import { releaseBoxes, StreamSeal } from '../stream/stream-seal.js'
 import { encodeFrame } from '../stream/writer.js'
 import type { EncryptionKey } from '../../crypto/index.js'
 import type { Request, Response, Sealed, SealedCommands } from './pb/command.js'
@@ -76,7 +76,7 @@ export class CommandFrameBuilder {
     }
     const { requests, responses, cancels } = this.#unsealed
     const frame = encodeFrame(CommandFrame.codec(), { requests, responses, cancels, sealed: { boxes, refusals } })
-    freeBoxes(boxes)
+    releaseBoxes()
     return frame
   }
 }

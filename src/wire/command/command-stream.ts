@@ -1,5 +1,4 @@
 import { unshared } from '../../base/bytes.js'
-import { freeIfMarked } from '../../base/memory/free.js'
 import {
   BusyError, ClosedError, MalformedFrameError, ProtocolVersionError, RaftMeshError, TooLargeError, UnknownOutcomeError, asError
 } from '../../errors.js'
@@ -112,8 +111,6 @@ export class CommandStream {
     }
     this.#serve(frame, undefined)
     for (const box of frame.sealed?.boxes ?? []) this.#onBox(box)
-    // The requests of sealed boxes have buffers of their own by now.
-    if (frame.sealed !== undefined && frame.requests.length === 0) freeIfMarked(bytes)
   }
 
   #onHello (openerSalt: Uint8Array | undefined): void {

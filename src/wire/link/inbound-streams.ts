@@ -1,4 +1,3 @@
-import { freeIfMarked } from '../../base/memory/free.js'
 import { hex } from '../../base/bytes.js'
 import {
   BusyError, EncryptionKeyError, ForeignClusterError, MalformedFrameError, ProtocolVersionError, UnavailableError
@@ -127,8 +126,6 @@ export class InboundStreams {
     if (inbound.lane === undefined) this.#onHello(inbound, frame)
     else if (inbound.receiver !== undefined) this.#onSnapshotFrame(inbound, inbound.receiver, frame)
     else this.host.onFrame(frame, inbound.peer, inbound.seal)
-    // The contents of sealed boxes have buffers of their own by now.
-    if (frame.sealed !== undefined && frame.batches.length === 0 && frame.chunk === undefined) freeIfMarked(bytes)
   }
 
   /**

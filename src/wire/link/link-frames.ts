@@ -2,7 +2,7 @@ import { MalformedFrameError } from '../../errors.js'
 import { decodeConfiguration, encodeConfiguration } from '../../raft/configuration.js'
 import { checkedIncarnation, incarnationOf, memberId } from './member-id.js'
 import { checkedInteger, decoding } from '../stream/checks.js'
-import { checkKeyId, checkSalt, freeBoxes } from '../stream/stream-seal.js'
+import { checkKeyId, checkSalt, releaseBoxes } from '../stream/stream-seal.js'
 import { LinkFrame } from './pb/transport.js'
 import { encodeFrame } from '../stream/writer.js'
 import type { Offer, SealedBox } from './pb/transport.js'
@@ -39,11 +39,11 @@ export function encodeHello (lane: Lane, major = MAJOR, minor = MINOR, salt?: Ui
   return encodeFrame(LinkFrame.codec(), { batches: [], hello: { major, minor, lane: lanes.indexOf(lane) + 1, salt } })
 }
 
-/** Frees large boxes, when it has copied them. */
+/** The boxes must not be used afterwards. */
 export function encodeBatches (batches: readonly Batch[], boxes: readonly SealedBox[] = []): Uint8Array {
   const sealed = boxes.length > 0 ? { boxes: boxes as SealedBox[] } : undefined
   const frame = encodeFrame(LinkFrame.codec(), { batches: batches as Batch[], sealed })
-  freeBoxes(boxes)
+  if (sealed !== undefined) releaseBoxes()
   return frame
 }
 

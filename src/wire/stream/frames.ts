@@ -3,7 +3,7 @@ import { isBytes } from '../../base/realms.js'
 import { isPaddedVarint, readVarint, varintEnd, varintSize, writeVarint } from '../../base/varint.js'
 import { allocateShared, asPlainBytes } from '../../base/bytes.js'
 import { MalformedFrameError } from '../../errors.js'
-import { freeIfMarked, markFreeable, withoutHeader } from '../../base/memory/free.js'
+import { freeIfMarked, isWorthFreeing } from '../../base/memory/free.js'
 
 /** Default for the maximum size of a frame. Large enough for a log entry with the largest command, which has 4 MiB. */
 export const DEFAULT_MAX_FRAME_BYTES = 8 * 1024 * 1024
@@ -33,6 +33,12 @@ function decodeLength (bytes: Uint8Array, start: number): number | undefined {
   return readVarint(bytes, start, end)
 }
 
+/** The buffers in which a decoder has joined the parts of large frames. */
+const joined = new WeakSet<ArrayBufferLike>()
+
+/** Returns whether a large part of a decoded frame may be overwritten. A transport may still use the memory of other frames. */
+export const isOwnedPart = (part: Uint8Array): boolean => part.length >= LARGE_FRAME_BYTES && joined.has(part.buffer)
+
 /** Splits the data of a stream into frames. A frame that is too long is refused as soon as its length has been read. */
 export class FrameDecoder {
   /** The beginning of a frame whose end has not arrived. Joining the parts at every read would take quadratic time. */
@@ -47,8 +53,8 @@ export class FrameDecoder {
   constructor (readonly maxFrameBytes: number) {}
 
   /**
-   * Returns the frames that `data` completes, without empty ones. They may be views of `data`, so copy what must be kept. A large
-   * frame that is alone in its buffer is marked as freeable. Throws MalformedFrameError. The decoder cannot be used after that.
+   * Returns the frames that `data` completes, without empty ones. They may be views of `data`, so copy what must be kept. Throws
+   * MalformedFrameError. The decoder cannot be used after that.
    */
   * decode (data: Uint8Array | Uint8ArrayList): Generator<Uint8Array> {
     const bytes = this.#withIncomplete(data)
@@ -70,9 +76,8 @@ export class FrameDecoder {
         this.#keep(bytes, at, end - bytes.byteLength)
         return
       }
-      const isAlone = at === 0 && end === bytes.byteLength
       at = end
-      if (length > 0) yield isAlone ? withoutHeader(bytes, start) : bytes.subarray(start, end)
+      if (length > 0) yield bytes.subarray(start, end)
     }
   }
 
@@ -86,10 +91,11 @@ export class FrameDecoder {
     this.#held += data.byteLength
     if (this.#held < this.#needed) return undefined
     const bytes = asPlainBytes(Buffer.concat(this.#parts))
+    if (isWorthFreeing(bytes)) joined.add(bytes.buffer)
     for (const part of this.#parts) freeIfMarked(part)
     this.#parts = []
     this.#held = 0
-    return markFreeable(bytes)
+    return bytes
   }
 
   #keep (bytes: Uint8Array, at: number, missing: number): void {

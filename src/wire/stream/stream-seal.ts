@@ -1,8 +1,9 @@
 import { encodeFields, openAt, sealAt, SealError } from '../../crypto/index.js'
 import { MalformedFrameError } from '../../errors.js'
 import { BrokenSealError } from './errors.js'
-import { equalBytes, hex } from '../../base/bytes.js'
-import { free } from '../../base/memory/free.js'
+import { allocateShared, equalBytes, hex } from '../../base/bytes.js'
+import { Arena } from '../../base/memory/arena.js'
+import { isOwnedPart, LARGE_FRAME_BYTES } from './frames.js'
 import { freeFrame } from './writer.js'
 import type { EncryptionKey } from '../../crypto/index.js'
 
@@ -36,6 +37,13 @@ interface DerivedKey {
 
 const NO_CONTEXT = new Uint8Array(0)
 
+/** Holds large boxes until they are copied into their frame. */
+const largeBoxes = new Arena(3 * 1024 * 1024)
+const allocateBox = (length: number): Uint8Array => length < LARGE_FRAME_BYTES ? allocateShared(length) : largeBoxes.allocate(length)
+
+/** Call it when all sealed boxes have been copied into their frame. Their memory is then used again. */
+export function releaseBoxes (): void { largeBoxes.clear() }
+
 /**
  * Seals and opens the data of all namespaces on one stream. The keys are derived from the namespace's key, the salts and peer ids
  * of both sides, and the direction. So data that was sealed for another stream or the other direction cannot be opened, even if
@@ -58,17 +66,20 @@ export class StreamSeal {
 
   /**
    * Seals a frame of `encodeFrame`, and frees it if it is large. `context` is other data, such as a cluster id, that is sent unencrypted
-   * with the box but must not be changed. Call {@link freeBoxes} when the box has been copied into a frame.
+   * with the box but must not be changed. The box is valid until {@link releaseBoxes}.
    */
   seal (namespace: string, key: EncryptionKey, frame: Uint8Array, context: Uint8Array = NO_CONTEXT): Box {
     const { key: derived, keyId, counter, associated } = this.#out.of(namespace, key, context)
     const sequence = counter.next++
-    const sealed = sealAt(derived, sequence, frame, associated)
+    const sealed = sealAt(derived, sequence, frame, associated, allocateBox)
     freeFrame(frame)
     return { keyId, sequence, sealed }
   }
 
-  /** Opens a box. Throws {@link BrokenSealError} if it is broken, repeated or out of order. The stream must then be closed. */
+  /**
+   * Opens a box, which may overwrite it. Throws {@link BrokenSealError} if it is broken, repeated or out of order. The stream must then be
+   * closed.
+   */
   open (namespace: string, key: EncryptionKey, box: Box, context: Uint8Array = NO_CONTEXT): Uint8Array {
     const { key: derived, counter, associated } = this.#in.of(namespace, key, context)
     if (box.sequence < counter.next) {
@@ -76,7 +87,7 @@ export class StreamSeal {
         `sealed box ${box.sequence} of ${namespace} arrived after box ${counter.next - 1}: it is repeated or out of order`)
     }
     try {
-      const text = openAt(derived, box.sequence, box.sealed, associated)
+      const text = openAt(derived, box.sequence, box.sealed, associated, isOwnedPart(box.sealed))
       counter.next = box.sequence + 1
       return text
     } catch (err) {
@@ -128,8 +139,6 @@ export function checkSalt (salt: Uint8Array): Uint8Array {
   if (salt.byteLength !== SALT_BYTES) throw new MalformedFrameError(`a salt has ${salt.byteLength} bytes, expected ${SALT_BYTES}`)
   return salt.slice()
 }
-
-export function freeBoxes (boxes: readonly Box[]): void { for (const { sealed } of boxes) free(sealed) }
 
 export function checkKeyId (id: Uint8Array): Uint8Array {
   if (id.byteLength !== KEY_ID_BYTES) throw new MalformedFrameError(`a key id has ${id.byteLength} bytes, expected ${KEY_ID_BYTES}`)

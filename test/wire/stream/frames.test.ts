@@ -3,7 +3,7 @@ import { Uint8ArrayList } from 'uint8arraylist'
 import { describe, expect, it } from 'vitest'
 import { varintSize } from '../../../src/base/varint.js'
 import { MalformedFrameError } from '../../../src/errors.js'
-import { freeIfMarked, markFreeable } from '../../../src/base/memory/free.js'
+import { markFreeable } from '../../../src/base/memory/free.js'
 import { FrameDecoder, joinFrames, packFrames } from '../../../src/wire/stream/frames.js'
 
 /** Decodes the bytes in pieces of these sizes. */
@@ -27,15 +27,6 @@ describe('parts of a frame that were marked as freeable', () => {
     const [decoder, parts] = [new FrameDecoder(1 << 20), threeParts()]
     expect(parts.flatMap(part => [...decoder.decode(part)])).toEqual(sent)
     expect(parts.map(part => part.length)).toEqual([10_000, 0, 0])
-  })
-
-  it('make a frame that may be freed, unless it shares its buffer with another one', () => {
-    const large = new Uint8Array(20_000).fill(1)
-    const freed = (...frames: Uint8Array[]): boolean[] => read(joinFrames(frames), [15_000]).map(freeIfMarked)
-    expect(freed(large)).toEqual([true])
-    expect(freed(large, Uint8Array.of(2))).toEqual([false, false])
-    // The second one is joined anew, from a copy of its beginning.
-    expect(freed(large, large)).toEqual([false, true])
   })
 
   it('are kept if they came in a list', () => {

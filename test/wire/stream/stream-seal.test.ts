@@ -1,9 +1,11 @@
+import { randomBytes } from 'node:crypto'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { MalformedFrameError } from '../../../src/errors.js'
 import { encodeFields, KeyRing } from '../../../src/crypto/index.js'
 import { BrokenSealError } from '../../../src/wire/stream/errors.js'
-import { StreamSeal } from '../../../src/wire/stream/stream-seal.js'
+import { FrameDecoder, joinFrames } from '../../../src/wire/stream/frames.js'
+import { releaseBoxes, StreamSeal } from '../../../src/wire/stream/stream-seal.js'
 import type { EncryptionKey } from '../../../src/crypto/index.js'
 import type { Box, StreamSealInit } from '../../../src/wire/stream/stream-seal.js'
 
@@ -108,5 +110,54 @@ describe('a box', () => {
     fc.assert(fc.property(fc.uint8Array({ maxLength: 100 }), fc.maxSafeNat(), (sealed, sequence) => {
       expect(() => bob.open('/raft/cron', key, { keyId: key.idBytes, sequence, sealed }, cluster)).toThrow(MalformedFrameError)
     }))
+  })
+})
+
+describe('a large box', () => {
+  const namespace = '/raft/cron'
+  const frameOf = (text: Uint8Array): Uint8Array => Uint8Array.from(text)
+  /** Returns the box as a decoder gives it, when it has arrived in two parts. */
+  function received (box: Box): Box {
+    const [decoder, data] = [new FrameDecoder(1 << 20), joinFrames([box.sealed])]
+    const [sealed] = [data.slice(0, 100), data.slice(100)].flatMap(part => [...decoder.decode(part)])
+    return { ...box, sealed }
+  }
+
+  it.each([20_000, 96 * 1024 - 1, 96 * 1024, 96 * 1024 + 1, 300_001])('of %d bytes is opened in the place where it was joined', length => {
+    const { alice, bob } = pair()
+    const text = randomBytes(length)
+    const box = received(alice.seal(namespace, key, frameOf(text), cluster))
+    const opened = bob.open(namespace, key, box, cluster)
+    expect(text.equals(opened)).toBe(true)
+    expect(opened.buffer === box.sealed.buffer).toBe(true)
+  })
+
+  it('stays as it is if its memory belongs to the transport', () => {
+    const { alice, bob } = pair()
+    const text = randomBytes(300_000)
+    const box = alice.seal(namespace, key, frameOf(text), cluster)
+    const [sealed] = new FrameDecoder(1 << 20).decode(joinFrames([box.sealed]))
+    expect(text.equals(bob.open(namespace, key, { ...box, sealed }, cluster))).toBe(true)
+    expect(Buffer.compare(sealed, box.sealed)).toBe(0)
+  })
+
+  it('is refused if any of its slices was changed', () => {
+    for (const at of [0, 100_000, 299_999, 300_015]) {
+      const { alice, bob } = pair()
+      const box = received(alice.seal(namespace, key, frameOf(randomBytes(300_000)), cluster))
+      box.sealed[at] ^= 1
+      expect(() => bob.open(namespace, key, box, cluster)).toThrow(BrokenSealError)
+    }
+  })
+
+  it('is valid beside others until they are released, and its frame is freed', () => {
+    const { alice, bob } = pair()
+    releaseBoxes()
+    const texts = [100_000, 900_000, 3_000_000].map(length => randomBytes(length))
+    const frames = texts.map(frameOf)
+    const boxes = frames.map(frame => alice.seal(namespace, key, frame, cluster))
+    expect(boxes.map((box, i) => texts[i].equals(bob.open(namespace, key, box, cluster)))).toEqual([true, true, true])
+    expect(frames.map(({ length }) => length)).toEqual([0, 0, 0])
+    releaseBoxes()
   })
 })
