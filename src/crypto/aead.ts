@@ -73,7 +73,10 @@ function sealInto (out: Uint8Array, key: Uint8Array, nonce: Uint8Array, plain: U
 /** Passes the input through the cipher, into `out` from `start` on. `out` may be the input itself. */
 function pass (cipher: Cipher | Decipher, input: Uint8Array, out: Uint8Array, start: number): Uint8Array {
   for (let at = 0; at < input.length; at += SLICE_BYTES) {
-    const slice = cipher.update(input.length > SLICE_BYTES ? input.subarray(at, at + SLICE_BYTES) : input)
+    const part = input.length > SLICE_BYTES ? input.subarray(at, at + SLICE_BYTES) : input
+    const slice = cipher.update(part)
+    // A gap would keep what the memory held before.
+    if (slice.length !== part.length) throw new Error(`The cipher of this runtime returned ${slice.length} bytes for ${part.length}`)
     out.set(slice, start + at)
     free(slice)
   }

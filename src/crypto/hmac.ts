@@ -41,7 +41,11 @@ function hmacByHashes (key: Uint8Array, parts: readonly Uint8Array[]): string {
     end += part.length
   }
   writeDigest(outer, BLOCK_BYTES, hash('sha256', inner.subarray(0, end), 'binary'))
-  return hash('sha256', outer, 'binary')
+  const digest = hash('sha256', outer, 'binary')
+  // The key and the message must not outlive their owner.
+  inner.fill(0, 0, end)
+  outer.fill(0)
+  return digest
 }
 
 /** Fills `out` from `start` on. `digest` has one character for each byte. */

@@ -36,8 +36,13 @@ function decodeLength (bytes: Uint8Array, start: number): number | undefined {
 /** The buffers in which a decoder has joined the parts of large frames. */
 const joined = new WeakSet<ArrayBufferLike>()
 
-/** Returns whether a large part of a decoded frame may be overwritten. A transport may still use the memory of other frames. */
-export const isOwnedPart = (part: Uint8Array): boolean => part.length >= LARGE_FRAME_BYTES && joined.has(part.buffer)
+/**
+ * Returns whether a large part of a decoded frame may be overwritten with its plain text. A transport may still use the memory of frames
+ * that were not joined. And the part must fill most of its buffer, so that a kept view of it keeps no plain text of another key.
+ */
+export function isOwnedPart ({ length, buffer }: Uint8Array): boolean {
+  return length >= LARGE_FRAME_BYTES && 2 * length > buffer.byteLength && joined.has(buffer)
+}
 
 /** Splits the data of a stream into frames. A frame that is too long is refused as soon as its length has been read. */
 export class FrameDecoder {

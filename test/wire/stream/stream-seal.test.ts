@@ -141,6 +141,15 @@ describe('a large box', () => {
     expect(Buffer.compare(sealed, box.sealed)).toBe(0)
   })
 
+  it('does not share the buffer of its text with that of another box', () => {
+    const { alice, bob } = pair()
+    const boxes = [50_000, 20_000].map(length => alice.seal(namespace, key, frameOf(randomBytes(length)), cluster))
+    const [decoder, data] = [new FrameDecoder(1 << 20), joinFrames(boxes.map(({ sealed }) => sealed))]
+    const parts = [data.slice(0, 100), data.slice(100)].flatMap(part => [...decoder.decode(part)])
+    const texts = boxes.map((box, i) => bob.open(namespace, key, { ...box, sealed: parts[i] }, cluster))
+    expect(texts.map(({ buffer }) => buffer === parts[0].buffer)).toEqual([true, false])
+  })
+
   it('is refused if any of its slices was changed', () => {
     for (const at of [0, 100_000, 299_999, 300_015]) {
       const { alice, bob } = pair()
