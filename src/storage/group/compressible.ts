@@ -7,6 +7,9 @@ const PROBE_BYTES = 256
 const RANDOM_VARIETY = 128
 /** How far back deflate finds a repeat. */
 const WINDOW_BYTES = 32 * 1024
+/** Distance between the positions that are remembered for repeats. A repeat is found if it is three bytes longer than this. */
+const STRIDE = 8
+const SLOT_BITS = 15
 /** Shifts each probe by another amount, because a fixed step could hit the same part of each row. */
 const GOLDEN_RATIO = (Math.sqrt(5) - 1) / 2
 
@@ -19,7 +22,7 @@ const GOLDEN_RATIO = (Math.sqrt(5) - 1) / 2
 export function isCompressible (data: Uint8Array): boolean {
   const step = (data.length - PROBE_BYTES) / PROBES
   const starts = Array.from({ length: PROBES }, (_, i) => Math.floor((i + i * GOLDEN_RATIO % 1) * step))
-  const repeats = new RepeatFinder(data, starts)
+  const repeats = new RepeatFinder(data)
   let redundant = 0
   return starts.some(start => (varietyAt(data, start) < RANDOM_VARIETY || repeats.isRepeat(start)) && ++redundant > PROBES * WORTHWHILE)
 }
@@ -37,26 +40,32 @@ function varietyAt (data: Uint8Array, start: number): number {
   return variety
 }
 
-/** Looks for the first four bytes of all probes in one pass. A search for each probe would take several times as long. */
+/** The last remembered position of four bytes, by their hash. It is reused, because it is half as large as a chunk. */
+const lastPositions = new Int32Array(2 ** SLOT_BITS)
+
+/** Finds repeats in one pass over the data. A search for each probe would take several times as long. Use only one at a time. */
 class RepeatFinder {
   readonly #view: DataView
-  /** Has a 1 for the first two bytes of each probe, which keeps nearly all other positions out of the map. */
-  readonly #wanted = new Uint8Array(2 ** 16)
-  readonly #lastPositions = new Map<number, number>()
   #scanned = 0
 
-  constructor (data: Uint8Array, starts: readonly number[]) {
+  constructor (data: Uint8Array) {
     this.#view = new DataView(data.buffer, data.byteOffset, data.length)
-    for (const start of starts) this.#wanted[this.#view.getUint16(start, true)] = 1
+    lastPositions.fill(-1)
   }
 
-  /** Returns whether the four bytes also occur in the window before them. The calls must come in the order of their positions. */
+  /** Returns whether the bytes at `start` also occur in the window before them. The calls must come in the order of their positions. */
   isRepeat (start: number): boolean {
-    const [view, wanted] = [this.#view, this.#wanted]
-    for (let i = Math.max(this.#scanned, start - WINDOW_BYTES); i < start; i++) {
-      if (wanted[view.getUint16(i, true)] === 1) this.#lastPositions.set(view.getInt32(i, true), i)
+    const view = this.#view
+    let position = this.#scanned
+    for (; position < start; position += STRIDE) lastPositions[slotAt(view, position)] = position
+    this.#scanned = position
+    // One of the first positions of an earlier copy is remembered.
+    for (let shift = 0; shift < STRIDE; shift++) {
+      const copy = lastPositions[slotAt(view, start + shift)] - shift
+      if (copy >= Math.max(0, start - WINDOW_BYTES) && view.getInt32(copy, true) === view.getInt32(start, true)) return true
     }
-    this.#scanned = start
-    return (this.#lastPositions.get(view.getInt32(start, true)) ?? -Infinity) >= start - WINDOW_BYTES
+    return false
   }
 }
+
+const slotAt = (view: DataView, position: number): number => Math.imul(view.getInt32(position, true), 0x9e3779b1) >>> (32 - SLOT_BITS)
