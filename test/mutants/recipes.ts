@@ -78,16 +78,16 @@ export const recipes = [
     {
       name: 'history-not-in-snapshots',
       bug: 'A snapshot contains only the part of the history that is not in the store yet',
-      find: 'of page) yield itemsOf(',
-      replace: 'of page) itemsOf(',
+      find: 'of page) yield * piecesOf(',
+      replace: 'of page) piecesOf(',
       caughtBy: 'nodes',
       seeds: 100
     },
     {
       name: 'answers-not-in-snapshots',
       bug: 'A snapshot lacks the results of sessions, so a repeated write runs twice',
-      find: 'yield cells.map(({ cell }) => itemOf(cell))',
-      replace: "if (table !== 'answer') yield cells.map(({ cell }) => itemOf(cell))",
+      find: "out.add({ type: 'record'",
+      replace: "if (table !== 'answer') out.add({ type: 'record'",
       caughtBy: 'test/simulation/nodes/restore.test.ts'
     }
   ]),

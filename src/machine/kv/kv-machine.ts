@@ -35,7 +35,7 @@ import { StateDigest } from './rows/state-digest.js'
 import { StoredBounds } from './rows/stored-bounds.js'
 import { StoredFilter } from './rows/stored-filter.js'
 import { Tally } from './rows/tally.js'
-import { decodeKvSnapshot, encodeKvSnapshot } from './store/kv-snapshot.js'
+import { splitKvSnapshot } from './store/kv-snapshot.js'
 import { WriteBuffer } from './store/write-buffer.js'
 import { DirectoryLostError } from '../../storage/directory/disk-errors.js'
 import type { BaseState, RangeRequest } from './rows/buffered-view.js'
@@ -837,13 +837,13 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   async snapshot (): Promise<{ index: number, source: AsyncIterable<Uint8Array>, close: () => Promise<void> }> {
     const view = this.#view()
-    const items = view.tables.items(view, view.check, view.recent)
+    const source = view.tables.encode(view, view.check, view.recent)
     const releaseLog = this.#holdLog()
     const close = async (): Promise<void> => {
       releaseLog()
       await view.snapshot.close()
     }
-    return { index: this.#applied, source: pipe(items, encodeKvSnapshot), close }
+    return { index: this.#applied, source, close }
   }
 
   async prepareRestore (source: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<PreparedRestore> {
@@ -853,7 +853,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     const tables = this.#tables.of(generation)
     let restored: Awaited<ReturnType<typeof restoreInto>>
     try {
-      restored = await pipe(source, decodeKvSnapshot, async items => await restoreInto(tables, this.#store, items, this.#closing.signal))
+      restored = await pipe(source, splitKvSnapshot, async items => await restoreInto(tables, this.#store, items, this.#closing.signal))
       if (this.#buffer.isHeld) throw new Error(`Another restore of ${this.#namespace} is already prepared: commit or abort it first`)
       this.#buffer.hold()
       await this.#buffer.writing

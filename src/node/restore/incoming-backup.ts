@@ -1,7 +1,7 @@
 import { BackupError, MalformedFrameError } from '../../errors.js'
 import { decompressChunk, invalidBackup, openBackup } from '../../backup/backup-file.js'
 import { concat, prefixRange } from '../../base/bytes.js'
-import { decodeKvSnapshot } from '../../machine/kv/store/kv-snapshot.js'
+import { splitKvSnapshot } from '../../machine/kv/store/kv-snapshot.js'
 import { u32 } from '../../base/codec.js'
 import { deleteRange, nodeKey } from '../../storage/index.js'
 import { decodePolicy } from '../../access/policy.js'
@@ -42,7 +42,7 @@ export class IncomingBackup {
     }
     try {
       // The decoder checks each item.
-      for (const items = decodeKvSnapshot(state()); (await items.next()).done !== true;);
+      for (const items = splitKvSnapshot(state()); (await items.next()).done !== true;);
     } catch (error) {
       throw error instanceof MalformedFrameError ? invalidBackup(error.message, error) : error
     }

@@ -4,7 +4,7 @@ import { deflateRaw, deflateRawSync, inflateRaw, inflateRawSync } from 'node:zli
 import { MalformedFrameError } from '../../errors.js'
 import { readAhead } from '../../base/async/read-ahead.js'
 import { CodecError } from '../../base/codec.js'
-import { concat, equalBytes } from '../../base/bytes.js'
+import { asPlainBytes, concat, equalBytes } from '../../base/bytes.js'
 import { isCompressible } from './compressible.js'
 import { isId } from './records.js'
 import type { SnapshotChunk, SnapshotManifest } from '../types.js'
@@ -54,7 +54,7 @@ export async function compress (raw: Uint8Array): Promise<Uint8Array> {
  */
 export async function decompress (data: Uint8Array): Promise<Uint8Array> {
   try {
-    return data.length <= SMALL_BYTES ? inflateRawSync(data, BOUND) : await inflate(data, { ...BOUND, ...ONE_TRIP })
+    return asPlainBytes(data.length <= SMALL_BYTES ? inflateRawSync(data, BOUND) : await inflate(data, { ...BOUND, ...ONE_TRIP }))
   } catch (error) {
     throw new CodecError(`a chunk cannot be decompressed (${(error as Error).message})`)
   }

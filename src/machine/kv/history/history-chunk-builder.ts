@@ -1,11 +1,12 @@
-import { readU32, writeU32 } from '../../../base/codec.js'
+import { allocateShared } from '../../../base/bytes.js'
+import { readU32, readU64, writeU32 } from '../../../base/codec.js'
 import { Arena } from '../../../base/memory/arena.js'
 import { COUNT_BYTES } from './kv-change.js'
 import type { ChangeList } from './change-list.js'
 import type { HistoryChunk } from './history.js'
 
 /** Approximate size of a chunk. When an encryption key is replaced, this is the smallest unit. */
-export const HISTORY_CHUNK_BYTES = 64 * 1024
+const HISTORY_CHUNK_BYTES = 64 * 1024
 /** Approximate size of a chunk with the log entries that it refers to. A watch that reads old history reads all of it. */
 const HISTORY_CHUNK_BYTES_WITH_LOG = 256 * 1024
 
@@ -24,6 +25,24 @@ interface Draft {
 
 function chunkOf ({ last, bytes, after, logged }: Draft): HistoryChunk {
   return logged === undefined ? { last, bytes, after } : { last, bytes, after, logged: { ...logged } }
+}
+
+/**
+ * Returns the chunks for encoded changes that have all values themselves.
+ *
+ * @param after - see {@link HistoryChunk}
+ */
+export function completeChunks (changes: readonly Uint8Array[], after: number | undefined): EncodedHistoryChunk[] {
+  const chunks: EncodedHistoryChunk[] = []
+  for (let from = 0, to = 0; from < changes.length; from = to) {
+    let bytes = COUNT_BYTES
+    while (to < changes.length && bytes < HISTORY_CHUNK_BYTES) bytes += changes[to++].length
+    const body = allocateShared(bytes)
+    writeU32(body, 0, to - from)
+    for (let i = from, offset = COUNT_BYTES; i < to; offset += changes[i++].length) body.set(changes[i], offset)
+    chunks.push({ chunk: { last: readU64(changes[to - 1], 0), bytes, after: chunks.at(-1)?.chunk.last ?? after }, body })
+  }
+  return chunks
 }
 
 /** Gathers changes into chunks of history. It keeps only their encoded form, and no log entries. */

@@ -1,5 +1,5 @@
 import { allocateShared } from '../../../base/bytes.js'
-import { CodecError, Reader, readU32, writeU32, writeU64 } from '../../../base/codec.js'
+import { CodecError, Reader, readU32, readU64, writeU32, writeU64 } from '../../../base/codec.js'
 import type { KvChange, KvEvent } from '../commands/kv-types.js'
 import type { Entry } from '../../../raft/types.js'
 
@@ -14,6 +14,8 @@ const TIMED_LOGGED_PUT = 4
 const REFERENCE = 16
 /** Encoded changes begin with their number, which takes this many bytes. */
 export const COUNT_BYTES = 4
+/** An encoded change begins with its revision and the number of its events, which take this many bytes. */
+export const CHANGE_HEADER_BYTES = 12
 /** Estimated bytes of a change or an event, besides its keys and values. */
 const CHANGE_OVERHEAD = 64
 
@@ -52,7 +54,7 @@ export function changeBytes ({ events }: KvChange): number {
 
 /** Returns the exact number of bytes that {@link writeChange} writes. */
 export function changeSize ({ events }: KvChange, entry?: LoggedCommand): number {
-  let size = 12
+  let size = CHANGE_HEADER_BYTES
   for (const event of events) {
     if (event.type === 'delete') {
       size += 5 + event.key.length
@@ -72,7 +74,7 @@ export function changeSize ({ events }: KvChange, entry?: LoggedCommand): number
 export function writeChange (out: Uint8Array, offset: number, { revision, events }: KvChange, entry?: LoggedCommand): number {
   writeU64(out, offset, revision)
   writeU32(out, offset + 8, events.length)
-  offset += 12
+  offset += CHANGE_HEADER_BYTES
   for (const event of events) {
     if (event.type === 'delete') {
       out[offset++] = DELETE
@@ -136,12 +138,95 @@ export function storedEventSize (bytes: Uint8Array, offset: number): number {
   return offset + untilValue > bytes.length ? untilValue : untilValue + readU32(bytes, offset + untilValue - 4)
 }
 
+/**
+ * Checks the event that begins at `offset` as {@link readEvent} does, without references to the log. Returns the offset after it.
+ *
+ * @throws CodecError
+ */
+export function skipEvent (bytes: Uint8Array, offset: number): number {
+  const type = bytes[offset]
+  if (type > TIMED_PUT) throw new CodecError(`an event has the unknown type ${type}`)
+  const end = offset + storedEventSize(bytes, offset)
+  if (end > bytes.length) throw new CodecError('an event is longer than its change')
+  if (type === DELETE) return end
+  const numbers = offset + 5 + readU32(bytes, offset + 1)
+  for (let at = numbers; at < numbers + numbersBytes(type); at += 8) readU64(bytes, at)
+  return end
+}
+
+const numbersBytes = (type: number): number => type === TIMED_PUT || type === TIMED_LOGGED_PUT ? 32 : 24
+
+/**
+ * Returns each change in a value of {@link encodeChanges} as {@link writeChange} writes it without references to the log. It decodes no
+ * events. A change that has no references is a view of `encoded`.
+ *
+ * @throws CodecError
+ */
+export function splitChanges (encoded: Uint8Array, readValue?: ReadValue): Uint8Array[] {
+  const changes: Uint8Array[] = []
+  let offset = COUNT_BYTES
+  let last = 0
+  for (let left = new Reader(encoded).u32(); left > 0; left--) {
+    const { end, growth } = measureChange(encoded, offset, readValue !== undefined)
+    const revision = readU64(encoded, offset)
+    if (revision <= last) throw new CodecError(`revision ${revision} of the history is out of order`)
+    const change = encoded.subarray(offset, end)
+    changes.push(growth === undefined ? change : withValues(change, change.length + growth, readValue as ReadValue))
+    last = revision
+    offset = end
+  }
+  if (offset < encoded.length) throw new CodecError(`${encoded.length - offset} bytes after the end`)
+  return changes
+}
+
+/** Returns the offset after a change. `growth`: bytes that it gains if values replace its references. Undefined if it has none. */
+function measureChange (bytes: Uint8Array, offset: number, mayRefer: boolean): { end: number, growth: number | undefined } {
+  let end = offset + CHANGE_HEADER_BYTES
+  let growth: number | undefined
+  for (let left = readU32(bytes, end - 4); left > 0 && end <= bytes.length; left--) {
+    if (mayRefer && isLoggedPut(bytes[end])) {
+      end = referenceOffset(bytes, end) + REFERENCE
+      growth = (growth ?? 0) + 4 + readU32(bytes, end - 4) - REFERENCE
+    } else end = skipEvent(bytes, end)
+  }
+  if (end > bytes.length) throw new CodecError('a change is incomplete')
+  return { end, growth }
+}
+
+const isLoggedPut = (type: number): boolean => type === LOGGED_PUT || type === TIMED_LOGGED_PUT
+
+/** Returns the offset of the reference in the event that begins at `offset`. */
+const referenceOffset = (bytes: Uint8Array, offset: number): number => offset + 5 + readU32(bytes, offset + 1) + numbersBytes(bytes[offset])
+
+/** Returns a copy of a change, with values in place of its references. The copy has `size` bytes. */
+function withValues (change: Uint8Array, size: number, readValue: ReadValue): Uint8Array {
+  const out = allocateShared(size)
+  let copied = 0
+  let written = 0
+  for (let offset = CHANGE_HEADER_BYTES; offset < change.length;) {
+    if (!isLoggedPut(change[offset])) {
+      offset += storedEventSize(change, offset)
+      continue
+    }
+    const reference = referenceOffset(change, offset)
+    const length = readU32(change, reference + 12)
+    const value = readValue(readU64(change, reference), readU32(change, reference + 8), length)
+    if (value.length !== length) throw new CodecError('a value lies outside of its log entry')
+    out.set(change.subarray(copied, reference), written)
+    out[written + offset - copied] -= LOGGED_PUT - PUT
+    written = writeBytes(out, written + reference - copied, value)
+    copied = offset = reference + REFERENCE
+  }
+  out.set(change.subarray(copied), written)
+  return out
+}
+
 /** @throws CodecError */
-export function readEvent (input: Reader, modRevision: number, readValue?: ReadValue): KvEvent {
+function readEvent (input: Reader, modRevision: number, readValue?: ReadValue): KvEvent {
   const type = input.u8()
   const key = input.bytes()
   if (type === DELETE) return { type: 'delete', key }
-  const isLogged = type === LOGGED_PUT || type === TIMED_LOGGED_PUT
+  const isLogged = isLoggedPut(type)
   if (type > TIMED_LOGGED_PUT || (isLogged && readValue === undefined)) throw new CodecError(`an event has the unknown type ${type}`)
   const [createRevision, version, lease] = [input.u64(), input.u64(), input.u64()]
   const modTime = type === TIMED_PUT || type === TIMED_LOGGED_PUT ? input.u64() : undefined

@@ -35,6 +35,23 @@ export function encodeRow ({ key, value, createRevision, modRevision, version, l
   return out
 }
 
+/** Offset of the numbers in an encoded row. They begin with the mod revision, and have the same layout in a snapshot. */
+export const ROW_NUMBERS = 5
+
+/** Returns the offset of the value in an encoded row. */
+export const rowValueOffset = (encoded: Uint8Array): number => encoded[0] === TIMED_ROW ? TIMED_HEADER : HEADER
+
+/** Like {@link encodeRow}, for a row whose numbers are encoded already. */
+export function joinRow (key: Uint8Array, numbers: Uint8Array, value: Uint8Array): Uint8Array {
+  const header = ROW_NUMBERS + numbers.length
+  const out = allocateShared(header + value.length)
+  out[0] = header === HEADER ? ROW : TIMED_ROW
+  out.set(numbers, ROW_NUMBERS)
+  out.set(value, header)
+  writeU32(out, 1, crc32(out.subarray(ROW_NUMBERS), crc32(key)))
+  return out
+}
+
 /** Returns the value that was put, from the bytes that are stored. With encryption at rest, it decrypts them. */
 export type OpenRecord = (stored: Uint8Array) => Uint8Array
 const asStored: OpenRecord = stored => stored
@@ -48,6 +65,20 @@ export function decodeRow (namespace: string, key: Uint8Array, stored: Uint8Arra
     const [modRevision, createRevision, version, lease] = [body.u64(), body.u64(), body.u64(), body.u64()]
     const modTime = isTimed ? body.u64() : undefined
     return { key, value: body.raw(body.left), createRevision, modRevision, version, lease, modTime }
+  })
+}
+
+/**
+ * Returns a stored row in the form of {@link encodeRow}, after a check of its checksum.
+ *
+ * @throws StoreCorruptError
+ */
+export function checkedRow (namespace: string, key: Uint8Array, stored: Uint8Array, open = asStored): Uint8Array {
+  return decodeStored(namespace, 'a row', () => {
+    const encoded = open(stored)
+    verifyChecksum(encoded[0] === TIMED_ROW ? TIMED_ROW : ROW, key, encoded)
+    if (encoded.length < rowValueOffset(encoded)) throw new CodecError(`it has only ${encoded.length} bytes`)
+    return encoded
   })
 }
 

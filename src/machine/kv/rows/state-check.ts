@@ -1,4 +1,4 @@
-
+import { isBefore } from '../../../base/bytes.js'
 import { corruptError } from '../../../storage/damage.js'
 import { Tally } from './tally.js'
 import type { HistoryChunk } from '../history/history.js'
@@ -24,6 +24,7 @@ export interface ExpectedState {
 export class StateCheck {
   readonly found = new Tally()
   #last: NamedCell | undefined
+  #lastRowKey: Uint8Array | undefined
   /** Last revision of the chunk before. Undefined before the first chunk. */
   #covered: number | undefined
 
@@ -37,6 +38,13 @@ export class StateCheck {
       this.#last = named
       this.found.add(named.cell)
     }
+  }
+
+  /** Like {@link cells}, for a row that is not decoded. Pass all rows in the same way. */
+  row (key: Uint8Array, modRevision: number): void {
+    if (this.#lastRowKey !== undefined && !isBefore(this.#lastRowKey, key)) throw corruptError(this.namespace, 'its rows are out of order')
+    this.#lastRowKey = key
+    this.found.addRow(key, modRevision)
   }
 
   chunk ({ after, last }: HistoryChunk): void {

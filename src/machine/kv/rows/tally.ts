@@ -26,9 +26,12 @@ export class Tally implements TallyValue {
 
   add (cell: Cell): void { this.replace(undefined, cell) }
 
+  /** Like {@link add}, for a row that is not decoded. */
+  addRow (key: Uint8Array, modRevision: number): void { this.#stamp(hashKey('row', key), modRevision, 1) }
+
   /** Counts `cell` in place of what its key had before. */
   replace (before: Tallied | undefined, cell: Cell): void {
-    const keyHash = hashKey(cell)
+    const keyHash = hashKey(cell.table, cell.key)
     if (before !== undefined) this.#count(keyHash, before, -1)
     this.#count(keyHash, cell, 1)
   }
@@ -43,7 +46,10 @@ export class Tally implements TallyValue {
 
   #count (keyHash: number, { row, value }: Tallied, sign: 1 | -1): void {
     const stamp = row?.modRevision ?? (value === undefined ? undefined : hashValue(value))
-    if (stamp === undefined) return
+    if (stamp !== undefined) this.#stamp(keyHash, stamp, sign)
+  }
+
+  #stamp (keyHash: number, stamp: number, sign: 1 | -1): void {
     this.count += sign
     this.sum = (this.sum + sign * mix(mix(keyHash ^ stamp) ^ (stamp / 0x1_0000_0000))) >>> 0
   }
@@ -53,7 +59,7 @@ export class Tally implements TallyValue {
 const hashValue = (value: Uint8Array): number => value.length === 0 ? 0 : crc32(value)
 
 /** FNV-1a. For short keys it takes a fraction of the time of a call to zlib. */
-function hashKey ({ table, key }: Cell): number {
+function hashKey (table: Cell['table'], key: Uint8Array): number {
   let hash = 0x811c9dc5 ^ TABLE_SEEDS[table]
   for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key[i], 0x01000193)
   return mix(hash)

@@ -1,13 +1,12 @@
 import { readAhead } from '../../../base/async/read-ahead.js'
-import { changeBytes } from '../history/kv-change.js'
+import { readU64 } from '../../../base/codec.js'
+import { joinRow } from '../rows/kv-rows.js'
 import { LeaseTable } from '../rules/lease-table.js'
 import { decodeLease, leaseIdOf } from '../rules/leases.js'
 import { Tally } from '../rows/tally.js'
 import type { HistoryChunk } from '../history/history.js'
 import type { KvTables } from './kv-tables.js'
-import type { KvItem } from './kv-snapshot.js'
-import type { KvChange } from '../commands/kv-types.js'
-import type { Cell } from '../rows/overlay.js'
+import type { EncodedKvItem } from './kv-snapshot.js'
 import type { OrderedStore, StoreOp } from '../../../storage/index.js'
 
 /** Limits of one batch that is written. */
@@ -27,7 +26,7 @@ export interface Restored {
 
 /** Writes the items of a snapshot to the store as a new generation, beside the valid one. */
 export async function restoreInto (
-  tables: KvTables, store: OrderedStore, lists: AsyncIterable<readonly KvItem[]>, signal: AbortSignal
+  tables: KvTables, store: OrderedStore, lists: AsyncIterable<readonly EncodedKvItem[]>, signal: AbortSignal
 ): Promise<Restored> {
   const chunks: HistoryChunk[] = []
   const leases = new LeaseTable()
@@ -35,7 +34,7 @@ export async function restoreInto (
   let [compacted, revision] = [0, 0]
   let ops: StoreOp[] = []
   let bytes = 0
-  let changes: KvChange[] = []
+  let changes: Uint8Array[] = []
   let changed = 0
   const endChunk = (): void => {
     if (changes.length === 0) return
@@ -46,28 +45,26 @@ export async function restoreInto (
     changes = []
     changed = 0
   }
-  const putCell = (cell: Cell): void => {
-    ops.push(tables.put(cell))
-    tally.add(cell)
-  }
-  const restore = (item: KvItem): void => {
+  const restore = (item: EncodedKvItem): void => {
     switch (item.type) {
       case 'head':
         compacted = item.compacted
         revision = item.revision
         break
       case 'row':
-        putCell({ table: 'row', key: item.row.key, row: item.row })
-        bytes += item.row.key.length + item.row.value.length
+        ops.push(tables.putEncodedRow(item.key, joinRow(item.key, item.numbers, item.value)))
+        tally.addRow(item.key, readU64(item.numbers, 0))
+        bytes += item.key.length + item.value.length
         break
       case 'record':
-        putCell({ table: item.table, key: item.key, value: item.value })
+        ops.push(tables.put(item))
+        tally.add(item)
         bytes += item.key.length + item.value.length
         if (item.table === 'lease') leases.add(leaseIdOf(item.key), decodeLease(item.value))
         break
       case 'change':
-        changes.push(item.change)
-        changed += changeBytes(item.change)
+        changes.push(item.encoded)
+        changed += item.encoded.length
         if (changed >= GATHERED_BYTES) endChunk()
     }
   }

@@ -1,12 +1,12 @@
 import { MalformedFrameError } from '../../../errors.js'
 import { MAX_BATCH_OPERATIONS } from '../../../base/size-limits.js'
-import { byteString } from '../../../base/bytes.js'
-import { CodecError, Reader, readU32, Writer, writeU32, writeU64 } from '../../../base/codec.js'
-import { changeSize, readChange, readEvent, storedEventSize, writeChange } from '../history/kv-change.js'
-import { RECORD_TABLES } from '../rows/kv-rows.js'
+import { byteString, concatAll, isBefore } from '../../../base/bytes.js'
+import { CodecError, Reader, readU32, readU64, Writer, writeU32, writeU64 } from '../../../base/codec.js'
+import { CHANGE_HEADER_BYTES, changeSize, readChange, skipEvent, storedEventSize, writeChange } from '../history/kv-change.js'
+import { RECORD_TABLES, ROW_NUMBERS, rowValueOffset } from '../rows/kv-rows.js'
 import { MAX_LEASES } from '../commands/kv-types.js'
 import { StreamReader } from '../../stream-reader.js'
-import type { KvChange, KvEvent, KvRow, RecordTable } from '../commands/kv-types.js'
+import type { KvChange, KvRow, RecordTable } from '../commands/kv-types.js'
 
 /**
  * An item of a KV snapshot. The items come in this order: the revisions, rows by key, records by table and key, and the remaining history.
@@ -24,6 +24,12 @@ export type KvItem =
   | { readonly type: 'row', readonly row: KvRow }
   | { readonly type: 'record', readonly table: RecordTable, readonly key: Uint8Array, readonly value: Uint8Array }
   | { readonly type: 'change', readonly change: KvChange }
+
+/** An item that is checked, with its row or change still encoded. A large state takes much less time to copy in this form. */
+export type EncodedKvItem =
+  | Extract<KvItem, { type: 'head' | 'record' }>
+  | { readonly type: 'row', readonly key: Uint8Array, readonly numbers: Uint8Array, readonly value: Uint8Array }
+  | { readonly type: 'change', readonly encoded: Uint8Array }
 
 const MAGIC = Uint8Array.of(0x52, 0x4d, 0x4b, 0x56)
 const VERSION = 3
@@ -51,33 +57,92 @@ export const MAX_CHANGE_BYTES = 256 * 1024 * 1024
 /** Maximum number of events in a change. A batch has the most. */
 export const MAX_CHANGE_EVENTS = MAX_BATCH_OPERATIONS
 /** Bytes of a change before its first event. */
-const EVENTS_OFFSET = CHANGE_BYTES + 12
+const EVENTS_OFFSET = CHANGE_BYTES + CHANGE_HEADER_BYTES
+/** Bytes of a row before its numbers. */
+const NUMBERS_OFFSET = 9
 /** Items are gathered into pieces of this size. A larger item is a piece of its own. */
 const PIECE_BYTES = 64 * 1024
+
+/** Encodes the items of a snapshot into pieces. They must be in the order that {@link KvItem} describes. */
+export class KvSnapshotWriter {
+  #full: Uint8Array[] = [Uint8Array.of(...MAGIC, VERSION)]
+  #piece = new Uint8Array(PIECE_BYTES)
+  #used = 0
+  #count = 0
+
+  /** Whether {@link take} would return anything. */
+  get hasFullPiece (): boolean { return this.#full.length > 0 }
+
+  add (item: KvItem): void {
+    const offset = this.#reserve(encodedSize(item))
+    writeItem(this.#piece, offset, item)
+  }
+
+  /** Adds a row in the form of `encodeRow`. */
+  addRow (key: Uint8Array, encoded: Uint8Array): void {
+    const valueOffset = rowValueOffset(encoded)
+    const header = NUMBERS_OFFSET + valueOffset - ROW_NUMBERS
+    const offset = this.#reserve(header + key.length + encoded.length - valueOffset)
+    const out = this.#piece
+    // One copy puts the value into its place. The numbers move in front of the key afterwards.
+    const copy = offset + header + key.length - valueOffset
+    out.set(encoded, copy)
+    out.copyWithin(offset + NUMBERS_OFFSET, copy + ROW_NUMBERS, copy + valueOffset)
+    out[offset] = header === ROW_BYTES ? ROW : TIMED_ROW
+    writeU32(out, offset + 1, key.length)
+    writeU32(out, offset + 5, encoded.length - valueOffset)
+    out.set(key, offset + header)
+  }
+
+  /** Adds a change in the form of `writeChange`, without references to the log. */
+  addChange (encoded: Uint8Array): void {
+    const offset = this.#reserve(CHANGE_BYTES + encoded.length)
+    this.#piece[offset] = CHANGE
+    writeU32(this.#piece, offset + 1, encoded.length)
+    this.#piece.set(encoded, offset + CHANGE_BYTES)
+  }
+
+  /** Returns the pieces that have become full since the last call. */
+  take (): Uint8Array[] {
+    const full = this.#full
+    this.#full = []
+    return full
+  }
+
+  /** Returns the remaining pieces, with the end of the snapshot. */
+  end (): Uint8Array[] {
+    this.#closePiece()
+    return [...this.take(), new Writer().u8(END).u64(this.#count).finish()]
+  }
+
+  /** Returns the offset of the next item. It may begin another piece. */
+  #reserve (size: number): number {
+    if (this.#used + size > this.#piece.length) {
+      this.#closePiece()
+      this.#piece = new Uint8Array(Math.max(PIECE_BYTES, size))
+    }
+    this.#count++
+    this.#used += size
+    return this.#used - size
+  }
+
+  #closePiece (): void {
+    if (this.#used > 0) this.#full.push(this.#piece.subarray(0, this.#used))
+    this.#used = 0
+  }
+}
 
 /**
  * Encodes a snapshot. The items must be in the order that {@link KvItem} describes. They come in lists, because a step of an asynchronous
  * iteration takes longer than to encode a row.
  */
 export async function * encodeKvSnapshot (lists: AsyncIterable<readonly KvItem[]>): AsyncGenerator<Uint8Array> {
-  yield Uint8Array.of(...MAGIC, VERSION)
-  let piece = new Uint8Array(PIECE_BYTES)
-  let used = 0
-  let count = 0
+  const writer = new KvSnapshotWriter()
   for await (const items of lists) {
-    for (const item of items) {
-      const size = encodedSize(item)
-      if (used + size > piece.length) {
-        if (used > 0) yield piece.subarray(0, used)
-        piece = new Uint8Array(Math.max(PIECE_BYTES, size))
-        used = 0
-      }
-      used = writeItem(piece, used, item)
-      count++
-    }
+    for (const item of items) writer.add(item)
+    yield * writer.take()
   }
-  if (used > 0) yield piece.subarray(0, used)
-  yield new Writer().u8(END).u64(count).finish()
+  yield * writer.end()
 }
 
 /** Returns the number of bytes that {@link writeItem} writes. */
@@ -137,6 +202,24 @@ function writePair (out: Uint8Array, offset: number, key: Uint8Array, value: Uin
  * @throws MalformedFrameError if the snapshot is damaged, incomplete or out of order
  */
 export async function * decodeKvSnapshot (source: AsyncIterable<Uint8Array>): AsyncGenerator<KvItem[]> {
+  for await (const items of splitKvSnapshot(source)) yield items.map(decodeItem)
+}
+
+function decodeItem (item: EncodedKvItem): KvItem {
+  if (item.type === 'change') return { type: 'change', change: readChange(new Reader(item.encoded)) }
+  if (item.type !== 'row') return item
+  const input = new Reader(item.numbers)
+  const [modRevision, createRevision, version, lease] = [input.u64(), input.u64(), input.u64(), input.u64()]
+  const modTime = input.left > 0 ? input.u64() : undefined
+  return { type: 'row', row: { key: item.key, value: item.value, createRevision, modRevision, version, lease, modTime } }
+}
+
+/**
+ * Like {@link decodeKvSnapshot}, with all of its checks, but leaves rows and changes encoded.
+ *
+ * @throws MalformedFrameError
+ */
+export async function * splitKvSnapshot (source: AsyncIterable<Uint8Array>): AsyncGenerator<EncodedKvItem[]> {
   const input = new StreamReader(source, () => malformed('it ends early'))
   try {
     yield * readItems(input)
@@ -147,7 +230,7 @@ export async function * decodeKvSnapshot (source: AsyncIterable<Uint8Array>): As
   }
 }
 
-async function * readItems (input: StreamReader): AsyncGenerator<KvItem[]> {
+async function * readItems (input: StreamReader): AsyncGenerator<EncodedKvItem[]> {
   if (byteString(await input.take(4)) !== byteString(MAGIC)) throw malformed('it does not begin with RMKV')
   const version = (await input.take(1))[0]
   if (version !== VERSION) {
@@ -170,58 +253,76 @@ async function * readItems (input: StreamReader): AsyncGenerator<KvItem[]> {
   if (!await input.ended()) throw malformed('bytes follow its end')
 }
 
-/** Reads a change of `size` bytes event by event, so that an invalid one is refused before the rest has arrived. */
-async function readLongChange (input: StreamReader, size: number, position: number): Promise<KvItem> {
-  const header = new Reader((await input.take(EVENTS_OFFSET)).subarray(CHANGE_BYTES))
-  const [revision, count] = [header.u64(), header.u32()]
-  const events: KvEvent[] = []
+/** Reads a change of `size` bytes as its events arrive, so that an invalid one is refused before the rest has arrived. */
+async function readLongChange (input: StreamReader, size: number, position: number): Promise<EncodedKvItem> {
+  const parts = [(await input.take(EVENTS_OFFSET)).subarray(CHANGE_BYTES)]
   let left = size - EVENTS_OFFSET
-  while (events.length < count) {
+  let checked = 0
+  for (let events = readU32(parts[0], CHANGE_HEADER_BYTES - 4); events > 0;) {
     const { arrived } = input
-    const needed = storedEventSize(arrived, 0)
+    const needed = storedEventSize(arrived, checked)
     if (needed > MAX_ROW_BYTES) throw tooLarge(`an event of item ${position}`, needed, 'bytes', MAX_ROW_BYTES)
     if (needed > left) throw malformed(`the events of item ${position} are longer than the item`)
-    if (needed > arrived.length) {
+    if (checked + needed > arrived.length) {
+      if (checked > 0) parts.push(await input.take(checked))
+      checked = 0
       await input.gather(needed)
       continue
     }
-    events.push(readEvent(new Reader(arrived), revision))
-    input.skip(needed)
+    checked = skipEvent(arrived, checked)
     left -= needed
+    events--
   }
   if (left > 0) throw malformed(`${left} bytes follow the events of item ${position}`)
-  return { type: 'change', change: { revision, events } }
+  parts.push(await input.take(checked))
+  return { type: 'change', encoded: concatAll(parts) }
 }
 
 /** Checks the order of items, and counts them. */
 class ItemOrder {
   count = 0
   #leases = 0
-  #last: string | undefined
+  #last: EncodedKvItem | undefined
 
-  add (item: KvItem): void {
-    const sortKey = sortKeyOf(item)
-    if (this.#last !== undefined && sortKey <= this.#last) throw malformed(`item ${this.count} is out of order`)
+  add (item: EncodedKvItem): void {
+    if (this.#last !== undefined && !follows(item, this.#last)) throw malformed(`item ${this.count} is out of order`)
     if ((this.#last === undefined) !== (item.type === 'head')) throw malformed('its head is missing, or not the first item')
     // A node keeps all leases in memory.
     if (item.type === 'record' && item.table === 'lease' && ++this.#leases > MAX_LEASES) {
       throw malformed(`it has more than ${MAX_LEASES} leases`)
     }
-    this.#last = sortKey
+    this.#last = item
     this.count++
   }
 }
 
+/** Returns whether an item may come after `last`. */
+function follows (item: EncodedKvItem, last: EncodedKvItem): boolean {
+  switch (item.type) {
+    case 'head': return false
+    case 'row': return last.type === 'head' || (last.type === 'row' && isBefore(last.key, item.key))
+    case 'record':
+      if (last.type !== 'record') return last.type !== 'change'
+      if (last.table === item.table) return isBefore(last.key, item.key)
+      return RECORD_TABLES.indexOf(last.table) < RECORD_TABLES.indexOf(item.table)
+    case 'change': {
+      // Also for the first change, because reading the revision checks it.
+      const revision = readU64(item.encoded, 0)
+      return last.type !== 'change' || readU64(last.encoded, 0) < revision
+    }
+  }
+}
+
 /** Reads all items that have arrived completely. `needed`: bytes that must arrive before the next one can be read, or 0 at the end. */
-function readArrived (arrived: Uint8Array, order: ItemOrder): { items: KvItem[], used: number, needed: number } {
-  const items: KvItem[] = []
+function readArrived (arrived: Uint8Array, order: ItemOrder): { items: EncodedKvItem[], used: number, needed: number } {
+  const items: EncodedKvItem[] = []
   let used = 0
   while (true) {
     if (used === arrived.length) return { items, used, needed: 1 }
     if (arrived[used] === END) return { items, used, needed: 0 }
     const size = storedSize(arrived, used, order.count)
     if (used + size > arrived.length) return { items, used, needed: size }
-    const item = readItem(new Reader(arrived.subarray(used, used + size)))
+    const item = readItem(arrived, used, used + size)
     order.add(item)
     items.push(item)
     used += size
@@ -245,43 +346,35 @@ function storedSize (bytes: Uint8Array, offset: number, count: number): number {
   return size
 }
 
-/** Reads an item from exactly its bytes. */
-function readItem (input: Reader): KvItem {
-  const tag = input.u8()
+/** Reads the item from `offset` to `end`, which {@link storedSize} has found. */
+function readItem (bytes: Uint8Array, offset: number, end: number): EncodedKvItem {
+  const tag = bytes[offset]
+  const body = offset + (HEADERS[tag] as number)
   switch (tag) {
-    case HEAD: return { type: 'head', compacted: input.u64(), revision: input.u64() }
+    case HEAD: return { type: 'head', compacted: readU64(bytes, offset + 1), revision: readU64(bytes, offset + 9) }
     case RECORD: {
-      const table = RECORD_TABLES[input.u8()] as RecordTable | undefined
+      const table = RECORD_TABLES[bytes[offset + 1]] as RecordTable | undefined
       if (table === undefined) throw malformed('a record belongs to an unknown table')
-      const keyLength = input.u32()
-      input.u32()
-      return { type: 'record', table, key: input.raw(keyLength), value: input.raw(input.left) }
+      const keyEnd = body + readU32(bytes, offset + 2)
+      return { type: 'record', table, key: bytes.subarray(body, keyEnd), value: bytes.subarray(keyEnd, end) }
     }
-    case CHANGE: {
-      input.u32()
-      const change = readChange(input)
-      input.end()
-      return { type: 'change', change }
-    }
+    case CHANGE: return { type: 'change', encoded: checkedChange(bytes.subarray(body, end)) }
     default: {
-      const keyLength = input.u32()
-      input.u32()
-      const [modRevision, createRevision, version, lease] = [input.u64(), input.u64(), input.u64(), input.u64()]
-      const modTime = tag === TIMED_ROW ? input.u64() : undefined
-      const key = input.raw(keyLength)
-      return { type: 'row', row: { key, value: input.raw(input.left), createRevision, modRevision, version, lease, modTime } }
+      // Reading a number checks it.
+      for (let at = offset + NUMBERS_OFFSET; at < body; at += 8) readU64(bytes, at)
+      const keyEnd = body + readU32(bytes, offset + 1)
+      const numbers = bytes.subarray(offset + NUMBERS_OFFSET, body)
+      return { type: 'row', key: bytes.subarray(body, keyEnd), numbers, value: bytes.subarray(keyEnd, end) }
     }
   }
 }
 
-/** Returns a string that orders items as they must be in a snapshot. */
-function sortKeyOf (item: KvItem): string {
-  switch (item.type) {
-    case 'head': return '0'
-    case 'row': return `1${byteString(item.row.key)}`
-    case 'record': return `2${RECORD_TABLES.indexOf(item.table)}${byteString(item.key)}`
-    case 'change': return `3${String(item.change.revision).padStart(16, '0')}`
-  }
+function checkedChange (encoded: Uint8Array): Uint8Array {
+  if (encoded.length < CHANGE_HEADER_BYTES) throw malformed(`a change has only ${encoded.length} bytes`)
+  let offset = CHANGE_HEADER_BYTES
+  for (let events = readU32(encoded, offset - 4); events > 0; events--) offset = skipEvent(encoded, offset)
+  if (offset < encoded.length) throw malformed(`${encoded.length - offset} bytes follow the events of a change`)
+  return encoded
 }
 
 const tooLarge = (what: string, found: number, unit: string, most: number): MalformedFrameError =>

@@ -1,24 +1,24 @@
-import { allocateShared, byteString, concat, isWithin, equalBytes, keyAfter, prefixEnd } from '../../../base/bytes.js'
+import { allocateShared, byteString, concat, isBefore, isWithin, equalBytes, keyAfter, prefixEnd } from '../../../base/bytes.js'
 import { corruptError, decodeStored } from '../../../storage/damage.js'
-import { Reader, u64, Writer } from '../../../base/codec.js'
+import { Reader, readU64, u64, Writer } from '../../../base/codec.js'
 import { firstKey, KEYS_PER_BATCH } from '../../../storage/index.js'
-import { changeSize, decodeChanges } from '../history/kv-change.js'
+import { decodeChanges, splitChanges } from '../history/kv-change.js'
 import {
-  CELL_TABLES, decodeHistoryChunk, decodeRecord, decodeRow, encodeHistoryChunk, encodeMeta, encodeRecord, encodeRow, KvKeys
+  CELL_TABLES, checkedRow, decodeHistoryChunk, decodeRecord, decodeRow, encodeHistoryChunk, encodeMeta, encodeRecord, encodeRow, KvKeys,
+  RECORD_TABLES, ROW_NUMBERS
 } from '../rows/kv-rows.js'
 import { cellName, isDeleted, pendingCells } from '../rows/overlay.js'
 import { LazyMap } from '../../../base/memory/lazy-collections.js'
 import { markFreeable } from '../../../base/memory/free.js'
-import { ChangeList } from '../history/change-list.js'
-import { HISTORY_CHUNK_BYTES, HistoryChunkBuilder } from '../history/history-chunk-builder.js'
+import { completeChunks } from '../history/history-chunk-builder.js'
 import { loadValues } from '../history/logged-values.js'
+import { KvSnapshotWriter } from './kv-snapshot.js'
 import type { ByteRange } from '../../../base/bytes.js'
 import type { EncodedHistoryChunk } from '../history/history-chunk-builder.js'
 import type { ReadValue } from '../history/kv-change.js'
 import type { HistoryChunk } from '../history/history.js'
 import type { ReadableLog } from '../history/logged-values.js'
 import type { KvMeta, Table } from '../rows/kv-rows.js'
-import type { KvItem } from './kv-snapshot.js'
 import type { KvChange, KvRow } from '../commands/kv-types.js'
 import type { Cell, NamedCell, Overlay, SpanRead, TableSpan } from '../rows/overlay.js'
 import type { StateCheck } from '../rows/state-check.js'
@@ -127,19 +127,22 @@ export class KvTables {
     await this.#vault.duringLargeBatch(async () => { await this.#store.largeBatch(ops, { sync: true, pause }) })
   }
 
+  /** Returns the operation that writes a row in the form of `encodeRow`. It may free `encoded`. */
+  putEncodedRow (key: Uint8Array, encoded: Uint8Array): StoreOp {
+    return this.#vault.put(this.storeKey({ table: 'row', key }), markFreeable(encoded))
+  }
+
   putMeta (meta: Omit<KvMeta, 'generation'>): StoreOp {
     return this.#vault.put(this.keys.meta, encodeMeta({ generation: this.generation, ...meta }))
   }
 
   /**
-   * Returns the operations that write changes as chunks that have all values themselves, and these chunks.
+   * Returns the operations that write encoded changes as chunks, and these chunks. The changes must have all values themselves.
    *
    * @param after - see {@link HistoryChunk}
    */
-  putChanges (changes: readonly KvChange[], after: number | undefined): { ops: StoreOp[], chunks: HistoryChunk[] } {
-    const builder = new HistoryChunkBuilder()
-    for (const list of completeLists(changes)) builder.add(list, after)
-    const all = [...builder.chunks()]
+  putChanges (changes: readonly Uint8Array[], after: number | undefined): { ops: StoreOp[], chunks: HistoryChunk[] } {
+    const all = completeChunks(changes, after)
     return { ops: all.map(encoded => this.putChunk(encoded)), chunks: all.map(({ chunk }) => chunk) }
   }
 
@@ -191,7 +194,7 @@ export class KvTables {
   /** Returns the changes of each chunk that ends at or after `revision`. */
   async * chunks (revision: number): AsyncGenerator<KvChange[]> {
     for await (const page of this.#chunkPages(revision)) {
-      for (const [at, stored] of page) yield await this.#readChunk(at, stored)
+      for (const [at, stored] of page) yield await this.#readChunk(at, stored, decodeChanges)
     }
   }
 
@@ -218,11 +221,11 @@ export class KvTables {
     return decodeHistoryChunk(this.#namespace, at, stored, bytes => this.#vault.open(at, bytes))
   }
 
-  async #readChunk (at: Uint8Array, stored: Uint8Array): Promise<KvChange[]> {
+  async #readChunk<T> (at: Uint8Array, stored: Uint8Array, read: (body: Uint8Array, readValue?: ReadValue) => T): Promise<T> {
     // The checksum first, because a damaged key may name any entries of the log.
     const body = this.#chunkBody(at, stored)
     const readValue = await this.#valuesOf(this.#chunkOf(at))
-    return decodeStored(this.#namespace, 'a part of its history', () => decodeChanges(body, readValue))
+    return decodeStored(this.#namespace, 'a part of its history', () => read(body, readValue))
   }
 
   /**
@@ -233,7 +236,7 @@ export class KvTables {
     const at = this.#chunkAt(chunk)
     const stored = await this.#store.get(at)
     if (stored === undefined) return undefined
-    const { ops, chunks } = this.putChanges(await this.#readChunk(at, stored), chunk.after)
+    const { ops, chunks } = this.putChanges(await this.#readChunk(at, stored, splitChanges), chunk.after)
     return { ops: [{ type: 'del', key: at }, ...ops], chunks }
   }
 
@@ -321,32 +324,73 @@ export class KvTables {
   }
 
   /**
-   * Returns the whole state as items of a KV snapshot, in lists. `recent`: changes that may not be in the store yet.
+   * Returns the whole state as the pieces of a KV snapshot. Rows and changes are copied without being decoded. `recent`: changes that may
+   * not be in the store yet.
    *
    * @throws StoreCorruptError before the end, so that no snapshot or backup of a damaged state is ever complete
    */
-  async * items (moment: TableSnapshot, check: StateCheck, recent: readonly EncodedHistoryChunk[]): AsyncGenerator<KvItem[]> {
+  async * encode (moment: TableSnapshot, check: StateCheck, recent: readonly EncodedHistoryChunk[]): AsyncGenerator<Uint8Array> {
     const { compacted, revision } = check.expected
-    yield [{ type: 'head', compacted, revision }]
-    for (const table of CELL_TABLES) {
+    const out = new KvSnapshotWriter()
+    out.add({ type: 'head', compacted, revision })
+    yield * this.#encodeRows(moment, check, out)
+    for (const table of RECORD_TABLES) {
       for await (const cells of this.pages(moment, table)) {
         check.cells(cells)
-        yield cells.map(({ cell }) => itemOf(cell))
+        for (const { cell: { key, value } } of cells) {
+          out.add({ type: 'record', table, key, value: value as Uint8Array })
+          if (out.hasFullPiece) yield * out.take()
+        }
       }
     }
     let last = compacted
-    const itemsOf = (chunk: HistoryChunk, changes: readonly KvChange[]): KvItem[] => {
+    const piecesOf = (chunk: HistoryChunk, changes: readonly Uint8Array[]): Uint8Array[] => {
       check.chunk(chunk)
-      const fresh = changes.filter(({ revision }) => revision > last)
+      for (const change of changes) if (readU64(change, 0) > last) out.addChange(change)
       last = chunk.last
-      return fresh.map(change => ({ type: 'change', change }))
+      return out.take()
     }
     for await (const page of this.#chunkPages(compacted + 1, moment.snapshot)) {
-      for (const [at, stored] of page) yield itemsOf(this.#chunkOf(at), await this.#readChunk(at, stored))
+      for (const [at, stored] of page) yield * piecesOf(this.#chunkOf(at), await this.#readChunk(at, stored, splitChanges))
     }
-    // The snapshot of the store may already have some of the recent changes.
-    for (const encoded of recent) if (encoded.chunk.last > last) yield itemsOf(encoded.chunk, await this.decodePending(encoded))
+    for (const { chunk, body } of recent) {
+      // The snapshot of the store may already have some of the recent changes.
+      if (chunk.last > last) yield * piecesOf(chunk, splitChanges(body, await this.#valuesOf(chunk)))
+    }
     check.end()
+    yield * out.end()
+  }
+
+  /** Checks all rows and adds them to a snapshot, in key order. Returns the pieces that become full. */
+  async * #encodeRows ({ snapshot, layers }: TableSnapshot, check: StateCheck, out: KvSnapshotWriter): AsyncGenerator<Uint8Array> {
+    const span = { table: 'row', from: NOTHING } as const
+    const pending = pendingCells(layers, span)
+    const { length: prefixLength } = this.#prefix('row')
+    let next = 0
+    const add = (key: Uint8Array, encoded: Uint8Array): void => {
+      check.row(key, readU64(encoded, ROW_NUMBERS))
+      out.addRow(key, encoded)
+    }
+    const addPending = (): void => {
+      const { row } = pending[next++].cell
+      if (row !== undefined) add(row.key, encodeRow(row))
+    }
+    for await (const page of (snapshot ?? this.#store).range(this.#rangeOf(span))) {
+      for (const [at, stored] of page) {
+        const key = at.subarray(prefixLength)
+        while (next < pending.length && isBefore(pending[next].cell.key, key)) {
+          addPending()
+          if (out.hasFullPiece) yield * out.take()
+        }
+        if (next < pending.length && equalBytes(pending[next].cell.key, key)) addPending()
+        else add(key, checkedRow(this.#namespace, key, stored, bytes => this.#vault.open(at, bytes)))
+        if (out.hasFullPiece) yield * out.take()
+      }
+    }
+    while (next < pending.length) {
+      addPending()
+      if (out.hasFullPiece) yield * out.take()
+    }
   }
 
   #prefix (table: Table): Uint8Array {
@@ -360,26 +404,6 @@ export class KvTables {
 
 const isSame = (a: Uint8Array | undefined, b: Uint8Array | undefined): boolean =>
   a === undefined || b === undefined ? a === b : equalBytes(a, b)
-
-/** Returns a cell that is not deleted as an item of a snapshot. */
-function itemOf ({ table, key, row, value }: Cell): KvItem {
-  return table === 'row' ? { type: 'row', row: row as KvRow } : { type: 'record', table, key, value: value as Uint8Array }
-}
-
-/** Returns the changes as lists that have all values themselves, of about the size of a chunk. */
-function completeLists (changes: readonly KvChange[]): ChangeList[] {
-  const lists: ChangeList[] = []
-  let from = 0
-  let bytes = 0
-  for (const [i, change] of changes.entries()) {
-    bytes += changeSize(change)
-    if (bytes < HISTORY_CHUNK_BYTES && i < changes.length - 1) continue
-    lists.push(new ChangeList(changes.slice(from, i + 1)))
-    from = i + 1
-    bytes = 0
-  }
-  return lists
-}
 
 const NOTHING = new Uint8Array(0)
 
