@@ -54,7 +54,9 @@ export class Sealer {
  * @param allocate - returns the memory for the result
  * @throws SealError if the counter is not a safe integer of 0 or more
  */
-export function sealAt (key: Uint8Array, counter: number, plain: Uint8Array, associated: Uint8Array, allocate = allocateShared): Uint8Array {
+export function sealAt (
+  key: Uint8Array, counter: number, plain: Uint8Array, associated: Uint8Array, allocate = allocateShared
+): Uint8Array {
   const nonce = counterNonce(counter)
   return sealInto(allocate(plain.length + TAG_BYTES), key, nonce, plain, associated)
 }
