@@ -106,8 +106,6 @@ export interface OrderedStore {
    * are closed, because they may still read such values.
    */
   compact: (range: ByteRange, options: { signal: AbortSignal }) => Promise<void>
-  /** Estimates the size of a range on the disk: compressed, with replaced and deleted values, and without the newest writes. */
-  diskBytes?: (range: ByteRange) => Promise<number>
   /** Makes a range readable again that had lost rows to damage. Call it when all other rows of the range are deleted. */
   forgetDamage?: (range: ByteRange) => Promise<void>
   /** The error of the write or sync that failed, or undefined. */

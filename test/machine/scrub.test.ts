@@ -13,7 +13,7 @@ import type { StoreOp } from '../../src/storage/index.js'
 
 const keys = new KvKeys(NAMESPACE)
 const rowKey = (key: string): Uint8Array => concat(keys.table(1, 'row'), bytes(key))
-const noAllowance = { bytes: 0, maxBytes: 0, take: () => false }
+const noAllowance = { bytes: 0, take: () => false }
 
 async function open (store: MemoryOrderedStore, options: Partial<KvMachineOptions> = {}): Promise<KvMachine> {
   const machine = new KvMachine({ store, namespace: NAMESPACE, clock: new ManualTimers(), ...options })
@@ -87,34 +87,6 @@ describe.each(Object.entries(damages))('%s', (_name, damage) => {
     await expect(large.scrub()).rejects.toThrow(StoreCorruptError)
     expect(reported).toHaveLength(1)
     await expect(large.flush()).rejects.toThrow(StoreCorruptError)
-  })
-})
-
-describe('the scrub at the start', () => {
-  const MAX_BYTES = 100_000
-
-  /** Opens a machine with 200 rows. Returns whether it has scrubbed them, and how much of the allowance that took. */
-  async function start (valueBytes: (row: number) => number, diskBytes: number): Promise<{ isScrubbed: boolean, taken: number }> {
-    const store = Object.assign(new MemoryOrderedStore({ pageEntries: 10 }), { diskBytes: async () => diskBytes })
-    const first = await open(store)
-    await run(first, ...Array.from({ length: 200 }, (_, i) => kvPut(`k${100 + i}`, 'x'.repeat(valueBytes(i)))))
-    await first.close()
-    let taken = 0
-    const openingScrub = { bytes: MAX_BYTES, maxBytes: MAX_BYTES, take: (bytes: number) => (taken += bytes) <= MAX_BYTES }
-    const { isScrubbed } = await open(store, { openingScrub })
-    return { isScrubbed, taken }
-  }
-
-  it('leaves the allowance to other namespaces if it cannot finish', async () => {
-    expect(await start(() => 1_000, 2 * MAX_BYTES)).toEqual({ isScrubbed: false, taken: 0 })
-  })
-
-  it('runs if deleted rows make the size on the disk large', async () => {
-    expect(await start(() => 10, 2 * MAX_BYTES)).toMatchObject({ isScrubbed: true })
-  })
-
-  it('runs if only the first rows are large', async () => {
-    expect(await start(row => row < 10 ? 1_000 : 10, MAX_BYTES / 2)).toMatchObject({ isScrubbed: true })
   })
 })
 

@@ -29,7 +29,7 @@ import { quotaBudget } from './quota-budget.js'
 import { decodeQuota, needsCount, QUOTA_KEY } from './rules/quota-record.js'
 import { isLogMoreWork } from './store/catch-up-work.js'
 import { restoreInto } from './store/kv-restore.js'
-import { areRowsLarger, ROW_OVERHEAD_BYTES, scrubState } from './store/kv-scrub.js'
+import { ROW_OVERHEAD_BYTES, scrubState } from './store/kv-scrub.js'
 import { StateCheck } from './rows/state-check.js'
 import { StateDigest } from './rows/state-digest.js'
 import { StoredBounds } from './rows/stored-bounds.js'
@@ -103,8 +103,6 @@ export interface KvMachineOptions extends FlushOptions {
 /** Bytes that scrubs may read before their namespaces serve. */
 export interface ScrubAllowance {
   readonly bytes: number
-  /** The allowance of a node that has used none. */
-  readonly maxBytes: number
   /** Uses up a part. Returns false if less was left. */
   take: (bytes: number) => boolean
 }
@@ -258,7 +256,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     await this.#loadHistory(revision, compacted)
     if (contents !== undefined) this.#history.lastChange = contents.lastChange
     const allowance = this.#openingScrub
-    if (allowance === undefined || await this.#mayFit(allowance)) {
+    if (this.#tally.count * ROW_OVERHEAD_BYTES <= (allowance?.bytes ?? Infinity)) {
       // There are no layers, because nothing is written before the machine is open. A small namespace is in memory then. Without
       // lookups, which would double the time, because the node has just verified the files that they use.
       const view = { tables: this.#tables, layers: [], recent: [], check: this.#makeCheck() }
@@ -266,12 +264,6 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     }
     await this.#loadLeases()
     this.#loadRecords()
-  }
-
-  /** Returns whether a scrub may finish within an allowance. One that gives up is wasted, because the next one begins at the first row. */
-  async #mayFit ({ bytes, maxBytes }: ScrubAllowance): Promise<boolean> {
-    const { count } = this.#tally
-    return count * ROW_OVERHEAD_BYTES <= bytes && !await areRowsLarger(this.#tables, count, maxBytes)
   }
 
   #loadRecords (): void {

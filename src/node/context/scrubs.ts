@@ -25,8 +25,8 @@ export class Scrubs implements ScrubAllowance {
   readonly sweep: PeriodicSweep<Visited>
   /** Runs the scrubs that nobody waits for one after the other, because each keeps a snapshot of the store. */
   readonly queue = new TaskLimit(1)
-  readonly maxBytes: number
   readonly #clock: Clock
+  readonly #openingBytes: number
   readonly #bytesPerMs: number
   #left: number
   #leftAt: number
@@ -37,12 +37,12 @@ export class Scrubs implements ScrubAllowance {
     const { intervalMs = 6 * 60 * 60_000, openingBytes = 256 << 20, bytesPerSecond = 16 << 20 } = limits
     this.sweep = new PeriodicSweep(clock, intervalMs)
     this.#clock = clock
-    this.maxBytes = this.#left = openingBytes
+    this.#openingBytes = this.#left = openingBytes
     this.#bytesPerMs = bytesPerSecond / 1_000
     this.#leftAt = clock.now()
   }
 
-  get bytes (): number { return Math.min(this.maxBytes, this.#left + (this.#clock.now() - this.#leftAt) * this.#bytesPerMs) }
+  get bytes (): number { return Math.min(this.#openingBytes, this.#left + (this.#clock.now() - this.#leftAt) * this.#bytesPerMs) }
 
   take (bytes: number): boolean {
     const left = this.bytes - bytes

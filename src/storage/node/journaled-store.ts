@@ -186,9 +186,6 @@ export class JournaledStore implements OrderedStore {
 
   async releaseFiles (options: { slackBytes: number, signal: AbortSignal }): Promise<void> { await this.level.releaseFiles(options) }
 
-  /** It does not cover logs. */
-  async diskBytes (range: ByteRange): Promise<number> { return await this.level.diskBytes(range) }
-
   async forgetDamage (range: ByteRange): Promise<void> { await this.level.forgetDamage(range) }
 
   async close (): Promise<void> {

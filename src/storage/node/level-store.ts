@@ -28,7 +28,6 @@ import type { SnapshotOption } from './whole-snapshot.js'
 
 /** Methods that only the Node.js implementation of Level has. */
 interface CompactableLevel {
-  approximateSize: (start: Uint8Array, end: Uint8Array, options: { keyEncoding: 'view' }) => Promise<number>
   compactRange: (start: Uint8Array, end: Uint8Array, options: { keyEncoding: 'view' }) => Promise<void>
   getProperty: (name: string) => string
 }
@@ -328,11 +327,6 @@ export class LevelOrderedStore implements OrderedStore {
       },
       readsEnded: async () => { await this.#reads.ended(signal) }
     }
-  }
-
-  async diskBytes ({ gte, lt }: ByteRange): Promise<number> {
-    this.#assertOpen()
-    return await (this.#level as unknown as CompactableLevel).approximateSize(gte, lt, VIEWS)
   }
 
   async forgetDamage (range: ByteRange): Promise<void> { await this.damage?.forget(range) }

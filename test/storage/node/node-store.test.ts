@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto'
 import { chmod, mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Key } from 'interface-datastore'
@@ -29,16 +28,6 @@ describe('openNodeStore', () => {
     const second = await open(path)
     expect(text(await second.datastore.get(new Key('/peers/x')))).toBe('libp2p')
     expect(text(await second.store.get(bytes('g/raft/a\0log/1')))).toBe('raftmesh')
-  })
-
-  it('estimates the size of a range on the disk', async () => {
-    const path = await temporaryDirectory()
-    const first = await open(path)
-    await first.store.batch([{ type: 'put', key: bytes('g/raft/a\0data/1'), value: randomBytes(100_000) }, put('g/raft/b\0data/1', 'small')], { sync: true })
-    await first.close()
-    const { store } = await open(path)
-    expect(await store.diskBytes({ gte: bytes('g/raft/a'), lt: bytes('g/raft/b') })).toBeGreaterThan(100_000)
-    expect(await store.diskBytes({ gte: bytes('g/raft/c'), lt: bytes('g/raft/d') })).toBeLessThan(1_000)
   })
 
   it('separates the keys of libp2p and raftmesh', async () => {

@@ -26,8 +26,6 @@ export interface StateView extends TableSnapshot {
 
 /** Size of a stored row besides its key and value. */
 export const ROW_OVERHEAD_BYTES = 48
-/** The size of fewer rows is not estimated, because a node may open thousands of small namespaces. */
-const FEW_ROWS = 100
 
 /**
  * Reads and checks all rows, records and history of a state. Returns false if `pace` has ended the scrub.
@@ -52,18 +50,6 @@ export async function scrubState (view: StateView, { pace, probe, digest }: Scru
   for (const { chunk } of recent) if (chunk.last > covered) check.chunk(chunk)
   check.end()
   return true
-}
-
-/**
- * Estimates whether a scrub of `count` stored rows would read more than `bytes`. Two estimates must agree, because the size on the disk
- * includes deleted rows, and the first rows may be larger than the others.
- *
- * @throws StoreCorruptError
- */
-export async function areRowsLarger (tables: KvTables, count: number, bytes: number): Promise<boolean> {
-  if (count < FEW_ROWS || await tables.rowDiskBytes() <= bytes) return false
-  for await (const cells of tables.pages({ layers: [] }, 'row')) return sizeOf(cells) * count > bytes * cells.length
-  return false
 }
 
 function sizeOf (cells: readonly NamedCell[]): number {

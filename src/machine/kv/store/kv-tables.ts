@@ -110,9 +110,6 @@ export class KvTables {
     return key?.subarray(this.#prefix(span.table).length)
   }
 
-  /** Estimates the size of the rows on the disk. 0 if the store cannot tell. */
-  async rowDiskBytes (): Promise<number> { return await this.#store.diskBytes?.(this.#rangeOf({ table: 'row', from: NOTHING })) ?? 0 }
-
   #rangeOf ({ table, from, to }: TableSpan): ByteRange {
     const prefix = this.#prefix(table)
     return { gte: concat(prefix, from), lt: to === undefined ? prefixEnd(prefix) : concat(prefix, to) }
