@@ -90,6 +90,28 @@ describe.each(Object.entries(damages))('%s', (_name, damage) => {
   })
 })
 
+describe('the scrub at the start', () => {
+  /** Opens a machine whose first rows are much larger than its other ones, after a change of one row. */
+  async function startDamaged (key: string, allowed: number): Promise<KvMachine> {
+    const store = new MemoryOrderedStore({ pageEntries: 10 })
+    const first = await open(store)
+    await run(first, ...Array.from({ length: 200 }, (_, i) => kvPut(`k${100 + i}`, 'x'.repeat(i < 10 ? 1_000 : 10))))
+    await first.close()
+    await store.batch([{ type: 'put', key: rowKey(key), value: store.getNow(rowKey('k200')) as Uint8Array }], { sync: true })
+    let left = allowed
+    return await open(store, { openingScrub: { bytes: allowed, take: bytes => (left -= bytes) >= 0 } })
+  }
+
+  it('checks all of a state that fits its allowance, however large the first rows are', async () => {
+    await expect(startDamaged('k299', 100_000)).rejects.toThrow(StoreCorruptError)
+  })
+
+  it('checks a larger state as far as its allowance goes', async () => {
+    await expect(startDamaged('k115', 15_000)).rejects.toThrow(StoreCorruptError)
+    expect((await startDamaged('k299', 15_000)).isScrubbed).toBe(false)
+  })
+})
+
 describe('a scrub', () => {
   it('finds a missing row after it was written again', async () => {
     const { store } = await filled()
