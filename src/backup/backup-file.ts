@@ -255,9 +255,7 @@ function keyOf ({ namespace, key }: BackupHeader, keys: KeyRing | undefined): Ui
 
 function open (key: Uint8Array, count: number, data: Uint8Array, line: Uint8Array, what: string): Uint8Array {
   try {
-    const { buffer, byteOffset, byteLength } = openAt(key, count, data, line)
-    // Not a Buffer, whose `slice` returns a view and not a copy.
-    return new Uint8Array(buffer, byteOffset, byteLength)
+    return openAt(key, count, data, line)
   } catch (error) {
     throw error instanceof SealError ? damaged(what) : error
   }
