@@ -59,6 +59,8 @@ export class Access {
     this.#pooled = poolRights === undefined ? undefined : new PooledPolicy(poolRights)
   }
 
+  get isProvisional (): boolean { return this.#policy?.provisional === true }
+
   /** Undefined if the policy was written by a newer version and cannot be read. */
   get policy (): Policy | undefined { return this.#policy }
 

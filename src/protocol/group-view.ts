@@ -50,22 +50,22 @@ export function viewMembers (group: GroupHandle, addressesOf: (peer: string) => 
   })
 }
 
-interface MemberSource {
-  readonly provisional: boolean
-  readonly addressesOf: (peer: string) => Multiaddr[]
+export interface MemberSource {
+  readonly access: { readonly isProvisional: boolean }
+  readonly peers: { readonly addressesOf: (peer: string) => Multiaddr[] }
 }
 
 /** Returns the members as this node knows them, for a response to a peer. */
-export function memberList (host: MemberSource, group: GroupHandle, names?: Names): MemberList {
+export function memberList ({ access, peers }: MemberSource, group: GroupHandle, names?: Names): MemberList {
   const { configurationIndex, configurationPending, term, leader } = group.status()
   return {
     clusterId: group.clusterId,
     configurationIndex,
     pending: configurationPending,
     term,
-    provisional: host.provisional,
+    provisional: access.isProvisional,
     ...(leader === undefined ? {} : { leader: peerPart(leader) }),
-    members: viewMembers(group, host.addressesOf, names).map(({ peer, name, incarnation, voter, addresses }) => {
+    members: viewMembers(group, peers.addressesOf, names).map(({ peer, name, incarnation, voter, addresses }) => {
       return { peer: peer.toString(), ...(name === undefined ? {} : { name }), incarnation, voter, addresses: addresses.map(String) }
     })
   }

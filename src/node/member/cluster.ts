@@ -39,7 +39,7 @@ import { printAs } from '../../base/print-as.js'
 import type { BackupSchedule } from '../backups/backup-schedule.js'
 import type { LeaveOptions as CheckedLeaveOptions } from './requests/leaving.js'
 import type { MemberParts } from './requests/member-parts.js'
-import type { MemberState } from './member-state.js'
+import type { MemberView } from './member-state.js'
 import type { OpenGroup } from './open-group.js'
 import type { MemberChanges } from '../../protocol/member-changes.js'
 import type { PolicyEdit } from '../../access/policy-edits.js'
@@ -97,7 +97,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
 
   readonly namespace: string
   protected readonly pollMs = MEMBER_POLL_MS
-  readonly #member: MemberState
+  readonly #member: MemberView
   #madeWrites: GatheredWrites | undefined
   #madeReads: GatheredReads | undefined
   #madePolls: LongPolls | undefined
@@ -278,15 +278,15 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   }
 
   members (): Member[] {
-    const { member: { group }, membership } = this.host
-    return group === undefined ? [] : viewMembers(group, membership.addressesOf, this.host.node.names)
+    const { member: { group }, peers } = this.host
+    return group === undefined ? [] : viewMembers(group, peers.addressesOf, this.host.node.names)
   }
 
   async joinVoter (options?: AbortOptions): Promise<VoteResult> {
     warnOfIgnored(options, 'joinVoter')
     if (this.#isStarting) await this.#whenStarted(options)
     const { timeoutMs, signal } = this.#requestOptions(options)
-    this.host.membership.insist()
+    this.host.membership?.insist()
     await this.#member.whenMember(timeoutMs, signal)
     return await requestVote(this.memberChanges(), this.host.node.self, { signal })
   }
@@ -325,21 +325,21 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   }
 
   stats (): ClusterStats {
-    const { member: { group, state }, membership, route, node, atRest, setAside } = this.host
-    const { access, peers, provisional, stranded } = membership
+    const { member: { group, state }, access, formation, membership, peers, route, node, atRest, setAside } = this.host
     const stats = group === undefined
       ? emptyStats(this.namespace, state)
       : viewStats(group, {
-        state, provisional,
+        state,
+        provisional: access.isProvisional,
         otherGroups: peers.otherGroups.list,
         refused: access.refused,
         ...availabilityOf(this.host),
-        needsDecision: stranded,
+        needsDecision: membership?.stranded,
         connections: connectionsTo(group.status().configuration, node.self.toString(), node.components.connectionManager)
       })
     const lost = (stats.unreachable ?? []).map(peer => [peer, node.engine?.network.downSince?.(peer)]).filter(([, at]) => at !== undefined)
     if (lost.length > 0) Object.assign(stats, { unreachableSince: Object.fromEntries(lost) })
-    if (membership.missingPath !== undefined) Object.assign(stats, { missingPath: membership.missingPath })
+    if (formation.missingPath !== undefined) Object.assign(stats, { missingPath: formation.missingPath })
     const { catchUp } = this.host
     if (catchUp !== undefined) Object.assign(stats, { catchUp })
     if (node.space !== undefined) Object.assign(stats, { disk: node.space.stats() })
@@ -395,7 +395,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   #soundness (): Pick<ClusterStats, 'damage' | 'dispute' | 'outdated' | 'repairs'> {
     const { member: { damage, leading }, membership, repairs, openGroup } = this.host
     const dispute = openGroup?.scrubber.dispute
-    const outdated = leading ? membership.commandSets?.lacking(COMMAND_SET) ?? [] : []
+    const outdated = leading ? membership?.commandSets?.lacking(COMMAND_SET) ?? [] : []
     return {
       ...(damage === undefined ? {} : { damage }),
       ...(dispute === undefined ? {} : { dispute }),
@@ -439,7 +439,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     const expectedIndex = checkExpectedIndex(options)
     if (this.#isStarting) await this.#whenStarted(options)
     await this.host.operations.changePolicy(edit, expectedIndex, this.#requestOptions(options))
-    const { access } = this.host.membership
+    const { access } = this.host
     return { admitsAll: access.admitsAll, bypassesRole: access.bypassesRole(edit) }
   }
 

@@ -34,6 +34,8 @@ export interface MemberStateInit {
   readonly notFormed: () => string
   /** Says why the group does not serve a call. `origin`: the peer that gets the text. */
   readonly whyUnserved: (origin?: string) => string
+  /** See `NamespacePeers.keyTrouble`. */
+  readonly keyTrouble: () => string | undefined
   /** Called when this node's group has another cluster id. */
   readonly onGroupId: () => void
   readonly onState: (change: { readonly state: ClusterState, readonly previous: ClusterState }) => void
@@ -42,11 +44,10 @@ export interface MemberStateInit {
 /** How often a wait for a change of the configuration looks again, in ms. The configuration commits without waking anybody. */
 const CONFIGURATION_POLL_MS = 50
 
-/**
- * The present state of this node in one namespace: its group, the leader and its own role. Lets callers wait for a change of these.
- *
- * NamespaceHost and OpenGroup write it, and everything else in this folder reads it.
- */
+/** The state as all parts get it, except `NamespaceHost` and `OpenGroup`. Only these two change it. */
+export type MemberView = Readonly<Omit<MemberState, 'follow' | 'setBarred' | 'setFailure' | 'setState' | 'stop' | 'updateRole'>>
+
+/** The present state of this node in one namespace: its group, the leader and its own role. Lets callers wait for a change of these. */
 export class MemberState {
   readonly namespace: string
   /** Undefined while there is none: while forming, and for a moment while this node comes back as a new member. */
@@ -60,8 +61,6 @@ export class MemberState {
    * confirmed this with the leader.
    */
   upToDateAt = -Infinity
-  /** Message of the last peer whose key differs from this node's. It is the most likely reason why there is no group or leader here. */
-  keyTrouble: string | undefined
   /** Says what is damaged and what the repair waits for, from the moment when damage is found until the data is set aside. */
   damage: string | undefined
   /** The deletion of the group is known to be committed. */
@@ -235,7 +234,8 @@ export class MemberState {
   leaderless (origin?: string): Error { return this.#unavailable(`${this.namespace} has no leader: ${this.whyUnserved(origin)}`) }
 
   #unavailable (message: string): Error {
-    return this.keyTrouble === undefined ? new NoLeaderError(message) : new EncryptionKeyError(this.keyTrouble)
+    const keyTrouble = this.init.keyTrouble()
+    return keyTrouble === undefined ? new NoLeaderError(message) : new EncryptionKeyError(keyTrouble)
   }
 
   /**

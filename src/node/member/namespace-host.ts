@@ -7,7 +7,10 @@ import { damageIn, openGroupStorage, preloadGroup } from '../../storage/index.js
 import { incarnationOf, peerIdOf } from '../../wire/index.js'
 import { resolvesWithin } from '../../base/async/deadlines.js'
 import { LinkedSignal, timeLimit } from '../../base/async/signals.js'
-import { checkNotDeleted, noteOutdatedChoice, storageOfChosenGroup } from './membership/chosen-group.js'
+import { Access } from '../../access/access.js'
+import { editAsLeader } from '../leader/leader-edits.js'
+import { Merger } from '../merge/merger.js'
+import { checkNotDeleted, isOfPool, noteOutdatedChoice, storageOfChosenGroup } from './membership/chosen-group.js'
 import { Cluster } from './cluster.js'
 import { readDamageMark, writeDamageMark } from './damage/damage-mark.js'
 import { MachineKindGuard } from './machine-kind.js'
@@ -20,7 +23,8 @@ import { announceStop } from './requests/stopping.js'
 import { MemberOperations } from './requests/member-operations.js'
 import { whyUnserved } from './requests/missing-voters.js'
 import { MemberState } from './member-state.js'
-import { Membership } from './membership/membership.js'
+import { NamespaceFormation } from './membership/namespace-formation.js'
+import { NamespacePeers } from './membership/namespace-peers.js'
 import { checkRecovery } from './membership/recovery-check.js'
 import { readRecoveryMark } from '../restore/recovery-mark.js'
 import { Repair } from './damage/repair.js'
@@ -38,6 +42,8 @@ import { PendingWrite } from '../../protocol/pending-write.js'
 import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { Log } from '../../base/log.js'
 import type { ChosenGroupPorts } from './membership/chosen-group.js'
+import type { Membership } from './membership/membership.js'
+import type { EditPolicy } from '../leader/leader-edits.js'
 import type { ClusterHost } from './cluster.js'
 import type { GroupHost } from './open-group.js'
 import type { RequestHost } from './requests/command-handlers.js'
@@ -81,7 +87,9 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   readonly log: Log
   readonly member: MemberState
   readonly route: LeaderRoute
-  readonly membership: Membership
+  readonly access: Access
+  readonly peers: NamespacePeers
+  readonly formation: NamespaceFormation
   readonly operations: MemberOperations
   readonly kv: LocalKv
   readonly workers: CronWorkerPresence
@@ -97,6 +105,8 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   /** The guest clients by cluster id. The client of a former group stays open, because it may still have calls. */
   #guests: Map<string | undefined, GuestClient> | undefined
   #queries: MemberQueries | undefined
+  /** Exists once another group of the same name was in sight, or a peer has asked for the facts of this one. */
+  #merger: Merger | undefined
   /** Exists from the first query on, because a node may have thousands of groups that get none. */
   #onNodeFacts: (() => void) | undefined
   #closing: Promise<void> | undefined
@@ -111,9 +121,10 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     const log = this.log = rareLog(node.logger, `raft:${namespace}`)
     const member = this.member = new MemberState({
       namespace, options, node,
-      notFormed: () => this.membership.notFormed,
+      notFormed: () => this.formation.notFormed,
+      keyTrouble: () => this.peers.keyTrouble,
       whyUnserved: origin => whyUnserved(this, origin),
-      onGroupId: () => { this.membership.peers.groupChanged() },
+      onGroupId: () => { this.peers.groupChanged() },
       onState: change => { this.emit('state', change) }
     })
     this.machineKind = options.machine && new MachineKindGuard(namespace, options.machine, node)
@@ -125,20 +136,19 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
         member.wake()
       }
     })
-    this.membership = new Membership({
-      member, node, options, log,
-      stamp: command => this.kv.stamp(PendingWrite.of(command)),
-      hasQuota: () => this.kv.state?.quota !== undefined,
-      ownRow: async (key, signal) => {
-        const { kv } = await this.kv.readable({ consistency: 'stale', maxAge: 0 }, { timeoutMs: OWN_ROW_MS, signal })
-        return await kv.row(key)
-      },
-      onProgress: progress => { this.formationEvents.report(progress) },
-      onOtherGroups: () => { this.#onOtherGroups() },
-      onDeleted: () => { this.onDeleted() }
+    const access = this.access = new Access({ namespace, self: node.self.toString(), options, clock, log })
+    const peers = this.peers = new NamespacePeers({
+      member, node, options,
+      onDeletion: peer => { this.membership?.heardOfDeletion(peer) },
+      isFounder: () => member.groupId === undefined ? options.bootstrap.mode !== 'join' : this.formation.foundedAt !== undefined,
+      onOwnGroup: peer => { this.membership?.noteHosts([peer]) },
+      onOtherGroups: () => { this.#onOtherGroups() }
     })
+    this.formation = new NamespaceFormation(this)
+    node.health?.noteElectionTimeout(options.timings.electionMs)
     this.operations = new MemberOperations({
-      member, node, options, route, membership: this.membership, guest: () => this.guest, revision: () => this.kv.revision,
+      member, node, options, route, access, peers, guest: () => this.guest, revision: () => this.kv.revision,
+      checkGone: async clusterId => { await this.merger.checkGone(clusterId) },
       openGroup: () => this.openGroup,
       checkDestroy: async ({ signal }) => { if (options.machine === undefined) await checkNoPoolNames(this.cluster, { signal }) },
       datesCheckedAfter: write => this.kv.datesCheckedAfter(write)
@@ -148,7 +158,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       readIndex: (lease, options) => this.operations.readIndex(lease, options),
       makeScheduler: () => this.cluster.makeScheduler(this.workers),
       exchangeClocks: async (peer, memberClocks) => {
-        const response = await this.membership.peers.request(peer, { memberClocks }, undefined, CLOCKS_MS)
+        const response = await peers.request(peer, { memberClocks }, undefined, CLOCKS_MS)
         return requireField(response.memberClocks, 'its clocks', peerIdOf(peer))
       }
     })
@@ -157,13 +167,13 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       self: node.self.toString(),
       connections: components.connectionManager,
       isLeading: () => member.leading,
-      isMember: peer => this.membership.access.isMember(peer),
+      isMember: peer => access.isMember(peer),
       scheduler: () => this.kv.scheduler,
       publish: async (topic, data) => await this.queries.ask({ type: 'publish', topic, data }, { timeoutMs: options.requestMs })
     })
     this.snapshots = new SnapshotReads({
       member, clock, operations: this.operations, storage: () => this.#storage,
-      makeSalvage: group => new Salvage({ member, node, log, membership: this.membership }, group)
+      makeSalvage: group => new Salvage({ member, node, log, peers }, group)
     })
     this.cluster = new Cluster(this)
   }
@@ -177,8 +187,9 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   get atRest (): AtRest | undefined { return this.#anyStorage?.atRest }
   get setAside (): readonly SetAside[] | undefined { return this.#anyStorage?.setAsideData }
   /** Whether this node has no group, promise or data of the namespace. False until its storage is loaded. */
-  get isBlank (): boolean { return this.member.groupId === undefined && this.setAside?.length === 0 && this.membership.isUncommitted }
+  get isBlank (): boolean { return this.member.groupId === undefined && this.setAside?.length === 0 && this.formation.isUncommitted }
   get openGroup (): OpenGroup | undefined { return this.#phase.name === 'open' ? this.#phase.open : undefined }
+  get membership (): Membership | undefined { return this.openGroup?.membership }
   get catchingUp (): string | undefined { return this.openGroup?.catchingUp }
   get catchUp (): CatchUpProgress | undefined { return this.openGroup?.catchUp }
 
@@ -188,17 +199,52 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
 
   get queries (): MemberQueries {
     if (this.#queries !== undefined) return this.#queries
-    const { member, node, options, membership: { access }, kv, workers, operations: { callLeader, checkFollowing } } = this
+    const { member, node, options, access, kv, workers, operations: { callLeader, checkFollowing } } = this
     // A follower whose disk takes no entries sees no changes, so its waiting watches must go to the leader.
     const moveWatches = (): void => { if (this.operations.diskFault !== undefined) kv.wakeWatches() }
     if (!member.isStopping) node.health?.watch(this.#onNodeFacts = moveWatches)
     return this.#queries = new MemberQueries({ member, node, options, access, kv, workers, callLeader, checkRoute: checkFollowing })
   }
 
+  get merger (): Merger {
+    if (this.#merger !== undefined) return this.#merger
+    const { namespace, member, node: { clock, port, self }, options, log, access, peers, kv, editPolicy } = this
+    return this.#merger = new Merger({
+      namespace, self: self.toString(), clock, port, options, log, access, editPolicy,
+      chosen: isOfPool(options) ? undefined : options.clusterId,
+      group: () => member.group,
+      groupId: () => member.groupId,
+      uptime: () => this.#presentMembership.uptime,
+      isLeading: () => member.leading,
+      mayMove: () => this.membership?.isKept === true,
+      otherGroups: () => peers.otherGroups.list,
+      candidates: () => peers.candidates.candidates(),
+      stamp: command => kv.stamp(PendingWrite.of(command)),
+      hasQuota: () => kv.state?.quota !== undefined,
+      ownRow: async (key, signal) => {
+        return await (await kv.readable({ consistency: 'stale', maxAge: 0 }, { timeoutMs: OWN_ROW_MS, signal })).kv.row(key)
+      },
+      onAbsorbed: winner => { this.membership?.leaveFor(winner) },
+      onProgress: detail => { this.formation.report('merging', detail) }
+    })
+  }
+
+  get #presentMembership (): Membership {
+    if (this.membership === undefined) throw new ClosedError(`The membership of this node in ${this.namespace} has ended`)
+    return this.membership
+  }
+
+  readonly editPolicy: EditPolicy = async (group, edit) => {
+    const { namespace, member, node: { clock }, log } = this
+    await editAsLeader({
+      namespace, clock, log, leads: group => member.leads(group), configurationSettled: async () => await member.configurationSettled()
+    }, group, edit)
+  }
+
   get guest (): GuestClient {
     const timeouts = { request: this.options.requestMs }
-    const trusts = (peer: string): boolean => this.membership.access.mayServe(peer)
-    const known = (): string[] => [...this.membership.peers.members(), ...this.membership.peers.candidates.candidates()]
+    const trusts = (peer: string): boolean => this.access.mayServe(peer)
+    const known = (): string[] => [...this.peers.members(), ...this.peers.candidates.candidates()]
     const { groupId, clusterId } = this.member
     const guests = this.#guests ??= new Map<string | undefined, GuestClient>()
     const guest = guests.get(clusterId) ?? this.node.makeGuest(this.namespace, groupId as Uint8Array, { timeouts }, { trusts, known })
@@ -247,11 +293,11 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     const isNew = this.group === undefined
     this.#run(async () => {
       if (isNew) await this.#form(storage)
-      this.#keep()
+      this.membership?.keep()
     })
     if (!isNew) return
     // If peers refuse this node later, the handle fails instead.
-    await resolvesWithin(this.membership.greeted, { deadlines: this.node.deadlines, ms: GREETING_MS, signal: options.signal })
+    await resolvesWithin(this.formation.greeted, { deadlines: this.node.deadlines, ms: GREETING_MS, signal: options.signal })
   }
 
   /** Loads the storage, and the group if this node has one. */
@@ -265,7 +311,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     if (recovery === undefined) return storage
     // Between two turns, because it takes seconds.
     using linked = new LinkedSignal([this.member.signal, options.signal])
-    await checkRecovery(storage, recovery, { node: this.node, options: this.options, peers: this.membership.peers, signal: linked.signal })
+    await checkRecovery(storage, recovery, { node: this.node, options: this.options, peers: this.peers, signal: linked.signal })
     await this.#inTurn(store, options, async () => { await this.#resume(store, storage) })
     return storage
   }
@@ -302,7 +348,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   /** Begins to answer peers, and opens the group if the storage has one. */
   async #resume (store: OrderedStore, storage: GroupStorage): Promise<void> {
     this.member.groupId = storage.identity?.clusterId
-    await this.membership.start(storage)
+    this.formation.start(storage)
     // A node with an identity never forms again, or it could found a second group beside its own.
     if (storage.identity !== undefined) {
       const mark = await readDamageMark(storage)
@@ -328,12 +374,13 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
 
   /** Forms or joins a group. */
   async #form (storage: GroupStorage): Promise<void> {
-    const { member, membership } = this
+    const { member, formation } = this
     const abort = new AbortController()
     // Each request to a peer adds a listener.
     setMaxListeners(0, abort.signal)
     this.#phase = { name: 'forming', abort }
-    const outcome = await membership.form(abort.signal)
+    const outcome = await formation.form(abort.signal)
+    if (outcome.kind === 'join') this.#setGroup('joining', outcome.clusterId)
     // A member that has missed the deletion may still offer its group.
     if (await this.node.deletions?.has(outcome.clusterId) === true) throw deletedError(this.namespace)
     const { incarnation } = outcome
@@ -341,7 +388,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     // Everything else uses the array of the storage, too. Another copy would take 200 bytes.
     const { clusterId } = storage.identity ?? outcome
     member.groupId = clusterId
-    membership.formed(clusterId)
+    formation.formed(clusterId)
     await OpenGroup.open(this, storage)
     if (outcome.kind === 'founded') this.openGroup?.hurryElection(firstLeader(clusterId, outcome.founders))
   }
@@ -352,12 +399,17 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     this.member.upToDateAt = -Infinity
   }
 
-  /** Keeps this node a member from now on. Afterwards, it comes back as a new member, unless it is leaving or closing. */
-  #keep (): void {
-    // Without a group, a repair has taken over.
-    const isOver = (): boolean => this.member.isStopping || this.group === undefined
-    if (isOver()) return
-    this.membership.keep(winner => { if (!isOver()) this.#run(async () => { await this.#ended(winner) }) })
+  /** The cluster id is set before the state changes, because from then on members of that group serve this node's callers. */
+  #setGroup (state: ClusterState, clusterId: Uint8Array | undefined): void {
+    if (clusterId !== undefined) this.member.groupId = clusterId
+    this.member.setState(state)
+  }
+
+  onBarred (barred: boolean): void { this.member.setBarred(barred) }
+
+  /** Comes back as a new member, unless this node is leaving or closing. Without a group, a repair has taken over. */
+  onEnded (winner: Uint8Array | undefined): void {
+    if (!this.member.isStopping && this.group !== undefined) this.#run(async () => { await this.#ended(winner) })
   }
 
   async #ended (winner: Uint8Array | undefined): Promise<void> {
@@ -378,25 +430,29 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     this.member.damage = damage.message
     const closing = this.#closeGroup('joining')
     this.#run(async () => {
-      await Promise.all([before, closing, this.membership.suspend()])
+      await Promise.all([before, closing])
       await this.#runRepair(await this.#prepareRepair(damage))
     })
   }
 
   /** Closes the storage, and finds out whether this member can repair itself. See {@link Repair.prepare}. */
   async #prepareRepair (damage: StoreCorruptError): Promise<Repair> {
-    const { member, membership, node, options, log, formationEvents } = this
+    const { member, access, peers, node, options, log, formationEvents } = this
     member.damage = damage.message
     await this.#storage?.close()
     this.#storage = undefined
-    const repair = new Repair({ member, membership, node, options, log, formationEvents }, damage)
+    const onDamage = (text: string | undefined): void => { member.damage = text }
+    const repair = new Repair({ member, access, peers, node, options, log, formationEvents, onDamage }, damage)
     this.#phase = { name: 'repairing', repair }
-    await repair.prepare(this.#storageOptions, this.isMachineUsed)
+    const storage = await repair.prepare(this.#storageOptions, this.isMachineUsed)
+    member.groupId = storage.identity?.clusterId
+    this.formation.start(storage)
+    member.setState('joining')
     return repair
   }
 
   async #runRepair (repair: Repair): Promise<void> {
-    await repair.run()
+    this.member.groupId = await repair.run()
     this.repairs++
     await this.#comeBack()
   }
@@ -460,9 +516,8 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     member.group = undefined
     member.follow(undefined, false)
     this.route.reset()
-    // Set before the state changes, because from then on members of that group serve this node's callers.
-    if (winner !== undefined) member.groupId = winner
-    member.setState(next)
+    this.peers.setSettled(false)
+    this.#setGroup(next, winner)
     await closing
   }
 
@@ -476,10 +531,10 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     const storage = await this.#openStorage(store)
     this.#storage = storage
     await noteOutdatedChoice(storage, this.#choice(store))
-    await this.membership.restart(storage)
+    this.formation.start(storage)
     this.log('joins again as a new incarnation')
     await OpenGroup.open(this, storage)
-    this.#keep()
+    this.membership?.keep()
   }
 
   async dropSetAside (incarnation?: string): Promise<void> { await this.#anyStorage?.dropSetAside(incarnation) }
@@ -521,7 +576,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     if (member.isStopping) return
     member.isDeleted = true
     logInfo(log, 'the namespace is deleted, and this node erases its data')
-    this.membership.announceDeletion()
+    this.membership?.announceDeletion()
     this.close().catch((error: unknown) => { log.error('%s is deleted, but its data is still on this node: %e', this.namespace, error) })
   }
 
@@ -535,10 +590,11 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   }
 
   #onOtherGroups (): void {
-    const { list } = this.membership.peers.otherGroups
+    const { list } = this.peers.otherGroups
     const clusterId = this.clusterId as string
     if (list.length > 0) this.node.warn(splitWarning(this.namespace, clusterId, list), 'split')
     this.emit('split', { clusterId, otherGroups: list })
+    this.merger.changed()
   }
 
   #fail (error: Error): void {
@@ -583,7 +639,10 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     this.openGroup?.stopWork()
     await this.#running
     await storing
-    await this.membership.stop()
+    // Made here if there is none yet, so that a group that comes into sight later finds a closed one.
+    await this.merger.close()
+    await this.formation.close()
+    this.peers.close()
     try {
       const limit = timeLimit(clock, Math.min(CLOSE_TIMEOUT_MS, this.options.timings.electionMs * 2))
       const handOver = !member.isDeleted

@@ -5,11 +5,13 @@ import { closesLog, isDeleted } from '../../access/policy.js'
 import { isMember, peerPart, viewMembers } from '../../protocol/group-view.js'
 import { requireField } from '../../protocol/requests.js'
 import { peerIdOf } from '../../wire/index.js'
+import { Stops } from '../context/stops.js'
 import { GroupUptime } from '../merge/group-uptime.js'
-import { CatchUpWatch } from './catch-up-watch.js'
+import { ProgressWatch } from './progress-watch.js'
 import { Scrubber } from './damage/scrubber.js'
-import { FirstCatchUp } from './first-catch-up.js'
+import { VoterReadiness } from './voter-readiness.js'
 import { checkBuiltIn } from './machine-kind.js'
+import { Membership } from './membership/membership.js'
 import { retentionFor } from './quota-retention.js'
 import { Throttle } from './requests/throttle.js'
 import { SharedReads } from './requests/shared-reads.js'
@@ -17,7 +19,6 @@ import { SharedEntries } from './requests/shared-writes.js'
 import { scheduleBackups } from './scheduled-backups.js'
 import { readStoredClock, writeStoredClock } from './stored-clock.js'
 import type { ClusterEvents, ClusterStats } from '../../api/api.js'
-import type { Timer } from '../../base/async/clock.js'
 import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { Engine, GroupHandle, LeaderChange } from '../../engine/index.js'
 import type { ClockReading } from '../../kv-service/leader/member-clock.js'
@@ -25,6 +26,8 @@ import type { Entry, MemberId } from '../../raft/types.js'
 import type { GroupStorage, OrderedStore, StoreOp } from '../../storage/index.js'
 import type { BackupSchedule } from '../backups/backup-schedule.js'
 import type { MachineKindGuard } from './machine-kind.js'
+import type { MemberState } from './member-state.js'
+import type { MembershipHost } from './membership/membership.js'
 import type { MemberParts } from './requests/member-parts.js'
 import type { RoundPacerInit } from './requests/round-pacer.js'
 
@@ -35,7 +38,8 @@ const isCommand = ({ kind }: Entry): boolean => kind === 'command'
 const isWriteToKv = (entry: Entry): boolean => isCommand(entry) && !isUpkeep(entry.data)
 
 /** The namespace that a group belongs to. Its parts outlive the group. */
-export interface GroupHost extends MemberParts {
+export interface GroupHost extends MemberParts, MembershipHost {
+  readonly member: MemberState
   /** Exists if the program has a state machine of its own. */
   readonly machineKind: MachineKindGuard | undefined
   /** Whether a state machine of the program's own may have got state. */
@@ -43,38 +47,38 @@ export interface GroupHost extends MemberParts {
   /** Called when the group is open, and before its first event. */
   onOpened: (open: OpenGroup) => void
   onGroupFailure: (error: Error) => void
-  /** Called when the deletion of the group is committed. */
-  onDeleted: () => void
   emit: <T>(type: keyof ClusterEvents, detail: T) => void
 }
 
 /**
  * The Raft group of one membership, and everything that lives only as long as it does. A node that is removed or repaired closes this
- * object, and opens another one. Most parts are made on first use, because a node may have thousands of idle groups.
+ * object, and opens another one. Most parts are made on first use, because a node may have thousands of idle groups. Each part that runs
+ * by itself records its stop in `#stops` when it is made.
  */
 export class OpenGroup {
+  readonly membership: Membership
   readonly scrubber: Scrubber
-  /** Exists if this member has the option, or has heard from a member that has it. */
-  backups: BackupSchedule | undefined
+  readonly #stops = new Stops()
+  #backups: BackupSchedule | undefined
   /** Exists until this member has caught up. Copies in a pool have none, because no probe covers them. */
-  #firstCatchUp: FirstCatchUp | undefined
+  #readiness: VoterReadiness | undefined
   /** Reports the progress until this member has caught up. For a copy in a pool, it ends when the configuration contains the copy. */
-  #catchUpWatch: CatchUpWatch | undefined
+  #progressWatch: ProgressWatch | undefined
   #throttle: Throttle | undefined
   #entries: SharedEntries | undefined
   #reads: SharedReads | undefined
-  #electionTimer: Timer | undefined
   /** Whether the log was closed at the last change of leader or configuration. */
   #wasLogClosed = false
   #isRecordingKind = false
-  #isWorking = true
 
   private constructor (
     private readonly host: GroupHost, readonly group: GroupHandle, readonly machine: KvMachine | MachineAdapter,
     readonly storage: GroupStorage, private readonly uptime: GroupUptime
   ) {
-    const { member, node, membership: { peers }, log } = host
-    this.scrubber = new Scrubber({ group, machine, storage, member, node, peers, log })
+    const { member, node, peers, log } = host
+    this.#stops.add(uptime)
+    this.scrubber = this.#stops.of(new Scrubber({ group, machine, storage, member, node, peers, log }))
+    this.membership = new Membership(host, group, uptime, this.#stops)
   }
 
   /** `scrubsAll`: check the whole state before the group opens, however large it is. */
@@ -115,9 +119,10 @@ export class OpenGroup {
   }
 
   #start (lastReading: ClockReading | undefined): void {
-    const { group, machine, uptime, host, host: { member, options } } = this
+    const { group, machine, host, host: { formation, kv, member, options } } = this
     host.onOpened(this)
-    if (machine instanceof KvMachine) host.kv.open(group, machine, lastReading)
+    if (machine instanceof KvMachine) kv.open(group, machine, lastReading)
+    this.#stops.add(kv)
     if (options.backups !== undefined) this.openBackups()
     let announced: LeaderChange | undefined
     group.addEventListener('leader', ({ detail }) => {
@@ -126,7 +131,8 @@ export class OpenGroup {
     })
     group.addEventListener('configuration', ({ detail: { index } }) => { if (this.#isCurrent) this.#onConfiguration(index) })
     group.addEventListener('failed', ({ detail }) => { if (this.#isCurrent) host.onGroupFailure(detail) })
-    host.membership.opened(group, uptime)
+    this.#stops.add(() => { formation.endWait() })
+    this.membership.start()
     this.#beginCatchUp()
     // A leader that was announced before the membership was ready for it is announced again.
     const { leader, role, term } = group.status()
@@ -136,23 +142,13 @@ export class OpenGroup {
   }
 
   /** Ends everything that runs for the group. A failed group is left like this, because it still serves backups of a lost directory. */
-  stopWork (): void {
-    this.#isWorking = false
-    this.#electionTimer?.cancel()
-    this.uptime.stop()
-    this.#endCatchUp()
-    this.backups?.stop()
-    this.backups = undefined
-    this.host.kv.close()
-    void this.scrubber.close()
-  }
+  stopWork (): void { this.#stops.end().catch((error: unknown) => { this.host.log.error('a part did not stop: %e', error) }) }
 
   /** Stops the work at once, and resolves when the node has nothing of the group left but its storage. */
   async close (options: { readonly handOver: boolean, readonly signal?: AbortSignal }): Promise<void> {
-    this.stopWork()
     this.host.snapshots.close()
     try {
-      await Promise.all([this.scrubber.close(), this.group.close(options)])
+      await Promise.all([this.#stops.end(), this.group.close(options)])
     } finally {
       this.host.node.keyRings?.close(this.group.clusterId)
     }
@@ -161,13 +157,16 @@ export class OpenGroup {
   /** Whether the namespace still uses this group. It does while the handle closes, because leadership may still be handed over. */
   get #isCurrent (): boolean { return this.host.member.group === this.group }
 
-  get catchingUp (): string | undefined { return this.#firstCatchUp?.look() }
+  /** Exists while the group works, if this member has the option, or has heard from a member that has it. */
+  get backups (): BackupSchedule | undefined { return this.#stops.hasEnded ? undefined : this.#backups }
+
+  get catchingUp (): string | undefined { return this.#stops.hasEnded ? undefined : this.#readiness?.look() }
 
   get catchUp (): CatchUpProgress | undefined {
     const { member, operations } = this.host
     // Without a leader or a working disk, nothing moves, and the last progress would be misleading.
     if (member.leader === undefined || operations.diskFault !== undefined) return undefined
-    return this.#catchUpWatch?.progress ?? this.group.snapshotProgressOf(this.group.self)
+    return this.#progressWatch?.progress ?? this.group.snapshotProgressOf(this.group.self)
   }
 
   get throttle (): Throttle {
@@ -188,7 +187,9 @@ export class OpenGroup {
   get #pace (): RoundPacerInit { return { clock: this.host.node.clock, nextTurn: (this.host.node.engine as Engine).nextTurn } }
 
   /** Returns undefined once the work has stopped. */
-  openBackups (): BackupSchedule | undefined { return this.#isWorking ? this.backups ??= scheduleBackups(this.host, this) : undefined }
+  openBackups (): BackupSchedule | undefined {
+    return this.#stops.hasEnded ? undefined : this.#backups ??= this.#stops.of(scheduleBackups(this.host, this))
+  }
 
   /**
    * Makes the founder `first` stand for election at once, because a group that has just been founded has no leader to wait for. It tries
@@ -196,22 +197,24 @@ export class OpenGroup {
    */
   hurryElection (first: MemberId): void {
     const { group, host: { member, node: { clock }, options: { timings: { heartbeatMs, electionMs } } } } = this
-    if (group.self !== first || !this.#isWorking) return
+    if (group.self !== first) return
     const endsAt = clock.now() + HURRY_TIMEOUTS * electionMs
     let pause = heartbeatMs
     const stand = (): void => {
       // A failed group throws, and an error in a timer would end the process.
-      if (group.failure !== undefined || member.leader !== undefined || clock.now() > endsAt) return
+      if (group.failure !== undefined || member.leader !== undefined || clock.now() > endsAt) return this.#stops.drop(stop)
       // A new pre-vote would end an election that is in progress. On a busy node, that takes longer than a heartbeat.
       if (group.status().role !== 'candidate') group.campaign()
       pause = Math.min(2 * pause, electionMs)
-      this.#electionTimer = clock.setTimer(pause, stand)
+      timer = clock.setTimer(pause, stand)
     }
-    this.#electionTimer = clock.setTimer(group.status().configuration.voters.length === 1 ? 0 : heartbeatMs, stand)
+    let timer = clock.setTimer(group.status().configuration.voters.length === 1 ? 0 : heartbeatMs, stand)
+    const stop = (): void => { timer.cancel() }
+    this.#stops.add(stop)
   }
 
   #noteWork (entries: readonly Entry[], liveTerm: number | undefined): void {
-    if (!this.#isWorking) return
+    if (this.#stops.hasEnded) return
     const write = entries.findLast(this.machine instanceof KvMachine ? isWriteToKv : isCommand)
     this.uptime.noteWork(write, write?.term === liveTerm, this.#storeUptime)
   }
@@ -220,11 +223,11 @@ export class OpenGroup {
 
   /** Stores the uptime, and a reading of the clock. The write is not synced and may fail, because the group can do without both. */
   async storeNotes (reading: ClockReading | undefined): Promise<void> {
-    const { member, membership, node, log } = this.host
+    const { member, node, log } = this.host
     try {
       const ops: StoreOp[] = []
       if (reading !== undefined) writeStoredClock(ops, this.storage, reading)
-      if (member.failure === undefined) membership.uptime?.store(ops, this.storage)
+      if (member.failure === undefined && this.#isCurrent) this.uptime.store(ops, this.storage)
       if (ops.length > 0) await (node.store as OrderedStore).batch(ops, { sync: false })
     } catch (error) {
       log('the time of the clock and the uptime were not stored: %e', error)
@@ -232,29 +235,28 @@ export class OpenGroup {
   }
 
   #beginCatchUp (): void {
-    const { group, host: { member, membership, operations, options, log, node: { clock } } } = this
+    const { group, membership, host: { member, operations, options, peers, log, node: { clock } } } = this
     if (options.keepsVotes !== true) {
-      this.#firstCatchUp = new FirstCatchUp({
+      this.#readiness = this.#stops.of(new VoterReadiness({
         group, member, clock, log,
         isUnannounced: () => options.role === 'voter' && !membership.hasAskedToJoin,
         diskFault: () => operations.diskFault,
         progress: () => this.catchUp,
         onDone: () => { this.#endCatchUp() }
-      })
+      }))
     } else if (isMember(group.status().configuration, group.self)) return
-    this.#catchUpWatch = new CatchUpWatch({
+    this.#progressWatch = this.#stops.of(new ProgressWatch({
       group, clock, log,
       statsOf: async (leader, signal) => {
-        const { stats } = await membership.peers.request(leader, { stats: {} }, signal)
+        const { stats } = await peers.request(leader, { stats: {} }, signal)
         return JSON.parse(requireField(stats, 'its state', peerIdOf(leader)).json) as ClusterStats
       }
-    })
+    }))
   }
 
   #endCatchUp (): void {
-    this.#firstCatchUp?.close()
-    this.#catchUpWatch?.close()
-    this.#firstCatchUp = this.#catchUpWatch = undefined
+    for (const part of [this.#readiness, this.#progressWatch]) this.#stops.drop(part)
+    this.#readiness = this.#progressWatch = undefined
   }
 
   #onLeader ({ leader, role, term }: LeaderChange): void {
@@ -264,9 +266,9 @@ export class OpenGroup {
     member.follow(leader === undefined ? undefined : peerPart(leader), role === 'leader')
     host.route.follows(member.leader)
     member.updateRole(group)
-    host.membership.onLeader(member.leading)
-    this.#catchUpWatch?.changed()
-    this.#firstCatchUp?.changed()
+    this.membership.onLeader()
+    this.#progressWatch?.changed()
+    this.#readiness?.changed()
     this.#recordMachineKind()
     host.node.balancer?.changed()
     this.#wasLogClosed = group.closed
@@ -278,30 +280,30 @@ export class OpenGroup {
   }
 
   #onConfiguration (index: number): void {
-    const { group, host, host: { member, membership, kv, node } } = this
+    const { group, host, host: { member, kv, node, peers } } = this
     member.updateRole(group)
     if (group.closed) kv.lead(undefined)
     // A pool opens the log again if an adoption is given up.
     else if (this.#wasLogClosed && member.leading) kv.lead(group.status().term)
     this.#wasLogClosed = group.closed
-    membership.onConfiguration()
-    const isOnlyWatched = this.#catchUpWatch !== undefined && this.#firstCatchUp === undefined
+    this.membership.onConfiguration()
+    const isOnlyWatched = this.#progressWatch !== undefined && this.#readiness === undefined
     if (isOnlyWatched && isMember(group.status().configuration, group.self)) this.#endCatchUp()
-    this.#firstCatchUp?.changed()
+    this.#readiness?.changed()
     this.#recordMachineKind()
     this.backups?.onMembers()
     // A watch checks its rights when it wakes. A waiter that has lost them must leave its wait queue before its turn comes.
     kv.wakeWatches()
     node.balancer?.changed()
-    host.emit('members', { members: viewMembers(group, membership.addressesOf, node.names), index })
+    host.emit('members', { members: viewMembers(group, peers.addressesOf, node.names), index })
     this.#checkDeleted()
   }
 
   #recordMachineKind (): void {
-    const { member, membership, machineKind } = this.host
+    const { member, editPolicy, machineKind } = this.host
     if (!member.leading || this.#isRecordingKind || machineKind?.isDueIn(this.group) !== true) return
     this.#isRecordingKind = true
-    void membership.editPolicy(this.group, machineKind.record).then(() => { this.#isRecordingKind = false })
+    void editPolicy(this.group, machineKind.record).then(() => { this.#isRecordingKind = false })
   }
 
   #checkDeleted (): void { if (isDeleted(this.group.status().committedConfiguration.policy)) this.host.onDeleted() }

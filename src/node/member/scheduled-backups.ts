@@ -35,7 +35,7 @@ interface BackedUpGroup { readonly group: GroupHandle, readonly machine: KvMachi
 
 /** Starts the schedule of backups for a member's open group. */
 export function scheduleBackups (parts: MemberParts, open: BackedUpGroup): BackupSchedule {
-  const { node: { clock, random, backups: targets }, options, member, membership, log } = parts
+  const { node: { clock, random, backups: targets }, options, member, peers, log } = parts
   const { group } = open
   return new BackupSchedule({
     clock, random, log,
@@ -46,7 +46,7 @@ export function scheduleBackups (parts: MemberParts, open: BackedUpGroup): Backu
     isCaughtUp: () => parts.catchingUp === undefined,
     version: () => versionOf(open),
     exchange: async (peer, backupReport, signal) => {
-      const response = await membership.peers.request(peer, { backupReport }, signal, REPORT_MS)
+      const response = await peers.request(peer, { backupReport }, signal, REPORT_MS)
       return requireField(response.backupReport, 'a report on backups', peerIdOf(peer))
     },
     maker: options.backups === undefined || targets === undefined ? undefined : makerOf(parts, open, options.backups, targets)

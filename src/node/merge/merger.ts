@@ -47,6 +47,10 @@ export interface MergerInit extends Omit<WitnessesInit, 'self'>, RecoveryClaimsI
   /** Adds the time of the replicated clock to a command that needs it. */
   readonly stamp: (command: Uint8Array) => Uint8Array
   readonly editPolicy: EditPolicy
+  /** Whether this node is ready to leave its group for another one. */
+  readonly mayMove: () => boolean
+  /** Called with the cluster id of the group that has taken over the state of this node's group. */
+  readonly onAbsorbed: (clusterId: Uint8Array) => void
   readonly onProgress: (detail: string) => void
   readonly log: Log
 }
@@ -62,7 +66,6 @@ export class Merger {
   readonly #witnesses: Witnesses
   readonly #reader: OtherGroupReader
   readonly #claims: RecoveryClaims
-  #absorbed: ((clusterId: Uint8Array) => void) | undefined
   /** Cluster ids of the other groups that had a proven majority at the last look, and had not retired. */
   #majorities: string[] = []
   readonly #reported = new LazySet<string>()
@@ -82,9 +85,6 @@ export class Merger {
   changed (): void {
     if (this.init.otherGroups().length > 0) this.#repeater.kick()
   }
-
-  /** Calls `absorbed` once, with the cluster id of the group that has taken over the state of this node's group. */
-  onAbsorbed (absorbed: (clusterId: Uint8Array) => void): void { this.#absorbed = absorbed }
 
   async close (): Promise<void> { await this.#repeater.stop() }
 
@@ -161,7 +161,7 @@ export class Merger {
   async #examineOthers (signal: AbortSignal): Promise<number> {
     const group = this.init.group()
     const majorities: string[] = []
-    if (group !== undefined && this.#absorbed !== undefined) {
+    if (group !== undefined && this.init.mayMove()) {
       for (const { clusterId, peers } of this.init.otherGroups()) {
         const other = await this.#witnesses.prove(clusterId, peers, signal)
         if (other === undefined || this.init.group() !== group) continue
@@ -206,8 +206,7 @@ export class Merger {
       return
     }
     this.#report('move', clusterId, step === 'move' ? why : undefined)
-    this.#absorbed?.(fromString(clusterId, 'base16'))
-    this.#absorbed = undefined
+    if (this.init.group() === group) this.init.onAbsorbed(fromString(clusterId, 'base16'))
   }
 
   /**

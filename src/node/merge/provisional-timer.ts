@@ -12,6 +12,8 @@ const MAX_UNSEARCHED_MS = 10 * 60_000
 
 export interface ProvisionalTimerInit {
   readonly clock: Clock
+  /** The time at which this member opened the group. */
+  readonly openedAt: number
   /** Duration of a formation phase, in ms. */
   readonly phaseMs: number
   readonly isProvisional: () => boolean
@@ -30,10 +32,9 @@ export interface ProvisionalTimerInit {
  */
 export class ProvisionalTimer {
   #timer: Timer | undefined
-  readonly #openedAt: number
   #lackedSearch = false
 
-  constructor (private readonly init: ProvisionalTimerInit) { this.#openedAt = init.clock.now() }
+  constructor (private readonly init: ProvisionalTimerInit) {}
 
   /** `leading`: whether this member leads the group now. */
   lead (group: GroupHandle, leading: boolean): void {
@@ -54,7 +55,7 @@ export class ProvisionalTimer {
     this.#timer = undefined
     const lacksSearch = this.init.lacksSearch()
     // The nodes that a search has just found need a moment to report their group.
-    const awaitsSearch = (lacksSearch || this.#lackedSearch) && this.init.clock.now() - this.#openedAt < MAX_UNSEARCHED_MS
+    const awaitsSearch = (lacksSearch || this.#lackedSearch) && this.init.clock.now() - this.init.openedAt < MAX_UNSEARCHED_MS
     this.#lackedSearch = lacksSearch
     if (awaitsSearch || this.init.hasRival()) this.#wait(group, LOOK_AGAIN_MS)
     else {

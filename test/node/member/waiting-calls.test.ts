@@ -4,6 +4,7 @@ import { resolveJoinOptions } from '../../../src/api/options.js'
 import { Deadlines } from '../../../src/base/async/deadlines.js'
 import { silentLog } from '../../../src/base/log.js'
 import { Cluster } from '../../../src/node/member/cluster.js'
+import { SharedReads } from '../../../src/node/member/requests/shared-reads.js'
 import { MemberState } from '../../../src/node/member/member-state.js'
 import { LeaderRoute } from '../../../src/node/member/requests/leader-route.js'
 import { MemberOperations } from '../../../src/node/member/requests/member-operations.js'
@@ -45,13 +46,15 @@ class Follower {
     const node = { self: peerIdFromString(SELF), clock, deadlines, random: () => 0, newId: () => '0'.repeat(16), formingNotice, port: { request } }
     const options = resolveJoinOptions(joinOptions)
     const member = this.member = new MemberState({
-      namespace: '/raft/t', options, node, notFormed: () => '', whyUnserved: () => 'b and c are missing', onGroupId: () => {}, onState: () => {}
+      namespace: '/raft/t', options, node, notFormed: () => '', whyUnserved: () => 'b and c are missing', onGroupId: () => {}, onState: () => {},
+      keyTrouble: () => undefined
     })
     member.group = this.group as unknown as GroupHandle
     member.setState('follower')
     const route = this.route = new LeaderRoute({ member, node, options, log: silentLog, onLost: () => { member.wake() } })
-    this.parts = { member, route, node, options, log: silentLog, membership: {}, kv: { checkBuiltIn: () => {} } }
-    this.operations = new MemberOperations({ ...this.parts, guest: () => ({ send: never }), openGroup: () => undefined } as never)
+    this.parts = { member, route, node, options, log: silentLog, kv: { checkBuiltIn: () => {} } }
+    const reads = new SharedReads(member.group, { clock, nextTurn: clock })
+    this.operations = new MemberOperations({ ...this.parts, guest: () => ({ send: never }), openGroup: () => ({ reads }) } as never)
     this.follow(undefined)
   }
 

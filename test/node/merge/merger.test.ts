@@ -88,9 +88,10 @@ class Member {
       hasQuota: () => false,
       ownRow: async () => undefined,
       editPolicy: async (group, edit) => { await editAsLeader(leader, group, edit) },
+      mayMove: () => this.moved.mock.calls.length === 0,
+      onAbsorbed: this.moved,
       onProgress: () => {}
     })
-    this.merger.onAbsorbed(this.moved)
   }
 
   get merge (): MergeFacts | undefined { return decodePolicy(this.policy).merge }

@@ -28,6 +28,7 @@ function setup (): Setup {
   const group = { changeMembers } as unknown as GroupHandle
   const provisionalTimer = new ProvisionalTimer({
     clock,
+    openedAt: clock.now(),
     phaseMs: 1_000,
     takeTurn: () => turn.ms,
     isProvisional: () => decodePolicy(state.policy).provisional === true,

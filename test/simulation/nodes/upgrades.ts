@@ -18,7 +18,7 @@ export class Upgrades {
   get isKnown (): boolean {
     return this.world.nodes.every(node => [...node.hosts.values()].every(({ group, leading, membership }) => {
       if (group === undefined || commandSetOf(group.status().configuration) >= COMMAND_SET) return true
-      return leading ? membership.commandSets?.lacking(COMMAND_SET).length === 0 : group.status().leader !== undefined
+      return leading ? membership?.commandSets?.lacking(COMMAND_SET).length === 0 : group.status().leader !== undefined
     }))
   }
 

@@ -8,8 +8,9 @@ import { writeDamageMark } from './damage-mark.js'
 import { allMembers } from '../../../protocol/group-view.js'
 import { requireField } from '../../../protocol/requests.js'
 import type { FormationEvents } from '../membership/formation-events.js'
-import type { MemberState } from '../member-state.js'
-import type { Membership } from '../membership/membership.js'
+import type { MemberView } from '../member-state.js'
+import type { NamespacePeers } from '../membership/namespace-peers.js'
+import type { Access } from '../../../access/access.js'
 import type { NodeContext } from '../../context/node-context.js'
 import type { Log } from '../../../base/log.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
@@ -17,12 +18,15 @@ import type { Configuration } from '../../../raft/types.js'
 import type { DamagedStorage, GroupIdentity, GroupStorageOptions, OrderedStore, SetAside } from '../../../storage/index.js'
 
 export interface RepairInit {
-  readonly member: MemberState
-  readonly membership: Membership
+  readonly member: MemberView
+  readonly access: Access
+  readonly peers: NamespacePeers
   readonly node: NodeContext
   readonly options: ResolvedJoinOptions
   readonly log: Log
   readonly formationEvents: FormationEvents
+  /** Sets `MemberState.damage`. */
+  readonly onDamage: (text: string | undefined) => void
 }
 
 const RETRY = { minMs: 100, maxMs: 5_000 }
@@ -45,12 +49,12 @@ export class Repair {
   constructor (private readonly init: RepairInit, private readonly damage: StoreCorruptError) { this.#startedAt = init.node.clock.now() }
 
   /**
-   * Notes the damage on the disk, and lets the other members serve this node's callers. `isMachineUsed`: see `RepairFacts`.
+   * Notes the damage on the disk, and resolves with what can still be read. `isMachineUsed`: see `RepairFacts`.
    *
    * @throws StoreCorruptError with advice, if this member cannot repair itself
    */
-  async prepare (storageOptions: GroupStorageOptions, isMachineUsed: boolean): Promise<void> {
-    const { damage, init: { member, membership, node, options } } = this
+  async prepare (storageOptions: GroupStorageOptions, isMachineUsed: boolean): Promise<DamagedStorage> {
+    const { damage, init: { access, member, node, options, onDamage } } = this
     const [store, self] = [node.store as OrderedStore, node.self.toString()]
     const storage = this.storage = await openDamagedStorage(store, member.namespace, storageOptions).catch((error: unknown) => {
       if (error instanceof StoreCorruptError) return undefined
@@ -63,31 +67,29 @@ export class Repair {
     const setAside = storage?.setAsideData ?? []
     const failure = irreparable(damage, { self, configuration, options, isMachineUsed, setAside, now: node.clock.wall() })
     if (failure !== undefined) {
-      member.damage = failure.message
+      onDamage(failure.message)
       throw failure
     }
-    member.groupId = this.#identity.clusterId
-    membership.access.update(this.#configuration)
-    await membership.start(this.#prepared)
-    member.setState('joining')
+    access.update(this.#configuration)
+    return this.#prepared
   }
 
-  /** Waits until the group can do without the damaged data, and sets that aside. The storage then opens as that of a new member. */
-  async run (): Promise<void> {
-    const { member, node } = this.init
+  /** Waits until the group can do without the damaged data, and sets that aside. Resolves with the cluster id to join as a new member. */
+  async run (): Promise<Uint8Array> {
+    const { member, node, onDamage } = this.init
     const stopped = `${this.damage.message}. This member has stopped, and repairs itself once the other voters have a majority without it`
-    member.damage = stopped
+    onDamage(stopped)
     node.warn(stopped, 'repair')
     this.#report(stopped)
     const rejoin = await this.#whenDispensable(why => {
       const detail = `${stopped} (${why}). Start them, or, if they are lost for good, run "raftmesh recover" on a node that is not damaged`
       if (member.damage === stopped) this.#report(detail)
-      member.damage = detail
+      onDamage(detail)
     })
     await this.#prepared.setAside({ reason: DAMAGE_REASON, at: node.clock.wall(), rejoin })
-    member.damage = undefined
-    member.groupId = rejoin
+    onDamage(undefined)
     this.#report('the damaged data is set aside, and this node gets the state from the other members')
+    return rejoin
   }
 
   // These exist once `prepare` has succeeded.
@@ -100,7 +102,7 @@ export class Repair {
    * majority without it. Resolves with the cluster id to join. That is another one if the group was recovered or merged meanwhile.
    */
   async #whenDispensable (onWaiting: (why: string) => void): Promise<Uint8Array> {
-    const { node: { clock, random, self }, membership: { access, peers }, member: { signal } } = this.init
+    const { node: { clock, random, self }, access, peers, member: { signal } } = this.init
     for (let round = 0; ; round++) {
       const vouching = peers.candidates.candidates().filter(peer => access.mayVouch(peer))
       const others = [...new Set([...allMembers(this.#configuration).map(peerOf), ...vouching])].filter(peer => peer !== self.toString())
@@ -116,7 +118,7 @@ export class Repair {
 
   /** Asks one peer whether the group can do without this member. Resolves with the cluster id to join, or rejects with the reason. */
   async #confirmBy (peer: string, signal: AbortSignal): Promise<Uint8Array> {
-    const { node, membership: { peers } } = this.init
+    const { node, peers } = this.init
     const { clusterId, incarnation } = this.#identity
     const from = peerIdOf(peer)
     const facts = requireField((await peers.request(peer, { readGroupFacts: {} }, signal)).groupFacts, 'the facts of its group', from)

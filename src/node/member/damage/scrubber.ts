@@ -5,7 +5,7 @@ import { KvMachine } from '../../../machine/index.js'
 import { incarnationOf } from '../../../wire/index.js'
 import { compareDigests } from './comparison.js'
 import type { MemberDigest } from './comparison.js'
-import type { MemberState } from '../member-state.js'
+import type { MemberView } from '../member-state.js'
 import type { NamespacePeers } from '../membership/namespace-peers.js'
 import type { Verification } from '../../../api/api.js'
 import type { NodeContext } from '../../context/node-context.js'
@@ -19,7 +19,7 @@ export interface ScrubberInit {
   readonly group: GroupHandle
   readonly machine: KvMachine | MachineAdapter
   readonly storage: SnapshotStorage
-  readonly member: Pick<MemberState, 'leading'>
+  readonly member: Pick<MemberView, 'leading'>
   readonly peers: Pick<NamespacePeers, 'request'>
   readonly node: Pick<NodeContext, 'clock' | 'scrubs' | 'warn'>
   readonly log: Log

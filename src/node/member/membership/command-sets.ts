@@ -5,7 +5,7 @@ import { InvalidArgumentError, MembershipError, messageOf } from '../../../error
 import { incarnationOf, peerOf } from '../../../wire/index.js'
 import { allMembers, isMember } from '../../../protocol/group-view.js'
 import { outdatedError } from '../../../protocol/outdated.js'
-import type { MemberState } from '../member-state.js'
+import type { MemberView } from '../member-state.js'
 import type { Log } from '../../../base/log.js'
 import type { Clock } from '../../../base/async/clock.js'
 import type { GroupHandle } from '../../../engine/index.js'
@@ -13,7 +13,7 @@ import type { Configuration, MemberId } from '../../../raft/types.js'
 
 export interface CommandSetsInit {
   readonly group: Pick<GroupHandle, 'changeMembers' | 'closed' | 'namespace' | 'self' | 'status'>
-  readonly member: Pick<MemberState, 'configurationSettled' | 'leading'>
+  readonly member: Pick<MemberView, 'configurationSettled' | 'leading'>
   readonly clock: Clock
   readonly random: () => number
   readonly log: Log

@@ -1,416 +1,241 @@
 import { withCatchUp } from '../../../base/catch-up-progress.js'
 import {
-  changeByHand, Formation, isDeletionProven, Joiner, Seniority, signJoin, Steward, takeStopNotice, UnknownSenders
+  changeByHand, isDeletionProven, Joiner, Seniority, signJoin, Steward, takeStopNotice, UnknownSenders
 } from '../../../formation/index.js'
 import { NotAuthorizedError, UnknownNamespaceError } from '../../../errors.js'
 import { nextLeader } from '../../../engine/index.js'
 import { pause } from '../../../base/async/signals.js'
 import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
-import { isOfPool } from './chosen-group.js'
 import { CommandSets } from './command-sets.js'
 import { Departures } from './departures.js'
 import { callFormerMembers } from './former-members.js'
 import { GroupHealth, safetyFromWire, safetyOnWire } from './group-health.js'
-import { MissingPaths } from './missing-paths.js'
-import { memberPeers, NamespacePeers } from './namespace-peers.js'
-import { Access } from '../../../access/access.js'
+import { memberPeers } from './namespace-peers.js'
 import { membershipRecords } from '../../../access/membership-records.js'
 import { allowListOf, policyOf } from '../../../access/policy-edits.js'
-import { encodePolicy, isDeleted, provisionalPolicy } from '../../../access/policy.js'
-import { editAsLeader } from '../../leader/leader-edits.js'
-import { Merger } from '../../merge/merger.js'
-import { NEAREST } from '../../../net/dht/distance.js'
+import { isDeleted } from '../../../access/policy.js'
 import { ProvisionalTimer } from '../../merge/provisional-timer.js'
 import { allMembers, isMember, peerPart } from '../../../protocol/group-view.js'
 import { requireField } from '../../../protocol/requests.js'
 import { incarnationOf, peerIdOf } from '../../../wire/index.js'
-import type { Repeater } from '../../../base/async/repeater.js'
+import type { Access } from '../../../access/access.js'
 import type { Log } from '../../../base/log.js'
-import type { FormationProgress } from './formation-events.js'
+import type { NamespaceFormation } from './namespace-formation.js'
+import type { NamespacePeers } from './namespace-peers.js'
 import type { ChangeRequestOptions } from '../../../protocol/member-changes.js'
-import type { MemberState } from '../member-state.js'
+import type { MemberView } from '../member-state.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
 import type { EditPolicy } from '../../leader/leader-edits.js'
 import type { GroupSafety } from '../../../base/group-safety.js'
 import type { GroupUptime } from '../../merge/group-uptime.js'
-import type { MergerInit } from '../../merge/merger.js'
 import type { NodeContext } from '../../context/node-context.js'
+import type { Stops } from '../../context/stops.js'
 import type { GroupHandle } from '../../../engine/index.js'
-import type { FormationOptions, FormationOutcome, JoinClaim, ManualChange, Readiness, SignedJoin } from '../../../formation/index.js'
+import type { JoinClaim, ManualChange, Readiness, SignedJoin } from '../../../formation/index.js'
 import type { MemberId } from '../../../raft/types.js'
-import type { GroupStorage, OrderedStore, StoreOp } from '../../../storage/index.js'
 import type { Join } from '../../../wire/index.js'
-import type { Multiaddr } from '@multiformats/multiaddr'
 
-const FORMATION_RECORD = 'formation'
 const RETRY_REMOVED_MS = 1_000
 const REMOVED_TRIES = 3
 
-type MembershipStorage = Pick<GroupStorage, 'getStable' | 'identity' | 'putStable'>
-
-export interface MembershipInit {
-  readonly member: MemberState
+/** The parts of the namespace, which outlive a membership. */
+export interface MembershipHost {
+  readonly member: MemberView
   readonly node: NodeContext
   readonly options: ResolvedJoinOptions
   readonly log: Log
-  readonly hasQuota: MergerInit['hasQuota']
-  readonly ownRow: MergerInit['ownRow']
-  readonly stamp: MergerInit['stamp']
-  readonly onProgress: (progress: FormationProgress) => void
-  /** Called when another group of the same name comes into sight, or is gone. */
-  readonly onOtherGroups: () => void
-  /** Called when other members have proven that the group was deleted. */
-  readonly onDeleted: () => void
-}
-
-/** The state of one membership. A node that is removed and joins again begins a new one, while late events of the old one still arrive. */
-interface Incarnation {
-  readonly group: GroupHandle
-  /** Undefined if the group had the newest command set when it was opened. */
-  readonly commandSets: CommandSets | undefined
-  readonly provisionalTimer: ProvisionalTimer
-  readonly departures: Departures
-  /** Exists only while there is something to do. */
-  joiner?: Joiner | undefined
-  /** Created when they are first needed. Most members never lead, and get no message from an unknown sender. */
-  steward?: Steward
-  unknownSenders?: UnknownSenders
-  /** Exists only on the node that was recovered. */
-  formerMembers?: Repeater
-  /** Peers that have reported that the group was deleted. */
-  deletionWitnesses?: Set<string>
-  isEnforcing: boolean
-  /** Whether this node asks to become a member whenever it is none. */
-  isStarted: boolean
-  wasSettled: boolean
-  /** Whether a leader has confirmed a request to join, which also says whether this node wants a vote. */
-  hasAsked: boolean
-  readonly seniority: Seniority
-  readonly uptime: GroupUptime
+  readonly access: Access
+  readonly peers: NamespacePeers
+  readonly formation: NamespaceFormation
+  readonly editPolicy: EditPolicy
+  /** See `MemberState.setBarred`. */
+  onBarred: (barred: boolean) => void
+  /** Called when this node is a member no more. `winner`: cluster id of the group that has taken over the state. */
+  onEnded: (winner: Uint8Array | undefined) => void
+  /** Called when the deletion of the group is committed, or other members have proven that. */
+  onDeleted: () => void
 }
 
 /**
- * How this node becomes a member of the namespace's group and stays one: formation, joining, and merging with another group of the same
- * name. On the leader, it also takes care of the other members.
+ * Makes this node a member of an open group, and keeps it one. On the leader, it also takes care of the other members. It is a part of
+ * `OpenGroup`, and records all that it starts in the stops of that.
  */
 export class Membership {
-  readonly access: Access
   readonly health: GroupHealth
-  readonly peers: NamespacePeers
-  /** A decision that only a person can make. Undefined: there is none. */
-  stranded: string | undefined
-  /** Exists only until the group has a leader, and while a peer gets an answer. */
-  #formation: Formation | undefined
-  /** Exists only while this node follows no leader. */
-  #missingPaths: MissingPaths | undefined
-  /** Cluster id of the group that this node is in, or was in last. Peers get it from a node that was just removed, too. */
-  #clusterId: Uint8Array | undefined
-  #storage!: MembershipStorage
-  #current: Incarnation | undefined
-  #startedAt = 0
-  #phase = 'discovering'
-  #isReady = false
-  /** Call it when the group has its first leader. */
-  #leaveSlot: () => void = () => {}
-  #onEnded: (winner: Uint8Array | undefined) => void = () => {}
+  /** Undefined if the group had the newest command set when it was opened. */
+  readonly commandSets: CommandSets | undefined
+  readonly #departures = new Departures()
+  readonly #seniority: Seniority
+  readonly #openedAt: number
+  /** Exists only while there is something to do. */
+  #madeJoiner: Joiner | undefined
+  /** Made when they are first needed. Most members never lead, and get no message from an unknown sender. */
+  #madeSteward: Steward | undefined
+  #madeUnknownSenders: UnknownSenders | undefined
+  #provisionalTimer: ProvisionalTimer | undefined
+  /** Peers that have reported that the group was deleted. */
+  #deletionWitnesses: Set<string> | undefined
+  #stranded: string | undefined
   #winner: Uint8Array | undefined
   #isKept = false
-  /** The time at which this process founded the group. Undefined if it did not. */
-  #foundedAt: number | undefined
-  /** Exists once another group of the same name was in sight, or a peer has asked for the facts of this one. */
-  #madeMerger: Merger | undefined
+  #isEnforcing = false
+  #wasSettled = false
+  #hasAskedToJoin = false
 
-  constructor (private readonly init: MembershipInit) {
-    const { member, options, log, node, onOtherGroups } = init
-    const { namespace } = member
-    const { clock, random } = node
-    const self = node.self.toString()
-    this.access = new Access({ namespace, self, options, clock, log })
-    this.peers = new NamespacePeers({
-      member, node, options,
-      onDeletion: peer => { this.heardOfDeletion(peer) },
-      isFounder: () => member.groupId === undefined ? options.bootstrap.mode !== 'join' : this.#foundedAt !== undefined,
-      onOwnGroup: peer => { this.#current?.joiner?.noteHosts([peer]) },
-      onOtherGroups: () => {
-        onOtherGroups()
-        this.merger.changed()
-      }
-    })
-    this.health = new GroupHealth({
+  constructor (
+    private readonly host: MembershipHost, private readonly group: GroupHandle, readonly uptime: GroupUptime, private readonly stops: Stops
+  ) {
+    const { member, node: { clock, commandSet, policyStaggerer, random }, peers, formation, log } = host
+    this.#openedAt = clock.now()
+    this.#seniority = new Seniority(group.self, formation.foundedAt)
+    this.health = stops.of(new GroupHealth({
       clock,
       random,
       tell: async (peer, safety) => { await this.#exchangeHealth(peer, safety) },
-      mustAsk: () => this.#open.uptime.lacksPast,
+      mustAsk: () => uptime.lacksPast,
       ask: async leader => await this.#exchangeHealth(leader, undefined)
-    })
-    node.health?.noteElectionTimeout(options.timings.electionMs)
+    }))
+    if (commandSetOf(group.status().committedConfiguration) >= COMMAND_SET) return
+    this.commandSets = stops.of(new CommandSets({
+      group, member, clock, random, log, commandSet,
+      takeTurn: () => policyStaggerer.take(),
+      tell: async (leader, knownCommands) => await peers.request(leader, { knownCommands })
+    }))
   }
 
-  /** Whether `start` has loaded what is needed to answer peers. */
-  get isReady (): boolean { return this.#isReady }
+  /** A decision that only a person can make. Undefined: there is none. */
+  get stranded (): string | undefined { return this.stops.hasEnded ? undefined : this.#stranded }
 
-  /** Whether formation runs, and has neither promised to found a group nor learned of one. */
-  get isUncommitted (): boolean { return this.#formation?.isUncommitted === true }
+  /** Whether a leader has confirmed a request to join, which also says whether this node wants a vote. */
+  get hasAskedToJoin (): boolean { return this.#hasAskedToJoin }
 
-  /** Whether the group's policy says that it is provisional. */
-  get provisional (): boolean { return this.access.policy?.provisional === true }
+  /** Whether this node asks to become a member whenever it is none. */
+  get isKept (): boolean { return this.#isKept }
 
-  readonly addressesOf = (peer: string): Multiaddr[] => this.peers.addressesOf(peer)
-
-  get hasAskedToJoin (): boolean { return this.#current?.hasAsked === true }
-
-  /** Undefined if no group was opened yet, or if it had the newest command set by then. */
-  get commandSets (): CommandSets | undefined { return this.#current?.commandSets }
-
-  /** Undefined while no group is open. */
-  get uptime (): GroupUptime | undefined { return this.init.member.group === this.#current?.group ? this.#current?.uptime : undefined }
-
-  /** Call this with the storage loaded, before the group is opened. Peers get answers from here on. */
-  async start (storage: MembershipStorage): Promise<void> {
-    this.#storage = storage
-    if (this.#isReady) return
-    this.#clusterId = storage.identity?.clusterId
-    this.#startedAt = this.init.node.clock.now()
-    this.#isReady = true
-    this.peers.start()
-  }
-
-  async stop (): Promise<void> {
-    this.#leaveSlot()
-    this.health.close()
-    // Made here if there is none yet, so that a group that comes into sight later finds a closed one.
-    await this.merger.close()
-    await this.#endIncarnation()
-    if (this.#isReady) await this.#started.close()
-    this.#dropMissingPaths()
-    this.peers.close()
-  }
-
-  /** Ends all work for the group, because its data on this node is damaged. Peers still learn that the group exists. */
-  async suspend (): Promise<void> {
-    this.#leaveSlot()
-    this.health.follow(undefined)
-    this.peers.setSettled(false)
-    await this.#endIncarnation()
-  }
-
-  /** Goes on with an empty storage, after the data of the old membership was set aside. */
-  async restart (storage: MembershipStorage): Promise<void> {
-    await this.#endIncarnation()
-    this.#storage = storage
-    if (storage.identity === undefined) return
-    this.#clusterId = storage.identity.clusterId
-    this.#formation?.setFormed(this.#clusterId)
-  }
-
-  /** Resolves once this node has looked for peers for the first time. Rejects if every host that it reached refuses it. */
-  get greeted (): Promise<void> { return this.#started.greeted }
-
-  /** Says, for errors, why there is no group yet: the phase of formation, and what it waits for. */
-  get notFormed (): string {
-    if (this.init.member.damage !== undefined) return this.init.member.damage
-    const waitingFor = this.#formation?.waitingFor ?? 'it looks for other nodes of the namespace'
-    return `${this.init.member.namespace} has not formed yet on this node (${this.#phase}): ${this.withMissingPath(waitingFor)}`
-  }
-
-  /** Says which running nodes this one cannot reach while it has no leader, and what helps. Undefined if it knows of none. */
-  get missingPath (): string | undefined { return this.#missingPaths?.description }
-
-  /** The peers that {@link missingPath} names. */
-  get runningPeersApart (): readonly string[] { return this.#missingPaths?.unreached ?? [] }
-
-  /** Adds {@link missingPath} to the reason for a wait. */
-  withMissingPath (reason: string): string {
-    const { missingPath } = this
-    return missingPath === undefined ? reason : `${reason}, but ${missingPath}`
-  }
-
-  async form (signal: AbortSignal): Promise<FormationOutcome> {
-    const { member, node, options } = this.init
-    this.#leaveSlot = await node.forming.enter(member.namespace, signal)
-    // Only groups with the built-in KV can merge, should another group turn up after all.
-    const mayHurry = options.machine === undefined && options.hasBootstrapTimeout !== true && node.isUnknown !== undefined
-    const isUnknown = mayHurry && await node.isUnknown()
-    const waiting = node.formingNotice.begin(() => this.notFormed)
-    const outcome = await this.#started.run({ signal, isUnknown }).finally(() => { waiting?.cancel() })
-    if (outcome.kind === 'founded') {
-      this.#foundedAt = node.clock.now()
-      this.#warnOfUnseenGroups()
-    }
-    if (outcome.kind === 'join') {
-      for (const peer of outcome.via) this.peers.candidates.add(peer)
-      // Set before the state changes, because from then on members of that group serve this node's callers.
-      member.groupId = outcome.clusterId
-      member.setState('joining')
-    }
-    return outcome
-  }
-
-  /** The storage has an identity now. Peers learn the cluster id from here on. */
-  formed (clusterId: Uint8Array): void {
-    this.#clusterId = clusterId
-    this.#started.setFormed(clusterId)
-  }
-
-  opened (group: GroupHandle, uptime: GroupUptime): void {
-    const { member, node: { clock, policyStaggerer, random }, options: { bootstrap }, log } = this.init
-    const takeTurn = (): number => policyStaggerer.take()
-    const provisionalTimer = new ProvisionalTimer({
-      clock, takeTurn,
-      editPolicy: this.editPolicy,
-      phaseMs: bootstrap.timeout,
-      isProvisional: () => this.provisional,
-      hasRival: () => this.peers.otherGroups.list.length > 0,
-      lacksSearch: () => this.peers.lacksSearch
-    })
-    const commandSets = commandSetOf(group.status().committedConfiguration) >= COMMAND_SET
-      ? undefined
-      : new CommandSets({
-        group, member, clock, random, log, takeTurn,
-        commandSet: this.init.node.commandSet,
-        tell: async (leader, knownCommands) => await this.peers.request(leader, { knownCommands })
-      })
-    const own: Incarnation = this.#current = {
-      group, commandSets, provisionalTimer, departures: new Departures(), isEnforcing: false, isStarted: false, wasSettled: false,
-      hasAsked: false, seniority: new Seniority(group.self, this.#foundedAt), uptime
-    }
-    group.addEventListener('liveness', () => { own.steward?.changed() })
-    group.addEventListener('unknown-sender', ({ detail }) => { this.#unknownSenders(own).met(peerPart(detail)) })
+  /** Begins to follow the group. */
+  start (): void {
+    const { group, host: { access, node, peers, log } } = this
+    group.addEventListener('liveness', () => { this.#madeSteward?.changed() })
+    group.addEventListener('unknown-sender', ({ detail }) => { this.#unknownSenders.met(peerPart(detail)) })
     this.onConfiguration()
-    const { origin } = this.access.policy ?? {}
+    const { origin } = access.policy ?? {}
     if (origin?.founder === peerPart(group.self)) {
-      uptime.noteRecovery(origin.at)
-      own.formerMembers = callFormerMembers(this.init.node, this.peers, log)
+      this.uptime.noteRecovery(origin.at)
+      this.stops.add(callFormerMembers(node, peers, log))
     }
-    this.#watchPaths()
-    const { candidates } = this.peers
-    own.joiner?.noteHosts(candidates.candidates().filter(peer => candidates.isNamed(peer)))
+    this.noteHosts(peers.candidates.candidates().filter(peer => peers.candidates.isNamed(peer)))
   }
 
-  /**
-   * Keeps this node a member. Calls `ended` once it is one no more. If another group has taken over the state of this node's group,
-   * `winner` is the cluster id of that group, which this node joins next.
-   */
-  keep (ended: (winner: Uint8Array | undefined) => void): void {
-    this.#onEnded = ended
-    this.#winner = undefined
+  /** Keeps this node a member from now on. Calls the host's `onEnded` once it is one no more. */
+  keep (): void {
+    const { memberChecks } = this.host.node
     this.#isKept = true
-    if (this.#madeMerger !== undefined) this.#leaveIfAbsorbed(this.#madeMerger)
-    const own = this.#open
-    own.isStarted = true
-    own.joiner?.start()
-    this.init.node.memberChecks.add(this)
+    this.#startJoiner()
+    memberChecks.add(this)
+    this.stops.add(() => { memberChecks.delete(this) })
+  }
+
+  /** Ends this membership, because the group `winner` has taken over the state. This node joins that group next. */
+  leaveFor (winner: Uint8Array): void {
+    this.#winner = winner
+    this.#joiner.leave()
+    this.#isKept = false
   }
 
   /** Checks whether this node was removed without noticing it. The node calls this now and then. */
-  visit (): void { if (!this.init.member.leading) this.#joiner(this.#open).verify() }
+  visit (): void { if (!this.host.member.leading) this.#joiner.verify() }
+
+  /** See {@link Joiner.noteHosts}. */
+  noteHosts (hosts: readonly string[]): void { this.#madeJoiner?.noteHosts(hosts) }
 
   onConfiguration (): void {
-    const own = this.#current
-    if (own === undefined) return
-    const { configuration, configurationIndex, configurationPending } = own.group.status()
-    this.access.update(configuration)
-    own.seniority.note(this.init.node.clock.now(), configuration)
-    this.peers.setMembers(own.group)
+    const { group, host: { access, member, node: { clock }, peers } } = this
+    const { configuration, configurationIndex, configurationPending } = group.status()
+    access.update(configuration)
+    this.#seniority.note(clock.now(), configuration)
+    peers.setMembers(group)
     // A node that joins hears the leader before it is in the configuration.
-    this.#noteSettled(own.group)
-    own.commandSets?.changed()
-    this.#joiner(own).changed()
+    this.#noteSettled()
+    this.commandSets?.changed()
+    this.#joiner.changed()
     // The event may be of an earlier configuration than the status.
-    const gone = own.departures.note(allMembers(configuration), configurationPending)
-    if (!this.init.member.leading) return
+    const gone = this.#departures.note(allMembers(configuration), configurationPending)
+    if (!member.leading) return
     for (const peer of gone.map(peerPart)) {
       // A follower may learn of a removal long afterwards, so only the leader notes its time. Older versions have recorded no uptime,
       // so their group would seem to have been down before the removal.
-      if (commandSetOf(configuration) >= NEEDED_SETS.recoveryVerdicts) own.uptime.noteRemoval(peer)
+      if (commandSetOf(configuration) >= NEEDED_SETS.recoveryVerdicts) this.uptime.noteRemoval(peer)
       this.#tellRemoved(peer, configurationIndex)
     }
   }
 
-  onLeader (leading: boolean): void {
-    if (this.#current !== undefined) this.#followLeader(this.#current, leading)
-    if (this.init.member.leader === undefined) {
-      this.#watchPaths()
-      return
-    }
-    this.#dropMissingPaths()
-    this.#leaveSlot()
-    this.#dropFormation()
-  }
-
-  #followLeader (own: Incarnation, leading: boolean): void {
-    const { group } = own
-    const { leader } = group.status()
-    own.uptime.follow(leader !== undefined)
+  onLeader (): void {
+    const { member: { leading }, formation } = this.host
+    const { leader } = this.group.status()
+    this.uptime.follow(leader !== undefined)
     // Before the steward starts, because it measures the number at once.
     this.health.follow(leading || leader === undefined ? undefined : peerPart(leader), leading)
-    if (leading) void this.#enforceAllowList(own)
-    own.provisionalTimer.lead(group, leading)
-    own.commandSets?.changed()
-    if (leading) this.#steward(own).setLeading(true)
-    else own.steward?.setLeading(false)
-    if (leading) this.init.node.health?.watch(this.#onNodeFacts)
-    else this.init.node.health?.unwatch(this.#onNodeFacts)
-    this.#joiner(own).changed()
+    if (this.stops.hasEnded) return
+    if (leading) void this.#enforceAllowList()
+    if (leading && this.host.access.isProvisional) this.#provisionalTimer ??= this.stops.of(this.#makeProvisionalTimer())
+    this.#provisionalTimer?.lead(this.group, leading)
+    this.commandSets?.changed()
+    if (leading) this.#steward.setLeading(true)
+    else this.#madeSteward?.setLeading(false)
+    this.#joiner.changed()
     if (leader !== undefined) this.#strand(undefined)
-    this.#noteSettled(group)
+    this.#noteSettled()
+    formation.onLeader()
   }
 
   /** The response has the peer's record of the uptime. So each new leader collects those of all members. */
   async #exchangeHealth (peer: string, safety: GroupSafety | undefined): Promise<GroupSafety | undefined> {
-    const [{ uptime }, askedAt] = [this.#open, this.init.node.clock.now()]
-    const { groupHealth } = await this.peers.request(peer, { groupHealth: safetyOnWire(safety) })
-    uptime.addResponse(groupHealth?.uptime, askedAt)
+    const askedAt = this.host.node.clock.now()
+    const { groupHealth } = await this.host.peers.request(peer, { groupHealth: safetyOnWire(safety) })
+    this.uptime.addResponse(groupHealth?.uptime, askedAt)
     return safetyFromWire(groupHealth)
   }
 
-  #noteSettled (group: GroupHandle): void {
-    const { configuration, leader } = group.status()
-    this.peers.setSettled(leader !== undefined && isMember(configuration, group.self))
+  #noteSettled (): void {
+    const { configuration, leader, id } = this.group.status()
+    this.host.peers.setSettled(leader !== undefined && isMember(configuration, id))
   }
 
   /** A person wants this node to be a member again. This ends a removal by an operator. */
-  insist (): void { if (this.#current !== undefined) this.#joiner(this.#current).insist() }
+  insist (): void { this.#joiner.insist() }
 
   /** The peer `from` says that this node was removed. Only members are believed to know, and the joiner asks others before it acts. */
-  suspect (from: string): void {
-    const own = this.#current
-    if (own !== undefined && this.init.member.group !== undefined && memberPeers(own.group).includes(from)) this.#joiner(own).suspect()
-  }
+  suspect (from: string): void { if (memberPeers(this.group).includes(from)) this.#joiner.suspect() }
 
   /** The peer `from` says that the group was deleted. */
   heardOfDeletion (from: string): void {
-    const own = this.#current
-    if (own === undefined || this.init.member.group !== own.group || this.init.member.isStopping) return
-    const isTrusted = (peer: string): boolean => this.access.mayVouch(peer)
+    const { group, host, host: { access } } = this
+    const isTrusted = (peer: string): boolean => access.mayVouch(peer)
     // Strangers are not remembered, because anybody can generate any number of peer ids.
-    if (!this.access.isMember(from) && !isTrusted(from)) return
-    const witnesses = (own.deletionWitnesses ??= new Set()).add(from)
-    const { configuration } = own.group.status()
+    if (!access.isMember(from) && !isTrusted(from)) return
+    const witnesses = (this.#deletionWitnesses ??= new Set()).add(from)
+    const { configuration } = group.status()
     const isInLog = isDeleted(configuration.policy)
-    if (isDeletionProven({ self: own.group.self, configuration, isInLog, witnesses, isTrusted })) this.init.onDeleted()
+    if (isDeletionProven({ self: group.self, configuration, isInLog, witnesses, isTrusted })) host.onDeleted()
   }
 
   /** Tells the other members that the deletion is committed. A member that misses this finds no leader, and then asks. */
   announceDeletion (): void {
-    for (const peer of this.peers.members()) {
-      this.peers.request(peer, { deleted: {} }).catch((error: Error) => {
-        this.init.log('%s has not confirmed the deletion: %s', peer, error.message)
-      })
+    const { peers, log } = this.host
+    for (const peer of peers.members()) {
+      peers.request(peer, { deleted: {} }).catch((error: Error) => { log('%s has not confirmed the deletion: %s', peer, error.message) })
     }
   }
 
   /** Changes the members because a person wants it. This member must lead. */
   async change (changes: readonly ManualChange[], options: ChangeRequestOptions): Promise<number> {
-    const { member: { namespace }, node: { clock } } = this.init
-    const own = this.#open
+    const { group, host: { access, member: { namespace }, node: { clock } } } = this
     const { force = false, leaving = false, expectedIndex, timeoutMs } = options
-    for (const { op, peer } of changes) if (op === 'add-voter' || op === 'add-learner') this.access.checkAdd(peer)
+    for (const { op, peer } of changes) if (op === 'add-voter' || op === 'add-learner') access.checkAdd(peer)
     const ports = {
-      clock, namespace,
-      group: own.group,
-      steward: this.#steward(own),
-      requireAppointments: async () => { await own.commandSets?.require(NEEDED_SETS.appointedVoters, 'An even number of voters') },
+      clock, namespace, group,
+      steward: this.#steward,
+      requireAppointments: async () => { await this.commandSets?.require(NEEDED_SETS.appointedVoters, 'An even number of voters') },
       pause: async (ms: number) => { await pause(clock, ms) }
     }
     // Gives up a little before the caller does, so that the caller learns the reason.
@@ -418,237 +243,106 @@ export class Membership {
   }
 
   /** Resolves once the node that makes this claim is a member. This member must lead. */
-  async takeIn (claim: JoinClaim, signal: AbortSignal): Promise<void> { await this.#steward(this.#open).join(claim, { signal }) }
+  async takeIn (claim: JoinClaim, signal: AbortSignal): Promise<void> { await this.#steward.join(claim, { signal }) }
 
   /** Resolves once the group can go on without a member that stops, or nothing helps. This member must lead. */
   async takeStopNotice (stopping: MemberId, timeoutMs: number): Promise<void> {
-    const own = this.#open
-    const { group } = own
+    const { group, host: { node, peers } } = this
     if (!isMember(group.status().configuration, stopping)) throw new NotAuthorizedError(`${stopping} is no member of ${group.namespace}`)
-    if (stopping !== group.self) this.init.node.stopWindow.otherStops()
-    const { clock, components: { connectionManager } } = this.init.node
+    if (stopping !== group.self) node.stopWindow.otherStops()
+    const { clock, components: { connectionManager } } = node
     const isConnected = (member: MemberId): boolean => connectionManager.getConnections(peerIdOf(peerPart(member))).length > 0
     const hasClosed = async (member: MemberId): Promise<boolean> => {
-      return await this.peers.request(peerPart(member), { members: {} }).then(() => false, error => error instanceof UnknownNamespaceError)
+      return await peers.request(peerPart(member), { members: {} }).then(() => false, error => error instanceof UnknownNamespaceError)
     }
-    await takeStopNotice({ clock, group, steward: this.#steward(own), isConnected, hasClosed }, stopping, timeoutMs)
+    await takeStopNotice({ clock, group, steward: this.#steward, isConnected, hasClosed }, stopping, timeoutMs)
   }
 
   /** See {@link Steward.awaitVote}. This member must lead. */
-  awaitVote (member: MemberId): void { this.#steward(this.#open).awaitVote(member) }
+  awaitVote (member: MemberId): void { this.#steward.awaitVote(member) }
 
   /** Returns whether a member has announced its stop. Only the leader knows that. */
-  isStopping (member: MemberId): boolean { return this.#current?.steward?.isStopping(member) === true }
+  isStopping (member: MemberId): boolean { return this.#madeSteward?.isStopping(member) === true }
 
   /** Returns the voter that should lead after this member, unless all others stop too. This member must lead. */
   nextLeader (): MemberId | undefined {
-    const { status, health } = this.#steward(this.#open).view()
+    const { status, health } = this.#steward.view()
     const progress = status.progress.filter(({ member }) => health.isActive(member) && !health.isSilent(member))
-    return nextLeader(this.#open.group.clusterId, { ...status, progress }, this.init.node.health?.facts)
+    return nextLeader(this.group.clusterId, { ...status, progress }, this.host.node.health?.facts)
   }
 
   /** Returns how safe the group is. This member must lead. */
   async readiness (signal?: AbortSignal): Promise<Readiness> {
-    const { group } = this.#open
-    const { awaitsLearner, ...readiness } = await this.#steward(this.#open).readiness(signal)
+    const { group } = this
+    const { awaitsLearner, ...readiness } = await this.#steward.readiness(signal)
     if (awaitsLearner !== true) return readiness
     const { configuration: { learners }, progress } = group.status()
     const behind = progress.find(({ member, state }) => state === 'snapshot' && learners.includes(member))
     return { ...readiness, why: withCatchUp(readiness.why, behind && group.snapshotProgressOf(behind.member)) }
   }
 
-  async formationMessage (from: string, message: Uint8Array): Promise<Uint8Array> {
-    const { member, node } = this.init
-    this.peers.candidates.note(from)
-    node.forming.call(member.namespace)
-    try {
-      return await this.#started.handle(from, message)
-    } finally {
-      if (member.leader !== undefined) this.#dropFormation()
+  get #joiner (): Joiner {
+    if (this.#madeJoiner === undefined) {
+      this.#madeJoiner = this.stops.of(this.#makeJoiner())
+      this.#startJoiner()
     }
+    return this.#madeJoiner
   }
 
-  get merger (): Merger {
-    if (this.#madeMerger === undefined) {
-      this.#madeMerger = this.#makeMerger()
-      if (this.#isKept) this.#leaveIfAbsorbed(this.#madeMerger)
-    }
-    return this.#madeMerger
-  }
+  #startJoiner (): void { if (this.#isKept && !this.stops.hasEnded) this.#madeJoiner?.start() }
 
-  /** Use it only between `start` and `stop`. */
-  get #started (): Formation { return this.#formation ??= this.#makeFormation() }
+  get #steward (): Steward { return this.#madeSteward ??= this.stops.of(this.#makeSteward()) }
+  get #unknownSenders (): UnknownSenders { return this.#madeUnknownSenders ??= this.stops.of(this.#makeUnknownSenders()) }
 
-  /** Set once the first group is open. */
-  get #open (): Incarnation { return this.#current as Incarnation }
-
-  #joiner (own: Incarnation): Joiner {
-    if (own.joiner === undefined) {
-      own.joiner = this.#makeJoiner(own)
-      if (own.isStarted) own.joiner.start()
-    }
-    return own.joiner
-  }
-
-  #steward (own: Incarnation): Steward { return own.steward ??= this.#makeSteward(own) }
-  #unknownSenders (own: Incarnation): UnknownSenders { return own.unknownSenders ??= this.#makeUnknownSenders(own.group) }
-
-  async #endIncarnation (): Promise<void> {
-    const own = this.#current
-    if (own === undefined) return
-    this.#dropMissingPaths()
-    this.init.node.memberChecks.delete(this)
-    this.init.node.health?.unwatch(this.#onNodeFacts)
-    own.isStarted = false
-    await own.joiner?.stop()
-    await own.formerMembers?.stop()
-    this.#strand(undefined)
-    own.provisionalTimer.stop()
-    own.commandSets?.close()
-    // Both are made here if there are none yet, so that later events find closed ones.
-    this.#unknownSenders(own).close()
-    await this.#steward(own).close()
-  }
-
-  /** A node may have thousands of groups. So it keeps no state of formation that is on disk, and that nobody needs now. */
-  #dropFormation (): void {
-    const formation = this.#formation
-    formation?.rest(() => { if (this.#formation === formation) this.#formation = undefined })
-  }
-
-  get #paths (): MissingPaths {
-    const { member, node, log } = this.init
-    return this.#missingPaths ??= new MissingPaths({
-      node, log,
-      peers: this.peers,
-      onChange: description => {
-        this.#report('waiting', description)
-        node.formingNotice.lasts('path', member.isForming ? this.notFormed : `${member.namespace} has no leader here: ${description}`)
-      }
+  #makeProvisionalTimer (): ProvisionalTimer {
+    const { access, editPolicy, node: { clock, policyStaggerer }, options, peers } = this.host
+    return new ProvisionalTimer({
+      clock, editPolicy,
+      openedAt: this.#openedAt,
+      phaseMs: options.bootstrap.timeout,
+      takeTurn: () => policyStaggerer.take(),
+      isProvisional: () => access.isProvisional,
+      hasRival: () => peers.otherGroups.list.length > 0,
+      lacksSearch: () => peers.lacksSearch
     })
   }
 
-  /** Call it when this node founds a group. Warns of peers that may have one, and could not prevent that. */
-  #warnOfUnseenGroups (): void {
-    const { member: { namespace }, node, options: { bootstrap, useDht } } = this.init
-    const { givenUp, missedEntries, signsOfGroups } = this.#started
-    // The few peers may all be new, and the mesh behind that address. A group of `auto` gives way when it meets another one.
-    if (missedEntries.length > 0 && useDht && bootstrap.mode !== 'auto' && node.exchange.peers().length < NEAREST) {
-      node.warn(`This node founds a group of ${namespace} without an answer from the bootstrap address ${missedEntries.join(', ')}. ` +
-        'Its search has missed any group that only that node knows: start it, or remove its address', 'dht')
-    }
-    const hosts = givenUp.filter(peer => this.peers.candidates.isNamed(peer))
-    if (hosts.length > 0) this.#paths.warnOfFounding(hosts)
-    if (signsOfGroups.length === 0) return
-    const [[peer, refusal]] = signsOfGroups
-    node.warn(`This node founds a group of ${namespace}, although ${peer} may have one and refuses it: ${refusal}. ` +
-      'If they belong together, stop the new nodes, delete their data, and start them with the right settings', 'split')
-  }
-
-  #watchPaths (): void { if (!this.init.member.isStopping && this.init.member.leader === undefined) this.#paths.watch() }
-
-  #dropMissingPaths (): void {
-    this.#missingPaths?.close()
-    this.#missingPaths = undefined
-  }
-
-  readonly #onNodeFacts = (): void => { this.#current?.steward?.changed() }
-
-  readonly editPolicy: EditPolicy = async (group, edit) => {
-    const { member, node: { clock }, log } = this.init
-    await editAsLeader({
-      namespace: member.namespace, clock, log,
-      leads: group => member.leads(group),
-      configurationSettled: async () => await member.configurationSettled()
-    }, group, edit)
-  }
-
-  #makeMerger (): Merger {
-    const { member, node: { clock, port, self }, options, log, hasQuota, ownRow, stamp } = this.init
-    return new Merger({
-      namespace: member.namespace, self: self.toString(), clock, port, options, log, hasQuota, ownRow, stamp,
-      access: this.access,
-      group: () => member.group,
-      groupId: () => member.groupId,
-      uptime: () => this.#open.uptime,
-      isLeading: () => member.leading,
-      chosen: isOfPool(options) ? undefined : options.clusterId,
-      otherGroups: () => this.peers.otherGroups.list,
-      candidates: () => this.peers.candidates.candidates(),
-      editPolicy: this.editPolicy,
-      onProgress: detail => { this.#report('merging', detail) }
-    })
-  }
-
-  #leaveIfAbsorbed (merger: Merger): void {
-    merger.onAbsorbed(clusterId => {
-      this.#winner = clusterId
-      this.#joiner(this.#open).leave()
-    })
-  }
-
-  #makeFormation (): Formation {
-    const { member: { namespace }, node, options } = this.init
-    const { clock, random } = node
-    const formation = new Formation({
-      self: { peer: node.self.toString(), incarnation: this.#storage.identity?.incarnation ?? node.newId() },
-      namespace,
-      clock,
-      random,
-      request: async (peer, message, { timeoutMs }) => {
-        const formation = { message: message as Uint8Array<ArrayBuffer> }
-        const response = await this.peers.request(peer, { formation }, undefined, timeoutMs)
-        return requireField(response.formation, 'its view of the formation', peerIdOf(peer)).message
-      },
-      meet: async (peer, limits) => await node.exchange.meet(peer, { namespace, keys: options.keys }, limits),
-      witness: async (peer, limits) => await node.exchange.witness(peer, this.peers, limits),
-      search: options.useDht && options.bootstrap.waitForAddresses !== false ? this.peers.search : undefined,
-      onGap: gap => { (gap === undefined ? this.#missingPaths : this.#paths)?.set(gap) },
-      onRefusingEntry: () => { node.formingNotice.lasts('refusal', this.notFormed) },
-      entryPoints: () => options.bootstrap.waitForAddresses === false ? [] : node.entryPoints?.() ?? [],
-      slots: node.forming,
-      promises: { load: async () => await this.#storage.getStable(FORMATION_RECORD), save: async record => { await this.#save(record) } },
-      discovery: this.peers.candidates,
-      onProgress: (phase, detail) => { this.#report(phase, detail) }
-    }, { ...formationOptions(options), commandSet: node.commandSet, known: options.binding })
-    if (this.#clusterId !== undefined) formation.setFormed(this.#clusterId)
-    return formation
-  }
-
-  #makeUnknownSenders (group: GroupHandle): UnknownSenders {
-    const { access, peers, init: { node: { clock } } } = this
+  #makeUnknownSenders (): UnknownSenders {
+    const { group, host: { access, formation, node: { clock }, peers } } = this
     return new UnknownSenders({
       clock,
       group,
       clusterId: group.clusterId,
       others: () => peers.candidates.candidates().filter(peer => access.mayVouch(peer)),
       members: async (peer, { signal }) => await peers.membersOf(peer, signal),
-      onProgress: detail => { this.#report('membership', detail) }
+      onProgress: detail => { formation.report('membership', detail) }
     })
   }
 
-  #makeSteward ({ group, seniority }: Incarnation): Steward {
-    const { access, health, init: { node: { clock, random }, options } } = this
+  #makeSteward (): Steward {
+    const { group, health, host: { access, formation, node, node: { clock, random }, options } } = this
     const { maxVoters, minVoters, replaceMs, removeMs, keepsVotes, isBookkeeping } = options
     // The votes in a pool's namespaces follow their placements. Those in its directory do not.
     const space = { needsRoom: keepsVotes, relieves: isBookkeeping !== undefined }
+    const onNodeFacts = (): void => { this.#madeSteward?.changed() }
+    node.health?.watch(onNodeFacts)
+    this.stops.add(() => node.health?.unwatch(onNodeFacts))
     return new Steward({
       clock,
       random,
       group,
       records: membershipRecords,
       admit: async (claim, { signal }) => { await access.checkJoin(claim, signal) },
-      nodes: () => this.init.node.health?.facts,
-      newVoters: () => keepsVotes === true ? undefined : seniority.newVoters(clock.now()),
+      nodes: () => node.health?.facts,
+      newVoters: () => keepsVotes === true ? undefined : this.#seniority.newVoters(clock.now()),
       onFaultTolerance: safety => { health.measured(safety, activePeers(group)) },
-      onProgress: detail => { this.#report('membership', detail) }
+      onProgress: detail => { formation.report('membership', detail) }
     }, { maxVoters, minVoters, replaceMs, removeMs, ...space })
   }
 
-  #makeJoiner (own: Incarnation): Joiner {
-    const { access, peers, init: { member, node: { clock, inquiries, joinings, random }, options: { role } } } = this
-    const { group } = own
-    return new Joiner({
+  #makeJoiner (): Joiner {
+    const { group, host, host: { access, formation, node: { clock, inquiries, joinings, random }, options: { role }, peers } } = this
+    const joiner: Joiner = new Joiner({
       clock,
       random,
       group,
@@ -656,33 +350,35 @@ export class Membership {
       inquiries,
       joinings,
       role,
-      wasMember: own.wasSettled,
+      wasMember: this.#wasSettled,
       peers: () => [...new Set([...memberPeers(group), ...peers.candidates.candidates()])],
-      sign: async (configurationIndex, byHand) => await this.#sign(group, configurationIndex, byHand),
+      sign: async (configurationIndex, byHand) => await this.#sign(configurationIndex, byHand),
       request: async (peer, join, { signal }) => {
         const response = await peers.request(peer, { join: join as Join }, signal)
         const joined = requireField(response.joined, 'the outcome of joining', peerIdOf(peer))
-        own.hasAsked = true
-        this.#unknownSenders(own).introduced(peer, joined.members)
+        this.#hasAskedToJoin = true
+        this.#unknownSenders.introduced(peer, joined.members)
         return joined
       },
       isTrusted: peer => access.mayVouch(peer),
-      unknownSenders: () => this.#unknownSenders(own),
-      onRemoved: () => { this.#onEnded(this.#winner) },
+      unknownSenders: () => this.#unknownSenders,
+      onRemoved: () => { host.onEnded(this.#winner) },
       onSettled: () => {
-        own.joiner = undefined
-        own.wasSettled = true
+        this.stops.drop(joiner)
+        this.#madeJoiner = undefined
+        this.#wasSettled = true
       },
-      onBarred: barred => { member.setBarred(barred) },
+      onBarred: barred => { host.onBarred(barred) },
       onStranded: why => { this.#strand(why) },
       members: async (peer, { signal }) => await peers.membersOf(peer, signal),
-      onProgress: detail => { this.#report('joining', detail) }
+      onProgress: detail => { formation.report('joining', detail) }
     })
+    return joiner
   }
 
   /** Signs this node's own request to join. */
-  async #sign (group: GroupHandle, configurationIndex: number, byHand: boolean): Promise<SignedJoin> {
-    const { member: { namespace }, node: { components, commandSet }, options: { role } } = this.init
+  async #sign (configurationIndex: number, byHand: boolean): Promise<SignedJoin> {
+    const { group, host: { member: { namespace }, node: { components, commandSet }, options: { role } } } = this
     return await signJoin(components.privateKey, {
       namespace,
       clusterId: group.clusterId,
@@ -700,13 +396,13 @@ export class Membership {
    * 'allow-list'` does this. The list cannot be in the first log entry, because all founders must write the same one, and each may have
    * been started with other options.
    */
-  async #enforceAllowList (own: Incarnation): Promise<void> {
-    if (this.init.options.admission !== 'allow-list' || own.isEnforcing) return
-    own.isEnforcing = true
-    await this.editPolicy(own.group, configuration => {
+  async #enforceAllowList (): Promise<void> {
+    if (this.host.options.admission !== 'allow-list' || this.#isEnforcing) return
+    this.#isEnforcing = true
+    await this.host.editPolicy(this.group, configuration => {
       return policyOf(configuration).admission === 'allow-list' ? undefined : allowListOf(configuration)
     })
-    own.isEnforcing = false
+    this.#isEnforcing = false
   }
 
   /**
@@ -714,8 +410,8 @@ export class Membership {
    * one request arrives, because the peer also asks by itself now and then.
    */
   #tellRemoved (peer: string, configurationIndex: number, tries = REMOVED_TRIES): void {
-    const { member, node: { clock }, log } = this.init
-    this.peers.request(peer, { removed: { configurationIndex } }).catch((error: Error) => {
+    const { member, node: { clock }, peers, log } = this.host
+    peers.request(peer, { removed: { configurationIndex } }).catch((error: Error) => {
       log('%s could not be told that it was removed: %s', peer, error.message)
       // Its connection may have been closing at that moment.
       if (tries > 1) clock.setTimer(RETRY_REMOVED_MS, () => { if (member.leading) this.#tellRemoved(peer, configurationIndex, tries - 1) })
@@ -724,33 +420,10 @@ export class Membership {
 
   /** Logged as an error, because this member makes no progress until a person decides. */
   #strand (why: string | undefined): void {
-    if (why === this.stranded) return
-    this.stranded = why
-    if (why !== undefined) this.init.log.error('%s needs a decision: %s', this.init.member.namespace, why)
+    if (why === this.#stranded) return
+    this.#stranded = why
+    if (why !== undefined) this.host.log.error('%s needs a decision: %s', this.host.member.namespace, why)
   }
-
-  #report (phase: string, detail: string): void {
-    this.#phase = phase
-    this.init.onProgress({ phase, detail, elapsedMs: this.init.node.clock.now() - this.#startedAt })
-  }
-
-  async #save (record: Uint8Array | undefined): Promise<void> {
-    const ops: StoreOp[] = []
-    this.#storage.putStable(ops, FORMATION_RECORD, record)
-    await (this.init.node.store as OrderedStore).batch(ops, { sync: true })
-  }
-}
-
-// A node that founds nothing now needs the policy too, because it may have promised to found a group when it ran with other options.
-const COMMON = { provisionalPolicy: encodePolicy(provisionalPolicy) }
-
-/**
- * All founders are voters. So a node that wants to be a learner founds nothing, and if many nodes start at the same time, only as many of
- * them found the group as it may have voters. The others join.
- */
-function formationOptions ({ bootstrap, role, maxVoters }: ResolvedJoinOptions): FormationOptions {
-  if (role === 'learner') return { mode: 'join', timeout: bootstrap.timeout, threshold: bootstrap.threshold, ...COMMON }
-  return { ...bootstrap, maxFounders: maxVoters, ...COMMON }
 }
 
 /** Returns the peers of the members that answer this leader, without its own. */

@@ -8,7 +8,7 @@ import { hasMarker, mayHideDeletion } from '../../../protocol/deletion.js'
 import { allMembers, peerPart } from '../../../protocol/group-view.js'
 import { requireField } from '../../../protocol/requests.js'
 import { peerIdOf } from '../../../wire/index.js'
-import type { MemberState } from '../member-state.js'
+import type { MemberView } from '../member-state.js'
 import type { OtherGroupsPorts } from './other-groups.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
 import type { BookedMembers } from '../../../net/peers/address-book.js'
@@ -28,7 +28,7 @@ export const REQUEST_MS = 10_000
 const MAX_HEAD_START_MS = 3_000
 
 export interface NamespacePeersInit {
-  readonly member: MemberState
+  readonly member: MemberView
   readonly node: NodeContext
   readonly options: Pick<ResolvedJoinOptions, 'bootstrap' | 'keys' | 'useDht'>
   /** Called when another group of the same name comes into sight, or is gone. */
@@ -50,6 +50,8 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
   #stopWatching: (() => void) | undefined
   #isStarted = false
   #isSettled = false
+  /** Message of the last peer whose key differs from this node's. It is the most likely reason why there is no group or leader here. */
+  keyTrouble: string | undefined
 
   constructor (private readonly init: NamespacePeersInit) {
     const { node } = init
@@ -164,7 +166,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
     return requireField((await this.request(peer, { members: { name } }, signal)).memberList, 'a list of members', peerIdOf(peer)).members
   }
 
-  addressesOf (peer: string): Multiaddr[] {
+  readonly addressesOf = (peer: string): Multiaddr[] => {
     const { self, components, addressBook } = this.init.node
     if (peer === self.toString()) return components.addressManager.getAddresses()
     return addressBook?.addressesOf(peer).map(address => endsAtRelay(address) ? address.encapsulate(`/p2p/${peer}`) : address) ?? []
@@ -182,7 +184,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
     try {
       const body = { namespace, clusterId, forwarded: false, timeoutMs, ...action }
       const response = await node.port.request(peerIdOf(peer), body, { timeoutMs, ...(signal === undefined ? {} : { signal }) })
-      member.keyTrouble = undefined
+      this.keyTrouble = undefined
       return response
     } catch (error) {
       // A peer that has erased an encrypted namespace cannot read the request.
@@ -190,7 +192,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
       const isDeleted = error instanceof NamespaceDeletedError ||
         (asks && await hasMarker(node.port, peerIdOf(peer), clusterId, { timeoutMs, signal }))
       if (isDeleted && clusterId !== undefined && clusterId === member.groupId) this.init.onDeletion(peer)
-      if (error instanceof EncryptionKeyError) member.keyTrouble = error.message
+      if (error instanceof EncryptionKeyError) this.keyTrouble = error.message
       if (isOnlyClient(error)) throw new UnknownNamespaceError(`${peer} hosts no namespaces: ask another`, { cause: error })
       throw error
     }

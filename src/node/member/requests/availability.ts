@@ -12,7 +12,7 @@ type Availability = Pick<ClusterStats, 'faultTolerance' | 'faults' | 'unreachabl
 /** Returns how many voters may fail now and why, and which members this one cannot reach. A member outside its group knows nothing. */
 export function availabilityOf ({ route, member, membership, node }: Parts): Availability {
   const status = member.group?.status()
-  if (status === undefined || member.state === 'failed' || member.state === 'closed') return {}
+  if (status === undefined || membership === undefined || member.state === 'failed' || member.state === 'closed') return {}
   const { configuration, id, progress, role } = status
   if (!isMember(configuration, id)) return {}
   // Only the leader gets responses from everybody. The others know whether their node has a link to the member's node.

@@ -40,6 +40,7 @@ import type { Request, Response } from '../../../wire/index.js'
 /** The member that serves the requests of peers for one namespace. */
 export interface RequestHost extends MemberParts {
   readonly cluster: { stats: () => ClusterStats }
+  readonly merger: { witness: () => Answer['groupFacts'] }
   readonly openGroup: { readonly scrubber: Scrubber, openBackups: () => BackupSchedule | undefined } | undefined
   leave: (options: LeaveOptions) => Promise<void>
 }
@@ -85,10 +86,10 @@ interface NamespaceRoute<B> extends Route<Call, B> { readonly state: State | ((h
 const anybody: Right<unknown> = () => {}
 /** The rights depend on the keys and commands in the request, so `serve` checks them while it decodes these. */
 const byContent: Right<unknown> = () => {}
-const reader = (action: string): Right<Call> => ({ host, by }) => { host.membership.access.checkAnyRead(by, action) }
-const admin = (action: string): Right<Call> => ({ host, by }) => { host.membership.access.checkAdmin(by, action) }
-const otherMember = (action: string): Right<Call> => ({ host: { member, membership }, peer }) => {
-  if (!membership.access.isMember(peer)) throw new NotAuthorizedError(`Only members of ${member.namespace} may ${action}`)
+const reader = (action: string): Right<Call> => ({ host, by }) => { host.access.checkAnyRead(by, action) }
+const admin = (action: string): Right<Call> => ({ host, by }) => { host.access.checkAdmin(by, action) }
+const otherMember = (action: string): Right<Call> => ({ host: { member, access }, peer }) => {
+  if (!access.isMember(peer)) throw new NotAuthorizedError(`Only members of ${member.namespace} may ${action}`)
 }
 
 /** For a request that concerns all namespaces of the node. A role in one of them is not enough. */
@@ -151,8 +152,8 @@ const QUERY: NamespaceRoute<unknown> = { state: 'member', right: byContent, serv
 const NAMESPACE_ROUTES: { readonly [F in Exclude<Field, keyof typeof NODE_ROUTES>]: NamespaceRoute<Body<F>> } = {
   formation: { state: 'loaded', right: anybody, serve: formation },
   exchangePeers: { state: 'loaded', right: anybody, serve: exchangePeers },
-  readGroupFacts: { state: 'loaded', right: anybody, serve: ({ host }) => ({ groupFacts: host.membership.merger.witness() }) },
-  removed: { state: 'group', right: anybody, serve: ({ host, peer }) => noted(host.membership.suspect(peer)) },
+  readGroupFacts: { state: 'loaded', right: anybody, serve: ({ host }) => ({ groupFacts: host.merger.witness() }) },
+  removed: { state: 'group', right: anybody, serve: ({ host, peer }) => noted(host.membership?.suspect(peer)) },
   deleted: { state: 'group', right: anybody, serve: deleted },
   stats: {
     state: 'group', right: reader('see the state of this member'),
@@ -191,11 +192,12 @@ const NAMESPACE_ROUTES: { readonly [F in Exclude<Field, keyof typeof NODE_ROUTES
   // The next two requests change only the sender's own member, so they need no right.
   knownCommands: {
     state: 'member', right: anybody,
-    serve: ({ host, peer }, known) => noted(host.membership.commandSets?.heard(memberOf(peer, known), known.commandSet))
+    serve: ({ host, peer }, known) => noted(host.membership?.commandSets?.heard(memberOf(peer, known), known.commandSet))
   },
   stopping: {
     state: 'member', right: anybody,
-    serve: async ({ host, peer, options }, body) => noted(await host.membership.takeStopNotice(memberOf(peer, body), options.timeoutMs))
+    serve: async ({ host, peer, options: { timeoutMs } }, body) =>
+      noted(await withState(host, host.membership).takeStopNotice(memberOf(peer, body), timeoutMs))
   },
   readDigest: {
     state: 'member', right: otherMember('compare their states'),
@@ -274,10 +276,10 @@ async function isForDeleted (
 /** Carries out a request of a peer for one namespace. The peer gets the error if this throws. */
 export async function handleRequest (host: RequestHost | undefined, request: Incoming, sender: RequestSender): Promise<Answer> {
   if (host === undefined) throw new UnknownNamespaceError(`This node does not host ${request.namespace.slice(0, 255)}: ask another`)
-  const { member, membership } = host
-  if (!membership.isReady && member.damage !== undefined) throw new UnavailableError(member.damage)
+  const { member, formation: { isStarted } } = host
+  if (!isStarted && member.damage !== undefined) throw new UnavailableError(member.damage)
   // Requests can arrive while `join` still loads the namespace.
-  if (!membership.isReady) throw new UnavailableError(`${member.namespace} is being loaded on this node: ask another, or again in a moment`)
+  if (!isStarted) throw new UnavailableError(`${member.namespace} is being loaded on this node: ask another, or again in a moment`)
   const { peer } = sender
   const by = resolveCaller(host, request, peer)
   const options: RequestOptions = {
@@ -324,7 +326,7 @@ function refuseUnknown (host: RequestHost, request: Incoming): never {
  * except by showing its access token.
  */
 function resolveCaller (host: RequestHost, { forwarded, origin, operatorToken, accessToken, forPool }: Incoming, peer: string): string {
-  const { access } = host.membership
+  const { access } = host
   if (accessToken !== undefined) return access.checkToken(peer, accessToken)
   const isOperator = operatorToken !== undefined && host.node.isOperator(operatorToken)
   if (isOperator || (forPool === true && access.mayActForPool(peer))) return host.node.self.toString()
@@ -384,7 +386,7 @@ function withLeaderHint ({ member: { leading, leader } }: RequestHost, body: Ans
 }
 
 async function proposeToMachine ({ host, by, options }: Call, command: Uint8Array): Promise<Answer> {
-  const { access } = host.membership
+  const { access } = host
   if (host.options.machine === undefined) {
     throw new InvalidArgumentError(`${host.member.namespace} has the built-in KV: use set, delete or batch, not apply`)
   }
@@ -402,7 +404,7 @@ function isSmallWrite (bytes: Uint8Array): boolean {
 }
 
 async function proposeToKv ({ host, by, options }: Call, bytes: Uint8Array): Promise<Answer> {
-  const { access } = host.membership
+  const { access } = host
   host.kv.checkBuiltIn('the commands of the KV')
   // A peer that still has leases may want to give them up.
   if ((host.kv.state?.leasesOf(by) ?? 0) === 0) access.checkUnread(by, 'write', () => isSmallWrite(bytes))
@@ -430,7 +432,7 @@ async function answerQuery ({ host, by, peer, sender, request, options }: Call):
   host.kv.checkBuiltIn(query.type)
   if (query.type === 'rowsOf') return await answerMany(host, query, options, by)
   if ('key' in query) checkKey(query.key, host.options.limits)
-  const { access } = host.membership
+  const { access } = host
   const needs = rightsForQuery(query)
   const check = (): void => {
     // The peer that showed a token may lose its own rights during a long poll.
@@ -446,7 +448,7 @@ async function answerQuery ({ host, by, peer, sender, request, options }: Call):
 
 /** Reads many keys. Those that the peer may not read, or that are not valid, are refused alone. */
 async function answerMany (host: RequestHost, query: Query<'rowsOf'>, options: RequestOptions, by: string): Promise<Answer> {
-  const { access } = host.membership
+  const { access } = host
   access.checkUnread(by, 'read', () => query.keys.length <= SMALL_READ_KEYS)
   const holdsAll = access.holdsAll(by, 'read')
   const checked = partitionInTurns(query.keys, key => {
@@ -473,11 +475,12 @@ async function answerMany (host: RequestHost, query: Query<'rowsOf'>, options: R
  * A peer without the right to read gets only the leader and itself, without names, because a member that was removed must be able to find
  * that out.
  */
-async function members ({ host: { member, membership, node }, by, peer: from, options }: Call, { name }: Body<'members'>): Promise<Answer> {
+async function members ({ host, by, peer: from, options }: Call, { name }: Body<'members'>): Promise<Answer> {
+  const { access, member, node } = host
   const group = member.group ?? await member.whenGroup(options.timeoutMs, options.signal)
-  if (name !== undefined && membership.access.isMember(from)) node.names.heard(from, name)
-  if (membership.access.mayRead(by)) return { memberList: memberList(membership, group, node.names) }
-  const list = memberList(membership, group)
+  if (name !== undefined && access.isMember(from)) node.names.heard(from, name)
+  if (access.mayRead(by)) return { memberList: memberList(host, group, node.names) }
+  const list = memberList(host, group)
   return { memberList: { ...list, members: list.members.filter(({ peer }) => peer === by || peer === list.leader) } }
 }
 
@@ -486,7 +489,7 @@ const isLeaving = (by: string, body: Body<'changeMembers'>): boolean =>
 
 /** Every peer may remove itself. */
 function mayChangeMembers ({ host, by }: Call, body: Body<'changeMembers'>): void {
-  if (!isLeaving(by, body)) host.membership.access.checkAdmin(by, 'change the members')
+  if (!isLeaving(by, body)) host.access.checkAdmin(by, 'change the members')
 }
 
 async function changeMembers ({ host, by, options }: Call, body: Body<'changeMembers'>): Promise<Answer> {
@@ -506,26 +509,25 @@ async function ready ({ host, options }: Call, { group, withoutSplit }: Body<'re
 }
 
 function deleted ({ host, peer, request }: Call): Answer {
-  return request.clusterId === undefined ? refuseUnknown(host, request) : noted(host.membership.heardOfDeletion(peer))
+  return request.clusterId === undefined ? refuseUnknown(host, request) : noted(host.membership?.heardOfDeletion(peer))
 }
 
 /** With `faultTolerance`, the leader reports how many voters may fail. Without it, a peer asks for that. */
 function mayAskForHealth ({ host, peer }: Call, body: Body<'groupHealth'>): void {
-  if (safetyFromWire(body) === undefined) host.membership.access.checkAnyRead(peer, 'see how the group stands')
+  if (safetyFromWire(body) === undefined) host.access.checkAnyRead(peer, 'see how the group stands')
 }
 
-function groupHealth ({ host: { member, membership }, peer }: Call, body: Body<'groupHealth'>): Answer {
+function groupHealth ({ host: { access, member, membership }, peer }: Call, body: Body<'groupHealth'>): Answer {
   const told = safetyFromWire(body)
-  const { access, health } = membership
-  if (told !== undefined) health.heard(peer, told)
-  const safety = safetyOnWire(told === undefined && member.leading ? health.safety : undefined)
-  return { groupHealth: { ...safety, uptime: access.isMember(peer) ? membership.uptime?.encode() : undefined } }
+  if (told !== undefined) membership?.health.heard(peer, told)
+  const safety = safetyOnWire(told === undefined && member.leading ? membership?.health.safety : undefined)
+  return { groupHealth: { ...safety, uptime: access.isMember(peer) ? membership?.uptime.encode() : undefined } }
 }
 
 async function changePolicy ({ host, options }: Call, { expectedIndex, ...edit }: Body<'changePolicy'>): Promise<Answer> {
   checkEdit(edit)
   const index = await host.operations.changePolicy(edit, expectedIndex, options)
-  const { access } = host.membership
+  const { access } = host
   return { index: { index, admitsAll: access.admitsAll, bypassesRole: access.bypassesRole(edit) } }
 }
 
@@ -559,25 +561,25 @@ async function transfer ({ host, options }: Call, { peer }: Body<'transfer'>): P
   return { index: { index: host.member.group?.status().commit ?? 0 } }
 }
 
-async function join ({ host: { member, membership, node, operations }, peer, options }: Call, signed: Body<'join'>): Promise<Answer> {
+async function join ({ host: { access, member, node, operations }, peer, options }: Call, signed: Body<'join'>): Promise<Answer> {
   // A member that forwards a request has counted it already. Other peers only claim that they forward one.
-  if (isFirstHop(options) || !membership.access.isMember(peer)) node.joins.enter(peer, member.namespace)
+  if (isFirstHop(options) || !access.isMember(peer)) node.joins.enter(peer, member.namespace)
   return { joined: await operations.admit(signed, options) }
 }
 
-async function exchangePeers ({ host: { member, membership }, peer }: Call): Promise<Answer> {
+async function exchangePeers ({ host: { formation, member, peers }, peer }: Call): Promise<Answer> {
   return {
     peerList: {
-      peers: await membership.peers.known(peer),
+      peers: await peers.known(peer),
       clusterId: member.groupId ?? new Uint8Array(0),
       configurationIndex: member.group?.status().committedConfigurationIndex ?? 0,
-      missingPath: member.groupId === undefined ? membership.missingPath : undefined,
+      missingPath: member.groupId === undefined ? formation.missingPath : undefined,
       ...(member.leader === undefined ? {} : { leader: member.leader.toString() })
     }
   }
 }
 
-async function formation ({ host: { member, membership }, peer }: Call, { message }: Body<'formation'>): Promise<Answer> {
-  const answer = present(await membership.formationMessage(peer, message), `${member.namespace} is closing on this node: ask another`)
+async function formation ({ host, peer }: Call, { message }: Body<'formation'>): Promise<Answer> {
+  const answer = present(await host.formation.handle(peer, message), `${host.member.namespace} is closing on this node: ask another`)
   return { formation: { message: answer as Uint8Array<ArrayBuffer> } }
 }

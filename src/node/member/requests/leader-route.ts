@@ -8,7 +8,7 @@ import { peerTimeout, requireField } from '../../../protocol/requests.js'
 import { CutOffError } from '../../../protocol/retry.js'
 import type { Log } from '../../../base/log.js'
 import type { LeaderCall, RequestOptions } from '../../../protocol/leader-call.js'
-import type { MemberState } from '../member-state.js'
+import type { MemberView } from '../member-state.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
 import type { NodeContext } from '../../context/node-context.js'
 import type { Timer } from '../../../base/async/clock.js'
@@ -33,7 +33,7 @@ export interface WaitLimits {
 }
 
 export interface LeaderRouteInit {
-  readonly member: MemberState
+  readonly member: MemberView
   readonly node: Pick<NodeContext, 'self' | 'clock' | 'deadlines' | 'random' | 'port'>
   readonly options: Pick<ResolvedJoinOptions, 'timings'>
   readonly log: Log

@@ -38,7 +38,7 @@ export async function requestRemoval (parts: RemovalParts, removed: Promise<void
   } catch (error) {
     const { configuration, leader } = group.status()
     if (leader !== undefined || !isVoter(configuration, group.self)) throw error
-    const { stranded } = parts.membership
+    const stranded = parts.membership?.stranded
     if (stranded !== undefined) throw new NoLeaderError(`This node cannot leave ${namespace}. ${stranded}`, { cause: error })
     throw new NoLeaderError(`This node cannot leave ${namespace}, as the group has no leader: most of its voters may be out of reach. ` +
       'Start them, or leave with force and accept that they may never form a majority again', { cause: error })

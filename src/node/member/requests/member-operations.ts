@@ -11,7 +11,6 @@ import { NEEDED_SETS } from '../../../base/command-set.js'
 import { decodeKvCommand, takesSpace } from '../../../machine/index.js'
 import { withoutResults } from '../../../machine/kv/definitions/dropped-results.js'
 import { ArrivalOrder } from './arrival-order.js'
-import { CatchUp } from './catch-up.js'
 import { checkKnown } from './command-gate.js'
 import { ReserveAllowance } from './reserve-allowance.js'
 import { append } from './shared-writes.js'
@@ -34,8 +33,10 @@ import type { Throttle } from './throttle.js'
 import type { SharedReads } from './shared-reads.js'
 import type { SharedEntries } from './shared-writes.js'
 import type { ChangeRequestOptions } from '../../../protocol/member-changes.js'
-import type { MemberState } from '../member-state.js'
+import type { MemberView } from '../member-state.js'
 import type { Membership } from '../membership/membership.js'
+import type { Merger } from '../../merge/merger.js'
+import type { MemberSource } from '../../../protocol/group-view.js'
 import type { Scrubber } from '../damage/scrubber.js'
 import type { Verification } from '../../../api/api.js'
 import type { PolicyEdit } from '../../../access/policy-edits.js'
@@ -54,14 +55,14 @@ import type { PeerId } from '@libp2p/interface'
 /** The parts of `OpenGroup` that carry out calls. */
 interface GroupParts {
   readonly throttle: Throttle, readonly entries: SharedEntries, readonly reads: SharedReads, readonly scrubber: Scrubber
+  readonly membership: Membership
 }
 
-export interface MemberOperationsInit {
-  readonly member: MemberState
+export interface MemberOperationsInit extends MemberSource {
+  readonly member: MemberView
   readonly route: LeaderRoute
-  readonly membership: Pick<
-    Membership, 'addressesOf' | 'awaitVote' | 'change' | 'commandSets' | 'merger' | 'provisional' | 'readiness' | 'takeIn'
-  >
+  /** See {@link Merger.checkGone}. */
+  readonly checkGone: Merger['checkGone']
   readonly node: Pick<
     NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'health' | 'pools' | 'random' | 'space'
   >
@@ -94,11 +95,13 @@ export class MemberOperations {
   #arrivals: ArrivalOrder | undefined
   /** Exists during a shortage of disk space, in the directory of a pool. */
   #allowance: ReserveAllowance | undefined
-  #madeCatchUp: CatchUp | undefined
 
   constructor (private readonly init: MemberOperationsInit) {}
 
   get arrivals (): ArrivalOrder { return this.#arrivals ??= new ArrivalOrder() }
+
+  /** Use it only while this member leads. */
+  get #open (): GroupParts { return this.init.openGroup() as GroupParts }
 
   /** Carries out a call here if this member leads, or else forwards it to the leader. Waits for a leader while there is none. */
   readonly callLeader = <T>(call: LeaderCall<T>, options: RequestOptions, elsewhere = options.elsewhere): Promise<T> => {
@@ -175,7 +178,7 @@ export class MemberOperations {
   async #proposeAtLeader (
     group: GroupHandle, write: PendingWrite, kv: boolean, { origin, leaseOwner }: RequestOptions, waitMs: number
   ): Promise<Proposed> {
-    const { member, membership: { commandSets }, node, options } = this.init
+    const { member, node, options } = this.init
     // The founder sets the quota before the group is ready.
     if (options.isTentative?.() === true && !(kv && origin === undefined && write.commands.every(({ decoded }) => setsQuota(decoded)))) {
       throw new UnavailableError(`${member.namespace} takes no writes until its pool has created or restored it: try again. ` +
@@ -183,11 +186,12 @@ export class MemberOperations {
     }
     const noSpace = node.space?.reports.refusal(group)
     if (!kv && noSpace !== undefined) throw noSpace
-    const open = this.init.openGroup() as GroupParts
+    const open = this.#open
     const request = { origin, waitMs }
     if (!kv) return await open.throttle.run(write, request, ms => append(group, write.bytes, ms))
 
     const fitting = this.#checkSpace(write, noSpace)
+    const { commandSets } = open.membership
     const checking = commandSets === undefined || commandSets.isComplete ? fitting : checkKnown(fitting, commandSets)
     const known = isPromise(checking) ? await checking : checking
     if (known.commands.length === 0) return known.settle()
@@ -278,7 +282,12 @@ export class MemberOperations {
   /** Whether this member follows a leader, but takes no entries or is still catching up. */
   get isBehind (): boolean { return this.#refusal() !== undefined }
 
-  get #catchUp (): CatchUp { return this.#madeCatchUp ??= new CatchUp(this.init.member) }
+  /** Whether this member is so far behind a working leader that the leader should serve its reads. */
+  get #isFarBehind (): boolean {
+    const { leader, leading, state } = this.init.member
+    // A new member learns of its own admission last, after the snapshot and the log before it.
+    return !leading && leader !== undefined && (state === 'joining' || this.init.openGroup()?.reads.isOverdue === true)
+  }
 
   /** Returns the error for a read, if this member follows a leader but is too far behind it. */
   #refusal (): CutOffError | undefined {
@@ -286,16 +295,16 @@ export class MemberOperations {
     if (leading || leader === undefined) return undefined
     const fault = this.diskFault
     if (fault !== undefined) return new CutOffError(`The disk of this member of ${namespace} is ${fault}, so it falls behind: ask another`)
-    return this.#catchUp.isBehind ? new CutOffError(`This member of ${namespace} is still catching up with its leader`) : undefined
+    return this.#isFarBehind ? new CutOffError(`This member of ${namespace} is still catching up with its leader`) : undefined
   }
 
   #lateRead ({ timeoutMs, origin }: RequestOptions): UnavailableError {
     const { member } = this.init
-    this.#catchUp.readIsOverdue()
+    this.init.openGroup()?.reads.noteOverdue()
     const behind = this.diskFault === undefined
       ? 'this member is still catching up with its leader. Try again, or wait until it is ready'
       : `the disk of this member is ${this.diskFault}, so it falls behind. Mend the disk, or use another node`
-    const why = this.#catchUp.isBehind ? behind : member.whyUnserved(origin)
+    const why = this.#isFarBehind ? behind : member.whyUnserved(origin)
     return new UnavailableError(`A read in ${member.namespace} was not confirmed within ${Math.round(timeoutMs)} ms: ${why}`)
   }
 
@@ -317,7 +326,7 @@ export class MemberOperations {
         signal: options.signal,
         late: () => this.#lateRead(options),
         check: () => {
-          this.#catchUp.readIsOverdue()
+          this.init.openGroup()?.reads.noteOverdue()
           if (mayMove) this.checkFollowing()
         }
       })
@@ -335,7 +344,7 @@ export class MemberOperations {
   }
 
   async changeMembers (changes: readonly ManualChange[], options: ChangeRequestOptions): Promise<number> {
-    const { member, membership, node: { clock, pools } } = this.init
+    const { member, node: { clock, pools } } = this.init
     const startedAt = clock.now()
     // The member that has forwarded a request has done this already.
     if (pools?.contains(member.namespace) === true && options.force !== true && options.forwarded !== true) {
@@ -349,7 +358,7 @@ export class MemberOperations {
     return await this.callLeader({
       what: 'a membership change',
       write: true,
-      here: async () => await membership.change(changes, {
+      here: async () => await this.#open.membership.change(changes, {
         ...options, timeoutMs: Math.max(0, startedAt + options.timeoutMs - clock.now())
       }),
       action: { changeMembers: encodeChanges(changes, options) },
@@ -359,7 +368,7 @@ export class MemberOperations {
 
   /** Takes in a node that asks, by its own signature, to become a member. */
   async admit (join: Join, options: RequestOptions): Promise<Joined> {
-    const { member, membership, node } = this.init
+    const { member, node } = this.init
     const group = member.group ?? await member.whenGroup(options.timeoutMs, options.signal)
     const claim = await verifyJoin(join, { namespace: member.namespace, clusterId: group.clusterId })
     // The leader dials the new member at these addresses. That peer has signed the claim, so they are its own.
@@ -368,8 +377,8 @@ export class MemberOperations {
       what: 'a request to join',
       write: false,
       here: async () => {
-        await membership.takeIn(claim, timeLimit(node.clock, options.timeoutMs))
-        return { clusterId: group.clusterId, leader: node.self.toString(), members: memberList(membership, group) }
+        await this.#open.membership.takeIn(claim, timeLimit(node.clock, options.timeoutMs))
+        return { clusterId: group.clusterId, leader: node.self.toString(), members: memberList(this.init, group) }
       },
       action: { join },
       // The leader's list is returned unchanged: this member may not know the new configuration yet.
@@ -382,7 +391,7 @@ export class MemberOperations {
     return await this.callLeader({
       what: 'a question',
       write: false,
-      here: async () => await this.init.membership.readiness(options.signal),
+      here: async () => await this.#open.membership.readiness(options.signal),
       action: { ready: { group: true } },
       read: (response, peer) => requireField(response.readiness, 'how the group stands', peer)
     }, options)
@@ -390,12 +399,12 @@ export class MemberOperations {
 
   /** Has all members check their data and compare their states. */
   async verify (options: RequestOptions): Promise<Verification> {
-    const { member, membership, openGroup } = this.init
+    const { member, openGroup } = this.init
     return await this.callLeader({
       what: 'a check of all members',
       write: false,
       here: async () => {
-        await membership.commandSets?.require(NEEDED_SETS.marks, 'verify')
+        await this.#open.membership.commandSets?.require(NEEDED_SETS.marks, 'verify')
         const verifying = openGroup()?.scrubber.verify()
         if (verifying === undefined) throw new NotLeaderError(`This member does not lead ${member.namespace} any more`)
         return await verifying
@@ -438,8 +447,8 @@ export class MemberOperations {
   }
 
   async #destroyHere (group: GroupHandle, options: RequestOptions): Promise<void> {
-    const { member, membership } = this.init
-    await membership.commandSets?.require(NEEDED_SETS.deletion, 'destroy')
+    const { member } = this.init
+    await this.#open.membership.commandSets?.require(NEEDED_SETS.deletion, 'destroy')
     for (let tries = 1; ; tries++) {
       const { configuration, configurationIndex } = await member.configurationSettled()
       if (isDeleted(configuration.policy)) return
@@ -462,7 +471,7 @@ export class MemberOperations {
       here: async group => {
         const target = to === undefined ? undefined : this.#memberOf(group, to)
         // This call fails for a learner, but a later one can succeed.
-        if (target !== undefined && group.status().configuration.learners.includes(target)) this.init.membership.awaitVote(target)
+        if (target !== undefined && group.status().configuration.learners.includes(target)) this.#open.membership.awaitVote(target)
         await group.transfer(target)
         this.init.node.balancer?.chosen(group)
         return 0
@@ -474,7 +483,7 @@ export class MemberOperations {
 
   /** Without an expected index, the edit is made again if another change commits first. */
   async #changePolicyHere (group: GroupHandle, edit: PolicyEdit, expectedIndex: number | undefined): Promise<number> {
-    if (edit.op === PolicyOp.CANCEL_MERGE) await this.init.membership.merger.checkGone(edit.clusterId ?? '')
+    if (edit.op === PolicyOp.CANCEL_MERGE) await this.init.checkGone(edit.clusterId ?? '')
     for (let tries = 1; ; tries++) {
       const status = expectedIndex === undefined ? await this.init.member.configurationSettled() : group.status()
       const { configuration, configurationIndex } = status
@@ -530,7 +539,7 @@ function notLeader (namespace: string, leader: PeerId | undefined): NotLeaderErr
 }
 
 /** Returns the error for a call that the leader has begun, and that has not ended within its timeout. */
-function notSeenToCommit (what: string, member: MemberState, { timeoutMs, origin }: RequestOptions): UnknownOutcomeError {
+function notSeenToCommit (what: string, member: MemberView, { timeoutMs, origin }: RequestOptions): UnknownOutcomeError {
   return new UnknownOutcomeError(`${what} was not seen to commit within ${Math.round(timeoutMs)} ms: ` +
     `it may have happened or may still happen; ${member.whyUnserved(origin)}`)
 }

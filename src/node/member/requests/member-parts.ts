@@ -2,8 +2,11 @@ import type { CatchUpProgress } from '../../../base/catch-up-progress.js'
 import type { Log } from '../../../base/log.js'
 import type { LeaderRoute } from './leader-route.js'
 import type { MemberOperations } from './member-operations.js'
-import type { MemberState } from '../member-state.js'
+import type { MemberView } from '../member-state.js'
 import type { Membership } from '../membership/membership.js'
+import type { NamespaceFormation } from '../membership/namespace-formation.js'
+import type { NamespacePeers } from '../membership/namespace-peers.js'
+import type { Access } from '../../../access/access.js'
 import type { SnapshotReads } from './snapshot-reads.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
 import type { LocalKv } from '../../../kv-service/local/local-kv.js'
@@ -24,9 +27,13 @@ export interface MemberParts {
   readonly node: NodeContext
   readonly options: ResolvedJoinOptions
   readonly log: Log
-  readonly member: MemberState
+  readonly member: MemberView
   readonly route: LeaderRoute
-  readonly membership: Membership
+  readonly access: Access
+  readonly peers: NamespacePeers
+  readonly formation: NamespaceFormation
+  /** Undefined while no group is open. */
+  readonly membership: Membership | undefined
   readonly operations: MemberOperations
   readonly queries: MemberQueries
   readonly kv: LocalKv

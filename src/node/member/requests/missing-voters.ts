@@ -68,12 +68,12 @@ export function explainVoters (facts: VoterFacts): string {
 
 /** Calls {@link explainVoters} with what a member knows now. `origin`: the peer that gets the text. Default: this node's own program. */
 export function whyUnserved (parts: MemberParts, origin?: string): string {
-  const { member, membership, node, options } = parts
+  const { access, formation, member, membership, node, options, peers } = parts
   const describe = (peer: string): string => {
     const name = node.names.nameOf(peer) ?? node.addressBook?.nameOf(peer)
-    return describeNode({ peer, name, addresses: membership.addressesOf(peer) })
+    return describeNode({ peer, name, addresses: peers.addressesOf(peer) })
   }
-  const { missingPath, runningPeersApart } = membership
+  const { missingPath, runningPeersApart } = formation
   return explainVoters({
     configuration: member.group?.status().configuration ?? { voters: [], outgoing: [] },
     unreachable: availabilityOf(parts).unreachable ?? [],
@@ -82,8 +82,8 @@ export function whyUnserved (parts: MemberParts, origin?: string): string {
     isResuming: member.isResuming,
     mayShrinkFurther: options.minVoters > 1 && options.keepsVotes !== true,
     applyLagMs: member.group?.applyLagMs,
-    stranded: membership.stranded,
+    stranded: membership?.stranded,
     apart: missingPath === undefined ? undefined : { peers: runningPeersApart, description: missingPath },
-    describe: origin === undefined || membership.access.mayRead(origin) ? describe : undefined
+    describe: origin === undefined || access.mayRead(origin) ? describe : undefined
   })
 }

@@ -1,5 +1,5 @@
 import type { LeaderRoute } from './leader-route.js'
-import type { MemberState } from '../member-state.js'
+import type { MemberView } from '../member-state.js'
 import type { Deadline } from '../../../base/async/deadlines.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
 import type { NodeContext } from '../../context/node-context.js'
@@ -8,7 +8,7 @@ import type { NodeContext } from '../../context/node-context.js'
 export const RESTART_WAIT_MS = 120_000
 
 export interface RestartWaitInit {
-  readonly member: MemberState
+  readonly member: MemberView
   readonly route: Pick<LeaderRoute, 'isCutOff' | 'peer'>
   readonly node: Pick<NodeContext, 'deadlines' | 'formingNotice'>
   readonly options: Pick<ResolvedJoinOptions, 'timings'>

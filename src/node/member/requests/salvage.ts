@@ -5,8 +5,8 @@ import { peerIdOf, peerOf } from '../../../wire/index.js'
 import { allMembers } from '../../../protocol/group-view.js'
 import { requireField } from '../../../protocol/requests.js'
 import { describeSnapshot } from './describe-snapshot.js'
-import type { MemberState } from '../member-state.js'
-import type { Membership } from '../membership/membership.js'
+import type { MemberView } from '../member-state.js'
+import type { NamespacePeers } from '../membership/namespace-peers.js'
 import type { NodeContext } from '../../context/node-context.js'
 import type { ClusterStats } from '../../../api/api.js'
 import type { SnapshotReader } from '../../../backup/backup.js'
@@ -16,7 +16,7 @@ import type { MemorySnapshot } from '../../../storage/group/memory-snapshot.js'
 import type { RequestOptions } from '../../../protocol/leader-call.js'
 
 export interface SalvageInit {
-  readonly member: MemberState, readonly membership: Membership, readonly node: NodeContext, readonly log: Log
+  readonly member: MemberView, readonly peers: NamespacePeers, readonly node: NodeContext, readonly log: Log
 }
 
 /** Longest wait for another member to show how new its state is, in ms. It leaves time for an election. */
@@ -56,7 +56,7 @@ export class Salvage {
 
   /** Returns the last log index that a backup from a peer would contain. Infinity: its group works. 0: it serves no backup. */
   async #indexOf (peer: string, signal: AbortSignal | undefined): Promise<number> {
-    const { membership: { peers }, log } = this.init
+    const { peers, log } = this.init
     try {
       const { stats } = await peers.request(peer, { stats: {} }, signal, PROBE_MS)
       const { state, appliedIndex } = JSON.parse(requireField(stats, 'its state', peerIdOf(peer)).json) as ClusterStats
@@ -70,7 +70,7 @@ export class Salvage {
   }
 
   async #stateOf (peer: string, { signal, timeoutMs }: RequestOptions): Promise<SnapshotReader> {
-    const { membership: { peers }, log } = this.init
+    const { peers, log } = this.init
     const read = async (readSnapshot: { chunk: number, id?: string }, ms: number): Promise<{ manifest: string, data: Uint8Array }> => {
       const { snapshotPart } = await peers.request(peer, { readSnapshot }, signal, ms)
       return requireField(snapshotPart, 'a part of the snapshot', peerIdOf(peer))

@@ -7,8 +7,19 @@ export class SharedReads {
   readonly #pacer: RoundPacer
   #next: Promise<number> | undefined
   #waiting = 0
+  /** The log index that an overdue read was waiting for, or 0. */
+  #overdueIndex = 0
 
   constructor (private readonly group: GroupHandle, init: RoundPacerInit) { this.#pacer = new RoundPacer(init) }
+
+  /** Whether this member has not applied yet what its leader had confirmed when a read was overdue. */
+  get isOverdue (): boolean {
+    if (this.#overdueIndex > 0 && this.group.status().applied >= this.#overdueIndex) this.#overdueIndex = 0
+    return this.#overdueIndex > 0
+  }
+
+  /** Call it when a read has waited for long. */
+  noteOverdue (): void { this.#overdueIndex = this.group.confirmedReadIndex }
 
   readIndex (): Promise<number> {
     this.#waiting++

@@ -6,14 +6,14 @@ import { describeSnapshot } from './describe-snapshot.js'
 import type { MemberOperations } from './member-operations.js'
 import type { SnapshotReader } from '../../../backup/backup.js'
 import type { Salvage } from './salvage.js'
-import type { MemberState } from '../member-state.js'
+import type { MemberView } from '../member-state.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { RequestOptions } from '../../../protocol/leader-call.js'
 import type { Clock, Timer } from '../../../base/async/clock.js'
 import type { SnapshotManifest, SnapshotStorage } from '../../../storage/index.js'
 
 export interface SnapshotReadsInit {
-  readonly member: MemberState
+  readonly member: MemberView
   readonly makeSalvage: (group: GroupHandle) => Salvage
   readonly operations: Pick<MemberOperations, 'barrier' | 'diskFault'>
   readonly clock: Clock

@@ -10,7 +10,7 @@ import type { MemberId } from '../../../raft/types.js'
 /** Pause while there is no leader, or after a failed notice, in ms. */
 const RETRY_MS = 25
 
-type Parts = Pick<MemberParts, 'log' | 'member' | 'membership' | 'node' | 'options'>
+type Parts = Pick<MemberParts, 'log' | 'member' | 'membership' | 'node' | 'options' | 'peers'>
 
 /**
  * Tells the leader that this member stops, and waits until the group can go on without it. A leader then hands over, and tells its
@@ -54,7 +54,7 @@ function reachesMajority ({ engine }: Parts['node'], group: GroupHandle): boolea
 async function tellLeader (parts: Parts, group: GroupHandle, timeoutMs: number): Promise<boolean> {
   const { member, membership, node: { clock } } = parts
   const { term } = group.status()
-  if (!member.leading) {
+  if (!member.leading || membership === undefined) {
     await tellOther(parts, group, timeoutMs)
     return group.status().term === term
   }
@@ -84,13 +84,13 @@ async function handOver ({ node }: Parts, group: GroupHandle, nextLeader: Member
 }
 
 /** Ends as soon as the leader changes, because the old one may never respond. */
-async function tellOther ({ member, membership }: Parts, group: GroupHandle, timeoutMs: number): Promise<void> {
+async function tellOther ({ member, peers }: Parts, group: GroupHandle, timeoutMs: number): Promise<void> {
   const replaced = new AbortController()
   const onLeader = (): void => { replaced.abort(new Error('the leader has changed')) }
   group.addEventListener('leader', onLeader)
   try {
     const stopping = { incarnation: incarnationOf(group.self) }
-    await membership.peers.request(String(member.leader), { stopping }, replaced.signal, Math.ceil(timeoutMs))
+    await peers.request(String(member.leader), { stopping }, replaced.signal, Math.ceil(timeoutMs))
   } finally {
     group.removeEventListener('leader', onLeader)
   }

@@ -11,8 +11,6 @@ import type { WhenReadyOptions } from '../../../api/ready-options.js'
 import type { MemberParts } from './member-parts.js'
 import type { Readiness } from '../../../formation/index.js'
 
-type Parts = Pick<MemberParts, 'atRest' | 'catchingUp' | 'catchUp' | 'member' | 'membership' | 'node' | 'operations' | 'options' | 'route'>
-
 const POLL_MS = 250
 
 /**
@@ -22,7 +20,7 @@ const POLL_MS = 250
  *
  * @throws UnavailableError with what is missing, after the timeout; RemovedError if an operator removed this node
  */
-export async function whenReady (parts: Parts, options: WhenReadyOptions & { readonly withoutSplit?: boolean }): Promise<Readiness> {
+export async function whenReady (parts: MemberParts, options: WhenReadyOptions & { readonly withoutSplit?: boolean }): Promise<Readiness> {
   const { timeoutMs, signal, onProgress, withoutSplit = false } = options
   const { member, node: { clock }, options: { requestMs } } = parts
   const { namespace } = member
@@ -49,8 +47,8 @@ export async function whenReady (parts: Parts, options: WhenReadyOptions & { rea
       // The leader waits for a silent voter before it answers. If the end of this wait cuts that short, the error blames the wrong nodes.
       const { message } = error as Error
       const shortfall = knownShortfall(parts)
-      if (parts.membership.stranded !== undefined) why = parts.membership.stranded
-      else if (limitMs < requestMs) why = parts.membership.missingPath ?? shortfall ?? reported ?? unreachedVoters(parts) ?? message
+      if (parts.membership?.stranded !== undefined) why = parts.membership.stranded
+      else if (limitMs < requestMs) why = parts.formation.missingPath ?? shortfall ?? reported ?? unreachedVoters(parts) ?? message
       else why = shortfall === undefined ? message : `${shortfall}. ${message}`
     }
     if (clock.now() >= endsAt) {
@@ -63,23 +61,23 @@ export async function whenReady (parts: Parts, options: WhenReadyOptions & { rea
 }
 
 /** Returns why no voter may fail, as far as this member knows that without a request. */
-function knownShortfall (parts: Parts): string | undefined {
+function knownShortfall (parts: MemberParts): string | undefined {
   const { faultTolerance = 0, faults = [] } = availabilityOf(parts)
   return faultTolerance < 1 && faults.length > 0 ? describeShortfall({ faultTolerance, faults }) : undefined
 }
 
 /** Names the voters that this member does not reach. The leader reports a silent voter only after a moment. */
-function unreachedVoters (parts: Parts): string | undefined {
+function unreachedVoters (parts: MemberParts): string | undefined {
   const { member, node: { health } } = parts
   const voters = member.group?.status().configuration.voters.map(peerOf) ?? []
   const names = (availabilityOf(parts).unreachable ?? []).filter(peer => voters.includes(peer)).map(health?.facts.describe ?? String)
   return names.length === 0 ? undefined : `this node does not reach node ${names.join(' and node ')}`
 }
 
-function whyJoining (parts: Parts): string {
+function whyJoining (parts: MemberParts): string {
   const joining = 'this node is joining the group'
   if (parts.operations.diskFault === 'full') return NO_ROOM_TO_JOIN
-  if (parts.membership.missingPath !== undefined) return parts.membership.withMissingPath(joining)
+  if (parts.formation.missingPath !== undefined) return parts.formation.withMissingPath(joining)
   const shortfall = knownShortfall(parts)
   if (shortfall !== undefined) return `${joining}, and ${shortfall}`
   return parts.member.leader === undefined ? `${joining}. It ${NOT_ADMITTED}` : withCatchUp(joining, parts.catchUp)
@@ -87,19 +85,19 @@ function whyJoining (parts: Parts): string {
 
 const notReady = (why: string): Readiness => ({ ready: false, faultTolerance: -1, why })
 
-function splitOf ({ member: { namespace, clusterId = '' }, membership }: Parts): Readiness | undefined {
-  const { list } = membership.peers.otherGroups
+function splitOf ({ member: { namespace, clusterId = '' }, peers }: MemberParts): Readiness | undefined {
+  const { list } = peers.otherGroups
   return list.length === 0 ? undefined : notReady(splitWarning(namespace, clusterId, list))
 }
 
-async function look (parts: Parts, timeoutMs: number, signal: AbortSignal | undefined): Promise<Readiness> {
+async function look (parts: MemberParts, timeoutMs: number, signal: AbortSignal | undefined): Promise<Readiness> {
   const { member, operations } = parts
   const { health } = parts.node
   if (health?.lacksThreads === true) return notReady('the thread pool of this node is full, so its writes do not finish')
   if (health?.isStalled === true) return notReady('the disk of this node does not finish its writes')
   const status = member.group?.status()
-  if (status === undefined) return notReady(member.damage ?? parts.membership.withMissingPath('its group is forming'))
-  if (parts.membership.stranded !== undefined) return notReady(parts.membership.stranded)
+  if (status === undefined) return notReady(member.damage ?? parts.formation.withMissingPath('its group is forming'))
+  if (parts.membership?.stranded !== undefined) return notReady(parts.membership.stranded)
   if (status.configurationPending || !isMember(status.configuration, status.id)) return notReady(whyJoining(parts))
   const encrypting = encryptionLeft(parts)
   if (encrypting !== undefined) return notReady(encrypting)
@@ -116,7 +114,7 @@ async function look (parts: Parts, timeoutMs: number, signal: AbortSignal | unde
 }
 
 /** Describes the progress, while data on this member's disk is not encrypted with the current key. That includes data that is set aside. */
-function encryptionLeft ({ atRest, options: { keys } }: Parts): string | undefined {
+function encryptionLeft ({ atRest, options: { keys } }: MemberParts): string | undefined {
   if (atRest?.key === undefined || keys === undefined) return undefined
   // The ring's key, because the storage follows a change of it a moment later.
   const { id } = keys.current

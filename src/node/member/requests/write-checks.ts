@@ -12,7 +12,7 @@ import type { RequestOptions } from '../../../protocol/leader-call.js'
 import type { PendingCommand } from '../../../protocol/pending-write.js'
 import type { KvCommand } from '../../../machine/kv/commands/kv-types.js'
 
-type Parts = Pick<MemberParts, 'kv' | 'member' | 'membership' | 'node' | 'options'>
+type Parts = Pick<MemberParts, 'access' | 'kv' | 'member' | 'node' | 'options'>
 
 /**
  * Checks the commands of one request of a peer against the limits and the peer's rights. A command stays in the log for good, so this runs
@@ -36,7 +36,7 @@ export class WriteChecks {
   #undecided: Map<PendingCommand, readonly number[] | undefined> | undefined
 
   constructor (private readonly host: Parts, private readonly by: string) {
-    this.#access = host.membership.access
+    this.#access = host.access
     this.#isMember = this.#access.isMember(by)
     this.#holdsAll = this.#access.holdsAll(by, 'write')
   }

@@ -42,7 +42,7 @@ interface Fake {
   state: Record<'rowNow' | 'rows', ReturnType<typeof vi.fn>>
   readable: ReturnType<typeof vi.fn>
 }
-interface Fields { policy?: string, member?: object, membership?: object, kv?: object, node?: object }
+interface Fields { policy?: string, member?: object, formation?: object, kv?: object, node?: object }
 
 function fake ({ policy, ...fields }: Fields = {}): Fake {
   const operations = {
@@ -54,10 +54,9 @@ function fake ({ policy, ...fields }: Fields = {}): Fake {
   }
   const access = new Access({ namespace: '/raft/t', self: 'self', options: { admission: 'open' }, clock: { now: () => 0 } as Clock, log: () => {} })
   access.update({ voters: ['asker.1', 'other.1'], outgoing: [], learners: ['self.1'], learnersNext: [], ...(policy === undefined ? {} : { policy }) })
-  const membership = {
-    access, isReady: true, provisional: false, addressesOf: () => [], formationMessage: vi.fn(async () => Uint8Array.of(2)), peers: { known: vi.fn(async () => []) }, suspect: vi.fn(),
-    ...fields.membership
-  }
+  const membership = { suspect: vi.fn() }
+  const formation = { isStarted: true, handle: vi.fn(async () => Uint8Array.of(2)), ...fields.formation }
+  const peers = { addressesOf: () => [], known: vi.fn(async () => []) }
   const state = {
     revision: 12,
     appliedIndex: 14,
@@ -85,11 +84,12 @@ function fake ({ policy, ...fields }: Fields = {}): Fake {
     node: { clock: { now: () => 0 }, scans: new PollLimit(2, SCANS), checkSlice: new TimeSlice(systemClock, 5), readSlice: new TimeSlice(systemClock, 1), ...fields.node }
   }
   const queries = new MemberQueries({ ...parts, access, callLeader: operations.callLeader, checkRoute: () => {} } as unknown as MemberQueriesInit)
-  return { host: { ...parts, membership, operations, queries } as unknown as RequestHost, operations, membership, state: state as unknown as Fake['state'], readable }
+  return { host: { ...parts, access, formation, membership, peers, operations, queries } as unknown as RequestHost, operations, membership, state: state as unknown as Fake['state'], readable }
 }
 
 /** The parts of an open group that a leader's write passes. */
 const openGroupOf = ({ member: { group } }: RequestHost): object => ({
+  membership: {},
   throttle: { run: async (_write: unknown, _request: unknown, append: (ms: number) => Promise<unknown>) => await append(1_000) },
   entries: new SharedEntries(group as never, { namespace: '/raft/t', maxBytes: Infinity, stamp: ({ bytes }) => bytes, clock: systemClock, nextTurn: systemClock })
 })
@@ -99,7 +99,7 @@ const request = (action: Partial<RequestBody>, more: Partial<RequestBody> = {}):
 describe('handleRequest', () => {
   it('refuses requests for namespaces that are unknown or still loading', async () => {
     await expect(handleRequest(undefined, request({ barrier: {} }), asker)).rejects.toThrow(UnknownNamespaceError)
-    await expect(handleRequest(fake({ membership: { isReady: false } }).host, request({ barrier: {} }), asker)).rejects.toThrow(UnavailableError)
+    await expect(handleRequest(fake({ formation: { isStarted: false } }).host, request({ barrier: {} }), asker)).rejects.toThrow(UnavailableError)
     await expect(handleRequest(fake().host, request({}), asker)).rejects.toThrow(InvalidArgumentError)
   })
 
@@ -424,7 +424,7 @@ describe('handleRequest', () => {
     })
     Object.assign(made.host, { openGroup: openGroupOf(made.host), operations: new MemberOperations({
       ...made.host, guest: () => made.host.guest, revision: () => undefined, openGroup: () => made.host.openGroup as never,
-      checkDestroy: async () => {}, datesCheckedAfter: () => undefined
+      checkDestroy: async () => {}, checkGone: async () => {}, datesCheckedAfter: () => undefined
     }) })
     const send = async (peer: string, command = grant): Promise<KvResult> => {
       const { proposed } = await handleRequest(made.host, request({ propose: { command, kv: true } }), { peer })
@@ -472,7 +472,7 @@ describe('handleRequest', () => {
     const { host, membership } = fake({ member: { isGuest: true } })
     await expect(handleRequest(host, request({ get: { key: utf8('k'), consistency: Consistency.STALE } }), asker)).rejects.toThrow(NoLeaderError)
     expect(await handleRequest(host, request({ formation: { message: Uint8Array.of(1) } }), asker)).toEqual({ formation: { message: Uint8Array.of(2) } })
-    expect(membership.formationMessage).toHaveBeenCalledWith('asker', Uint8Array.of(1))
+    expect(host.formation.handle).toHaveBeenCalledWith('asker', Uint8Array.of(1))
     expect(await handleRequest(host, request({ removed: { configurationIndex: 3 } }), asker)).toEqual({})
     expect(membership.suspect).toHaveBeenCalledWith('asker')
   })

@@ -47,10 +47,9 @@ it('a leader that is short of space refuses commands one by one, and decides ane
   const throttle = { run: async (_write: unknown, _request: unknown, append: (ms: number) => Promise<unknown>) => await append(1_000) }
   const operations = new MemberOperations({
     member: { checkOpen: () => {}, leading: true, group },
-    membership: {},
     node: { clock: systemClock, deadlines: new Deadlines(systemClock), space: { reports: { refusal: () => noSpace } } },
     options: { limits: {} },
-    openGroup: () => ({ throttle, entries }),
+    openGroup: () => ({ throttle, entries, membership: {} }),
     datesCheckedAfter: () => undefined
   } as unknown as MemberOperationsInit)
   const bundle = encodeBundle([put, del, put, del])
@@ -72,7 +71,7 @@ it('a leader that is short of space refuses commands one by one, and decides ane
 
 it('a follower that lags in applying gives its watches to another member', () => {
   const group = { applyLagMs: 100 }
-  const operations = new MemberOperations({ member: { leader: 'other', group }, node: {}, route: { check: () => {} } } as unknown as MemberOperationsInit)
+  const operations = new MemberOperations({ openGroup: () => undefined, member: { leader: 'other', group }, node: {}, route: { check: () => {} } } as unknown as MemberOperationsInit)
   expect(operations.checkFollowing).not.toThrow()
   group.applyLagMs = 600
   expect(operations.checkFollowing).toThrow('overloaded')

@@ -13,7 +13,7 @@ describe('a pool whose node without a seat starts first', () => {
       for (const node of [seatless, near, far]) world.start(node)
       world.pass(5 * FORMING_MS)
       expect([near, far].map(node => node.hosts.get(POOL)?.state)).toEqual(['forming', 'forming'])
-      expect(far.hosts.get(POOL)?.membership.notFormed).toContain(`has the group ${world.ledger.directoryId}`)
+      expect(far.hosts.get(POOL)?.formation.notFormed).toContain(`has the group ${world.ledger.directoryId}`)
     })
   })
 })

@@ -6,11 +6,11 @@ import type { Clock } from '../../base/async/clock.js'
 import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { Log } from '../../base/log.js'
 import type { GroupHandle } from '../../engine/index.js'
-import type { MemberState } from './member-state.js'
+import type { MemberView } from './member-state.js'
 
-export interface FirstCatchUpInit {
+export interface VoterReadinessInit {
   readonly group: Pick<GroupHandle, 'confirmLeader' | 'confirmedReadIndex' | 'self' | 'status'>
-  readonly member: Pick<MemberState, 'leader' | 'leading'>
+  readonly member: Pick<MemberView, 'leader' | 'leading'>
   readonly clock: Clock
   readonly log: Log
   /** Returns whether this member wants a vote, and no leader has confirmed that request yet. */
@@ -35,13 +35,13 @@ const ANNOUNCE_MS = 10_000
  *
  * The goal is a read index. The commit index of a heartbeat would not do, because it never exceeds this member's own log.
  */
-export class FirstCatchUp {
+export class VoterReadiness {
   readonly #repeater: Repeater
   #goal: { readonly index: number, readonly setAt: number } | undefined
   #rounds = 0
   #reachedAt: number | undefined
 
-  constructor (private readonly init: FirstCatchUpInit) {
+  constructor (private readonly init: VoterReadinessInit) {
     this.#repeater = new Repeater(init.clock, async () => await this.#step(), error => {
       init.log('no leader has confirmed how far this member has to catch up: %s', messageOf(error))
     }, LOOK_MS)

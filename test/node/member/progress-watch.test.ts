@@ -1,8 +1,8 @@
 import { expect, it, vi } from 'vitest'
-import { CatchUpWatch } from '../../../src/node/member/catch-up-watch.js'
+import { ProgressWatch } from '../../../src/node/member/progress-watch.js'
 import { ManualClock } from '../support/manual-clock.js'
 import type { CatchUpProgress } from '../../../src/base/catch-up-progress.js'
-import type { CatchUpWatchInit } from '../../../src/node/member/catch-up-watch.js'
+import type { ProgressWatchInit } from '../../../src/node/member/progress-watch.js'
 
 const BUILDING: CatchUpProgress = { phase: 'building', done: 5 }
 const RECEIVING: CatchUpProgress = { phase: 'receiving', done: 1, total: 4 }
@@ -12,13 +12,13 @@ class Member {
   readonly clock = new ManualClock()
   readonly status = { leader: 'leader.1', applied: 0, configuration: { voters: [] as string[], outgoing: [], learners: [] } }
   snapshot: CatchUpProgress | undefined
-  readonly statsOf = vi.fn<CatchUpWatchInit['statsOf']>()
-  readonly watch: CatchUpWatch
+  readonly statsOf = vi.fn<ProgressWatchInit['statsOf']>()
+  readonly watch: ProgressWatch
 
   constructor (seen: { state: string, catchUp?: CatchUpProgress }) {
     this.statsOf.mockResolvedValue({ commitIndex: 100, progress: [{ peer: 'self', match: 0, active: true, ...seen }] })
     const group = { self: 'self.1', confirmedReadIndex: 0, status: () => this.status, snapshotProgressOf: () => this.snapshot }
-    this.watch = new CatchUpWatch({ group, clock: this.clock, log: () => {}, statsOf: this.statsOf } as unknown as CatchUpWatchInit)
+    this.watch = new ProgressWatch({ group, clock: this.clock, log: () => {}, statsOf: this.statsOf } as unknown as ProgressWatchInit)
     this.watch.changed()
   }
 

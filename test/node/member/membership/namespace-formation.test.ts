@@ -4,9 +4,9 @@ import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { expect, it } from 'vitest'
 import { decodeView, encodeView } from '../../../../src/formation/codec.js'
 import { resolveJoinOptions } from '../../../../src/api/options.js'
-import { Membership } from '../../../../src/node/member/membership/membership.js'
+import { NamespaceFormation } from '../../../../src/node/member/membership/namespace-formation.js'
+import { NamespacePeers } from '../../../../src/node/member/membership/namespace-peers.js'
 import { ManualClock } from '../../support/manual-clock.js'
-import type { MembershipInit } from '../../../../src/node/member/membership/membership.js'
 import type { GroupStorage } from '../../../../src/storage/index.js'
 
 const self = peerIdFromPrivateKey(await generateKeyPair('Ed25519'))
@@ -25,19 +25,17 @@ it('a node that was just removed still tells new nodes that there is a group', a
     names: { enter: () => {}, leave: () => {} },
     rendezvous: { enter: () => ({ setSettled: () => {}, close: () => {} }) }
   }
-  const membership = new Membership({
-    member: { namespace: '/raft/x', groupId: clusterId, leader: self }, node, options: resolveJoinOptions(),
-    log: () => {}, onProgress: () => {}, onOtherGroups: () => {}
-  } as unknown as MembershipInit)
+  const parts = { member: { namespace: '/raft/x', groupId: clusterId, leader: self }, node, options: resolveJoinOptions(), log: () => {} }
+  const formation = new NamespaceFormation({ ...parts, peers: new NamespacePeers(parts as never), formationEvents: { report: () => {} } } as never)
   const storage: Partial<GroupStorage> = {
     identity: { clusterId, incarnation: '0123456789abcdef' }, getStable: async () => undefined, putStable: () => {}
   }
-  await membership.start(storage as GroupStorage)
-  const ask = async (): Promise<Uint8Array | undefined> => decodeView(await membership.formationMessage('a new node', question)).clusterId
+  formation.start(storage as GroupStorage)
+  const ask = async (): Promise<Uint8Array | undefined> => decodeView(await formation.handle('a new node', question)).clusterId
   expect(await ask()).toEqual(clusterId)
   // As after `setAside`.
   Object.assign(storage, { identity: undefined })
   expect(await ask()).toEqual(clusterId)
-  await membership.stop()
+  await formation.close()
   await expect(ask()).rejects.toThrow('closed')
 })

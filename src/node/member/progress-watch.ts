@@ -8,7 +8,7 @@ import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { Log } from '../../base/log.js'
 import type { GroupHandle } from '../../engine/index.js'
 
-export interface CatchUpWatchInit {
+export interface ProgressWatchInit {
   readonly group: Pick<GroupHandle, 'confirmedReadIndex' | 'self' | 'snapshotProgressOf' | 'status'>
   readonly clock: Clock
   readonly log: Log
@@ -27,7 +27,7 @@ const MAX_LOOK_MS = 30_000
  * Finds out how far a member is that has not caught up yet. Only the leader knows how far it has built a snapshot, and where the log ends.
  * So a member that stands still reads the leader's statistics, which every version serves.
  */
-export class CatchUpWatch {
+export class ProgressWatch {
   readonly #repeater: Repeater
   #looked: Position | undefined
   #commit = 0
@@ -35,7 +35,7 @@ export class CatchUpWatch {
   /** The leader's work for this member. It holds only while the member stays at the position of the request. */
   #awaited: { readonly at: Position, readonly progress: CatchUpProgress } | undefined
 
-  constructor (private readonly init: CatchUpWatchInit) {
+  constructor (private readonly init: ProgressWatchInit) {
     this.#repeater = new Repeater(init.clock, async stopping => await this.#look(stopping), error => {
       init.log('the leader has not said how far this member is behind: %s', messageOf(error))
     }, 5 * LOOK_MS)

@@ -1,0 +1,231 @@
+import { Formation } from '../../../formation/index.js'
+import { MissingPaths } from './missing-paths.js'
+import { encodePolicy, provisionalPolicy } from '../../../access/policy.js'
+import { NEAREST } from '../../../net/dht/distance.js'
+import { requireField } from '../../../protocol/requests.js'
+import { peerIdOf } from '../../../wire/index.js'
+import type { Log } from '../../../base/log.js'
+import type { FormationEvents } from './formation-events.js'
+import type { NamespacePeers } from './namespace-peers.js'
+import type { MemberView } from '../member-state.js'
+import type { ResolvedJoinOptions } from '../../../api/options.js'
+import type { NodeContext } from '../../context/node-context.js'
+import type { FormationOptions, FormationOutcome } from '../../../formation/index.js'
+import type { GroupStorage, OrderedStore, StoreOp } from '../../../storage/index.js'
+
+const FORMATION_RECORD = 'formation'
+
+type FormationStorage = Pick<GroupStorage, 'getStable' | 'identity' | 'putStable'>
+
+export interface NamespaceFormationInit {
+  readonly member: MemberView
+  readonly node: NodeContext
+  readonly options: ResolvedJoinOptions
+  readonly log: Log
+  readonly peers: NamespacePeers
+  readonly formationEvents: FormationEvents
+}
+
+/**
+ * Founds or finds the group of a namespace, and says what this node waits for while it has no group or no leader. It lives as long as the
+ * handle, because nodes that form later ask this one for its group.
+ */
+export class NamespaceFormation {
+  /** The time at which this process founded the group. Undefined if it did not. */
+  foundedAt: number | undefined
+  /** Exists only until the group has a leader, and while a peer gets an answer. */
+  #formation: Formation | undefined
+  /** Exists only while this node follows no leader. */
+  #missingPaths: MissingPaths | undefined
+  /** Cluster id of the group that this node is in, or was in last. Peers get it from a node that was just removed, too. */
+  #clusterId: Uint8Array | undefined
+  #storage!: FormationStorage
+  #startedAt: number | undefined
+  #phase = 'discovering'
+  /** Call it when the group has its first leader. */
+  #leaveSlot: () => void = () => {}
+
+  constructor (private readonly init: NamespaceFormationInit) {}
+
+  /** Whether `start` has loaded what is needed to answer peers. */
+  get isStarted (): boolean { return this.#startedAt !== undefined }
+
+  /** Whether formation runs, and has neither promised to found a group nor learned of one. */
+  get isUncommitted (): boolean { return this.#formation?.isUncommitted === true }
+
+  /** Call this with each storage that is loaded, before its group is opened. Peers get answers from here on. */
+  start (storage: FormationStorage): void {
+    this.#storage = storage
+    this.#startedAt ??= this.init.node.clock.now()
+    this.#clusterId = storage.identity?.clusterId ?? this.#clusterId
+    if (this.#clusterId !== undefined) this.#formation?.setFormed(this.#clusterId)
+    this.init.peers.start()
+  }
+
+  async close (): Promise<void> {
+    this.endWait()
+    // Made here if there is none, so that a later message finds a closed one.
+    if (this.isStarted) await this.#started.close()
+  }
+
+  /** Resolves once this node has looked for peers for the first time. Rejects if every host that it reached refuses it. */
+  get greeted (): Promise<void> { return this.#started.greeted }
+
+  /** Says, for errors, why there is no group yet: the phase of formation, and what it waits for. */
+  get notFormed (): string {
+    if (this.init.member.damage !== undefined) return this.init.member.damage
+    const waitingFor = this.#formation?.waitingFor ?? 'it looks for other nodes of the namespace'
+    return `${this.init.member.namespace} has not formed yet on this node (${this.#phase}): ${this.withMissingPath(waitingFor)}`
+  }
+
+  /** Says which running nodes this one cannot reach while it has no leader, and what helps. Undefined if it knows of none. */
+  get missingPath (): string | undefined { return this.#missingPaths?.description }
+
+  /** The peers that {@link missingPath} names. */
+  get runningPeersApart (): readonly string[] { return this.#missingPaths?.unreached ?? [] }
+
+  /** Adds {@link missingPath} to the reason for a wait. */
+  withMissingPath (reason: string): string {
+    const { missingPath } = this
+    return missingPath === undefined ? reason : `${reason}, but ${missingPath}`
+  }
+
+  async form (signal: AbortSignal): Promise<FormationOutcome> {
+    const { member, node, options, peers } = this.init
+    this.#leaveSlot = await node.forming.enter(member.namespace, signal)
+    // Only groups with the built-in KV can merge, should another group turn up after all.
+    const mayHurry = options.machine === undefined && options.hasBootstrapTimeout !== true && node.isUnknown !== undefined
+    const isUnknown = mayHurry && await node.isUnknown()
+    const waiting = node.formingNotice.begin(() => this.notFormed)
+    const outcome = await this.#started.run({ signal, isUnknown }).finally(() => { waiting?.cancel() })
+    if (outcome.kind === 'founded') {
+      this.foundedAt = node.clock.now()
+      this.#warnOfUnseenGroups()
+    }
+    if (outcome.kind === 'join') for (const peer of outcome.via) peers.candidates.add(peer)
+    return outcome
+  }
+
+  /** The storage has an identity now. Peers learn the cluster id from here on. */
+  formed (clusterId: Uint8Array): void {
+    this.#clusterId = clusterId
+    this.#started.setFormed(clusterId)
+  }
+
+  /** Call it when the leader of the open group has changed. */
+  onLeader (): void {
+    if (this.init.member.leader === undefined) this.#paths.watch()
+    else {
+      this.endWait()
+      this.#dropFormation()
+    }
+  }
+
+  /** Ends the wait for a leader, because there is one, or because the membership has ended. */
+  endWait (): void {
+    this.#leaveSlot()
+    this.#missingPaths?.close()
+    this.#missingPaths = undefined
+  }
+
+  async handle (from: string, message: Uint8Array): Promise<Uint8Array> {
+    const { member, node, peers } = this.init
+    peers.candidates.note(from)
+    node.forming.call(member.namespace)
+    try {
+      return await this.#started.handle(from, message)
+    } finally {
+      if (member.leader !== undefined) this.#dropFormation()
+    }
+  }
+
+  /** Reports progress to the program. */
+  report (phase: string, detail: string): void {
+    const now = this.init.node.clock.now()
+    this.#phase = phase
+    this.init.formationEvents.report({ phase, detail, elapsedMs: now - (this.#startedAt ?? now) })
+  }
+
+  /** Use it only between `start` and `close`. */
+  get #started (): Formation { return this.#formation ??= this.#makeFormation() }
+
+  /** A node may have thousands of groups. So it keeps no state of formation that is on disk, and that nobody needs now. */
+  #dropFormation (): void {
+    const formation = this.#formation
+    formation?.rest(() => { if (this.#formation === formation) this.#formation = undefined })
+  }
+
+  get #paths (): MissingPaths {
+    const { member, node, log, peers } = this.init
+    return this.#missingPaths ??= new MissingPaths({
+      node, log, peers,
+      onChange: description => {
+        this.report('waiting', description)
+        node.formingNotice.lasts('path', member.isForming ? this.notFormed : `${member.namespace} has no leader here: ${description}`)
+      }
+    })
+  }
+
+  /** Call it when this node founds a group. Warns of peers that may have one, and could not prevent that. */
+  #warnOfUnseenGroups (): void {
+    const { member: { namespace }, node, options: { bootstrap, useDht }, peers } = this.init
+    const { givenUp, missedEntries, signsOfGroups } = this.#started
+    // The few peers may all be new, and the mesh behind that address. A group of `auto` gives way when it meets another one.
+    if (missedEntries.length > 0 && useDht && bootstrap.mode !== 'auto' && node.exchange.peers().length < NEAREST) {
+      node.warn(`This node founds a group of ${namespace} without an answer from the bootstrap address ${missedEntries.join(', ')}. ` +
+        'Its search has missed any group that only that node knows: start it, or remove its address', 'dht')
+    }
+    const hosts = givenUp.filter(peer => peers.candidates.isNamed(peer))
+    if (hosts.length > 0) this.#paths.warnOfFounding(hosts)
+    if (signsOfGroups.length === 0) return
+    const [[peer, refusal]] = signsOfGroups
+    node.warn(`This node founds a group of ${namespace}, although ${peer} may have one and refuses it: ${refusal}. ` +
+      'If they belong together, stop the new nodes, delete their data, and start them with the right settings', 'split')
+  }
+
+  #makeFormation (): Formation {
+    const { member: { namespace }, node, options, peers } = this.init
+    const { clock, random } = node
+    const formation = new Formation({
+      self: { peer: node.self.toString(), incarnation: this.#storage.identity?.incarnation ?? node.newId() },
+      namespace,
+      clock,
+      random,
+      request: async (peer, message, { timeoutMs }) => {
+        const formation = { message: message as Uint8Array<ArrayBuffer> }
+        const response = await peers.request(peer, { formation }, undefined, timeoutMs)
+        return requireField(response.formation, 'its view of the formation', peerIdOf(peer)).message
+      },
+      meet: async (peer, limits) => await node.exchange.meet(peer, { namespace, keys: options.keys }, limits),
+      witness: async (peer, limits) => await node.exchange.witness(peer, peers, limits),
+      search: options.useDht && options.bootstrap.waitForAddresses !== false ? peers.search : undefined,
+      onGap: gap => { (gap === undefined ? this.#missingPaths : this.#paths)?.set(gap) },
+      onRefusingEntry: () => { node.formingNotice.lasts('refusal', this.notFormed) },
+      entryPoints: () => options.bootstrap.waitForAddresses === false ? [] : node.entryPoints?.() ?? [],
+      slots: node.forming,
+      promises: { load: async () => await this.#storage.getStable(FORMATION_RECORD), save: async record => { await this.#save(record) } },
+      discovery: peers.candidates,
+      onProgress: (phase, detail) => { this.report(phase, detail) }
+    }, { ...formationOptions(options), commandSet: node.commandSet, known: options.binding })
+    if (this.#clusterId !== undefined) formation.setFormed(this.#clusterId)
+    return formation
+  }
+
+  async #save (record: Uint8Array | undefined): Promise<void> {
+    const ops: StoreOp[] = []
+    this.#storage.putStable(ops, FORMATION_RECORD, record)
+    await (this.init.node.store as OrderedStore).batch(ops, { sync: true })
+  }
+}
+
+// A node that founds nothing now needs the policy too, because it may have promised to found a group when it ran with other options.
+const COMMON = { provisionalPolicy: encodePolicy(provisionalPolicy) }
+
+/**
+ * All founders are voters. So a node that wants to be a learner founds nothing, and if many nodes start at the same time, only as many of
+ * them found the group as it may have voters. The others join.
+ */
+function formationOptions ({ bootstrap, role, maxVoters }: ResolvedJoinOptions): FormationOptions {
+  if (role === 'learner') return { mode: 'join', timeout: bootstrap.timeout, threshold: bootstrap.threshold, ...COMMON }
+  return { ...bootstrap, maxFounders: maxVoters, ...COMMON }
+}
