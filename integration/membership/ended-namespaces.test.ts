@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,7 +12,7 @@ import { ClosedError } from '../../src/errors.js'
 import { MemberOperations } from '../../src/node/member/requests/member-operations.js'
 import { programPath } from '../../test/support/program.js'
 import { ALONE, Nodes, WAIT } from '../kinds/kinds.js'
-import type { Cluster, RaftNode } from '../../src/index.js'
+import type { Cluster, RaftNode, StateMachine } from '../../src/index.js'
 
 /** The fields that may keep the name of a namespace after its end, each for a reason. */
 const MAY_KEEP = [
@@ -25,11 +26,12 @@ const MAY_KEEP = [
   /RateLimit\.#counts: /, /BackupStore\.#added: /
 ]
 
-it('a node keeps nothing of a namespace that was closed, left, destroyed, dropped, removed, failed or given up', async () => {
+it('a node keeps nothing of a membership that a removal, a repair or a merge has ended, nor of a namespace that has ended in any way', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-ended-'))
   onTestFinished(async () => { await rm(directory, { recursive: true, force: true }) })
   const { stdout } = await promisify(execFile)(process.execPath, [programPath('integration/membership/ended-namespaces-process.js'), directory])
-  const { parts, names } = JSON.parse(stdout) as { parts: string[], names: string[] }
+  const { handles, memberships, parts, names } = JSON.parse(stdout) as { handles: number, memberships: string[][], parts: string[], names: string[] }
+  for (const paths of memberships) expect(paths, paths.join('\n')).toHaveLength(handles)
   expect(parts).toEqual([])
   expect(names.filter(path => !MAY_KEEP.some(field => field.test(path)))).toEqual([])
   expect(names).toContainEqual(expect.stringContaining('#deleted'))
@@ -80,4 +82,22 @@ it('a close ends a backup that has just begun, and counts no message as one with
   await leader.set('key', 'value')
   await expect.poll(() => second.raft.stats().links.framesIn, WAIT).toBeGreaterThan(framesIn)
   expect(second.raft.stats().links.sealRefused).toBe(0)
+})
+
+it('a member that has failed stays failed and keeps its data when it is removed, while a working one notices its removal', async () => {
+  await using nodes = await Nodes.create()
+  const machine = (apply: StateMachine['apply']): StateMachine => ({ apply, async * snapshot () {}, restore: async () => {} })
+  const join = async (name: string, options: object, apply = () => [new Uint8Array(0)]): Promise<[RaftNode, Cluster]> => {
+    const node = await nodes.add('createNode', name) as RaftNode
+    const cluster = await node.join(NS, { ...options, machine: machine(apply) })
+    await cluster.ready()
+    return [node, cluster]
+  }
+  const [, leader] = await join('a', ALONE)
+  const [broken, failed] = await join('b', { role: 'learner' }, () => { throw new Error('a bug') })
+  const [sound, working] = await join('c', { role: 'learner' })
+  await Promise.all([once(failed, 'failed'), leader.apply(Uint8Array.of(1))])
+  for (const { peerId } of [broken, sound]) await leader.removeServer(peerId)
+  await expect.poll(() => working.stats().setAside?.length, WAIT).toBe(1)
+  expect([failed.state(), failed.stats().setAside ?? []]).toEqual(['failed', []])
 })
