@@ -1,0 +1,56 @@
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { expect, it, vi } from 'vitest'
+import { execute, parseCommand } from '../../src/cli/args.js'
+import { errorText } from '../../src/cli/output.js'
+import { generateEncryptionKey, KeyRing } from '../../src/index.js'
+import { JournaledStore } from '../../src/storage/node/journaled-store.js'
+import { LocalNodes } from '../support/local-nodes.js'
+import type { Parsed } from '../../src/cli/command.js'
+
+const NS = '/raft/checked'
+const WAIT = { timeout: 30_000 }
+const alone = { preset: 'local', bootstrap: { mode: 'force' } } as const
+
+/** Runs a command on the node `a`. Returns its exit code, or the text of its error. */
+async function run (nodes: LocalNodes, ...argv: string[]): Promise<number | string> {
+  const parsed = parseCommand([...argv, '--data', join(nodes.directory, 'a')]) as Parsed
+  return await execute(parsed, { signal: AbortSignal.timeout(50_000), output: { out: () => {}, err: () => {} } }).catch(errorText)
+}
+
+it('a split fails status and ready of the command line, but neither the probe nor ready()', async () => {
+  await using nodes = await LocalNodes.start(['a', 'b'])
+  const [cluster] = await Promise.all(nodes.all.map(async node => await node.join(NS, alone)))
+  await expect.poll(() => cluster.stats().otherGroups, WAIT).toHaveLength(1)
+  await cluster.ready(WAIT)
+  expect(nodes.all[0].isReady()).toBe(true)
+  expect(await run(nodes, 'status')).toBe(1)
+  expect(await run(nodes, 'ready', '--timeout', '2s')).toContain('2 groups are named')
+})
+
+it('a key rotation fails ready and ready(), but neither the probe nor status', async () => {
+  await using nodes = await LocalNodes.start(['a'])
+  const [old, next] = [generateEncryptionKey(), generateEncryptionKey()]
+  const [ring, keyFile] = [new KeyRing({ keys: [old, next] }), join(nodes.directory, 'key')]
+  await writeFile(keyFile, `${next}\n${old}`, { mode: 0o600 })
+  const cluster = await nodes.all[0].join(NS, { ...alone, encryptionKey: ring })
+  await cluster.set('key', 'value')
+  const gate = Promise.withResolvers<void>()
+  const { compact } = JournaledStore.prototype
+  using held = vi.spyOn(JournaledStore.prototype, 'compact')
+  held.mockImplementation(async function (this: JournaledStore, ...args) {
+    await gate.promise
+    await compact.apply(this, args)
+  })
+  try {
+    ring.use(new KeyRing(next).current.id)
+    await expect.poll(() => held.mock.calls.length, WAIT).toBeGreaterThan(0)
+    await expect(cluster.ready({ timeout: 1 })).rejects.toThrow('is being encrypted')
+    expect(await run(nodes, 'ready', '--key-file', keyFile, '--timeout', '2s')).toContain('is being encrypted')
+    expect(nodes.all[0].isReady()).toBe(true)
+    expect(await run(nodes, 'status', '--key-file', keyFile)).toBe(0)
+  } finally {
+    gate.resolve()
+  }
+  expect(await run(nodes, 'ready', '--key-file', keyFile)).toBe(0)
+})
