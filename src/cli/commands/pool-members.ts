@@ -2,6 +2,7 @@ import { systemClock } from '../../base/async/clock.js'
 import { checkNamespace } from '../../api/validate.js'
 import { MAX_MEMBER_WAIT_MS } from '../../api/presets.js'
 import { NotAuthorizedError, UnavailableError, UnknownNamespaceError } from '../../errors.js'
+import { POOL_NOT_OPEN } from '../../node/service/node-readiness.js'
 import { isTransient } from '../../recipes/shared/waiting.js'
 import { keyRing } from '../key-file.js'
 import { printLines, toJson } from '../output.js'
@@ -71,7 +72,7 @@ export const waitForPool: ForPool = async (node, parsed, context) => {
   let asGuest: ((signal: AbortSignal) => Promise<string | undefined>) | undefined
   await waitInCommand(async signal => {
     const answer = await askAboutPool(node, { pool }, signal)
-    if (answer === 'no-pool') return 'this node has not opened the pool yet'
+    if (answer === 'no-pool') return POOL_NOT_OPEN
     if (answer !== 'no-rights') return answer.missing.at(0)
     asGuest ??= await guestCheck(node, parsed, signal)
     return await asGuest(signal)
@@ -102,7 +103,7 @@ async function drainToLeave (
     // An operator may cancel the drain, and it must not begin again then.
     if (last !== 'no-rights') await askAboutPool(node, { pool, drain: peer }, signal)
     const answer = await askAboutPool(node, { pool, leave: peer }, signal)
-    if (answer === 'no-pool') return 'this node has not opened the pool yet'
+    if (answer === 'no-pool') return POOL_NOT_OPEN
     last = answer
     return answer === 'no-rights' ? undefined : answer.missing.at(0)
   }, { ...limitsOf(parsed, context, Infinity, `leaving ${pool}`), failure: `${peer} has not left ${pool}, and its drain goes on` })

@@ -1,10 +1,10 @@
 import { setMaxListeners } from 'node:events'
 import { setTimeout as pause } from 'node:timers/promises'
-import { isServingState } from '../../api/serving-states.js'
 import { systemClock } from '../../base/async/clock.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { UnavailableError } from '../../errors.js'
+import { stateProblems } from '../../node/service/node-readiness.js'
 import { isTransient } from '../../recipes/shared/waiting.js'
 import { backlogTexts, readBacklogs } from '../backlogs.js'
 import { keyChoice, withKeyRing } from '../key-file.js'
@@ -41,8 +41,7 @@ export function nodeOrNamespace (forNode: Command['run'], forNamespace: Command[
 export function problemsOf (stats: ClusterStats): string[] {
   const { state, leader, faults = [], catchUp, otherGroups, needsDecision, damage, dispute, disk, diskStalled, backups, quota } = stats
   return [
-    state === 'failed' ? 'it has failed on this node' : leader === undefined && 'there is no leader',
-    state !== 'failed' && !isServingState(state) && `this node is ${state}`,
+    ...stateProblems(state, leader !== undefined),
     diskStalled === true && 'the disk of this node does not finish its writes',
     ...faults,
     catchUp !== undefined && 'this node is catching up',

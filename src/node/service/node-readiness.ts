@@ -15,16 +15,20 @@ export function memberInternals (cluster: Cluster & Partial<WithInternals<Member
   return cluster[INTERNALS] ?? { catchingUp: () => undefined, readWork: async () => ({ queues: [], jobs: [] }) }
 }
 
+/** Returns the reasons in its state and its leader why a member does not serve. The probes and `raftmesh status` each add their own. */
+export function stateProblems (state: string, hasLeader: boolean): string[] {
+  if (state === 'failed') return ['it has failed on this node: see the log for the cause']
+  return [...isServingState(state) ? [] : [`this node is ${state}`], ...hasLeader ? [] : ['there is no leader']]
+}
+
 /** Checks whether this node serves a namespace: it is a member, has a leader, and has caught up since its start. */
 export function whyNotServing (cluster: Cluster): string | undefined {
   const state = cluster.state()
-  if (state === 'failed') return 'it has failed on this node: see the log for the cause'
   if (state === 'joining') {
     const { catchUp, disk } = cluster.stats()
     return disk?.state === 'full' ? NO_ROOM_TO_JOIN : withCatchUp('this node is joining', catchUp)
   }
-  if (!isServingState(state)) return `this node is ${state}`
-  return cluster.leader() === undefined ? 'there is no leader' : memberInternals(cluster).catchingUp()
+  return stateProblems(state, cluster.leader() !== undefined).at(0) ?? memberInternals(cluster).catchingUp()
 }
 
 /**
