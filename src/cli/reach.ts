@@ -15,6 +15,12 @@ export function requestTimeout (parsed: Parsed): number {
   return Math.min(Math.ceil(parsed.number('timeout') ?? REQUEST_MS), MAX_REQUEST_MS)
 }
 
+/** Returns --timeout, or `most` if it is longer. As in other commands, a longer one than a client accepts is not an error. */
+export function timeoutUpTo (parsed: Parsed, most: number): number | undefined {
+  const timeout = parsed.number('timeout')
+  return timeout === undefined ? undefined : Math.min(timeout, most)
+}
+
 /** Connects to the node of --peer, or else to that of --data. Only the first needs libp2p. */
 export async function reachNode (
   parsed: Parsed, { signal, timeoutMs = requestTimeout(parsed) }: { signal: AbortSignal, timeoutMs?: number }

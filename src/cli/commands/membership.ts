@@ -1,12 +1,11 @@
 import { MAX_MEMBER_WAIT_MS, MAX_VERIFY_MS } from '../../api/presets.js'
-import { systemClock } from '../../base/async/clock.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { printLines, table, toJson } from '../output.js'
 import { WITHOUT_SPLIT } from '../../api/ready-options.js'
-import { READY_MS } from '../reach.js'
+import { READY_MS, timeoutUpTo } from '../reach.js'
 import { reach, rights } from '../shared-options.js'
 import { withClient } from '../with-client.js'
-import { leavePool, poolOrGroup, removeFromPool, safeToStopCommands, waitForPool } from './pool-members.js'
+import { leavePool, limitsOf, poolOrGroup, removeFromPool, safeToStopCommands, waitForPool } from './pool-members.js'
 import { nodeOrNamespace, waitForNode } from './whole-node.js'
 import type { Client, MemberChangeOptions, VoteResult } from '../../api/api.js'
 import type { Command, Context, OptionSpec, Parsed } from '../command.js'
@@ -57,12 +56,6 @@ async function cancelMerge (
   return 0
 }
 
-/** Returns --timeout, or `most` if it is longer. As in other commands, a longer one than a client accepts is not an error. */
-function timeoutUpTo (parsed: Parsed, most: number): number | undefined {
-  const timeout = parsed.number('timeout')
-  return timeout === undefined ? undefined : Math.min(timeout, most)
-}
-
 /** Makes the node that gets the request leave the group. */
 async function leaveGroup (client: Client, parsed: Parsed, { signal, output, json, node }: Context): Promise<number> {
   await client.leave(node, { signal, force: parsed.flag('force'), timeout: timeoutUpTo(parsed, MAX_MEMBER_WAIT_MS) })
@@ -82,15 +75,11 @@ async function verifyMembers (client: Client, parsed: Parsed, { signal, output, 
   return ok ? 0 : 1
 }
 
-async function waitUntilReady (client: Client, parsed: Parsed, { signal, output, json, node, startedAt }: Context): Promise<number> {
-  const endsAt = startedAt + (timeoutUpTo(parsed, MAX_MEMBER_WAIT_MS) ?? READY_MS)
-  let shown: string | undefined
-  const onProgress = (missing: string): void => {
-    if (missing !== shown) output.err(`raftmesh: waiting for ${client.namespace}: ${missing}`)
-    shown = missing
-  }
-  const limits = { signal, timeout: Math.max(1, endsAt - systemClock.now()), [WITHOUT_SPLIT]: true }
-  await client.ready({ ...limits, member: node, onProgress: json ? undefined : onProgress })
+async function waitUntilReady (client: Client, parsed: Parsed, context: Context): Promise<number> {
+  const { signal, output, json, node } = context
+  const { timeoutMs, spentMs = 0, onProgress } = limitsOf(parsed, context, READY_MS, `waiting for ${client.namespace}`)
+  const limits = { signal, timeout: Math.max(1, timeoutMs - spentMs), [WITHOUT_SPLIT]: true }
+  await client.ready({ ...limits, member: node, onProgress })
   output.out(json ? toJson({ ready: true, node }) : `${client.namespace} is ready on ${node}`)
   return 0
 }

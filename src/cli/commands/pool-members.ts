@@ -7,7 +7,7 @@ import { isTransient } from '../../recipes/shared/waiting.js'
 import { keyRing } from '../key-file.js'
 import { printLines, toJson } from '../output.js'
 import { ANSWER_MS, askAboutPool, waitInCommand } from '../pool-questions.js'
-import { reachNode, reachStartingNode, READY_MS, REQUEST_MS, requestTimeout } from '../reach.js'
+import { reachNode, reachStartingNode, READY_MS, REQUEST_MS, requestTimeout, timeoutUpTo } from '../reach.js'
 import { reach, wholeNode } from '../shared-options.js'
 import type { Command, Parsed, RunContext } from '../command.js'
 import type { ReachedNode } from '../reached-node.js'
@@ -57,12 +57,13 @@ export async function waitForProbe (node: ReachedNode, parsed: Parsed, context: 
   return isPool
 }
 
-function limitsOf (parsed: Parsed, context: Parameters<ForPool>[2], defaultMs: number, doing: string): Omit<WaitOptions, 'failure'> {
+/** Returns the timeout of a command that waits, and a listener that prints each change of what is missing. */
+export function limitsOf (parsed: Parsed, context: Parameters<ForPool>[2], defaultMs: number, doing: string): Omit<WaitOptions, 'failure'> {
   const { signal, output, startedAt } = context
-  const given = parsed.number('timeout')
-  const timeoutMs = given === undefined ? defaultMs : Math.min(given, MAX_MEMBER_WAIT_MS)
-  const onProgress = (missing: string): void => { if (!parsed.flag('json')) output.err(`raftmesh: ${doing}: ${missing}`) }
-  return { timeoutMs, spentMs: systemClock.now() - startedAt, signal, onProgress }
+  const timeoutMs = timeoutUpTo(parsed, MAX_MEMBER_WAIT_MS) ?? defaultMs
+  let shown: string | undefined
+  const show = (missing: string): void => { if (missing !== shown) output.err(`raftmesh: ${doing}: ${shown = missing}`) }
+  return { timeoutMs, spentMs: systemClock.now() - startedAt, signal, onProgress: parsed.flag('json') ? undefined : show }
 }
 
 export const waitForPool: ForPool = async (node, parsed, context) => {

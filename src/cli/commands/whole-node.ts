@@ -12,7 +12,7 @@ import { nodeNames } from '../node-names.js'
 import { errorText, printLines, table, toJson } from '../output.js'
 import { reachNode, reachStartingNode, READY_MS, requestTimeout } from '../reach.js'
 import { UsageError } from '../usage-error.js'
-import { waitForPool, waitForProbe } from './pool-members.js'
+import { limitsOf, waitForPool, waitForProbe } from './pool-members.js'
 import type { ClusterStats } from '../../api/api.js'
 import type { Backlogs } from '../backlogs.js'
 import type { Command, Parsed, RunContext } from '../command.js'
@@ -132,7 +132,7 @@ export async function checkEach (
 export const waitForNode = (forGroup: Command['run']): Command['run'] => async (parsed, { signal, output }) => {
   const keyFor = await keyChoice(parsed)
   const startedAt = systemClock.now()
-  const timeoutMs = parsed.number('timeout') ?? READY_MS
+  const { timeoutMs, onProgress } = limitsOf(parsed, { signal, output, startedAt }, READY_MS, 'waiting for the node')
   const limits = { endsAt: startedAt + timeoutMs, fairMs: Math.min(CHECK_MS, timeoutMs / 2), signal }
   const json = parsed.flag('json')
   const context = { startedAt, output: json ? { ...output, out: () => {} } : output }
@@ -141,7 +141,6 @@ export const waitForNode = (forGroup: Command['run']): Command['run'] => async (
   const onlyUsed = new Set<string>()
   // The check of a pool covers its namespaces, which may move to other nodes meanwhile.
   const isChecked = (name: string): boolean => ready.has(name) || pools.has(name.slice(0, name.lastIndexOf('/')))
-  let shown: string | undefined
   // A node that is starting may join more namespaces during the wait, and only a new connection lists them.
   for (;;) {
     const ms = limits.endsAt - systemClock.now()
@@ -172,8 +171,7 @@ export const waitForNode = (forGroup: Command['run']): Command['run'] => async (
     }
     const why = listed(missing)
     if (ms <= 0) throw new UnavailableError(`The node is not ready: ${why}`)
-    if (why !== shown && !json) output.err(`raftmesh: waiting for the node: ${why}`)
-    shown = why
+    onProgress?.(why)
     await pause(POLL_MS, undefined, { signal })
   }
 }
