@@ -54,3 +54,25 @@ it('a key rotation fails ready and ready(), but neither the probe nor status', a
   }
   expect(await run(nodes, 'ready', '--key-file', keyFile)).toBe(0)
 })
+
+it('ready gives its reason once while one of three voters is down', async () => {
+  await using nodes = await LocalNodes.start(['a', 'b', 'c'])
+  const cluster = await nodes.all[0].join(NS, alone)
+  for (const node of nodes.all.slice(1)) await (await node.join(NS, { preset: 'local', bootstrap: { mode: 'join' } })).waitForLeader()
+  await expect.poll(() => cluster.stats().faultTolerance, WAIT).toBe(1)
+  await nodes.all[2].stop()
+  await expect.poll(() => cluster.stats(), WAIT).toMatchObject({ leader: expect.any(String), faultTolerance: 0 })
+  for (const text of await Promise.all([[], [NS], [NS, '--json']].map(async argv => await run(nodes, 'ready', ...argv, '--timeout', '3s')))) {
+    expect(text).toMatch(/^\/raft\/checked is not ready after \d+ ms: no voter may fail now/)
+    expect(String(text).match(/no voter may fail|gave up/g)).toHaveLength(1)
+  }
+})
+
+it('commands give their reason once while the group has not formed', async () => {
+  await using nodes = await LocalNodes.start(['a'])
+  await nodes.all[0].join(NS, { preset: 'local', bootstrap: { mode: 'expect', expect: 3 } })
+  const commands = [['ready'], ['members', NS], ['get', NS, 'key'], ['leave', NS]]
+  for (const text of await Promise.all(commands.map(async argv => await run(nodes, ...argv, '--timeout', '2s')))) {
+    expect(String(text).match(/has not formed/g), String(text)).toHaveLength(1)
+  }
+})

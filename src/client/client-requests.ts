@@ -223,7 +223,7 @@ export class ClientRequests {
   #retry<T> (what: string, attempt: Attempt<T>, timeoutMs: number, options: ClientRequestOptions): Promise<T> {
     const { signal, write = false, at, failsIfBusy } = options
     const { clock, random, namespace } = this.init
-    const report = (): string => this.routing.report()
+    const report = (stated: string): string => this.routing.report(stated)
     const where = at === undefined ? namespace : `${namespace} at peer ${peerOfAddress(at).toString()}`
     return retryRequest(attempt, { clock, random, signal, timeoutMs, what: `${what} in ${where}`, write, report, failsIfBusy })
   }

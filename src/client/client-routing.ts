@@ -43,6 +43,8 @@ interface PeerRecord {
 
 /** Maximum number of peers named in a report. */
 const MAX_REPORTED = 8
+/** A message with more characters, such as one with advice, is not repeated in a report. */
+const LONG_MESSAGE = 200
 
 /**
  * Chooses the peer for the next request: the leader for as long as it works, and otherwise the peer that worked last. It does no I/O. Its
@@ -199,11 +201,13 @@ export class ClientRouting {
     if (record !== undefined) record.problem = problem
   }
 
-  /** Describes the peers that failed last and their errors, for the error of a request that no peer could serve. */
-  report (): string {
+  /** Describes the peers that failed last and their errors, for the error of a request that no peer could serve, and that says `stated`. */
+  report (stated = ''): string {
     const failed = [...this.#records.values()].filter(({ problem }) => problem !== undefined)
     const more = failed.length - MAX_REPORTED
-    const lines = failed.slice(0, MAX_REPORTED).map(({ key, problem }) => `peer ${key}: ${problem}`)
+    // Only the end of a long message counts, because its beginning names a request and its duration.
+    const isSame = (why: string): boolean => (failed.length === 1 || why.length > LONG_MESSAGE) && stated.endsWith(why.slice(-LONG_MESSAGE))
+    const lines = failed.slice(0, MAX_REPORTED).map(({ key, problem = '' }) => `peer ${key}: ${isSame(problem) ? 'the same' : problem}`)
     return [...lines, ...(more > 0 ? [`and ${more} more`] : [])].join('; ')
   }
 

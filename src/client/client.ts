@@ -385,9 +385,9 @@ export class Client extends AdminHandle implements ClientApi {
       } catch (error) {
         if (!(error instanceof UnavailableError || error instanceof NoLeaderError)) throw error
         if (left > ms) continue
-        // The last attempts are too short for an answer, so their errors would blame a member that runs.
+        // The last attempts are too short for an answer, so their errors would blame a member that runs, even as a cause.
         if (latest === undefined || clock.now() - latest.at > READY_MS) throw error
-        throw new UnavailableError(`${namespace} is not ready after ${Math.round(timeoutMs)} ms: ${latest.missing}`, { cause: error })
+        throw new UnavailableError(`${namespace} is not ready after ${Math.round(timeoutMs)} ms: ${latest.missing}`)
       }
     }
   }

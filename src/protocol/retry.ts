@@ -20,9 +20,6 @@ const HELD_PART = 2 / 5
 /** Like {@link TOO_LATE_PART} after any other refusal, with an upper limit in ms. */
 const LAST_MOMENT = { part: 1 / 20, maxMs: 500 }
 
-/** A message with more characters, such as one with advice, is not repeated in the list of the peers that were tried. */
-const LONG_MESSAGE = 200
-
 export interface RetryOptions {
   readonly clock: Clock
   readonly random: () => number
@@ -32,8 +29,8 @@ export interface RetryOptions {
   readonly write: boolean
   readonly timeoutMs: number
   readonly signal?: AbortSignal
-  /** Names the peers that failed and their errors, for the error after the timeout. */
-  readonly report?: () => string
+  /** Names the peers that failed and their errors, for the error after the timeout. That error already has the message `stated`. */
+  readonly report?: (stated: string) => string
   /** True: a BusyError is thrown at once, because the caller has another way. */
   readonly failsIfBusy?: boolean
 }
@@ -157,8 +154,7 @@ export class NotMemberError extends NoLeaderError { static override readonly nam
 export class HandleClosedError extends ClosedError { static override readonly name: string = 'ClosedError' }
 
 function outOfTime (last: RaftMeshError, { what, timeoutMs, write, report }: RetryOptions): RaftMeshError {
-  const tried = report?.() ?? ''
-  const peers = last.message.length > LONG_MESSAGE ? tried.replaceAll(last.message, 'the same') : tried
+  const peers = report?.(last.message) ?? ''
   const outcome = write ? ', nothing was written' : ''
   const message = `${what} gave up after ${Math.round(timeoutMs)} ms${outcome}: ${last.message}${peers === '' ? '' : ` (tried ${peers})`}`
   if (last instanceof EncryptionKeyError) return new EncryptionKeyError(message, { cause: last })

@@ -5,6 +5,7 @@ import {
   BusyError, ClosedError, ForeignClusterError, InvalidArgumentError, NoLeaderError, NotLeaderError, StoreCorruptError, StoreIOError, TooLargeError,
   UnavailableError, UnknownNamespaceError, UnknownOutcomeError
 } from '../../src/errors.js'
+import { errorText } from '../../src/cli/output.js'
 import { Client } from '../../src/client/client.js'
 import { resolveClientOptions } from '../../src/api/options.js'
 import { RequestLostError, UnreachableError } from '../../src/wire/index.js'
@@ -294,6 +295,25 @@ describe('Client', () => {
     const error = await run(clock, client.set('k', 'v').then(() => { throw new Error('written') }, (error: Error) => error))
     expect(error.message).toContain(`peer ${a.toString()}: no leader here`)
     expect(error.message).toContain(`peer ${b.toString()}: too busy`)
+  })
+
+  it('does not repeat the error of its only peer in that list', async () => {
+    const { clock, client } = setup(new Map([[a, [new NoLeaderError('no leader here')]]]), { timeouts: { request: 1_000 } })
+    await expect(run(clock, client.get('k'))).rejects.toThrow(`after 1000 ms: no leader here (tried peer ${a.toString()}: the same)`)
+  })
+
+  it('does not repeat a long reason that several peers have given', async () => {
+    const reason = 'start the missing voters. '.repeat(10)
+    const answers = new Map([a, b].map((peer, i) => [peer, [new NoLeaderError(`get gave up after ${i} ms: ${reason}`)]]))
+    const { clock, client } = setup(answers, { timeouts: { request: 1_000 } })
+    await expect(run(clock, client.get('k'))).rejects.toThrow(/voters\. +\(tried peer \w+: the same; peer \w+: the same\)$/)
+  })
+
+  it('reports only what was missing if the last request of ready is cut off', async () => {
+    const answers = [new UnavailableError('/raft/t is not ready on this node after 900 ms: a voter is down'), 'silence' as const]
+    const { clock, client } = setup(new Map([[a, answers]]))
+    const error = await run(clock, client.ready({ member: a, timeout: 1_010, onProgress: () => {} }).catch((e: unknown) => e))
+    expect(errorText(error)).toBe('/raft/t is not ready after 1010 ms: a voter is down')
   })
 
   it('searches and waits for peers while it knows none', async () => {
