@@ -1,0 +1,14 @@
+import { readdirSync } from 'node:fs'
+import { expect, it } from 'vitest'
+import { root } from './program.js'
+import { namesIn, page, rowsOf } from './tables.js'
+
+const rows = rowsOf(page('internals/testing.md'), 'subject')
+
+it.each([['test', 1], ['integration', 2], ['integration/long', 3]])('the table of subjects fits the folders of %s/', (folder, column) => {
+  const files = readdirSync(root + folder, { recursive: true, encoding: 'utf8' }).map(file => file.replaceAll('\\', '/'))
+  const tests = files.filter(file => file.endsWith('.test.ts') && !/^(long|support)\//.test(file))
+  const named = rows.flatMap(row => namesIn(row[column]))
+  expect(named.filter(name => !tests.some(file => file.startsWith(name)))).toEqual([])
+  expect(tests.filter(file => file.includes('/') && !named.some(name => file.startsWith(name)))).toEqual([])
+})
