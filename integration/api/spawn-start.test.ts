@@ -62,6 +62,8 @@ describe.skipIf(process.platform === 'win32')('spawnNode', () => {
   it("names the flag that Node's permission model needs, and works with it", async () => {
     const flags = [process.allowedNodeEnvironmentFlags.has('--permission') ? '--permission' : '--experimental-permission', '--allow-fs-read=*']
     expect(await linesOf(undefined, ...flags)).toEqual(['depth 0', expect.stringMatching(/^UnavailableError: .*--allow-child-process/)])
-    expect(await linesOf(undefined, ...flags, '--allow-child-process')).toEqual(['depth 0', 'stopped'])
+    // Later versions of Node pass their restrictions on to the child.
+    const ofChild = ['--allow-addons', '--allow-net'].filter(flag => process.allowedNodeEnvironmentFlags.has(flag))
+    expect(await linesOf(undefined, ...flags, ...ofChild, '--allow-child-process')).toEqual(['depth 0', 'stopped'])
   })
 })
