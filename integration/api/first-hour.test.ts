@@ -12,7 +12,7 @@ import { checkReadme, firstProgram, start } from './readme-programs.js'
 useLinkedProject()
 afterEach(() => { vi.unstubAllEnvs() })
 
-it('the program of the README ships its order, and ends at Ctrl-C', async () => { await checkReadme(directory) })
+it('two processes of the README share its orders, and end at Ctrl-C', async () => { await checkReadme(directory) })
 
 it('the tsconfig.json of the guide compiles a fenced transaction on a typed view', async () => {
   const app = `

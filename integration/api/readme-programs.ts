@@ -56,13 +56,36 @@ export async function killPrograms (): Promise<void> {
   }))
 }
 
-/** Runs the program of the README in a directory that has raftmesh installed, and ends it with Ctrl-C. */
+/** Runs the two commands of the README in a directory that has raftmesh installed. Checks that they share the work, and end at Ctrl-C. */
 export async function checkReadme (directory: string): Promise<void> {
-  await writeFile(join(directory, 'app.mjs'), firstProgram(await readme()))
-  const { child, exit, until } = start(directory, 'node app.mjs')
-  await until(/shipping order 17/)
-  child.kill('SIGINT')
-  expect(await exit).toEqual([0, null])
+  const page = await readme()
+  await writeFile(join(directory, 'app.mjs'), firstProgram(page))
+  const commands = [...page.matchAll(/^(node app\.mjs \w+) (127\.0\.0\.1:\d+)(.*)$/mg)]
+  expect(commands).toHaveLength(2)
+
+  // Each process listens on a free port, which replaces the README's port in later commands.
+  const addresses = new Map<string, string>()
+  const programs: Program[] = []
+  for (const [, command, address = '', others = ''] of commands) {
+    const bootstrap = others.replaceAll(/\S+/g, other => addresses.get(other) ?? expect.fail(`No earlier command listens on ${other}`))
+    const program = start(directory, `${command} 127.0.0.1:0${bootstrap}`)
+    const [, port] = await program.until(/listens on \S+\/tcp\/(\d+)/)
+    addresses.set(address, `127.0.0.1:${port}`)
+    programs.push(program)
+  }
+  await Promise.all(programs.map(async ({ until }) => await until(/ships order[^]*ships order/)))
+
+  // Unlike `exit`, `close` comes after the last output.
+  const closed = programs.map(async ({ child }) => await once(child, 'close'))
+  for (const { child } of programs) child.kill('SIGINT')
+  expect(await Promise.all(closed)).toEqual([[0, null], [0, null]])
+
+  const printed = await Promise.all(programs.map(async ({ until }) => (await until(/[^]*/))[0]))
+  const shipped = [...printed.join('').matchAll(/ships order (\d+) of (.+)/g)]
+  expect(shipped.length).toBeGreaterThanOrEqual(4)
+  const [sequences, ticks] = [shipped.map(([, sequence]) => sequence), shipped.map(([, , tick]) => tick)]
+  expect(sequences, 'no order is shipped twice').toEqual([...new Set(sequences)])
+  expect(ticks, 'no tick places two orders').toEqual([...new Set(ticks)])
 }
 
 /** Runs the quick start in a directory that has raftmesh installed, and checks what its page says about it. */
