@@ -1,4 +1,4 @@
-import { existsSync, statSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { readdir, readFile } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { describe, expect, it } from 'vitest'
@@ -7,8 +7,11 @@ import { root } from './program.js'
 /** Files that npm always includes in the package, whatever `files` says. */
 const ALWAYS_PACKED = ['README.md', 'package.json']
 
-/** scripts/select-sources.js packs only the single files of `src` that pages link to. */
-const isSourceFolder = (path: string): boolean => /^src(\/|$)/.test(path) && statSync(root + path).isDirectory()
+/** Returns an expression for the paths that an entry of `files` packs: a file, a folder, or a pattern with stars. */
+function packedBy (entry: string): RegExp {
+  const pattern = entry.replaceAll('.', '\\.').replaceAll(/\*\*\/|\*/g, stars => stars === '*' ? '[^/]*' : '(.*/)?')
+  return new RegExp(`^${pattern}(/|$)`)
+}
 
 async function pages (): Promise<string[]> {
   const folders = await Promise.all(['docs', 'examples'].map(async folder => {
@@ -34,7 +37,8 @@ function anchors (markdown: string): Set<string> {
 describe('links between pages of the documentation', () => {
   it('lead to files and headings that exist, also in the npm package', async () => {
     const { files } = JSON.parse(await readFile(`${root}package.json`, 'utf8')) as { files: string[] }
-    const isPacked = (path: string): boolean => [...ALWAYS_PACKED, ...files].some(packed => path === packed || path.startsWith(`${packed}/`))
+    const packed = [...ALWAYS_PACKED, ...files].map(packedBy)
+    const isPacked = (path: string): boolean => packed.some(pattern => pattern.test(path))
     const texts = new Map<string, string>()
     for (const page of await pages()) texts.set(page, await readFile(root + page, 'utf8'))
 
@@ -50,7 +54,6 @@ describe('links between pages of the documentation', () => {
         const target = path === '' ? page : relative(root, join(root, dirname(page), path))
         if (!existsSync(root + target)) broken.push(`${page}: ${link} does not exist`)
         else if (!isPacked(target)) broken.push(`${page}: ${link} is not in the npm package (see "files" in package.json)`)
-        else if (isSourceFolder(target)) broken.push(`${page}: ${link} is a folder of sources, which the npm package lacks: link to a file`)
         else if (anchor !== undefined && anchorsOf.get(target)?.has(anchor) !== true) broken.push(`${page}: ${link} names no heading`)
       }
     }

@@ -110,6 +110,14 @@ describe.each(['git', 'tarball'] as const)('an install from %s into an empty fol
     expect(targets.filter(target => !existsSync(join(installed, target)))).toEqual([])
   })
 
+  it('names no source map, because it has neither maps nor the sources for them', async () => {
+    const naming: string[] = []
+    for (const file of await filesIn(join(installed, 'dist'))) {
+      if (/^\/\/# sourceMappingURL=/m.test(await readFile(join(installed, 'dist', file), 'utf8'))) naming.push(file)
+    }
+    expect(naming).toEqual([])
+  })
+
   it('loads a few files of its own at the import, the polyfill before any dependency, and nothing that is rare', async () => {
     const scripts = await evaluate(app, `
       import { Session } from 'node:inspector'
