@@ -13,6 +13,7 @@ export const layers = {
   'errors.ts': { uses: [] },
   'raft': { uses: [] },
   'base': { uses: ['raft'], rooms: ['async', '.', 'memory', 'load'] },
+  'lineage': { uses: [] },
   'crypto': { uses: [] },
   'libp2p': { uses: [] },
   'storage': { uses: ['raft', 'crypto'], rooms: ['.', 'directory', 'at-rest', 'group', 'node/journal', 'node/level-files', 'node', 'index.ts'] },
@@ -26,20 +27,20 @@ export const layers = {
   },
   'engine': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine'], rooms: ['loop', 'snapshots', 'group', '.'] },
   'formation': { uses: ['raft', 'crypto', 'wire'], rooms: ['pb', 'pure', '.'] },
-  'backup': { uses: ['raft', 'crypto', 'storage', 'machine'], rooms: ['.', 'store'] },
+  'backup': { uses: ['raft', 'lineage', 'crypto', 'storage', 'machine'], rooms: ['.', 'store'] },
   'recipes': { uses: ['machine'], rooms: ['key-value.ts', 'shared', 'lock', 'queue', 'cron', 'config', 'event-log', 'import', '.'] },
   'api': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes'] },
   'pool': { uses: ['raft', 'crypto', 'backup', 'recipes', 'api'], rooms: ['.', 'restore', 'workers', 'pool.ts'] },
-  'protocol': { uses: ['raft', 'crypto', 'wire', 'machine', 'engine', 'formation', 'recipes', 'api'] },
-  'access': { uses: ['raft', 'wire', 'machine', 'formation', 'recipes', 'api', 'protocol'] },
+  'protocol': { uses: ['raft', 'lineage', 'crypto', 'wire', 'machine', 'engine', 'formation', 'recipes', 'api'] },
+  'access': { uses: ['raft', 'lineage', 'wire', 'machine', 'formation', 'recipes', 'api', 'protocol'] },
   'net': { uses: ['crypto', 'libp2p', 'storage', 'wire', 'formation', 'api', 'protocol'], rooms: ['peers', 'dht', 'relay/pb', 'relay', 'bootstrap', '.'] },
   'handle': { uses: ['wire', 'machine', 'recipes', 'api', 'protocol', 'access'], rooms: ['kv-operations.ts', 'json', '.'] },
   'kv-service': { uses: ['raft', 'wire', 'machine', 'engine', 'recipes', 'api', 'protocol', 'access', 'net', 'handle'], rooms: ['leader', 'local'] },
-  'client': { uses: ['crypto', 'wire', 'formation', 'backup', 'recipes', 'api', 'protocol', 'access', 'net', 'handle'] },
+  'client': { uses: ['lineage', 'crypto', 'wire', 'formation', 'backup', 'recipes', 'api', 'protocol', 'access', 'net', 'handle'] },
   'node': {
     uses: [
-      'raft', 'crypto', 'libp2p', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes', 'api', 'pool', 'protocol', 'access', 'net', 'handle',
-      'kv-service', 'client'
+      'raft', 'lineage', 'crypto', 'libp2p', 'storage', 'wire', 'machine', 'engine', 'formation', 'backup', 'recipes', 'api', 'pool', 'protocol', 'access', 'net',
+      'handle', 'kv-service', 'client'
     ],
     rooms: [
       'restore', 'space', 'health', 'backups', 'context', 'leader', 'merge', 'member/member-state.ts', 'member/membership', 'member/damage', 'member/requests',

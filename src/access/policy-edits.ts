@@ -4,7 +4,8 @@ import { checkOneOf, checkOptions } from '../base/arguments.js'
 import { PolicyOp } from '../wire/index.js'
 import { checkClusterId, checkPeer } from '../api/options.js'
 import { allMembers, peerPart } from '../protocol/group-view.js'
-import { afterCancel, emptyRecord, isRemoved, recordRemoval, recordReturn } from '../formation/index.js'
+import { afterCancel } from '../lineage/facts.js'
+import { emptyRecord, isRemoved, recordRemoval, recordReturn } from '../formation/index.js'
 import {
   authorize, checkPolicy, deauthorize, decodePolicy, emptyPolicy, encodePolicy, EVERYBODY, isRole, isTokenName, setRole
 } from './policy.js'

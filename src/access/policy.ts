@@ -3,11 +3,12 @@ import { toString as bytesToString } from 'uint8arrays/to-string'
 import { fromString } from 'uint8arrays/from-string'
 import { InvalidArgumentError } from '../errors.js'
 import { prefixEnd } from '../base/bytes.js'
-import { isClusterId, isGroupOrigin } from '../base/group-origin.js'
-import { joinAncestors, withoutAncestors } from '../formation/index.js'
+import { isClusterId, isGroupOrigin } from '../lineage/origin.js'
+import { withoutAncestors } from '../lineage/facts.js'
 import { decodeRecord, encodeRecord } from './group-records.js'
-import type { GroupOrigin } from '../base/group-origin.js'
-import type { GroupRecord, MergeFacts } from '../formation/index.js'
+import type { GroupOrigin } from '../lineage/origin.js'
+import type { GroupRecord } from '../formation/index.js'
+import type { MergeFacts } from '../lineage/facts.js'
 import type { KeySpan } from '../machine/types.js'
 
 /** The rights of a peer outside the group for the keys under a prefix. Each role includes those before it. */
@@ -122,12 +123,6 @@ export function policyForClients ({ deleted: _deleted, machine: _machine, origin
     ...(merge === undefined ? {} : { merge: withoutAncestors(merge) }),
     ...(record === undefined ? {} : { record: { removed: record.removed, learners: record.learners, absent: record.absent } })
   }
-}
-
-/** Returns the groups whose data a group with this policy contains, the oldest first. Before command set 12, only some are known. */
-export function ancestorsOf ({ merge, origin }: Policy): string[] {
-  const earlier = origin === undefined ? [] : [...origin.predecessors.map(({ clusterId }) => clusterId).reverse(), origin.from]
-  return joinAncestors(merge?.ancestors ?? [...earlier, ...merge?.absorbed ?? []])
 }
 
 /** @throws InvalidArgumentError if the text is not the result of {@link encodePolicy} in this version */

@@ -1,11 +1,11 @@
 import { pause, untilSettled } from '../base/async/signals.js'
 import { peerIdOrNone } from '../net/peers/addresses.js'
-import { declinedGroups, successorOf } from './successor.js'
+import { declinedGroups, successorOf } from '../lineage/successor.js'
 import type { ClientGroup } from './client-group.js'
 import type { ClientRouting } from './client-routing.js'
 import type { Clock } from '../base/async/clock.js'
 import type { Log } from '../base/log.js'
-import type { Witness } from '../formation/index.js'
+import type { Witness } from '../lineage/facts.js'
 import type { Witnesses } from '../protocol/witnesses.js'
 import type { PeerId } from '@libp2p/interface'
 

@@ -8,16 +8,6 @@ export type { Absence, FormationPhase, Gap } from './pure/core-types.js'
 export type { EntryPoint } from './pure/entries.js'
 export type { WitnessedPeer } from './pure/witnesses.js'
 export { GREETING_MS } from './pure/timings.js'
-export {
-  afterCancel, factsAfterImport, factsAfterOutliving, factsAfterYielding, factsOfRecovery, groupAtWork, nextMergeFacts, nextStep, noMerge,
-  prove, WILLINGNESS, withoutAncestors
-} from './pure/merge.js'
-export { joinAncestors } from './pure/ancestors.js'
-export type { GroupFacts, MergeFacts, Proven, Step, Willingness, Witness } from './pure/merge.js'
-export { GONE_ON_MS, hasGoneOn, verdictOn } from './pure/recovery.js'
-export type { Verdict } from './pure/recovery.js'
-export { joinUptimes, MAX_REMOVALS, MAX_SPANS, noUptime, timeWithLeader, withoutHoles } from './pure/uptime.js'
-export type { Span, Uptime } from './pure/uptime.js'
 export { clusterIdOf } from './pure/proposal.js'
 export { Candidates } from './candidates.js'
 export { Rendezvous, rendezvousCids, rendezvousDigests } from './rendezvous.js'

@@ -1,6 +1,6 @@
 import { CodecError, Reader, Writer } from '../base/codec.js'
-import { MAX_REMOVALS, MAX_SPANS } from '../formation/index.js'
-import type { Span, Uptime } from '../formation/index.js'
+import { MAX_REMOVALS, MAX_SPANS } from '../lineage/uptime.js'
+import type { Span, Uptime } from '../lineage/uptime.js'
 
 /** Longest time from a request to its response, in ms. The ages in a later response are too uncertain. */
 export const MAX_ROUND_TRIP_MS = 3_000

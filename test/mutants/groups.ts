@@ -22,7 +22,7 @@ export const groups: readonly Mutant[] = [
       caughtBy: 'test/simulation/nodes/operator/operator.test.ts'
     }
   ]),
-  ...inFile('src/formation/pure/merge.ts', [
+  ...inFile('src/lineage/relation.ts', [
     {
       name: 'relatives-merge',
       bug: 'A restored backup merges with the group that it was made of',

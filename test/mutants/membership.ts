@@ -109,7 +109,7 @@ export const membership = [
       seeds: 50
     }
   ]),
-  ...inFile('src/formation/pure/recovery.ts', [
+  ...inFile('src/lineage/recovery.ts', [
     {
       name: 'returned-leader-stays',
       bug: 'A group that was down during the recovery of its learner stays if it has a leader again',

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
-import { GONE_ON_MS } from '../../../src/formation/index.js'
+import { GONE_ON_MS } from '../../../src/lineage/recovery.js'
 import { generateEncryptionKey } from '../../../src/index.js'
 import { builtCheckout, hasCheckout, importBuilt, SET_11_RELEASE } from '../../../test/compatibility/old-version.js'
 import { eventually, expectOrders, listen, NS, Site, soon, takeOrders } from '../../support/site.js'

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../../base/async/clock.js'
-import type { Span } from '../../formation/index.js'
+import type { Span } from '../../lineage/uptime.js'
 
 const LOOK_MS = 1_000
 /** Shortest time between two looks that counts as a pause. */

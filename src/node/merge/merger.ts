@@ -3,14 +3,13 @@ import { Repeater } from '../../base/async/repeater.js'
 import { MembershipError } from '../../errors.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { hex } from '../../base/bytes.js'
-import {
-  factsAfterImport, factsAfterOutliving, factsAfterYielding, nextMergeFacts, nextStep, noMerge, WILLINGNESS, withoutAncestors
-} from '../../formation/index.js'
+import { factsAfterImport, factsAfterOutliving, factsAfterYielding, nextMergeFacts, nextStep } from '../../lineage/relation.js'
+import { ancestorsOf, noMerge, WILLINGNESS, withoutAncestors } from '../../lineage/facts.js'
 import { adoptQuota, importState, raiseRevision } from './importer.js'
 import { OtherGroupReader } from './other-group-reader.js'
 import { RecoveryClaims } from './recovery-claims.js'
 import { policyOf } from '../../access/policy-edits.js'
-import { ancestorsOf, digestOfRules, encodePolicy, setRole } from '../../access/policy.js'
+import { digestOfRules, encodePolicy, setRole } from '../../access/policy.js'
 import { peerPart } from '../../protocol/group-view.js'
 import { Witnesses } from '../../protocol/witnesses.js'
 import { LazySet } from '../../base/memory/lazy-collections.js'
@@ -22,7 +21,8 @@ import type { GroupUptime } from './group-uptime.js'
 import type { Access } from '../../access/access.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { GroupHandle } from '../../engine/index.js'
-import type { GroupFacts, MergeFacts, Proven, Willingness, Step } from '../../formation/index.js'
+import type { GroupFacts, MergeFacts, Proven, Willingness } from '../../lineage/facts.js'
+import type { Step } from '../../lineage/relation.js'
 import type { KvRow } from '../../machine/kv/commands/kv-types.js'
 import type { Configuration } from '../../raft/types.js'
 import type { GroupFacts as GroupFactsMessage } from '../../wire/index.js'
@@ -56,7 +56,7 @@ export interface MergerInit extends Omit<WitnessesInit, 'self'>, RecoveryClaimsI
 }
 
 /**
- * Makes one group of two that have the same name, by the rules in formation/pure/merge.ts. Every member looks at the other groups while any
+ * Makes one group of two that have the same name, by the rules in src/lineage/. Every member looks at the other groups while any
  * are in sight. The leader commits what its group does next. Each member moves by itself once the other group has the state of its group.
  *
  * Nothing is stored here, and no peer can ask for anything: a member acts on what a majority of the other group's voters has committed.

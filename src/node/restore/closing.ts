@@ -2,7 +2,7 @@
  * Closes the log of a group for an adoption, and opens it again. The policy says that the group has retired, as in a merge, but into a
  * cluster id that no group has. So no group imports its state.
  */
-import { noMerge } from '../../formation/index.js'
+import { noMerge } from '../../lineage/facts.js'
 import { policyOf } from '../../access/policy-edits.js'
 import { encodePolicy } from '../../access/policy.js'
 import type { GroupHandle } from '../../engine/index.js'

@@ -1,6 +1,6 @@
 import { UnavailableError } from '../../errors.js'
 import { hex } from '../../base/bytes.js'
-import { newOrigin } from '../../base/group-origin.js'
+import { newOrigin } from '../../lineage/origin.js'
 import { decodePolicy, emptyPolicy } from '../../access/policy.js'
 import { allMembers, peerPart } from '../../protocol/group-view.js'
 import { putRecoveryMark } from './recovery-mark.js'

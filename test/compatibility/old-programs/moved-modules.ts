@@ -17,6 +17,7 @@ const MOVED: ReadonlyArray<readonly [string, string]> = [
   ['node/successor/', 'node/restore/'],
   ['engine/group/successor', 'engine/group/next-leader'],
   ['backup/store/succession', 'backup/store/event-markers'],
+  ['base/group-origin', 'lineage/origin'],
   ['pool/seat', 'pool/directory-member'],
   ['pool/workers/shift', 'pool/workers/worker-session'],
   ['recipes/lock/line', 'recipes/lock/wait-queue'],

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { CodecError } from '../../../src/base/codec.js'
-import { hasGoneOn, joinUptimes, MAX_SPANS, noUptime } from '../../../src/formation/index.js'
+import { hasGoneOn } from '../../../src/lineage/recovery.js'
+import { joinUptimes, MAX_SPANS, noUptime } from '../../../src/lineage/uptime.js'
 import { GroupUptime } from '../../../src/node/merge/group-uptime.js'
 import { decodeUptime, encodeUptime } from '../../../src/protocol/uptime-codec.js'
 import { encodeKvCommand } from '../../../src/machine/index.js'
@@ -8,7 +9,7 @@ import { isUpkeep } from '../../../src/machine/kv/definitions/kv-command.js'
 import { ManualClock } from '../support/manual-clock.js'
 import type { KvCommand } from '../../../src/machine/kv/commands/kv-types.js'
 import type { Clock } from '../../../src/base/async/clock.js'
-import type { Span } from '../../../src/formation/index.js'
+import type { Span } from '../../../src/lineage/uptime.js'
 
 /** A member with an election timeout of a second. */
 function member (now: number, wall = 0, pauses: Span[] = []): { uptime: GroupUptime, at: (time: number) => GroupUptime } {

@@ -1,7 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { afterCancel, factsAfterImport, groupAtWork, loserOf, nextMergeFacts, nextStep, noMerge, prove } from '../../src/formation/pure/merge.js'
-import { joinAncestors } from '../../src/formation/pure/ancestors.js'
-import type { GroupFacts, Witness } from '../../src/formation/pure/merge.js'
+import { afterCancel, noMerge, prove } from '../../src/lineage/facts.js'
+import { factsAfterImport, loserOf, nextMergeFacts, nextStep } from '../../src/lineage/relation.js'
+import { groupAtWork } from '../../src/lineage/recovery.js'
+import { joinAncestors } from '../../src/lineage/facts.js'
+import type { GroupFacts, Witness } from '../../src/lineage/facts.js'
 
 const group = (clusterId: string, more: Partial<GroupFacts> = {}): GroupFacts => ({ clusterId, provisional: true, willingness: 'provisional', rules: '', ...noMerge, ...more })
 const established = (clusterId: string, more: Partial<GroupFacts> = {}): GroupFacts => group(clusterId, { provisional: false, ...more })

@@ -1,5 +1,6 @@
-import { hasGoneOn, prove } from '../formation/index.js'
-import type { Witness } from '../formation/index.js'
+import { hasGoneOn } from './recovery.js'
+import { prove } from './facts.js'
+import type { Witness } from './facts.js'
 
 /** A member of 0.3.0 has a leader if its last span ends at most this long before the client has asked, in ms. */
 const SPAN_SLACK_MS = 1_000

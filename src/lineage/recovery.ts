@@ -1,22 +1,12 @@
+import { prove } from './facts.js'
 import { timeWithLeader } from './uptime.js'
+import type { Claimant, Recovery, Witness } from './facts.js'
 import type { Uptime } from './uptime.js'
 
 /** Time with a leader after a recovery, in ms, from which a group that takes writes keeps them. */
 export const GONE_ON_MS = 60_000
 /** Members apply an entry a little after the leader has dated it, in ms. A recovery takes longer than that. */
 const APPLY_MS = 5_000
-
-/** The statement of a recovered group about its recovery. */
-export interface Recovery {
-  /** Cluster id of the old group, in hex. */
-  readonly from: string
-  /** Peer id of the node whose disk was recovered. */
-  readonly founder: string
-  /** Last index of the old group's log on that disk. */
-  readonly index: number
-  /** Time of the recovery on this member's monotonic clock. Undefined if no member of the recovered group knows it any more. */
-  readonly at?: number | undefined
-}
 
 /** The old group, as one of its members knows it. */
 export interface OldGroup {
@@ -42,15 +32,6 @@ export function verdictOn ({ founder, index, at }: Recovery, { members, lastInde
   return lastIndex >= index ? 'was-outside' : undefined
 }
 
-/** The report of a recovered group's member on the groups that it replaces. Times are on the monotonic clock of the node that asks. */
-export interface Claimant {
-  readonly facts: { readonly absorbed: readonly string[], readonly ancestors?: readonly string[] | undefined }
-  /** Absent unless the group was recovered with command set 11 or later. */
-  readonly recovery?: Recovery | undefined
-  /** For each earlier group, the time of its last entry on the recovered disk. Recoveries before command set 12 have left none. */
-  readonly lastEntries?: ReadonlyArray<{ readonly clusterId: string, readonly at: number }> | undefined
-}
-
 /** A group, and the groups whose state it has. */
 interface Absorber { readonly clusterId: string, readonly absorbed: readonly string[] }
 
@@ -74,4 +55,14 @@ export function hasGoneOn ({ clusterId, absorbed }: Absorber, uptime: Uptime, cl
   const gaps = spans.slice(1).flatMap(({ from }, i) => spans[i].to > since && from <= wroteAt ? from - spans[i].to : [])
   const busyMs = gaps.reduce((sum, gap) => sum + Math.min(gap, GONE_ON_MS / 2), 0)
   return wroteAt > since && timeWithLeader(uptime, since) + busyMs >= GONE_ON_MS
+}
+
+/**
+ * Returns the cluster id of a group that makes the recovery of `clusterId` needless: that group itself if it has not retired, or one that
+ * has absorbed or replaced it. Undefined if the witnesses prove neither.
+ */
+export function groupAtWork (clusterId: string, witnesses: readonly Witness[]): string | undefined {
+  const groups = [...new Set(witnesses.map(({ facts }) => facts.clusterId))].flatMap(id => prove(id, witnesses)?.facts ?? [])
+  const working = groups.filter(({ retired }) => retired === undefined)
+  return (working.find(group => group.clusterId === clusterId) ?? working.find(({ absorbed }) => absorbed.includes(clusterId)))?.clusterId
 }

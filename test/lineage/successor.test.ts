@@ -1,8 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { successorOf } from '../../src/client/successor.js'
-import { GONE_ON_MS, noMerge, noUptime } from '../../src/formation/index.js'
-import type { Successor } from '../../src/client/successor.js'
-import type { GroupFacts, Witness } from '../../src/formation/index.js'
+import { successorOf } from '../../src/lineage/successor.js'
+import { GONE_ON_MS } from '../../src/lineage/recovery.js'
+import { noMerge } from '../../src/lineage/facts.js'
+import { noUptime } from '../../src/lineage/uptime.js'
+import type { Successor } from '../../src/lineage/successor.js'
+import type { GroupFacts, Witness } from '../../src/lineage/facts.js'
 
 const NOW = 1_000_000
 const RECOVERED_AT = NOW - 5 * GONE_ON_MS

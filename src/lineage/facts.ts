@@ -1,0 +1,176 @@
+import type { GroupOrigin } from './origin.js'
+import type { Uptime } from './uptime.js'
+
+/** The decisions about other groups that a group has committed in its policy. All ids are cluster ids in hex. */
+export interface MergeFacts {
+  /** Groups whose state this group will import once they retire. While there are any, this group does not retire itself. */
+  readonly accepts: readonly string[]
+  /**
+   * Groups that this one never gives way to. Either they have accepted it, and it has become the winner since. Or they claim to replace it,
+   * and it has gone on without them.
+   */
+  readonly declines: readonly string[]
+  /** Groups whose state this group has imported, and those that they had absorbed before. */
+  readonly absorbed: readonly string[]
+  /**
+   * Groups that had lost their quorum, and that an operator has replaced by this one. They are in `absorbed`, too. Nothing can prove that
+   * they have retired, so their members trust a peer that they know.
+   */
+  readonly replaced?: readonly string[]
+  /** The group into which this one has retired, in a merge or after a recovery. It never changes afterwards. */
+  readonly retired?: string
+  /** Groups whose data this one contains, the oldest first. Absent before command set 12. */
+  readonly ancestors?: readonly string[] | undefined
+  /** The ancestors of the groups in `accepts`. Absent before command set 12. */
+  readonly awaited?: readonly string[] | undefined
+}
+
+/**
+ * When a group agrees to a merge.
+ *
+ * - `never`: the program uses its own state machine.
+ * - `provisional`: only if one of the two groups is provisional.
+ * - `always`: `onSplit` is set.
+ */
+export const WILLINGNESS = ['never', 'provisional', 'always'] as const
+export type Willingness = typeof WILLINGNESS[number]
+
+export interface GroupFacts extends MergeFacts {
+  readonly clusterId: string
+  readonly provisional: boolean
+  readonly willingness: Willingness
+  /** Digest of the group's rules about who may join, read and write. Empty if it has none. */
+  readonly rules: string
+}
+
+/**
+ * Limits on the number of groups remembered. In an open namespace anybody can invent groups, and these facts are sent with each change of
+ * the configuration.
+ */
+export const MAX_ACCEPTS = 8
+export const MAX_DECLINES = 64
+export const MAX_ABSORBED = 64
+const MAX_ANCESTORS = 64
+
+export const noMerge: MergeFacts = Object.freeze({ accepts: [], declines: [], absorbed: [] })
+
+/**
+ * Joins lists of cluster ids, which each begin with the oldest. A result that is too long loses its middle: the oldest ids are those that
+ * most relatives share, and the newest are the most likely to still run.
+ */
+export function joinAncestors (...lists: ReadonlyArray<readonly string[] | undefined>): string[] {
+  const longest = Math.max(0, ...lists.map(list => list?.length ?? 0))
+  // The lists take turns, so that each keeps its oldest ids.
+  const ids = [...new Set(Array.from({ length: longest }, (_, i) => lists.flatMap(list => list?.[i] ?? [])).flat())]
+  return ids.length <= MAX_ANCESTORS ? ids : [...ids.slice(0, MAX_ANCESTORS / 2), ...ids.slice(-MAX_ANCESTORS / 2)]
+}
+
+/** Returns the groups whose data a group with this policy contains, the oldest first. Before command set 12, only some are known. */
+export function ancestorsOf ({ merge, origin }: { merge?: MergeFacts | undefined, origin?: GroupOrigin | undefined }): string[] {
+  const earlier = origin === undefined ? [] : [...origin.predecessors.map(({ clusterId }) => clusterId).reverse(), origin.from]
+  return joinAncestors(merge?.ancestors ?? [...earlier, ...merge?.absorbed ?? []])
+}
+
+export function mergeFactsOf ({ accepts, declines, absorbed, replaced, retired, ancestors = [], awaited = [] }: MergeFacts): MergeFacts {
+  return {
+    accepts, declines, absorbed,
+    ...(replaced === undefined ? {} : { replaced }),
+    ...(retired === undefined ? {} : { retired }),
+    ...(ancestors.length === 0 ? {} : { ancestors }),
+    ...(awaited.length === 0 || accepts.length === 0 ? {} : { awaited })
+  }
+}
+
+/** Returns the facts without the fields that 0.3.0 and older refuse. */
+export function withoutAncestors (facts: MergeFacts): MergeFacts { return mergeFactsOf({ ...facts, ancestors: [], awaited: [] }) }
+
+/**
+ * Returns the facts without the accept for `clusterId`, or undefined if there is none. This is safe at any time. If that group has already
+ * retired into this one, it has closed its log and waits, and `nextStep` accepts it again once it is reachable.
+ */
+export function afterCancel ({ accepts, ...facts }: MergeFacts, clusterId: string): MergeFacts | undefined {
+  return accepts.includes(clusterId) ? mergeFactsOf({ ...facts, accepts: without(accepts, clusterId) }) : undefined
+}
+
+/** Returns the facts of a group that an operator puts in the place of `own`, which has lost its quorum. */
+export function factsOfRecovery (own: MergeFacts | undefined, clusterId: string): MergeFacts {
+  const { absorbed, replaced = [] } = own ?? noMerge
+  const add = (ids: readonly string[]): string[] => [...without([...ids], clusterId), clusterId].slice(-MAX_ABSORBED)
+  return { accepts: [], declines: [], absorbed: add(absorbed), replaced: add(replaced) }
+}
+
+/** The statement of a recovered group about its recovery. */
+export interface Recovery {
+  /** Cluster id of the old group, in hex. */
+  readonly from: string
+  /** Peer id of the node whose disk was recovered. */
+  readonly founder: string
+  /** Last index of the old group's log on that disk. */
+  readonly index: number
+  /** Time of the recovery on this member's monotonic clock. Undefined if no member of the recovered group knows it any more. */
+  readonly at?: number | undefined
+}
+
+/** The report of a recovered group's member on the groups that it replaces. Times are on the monotonic clock of the node that asks. */
+export interface Claimant {
+  readonly facts: { readonly absorbed: readonly string[], readonly ancestors?: readonly string[] | undefined }
+  /** Absent unless the group was recovered with command set 11 or later. */
+  readonly recovery?: Recovery | undefined
+  /** For each earlier group, the time of its last entry on the recovered disk. Recoveries before command set 12 have left none. */
+  readonly lastEntries?: ReadonlyArray<{ readonly clusterId: string, readonly at: number }> | undefined
+}
+
+/** One peer's statement about its group: the last configuration that it knows to be committed. */
+export interface Witness extends Claimant {
+  readonly peer: string
+  readonly configurationIndex: number
+  /** False while the peer's log has a later configuration, or while the committed one is joint. */
+  readonly settled: boolean
+  /** Peer ids of the voters. */
+  readonly voters: readonly string[]
+  readonly facts: GroupFacts
+  /** Absent if the peer has an older version. */
+  readonly uptime?: Uptime | undefined
+  /** Whether the peer leads or follows a leader. Absent if it has 0.3.0 or older. */
+  readonly hasLeader?: boolean | undefined
+  /** Other groups of which the peer has just proven a majority, and which have not retired. */
+  readonly majorities?: readonly string[]
+}
+
+export interface Proven {
+  readonly facts: GroupFacts
+  readonly configurationIndex: number
+  readonly voters: readonly string[]
+  /** The statements of the voters that have responded. The other voters are only named by these. */
+  readonly witnesses: readonly Witness[]
+}
+
+/**
+ * Returns the facts of a group if they are proven: a majority of the voters of one configuration must report it as their last, committed
+ * one. A later configuration would have needed the vote of one of them. So a deposed leader, a minority partition or a single peer cannot
+ * prove anything.
+ */
+export function prove (clusterId: string, witnesses: readonly Witness[]): Proven | undefined {
+  for (const { configurationIndex, voters, facts } of witnesses) {
+    const agreeing = witnesses.filter(other => other.settled && other.facts.clusterId === clusterId &&
+      other.configurationIndex === configurationIndex && voters.includes(other.peer))
+    const isMajority = new Set(agreeing.map(({ peer }) => peer)).size * 2 > voters.length
+    if (!isMajority || !agreeing.every(other => sameCommitted(other, { voters, facts }))) continue
+    // The leader's option decides, but it is not certain who leads. So the least willing voter counts.
+    const willingness = WILLINGNESS[Math.min(...agreeing.map(other => WILLINGNESS.indexOf(other.facts.willingness)))]
+    // Voters of older versions name no ancestors.
+    const ancestors = joinAncestors(...agreeing.map(other => other.facts.ancestors))
+    return { configurationIndex, voters, witnesses: agreeing, facts: { ...facts, willingness, ancestors } }
+  }
+  return undefined
+}
+
+function sameCommitted (a: Pick<Witness, 'voters' | 'facts'>, b: Pick<Witness, 'voters' | 'facts'>): boolean {
+  const text = ({ voters, facts }: Pick<Witness, 'voters' | 'facts'>): string => {
+    const { provisional, accepts, declines, absorbed, replaced = [], retired } = facts
+    return JSON.stringify([voters, provisional, accepts, declines, absorbed, replaced, retired])
+  }
+  return text(a) === text(b)
+}
+
+export const without = (ids: readonly string[], id: string): string[] => ids.filter(other => other !== id)
