@@ -13,7 +13,6 @@ export const layers = {
   'errors.ts': { uses: [] },
   'raft': { uses: [] },
   'base': { uses: ['raft'], rooms: ['async', '.', 'memory', 'load'] },
-  'lineage': { uses: [] },
   'crypto': { uses: [] },
   'libp2p': { uses: [] },
   'storage': { uses: ['raft', 'crypto'], rooms: ['.', 'directory', 'at-rest', 'group', 'node/journal', 'node/level-files', 'node', 'index.ts'] },
@@ -26,6 +25,7 @@ export const layers = {
     rooms: ['kv/commands', '.', 'kv/rules', 'kv/definitions', 'kv/history', 'kv/rows', 'kv/store', 'kv', 'index.ts']
   },
   'engine': { uses: ['raft', 'crypto', 'storage', 'wire', 'machine'], rooms: ['loop', 'snapshots', 'group', '.'] },
+  'lineage': { uses: ['raft', 'wire'] },
   'formation': { uses: ['raft', 'crypto', 'wire'], rooms: ['pb', 'pure', '.'] },
   'backup': { uses: ['raft', 'lineage', 'crypto', 'storage', 'machine'], rooms: ['.', 'store'] },
   'recipes': { uses: ['machine'], rooms: ['key-value.ts', 'shared', 'lock', 'queue', 'cron', 'config', 'event-log', 'import', '.'] },
@@ -88,5 +88,5 @@ export const fences = [
   },
   { path: 'offline/format-1/', only: ['offline/format-1/', 'offline/migrate.ts'], why: 'only the migration reads format 1' },
   { path: 'client/', only: ['client/', 'node/service/', 'offline/', 'spawn/', 'cli/'], why: 'a member does not know clients: the assembly gives it one' },
-  { path: 'wire/link/', only: ['wire/link/', 'wire/index.ts', 'engine/', 'formation/', 'net/', 'node/', 'offline/', 'index.ts', 'handle-types.ts'], why: 'commands do not know links' }
+  { path: 'wire/link/', only: ['wire/link/', 'wire/index.ts', 'engine/', 'lineage/', 'formation/', 'net/', 'node/', 'offline/', 'index.ts', 'handle-types.ts'], why: 'commands do not know links' }
 ]

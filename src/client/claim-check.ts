@@ -1,6 +1,6 @@
 import { pause, untilSettled } from '../base/async/signals.js'
 import { peerIdOrNone } from '../net/peers/addresses.js'
-import { declinedGroups, successorOf } from '../lineage/successor.js'
+import { claimsGroup, declinedGroups, successorOf } from '../lineage/successor.js'
 import type { ClientGroup } from './client-group.js'
 import type { ClientRouting } from './client-routing.js'
 import type { Clock } from '../base/async/clock.js'
@@ -88,9 +88,10 @@ export class ClaimCheck {
       const successor = successorOf({ own, members: group.members, witnesses, askedAt, declined: this.#declined })
       if (successor !== undefined && (successor.isCertain || round >= ROUNDS)) return this.#follow(group, successor.clusterId, witnesses)
       this.isLeaving = successor !== undefined
-      for (const peer of routing.claimants()) if (heard.get(peer.toString())?.facts.absorbed.includes(own) === false) routing.seen(peer)
+      const claiming = witnesses.filter(({ facts }) => claimsGroup(facts, own)).map(({ peer }) => peer)
+      for (const peer of routing.claimants()) if (heard.has(peer.toString()) && !claiming.includes(peer.toString())) routing.seen(peer)
       // Without the response of a claimant, there was nothing to decide.
-      const stays = successor === undefined && (asking.size === 0 || witnesses.some(({ facts }) => facts.absorbed.includes(own)))
+      const stays = successor === undefined && (asking.size === 0 || claiming.length > 0)
       if (stays || round >= ROUNDS) return
       await pause(clock, Math.max(0, endsAt - clock.now()), signal)
     }

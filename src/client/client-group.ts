@@ -1,10 +1,12 @@
 import { fromString } from 'uint8arrays/from-string'
 import { NamespaceDeletedError, NoLeaderError } from '../errors.js'
 import { hex } from '../base/bytes.js'
+import { claimsGroup } from '../lineage/successor.js'
 import { RequestLostError } from '../wire/index.js'
 import { peerOfAddress } from '../net/peers/addresses.js'
 import { hasMarker, mayHideDeletion } from '../protocol/deletion.js'
 import { requireField } from '../protocol/requests.js'
+import { factsIn } from '../protocol/witnesses.js'
 import type { ClaimCheck } from './claim-check.js'
 import type { ForeignClusterError } from '../errors.js'
 import type { GroupBinding } from '../api/pool-hooks.js'
@@ -28,15 +30,6 @@ export interface ClientGroupInit {
   /** Checks the claim of another group to have taken over this one. Default: the client follows at once. */
   readonly claims?: ClaimCheck | undefined
 }
-
-/**
- * The relation of a peer's group to the client's group.
- *
- * - `own`: it is the client's group, perhaps only since now.
- * - `claimant`: it claims to have taken over the client's group, and the client stays for now.
- * - `foreign`: it only has the same name.
- */
-export type Relation = 'own' | 'claimant' | 'foreign'
 
 /** The peer hosts the namespace, but its group is still forming. */
 export class NotFormedError extends NoLeaderError { static override readonly name: string = 'NoLeaderError' }
@@ -174,8 +167,11 @@ export class ClientGroup {
     if (this.id === undefined) throw new NotFormedError(`Peer ${peer.toString()} is in a group of ${this.#init.namespace} that was deleted`)
   }
 
-  /** Called when a peer is in another group. Follows that group if it has taken over this client's group. */
-  async follow (peer: PeerId, options: SendOptions): Promise<Relation> {
+  /**
+   * Called when a peer is in another group. Follows that group if it has taken over this client's group, and then returns `own`.
+   * `claimant`: the client stays for now, although that group claims so. `foreign`: it makes no such claim.
+   */
+  async follow (peer: PeerId, options: SendOptions): Promise<'own' | 'claimant' | 'foreign'> {
     const { namespace, port, claims } = this.#init
     const request = { namespace, forwarded: false, timeoutMs: options.timeoutMs, readGroupFacts: {} }
     const { groupFacts } = await port.request(peer, request, options)
@@ -183,7 +179,7 @@ export class ClientGroup {
     if (groupFacts === undefined || id === undefined) return 'foreign'
     // Another request of this client may have followed meanwhile.
     if (Buffer.compare(id, groupFacts.clusterId) === 0) return 'own'
-    if (!groupFacts.absorbed.includes(hex(id))) {
+    if (!claimsGroup(factsIn(groupFacts), hex(id))) {
       if (groupFacts.clusterId.byteLength > 0) this.#otherId = hex(groupFacts.clusterId)
       return 'foreign'
     }

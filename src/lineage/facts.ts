@@ -49,10 +49,13 @@ export interface GroupFacts extends MergeFacts {
  */
 export const MAX_ACCEPTS = 8
 export const MAX_DECLINES = 64
-export const MAX_ABSORBED = 64
+const MAX_ABSORBED = 64
 const MAX_ANCESTORS = 64
 
 export const noMerge: MergeFacts = Object.freeze({ accepts: [], declines: [], absorbed: [] })
+
+/** Returns the facts of a group of which only the id is known, as to a client. */
+export const knownById = (clusterId: string): GroupFacts => ({ ...noMerge, clusterId, provisional: false, willingness: 'never', rules: '' })
 
 /**
  * Joins lists of cluster ids, which each begin with the oldest. A result that is too long loses its middle: the oldest ids are those that
@@ -84,6 +87,30 @@ export function mergeFactsOf ({ accepts, declines, absorbed, replaced, retired, 
 /** Returns the facts without the fields that 0.3.0 and older refuse. */
 export function withoutAncestors (facts: MergeFacts): MergeFacts { return mergeFactsOf({ ...facts, ancestors: [], awaited: [] }) }
 
+/** Returns the facts with which `own` declines another group. Undefined if it has done so, or has no room for that. */
+export function afterDecline (own: MergeFacts, clusterId: string): MergeFacts | undefined {
+  const { declines } = own
+  if (declines.includes(clusterId) || declines.length >= MAX_DECLINES) return undefined
+  return { ...mergeFactsOf(own), declines: [...declines, clusterId] }
+}
+
+/** Returns the facts with which `own` gives way to another group. Undefined if it has committed a decision already. */
+export function afterRetire (own: MergeFacts, clusterId: string): MergeFacts | undefined {
+  return own.retired !== undefined || own.declines.includes(clusterId) ? undefined : { ...mergeFactsOf(own), retired: clusterId }
+}
+
+/** Returns the facts that `own` commits once it has all of the other's state. */
+export function factsAfterImport (own: GroupFacts, other: GroupFacts): MergeFacts {
+  const { accepts, declines, absorbed, ancestors } = own
+  return mergeFactsOf({
+    ...own,
+    accepts: without(accepts, other.clusterId),
+    declines: without(declines, other.clusterId),
+    absorbed: [...new Set([...other.absorbed, ...absorbed, other.clusterId])].slice(-MAX_ABSORBED),
+    ancestors: joinAncestors(ancestors, [...other.ancestors ?? [], ...other.absorbed, other.clusterId])
+  })
+}
+
 /**
  * Returns the facts without the accept for `clusterId`, or undefined if there is none. This is safe at any time. If that group has already
  * retired into this one, it has closed its log and waits, and `nextStep` accepts it again once it is reachable.
@@ -111,17 +138,8 @@ export interface Recovery {
   readonly at?: number | undefined
 }
 
-/** The report of a recovered group's member on the groups that it replaces. Times are on the monotonic clock of the node that asks. */
-export interface Claimant {
-  readonly facts: { readonly absorbed: readonly string[], readonly ancestors?: readonly string[] | undefined }
-  /** Absent unless the group was recovered with command set 11 or later. */
-  readonly recovery?: Recovery | undefined
-  /** For each earlier group, the time of its last entry on the recovered disk. Recoveries before command set 12 have left none. */
-  readonly lastEntries?: ReadonlyArray<{ readonly clusterId: string, readonly at: number }> | undefined
-}
-
-/** One peer's statement about its group: the last configuration that it knows to be committed. */
-export interface Witness extends Claimant {
+/** One peer's statement about its group: the last configuration that it knows to be committed. Times are on the asker's clock. */
+export interface Witness {
   readonly peer: string
   readonly configurationIndex: number
   /** False while the peer's log has a later configuration, or while the committed one is joint. */
@@ -135,6 +153,10 @@ export interface Witness extends Claimant {
   readonly hasLeader?: boolean | undefined
   /** Other groups of which the peer has just proven a majority, and which have not retired. */
   readonly majorities?: readonly string[]
+  /** Absent unless the group was recovered with command set 11 or later. */
+  readonly recovery?: Recovery | undefined
+  /** For each earlier group, the time of its last entry on the recovered disk. Recoveries before command set 12 have left none. */
+  readonly lastEntries?: ReadonlyArray<{ readonly clusterId: string, readonly at: number }> | undefined
 }
 
 export interface Proven {
@@ -151,11 +173,12 @@ export interface Proven {
  * prove anything.
  */
 export function prove (clusterId: string, witnesses: readonly Witness[]): Proven | undefined {
-  for (const { configurationIndex, voters, facts } of witnesses) {
+  for (const witness of witnesses) {
+    const { configurationIndex, voters, facts } = witness
     const agreeing = witnesses.filter(other => other.settled && other.facts.clusterId === clusterId &&
       other.configurationIndex === configurationIndex && voters.includes(other.peer))
     const isMajority = new Set(agreeing.map(({ peer }) => peer)).size * 2 > voters.length
-    if (!isMajority || !agreeing.every(other => sameCommitted(other, { voters, facts }))) continue
+    if (!isMajority || !agreeing.every(other => committedText(other) === committedText(witness))) continue
     // The leader's option decides, but it is not certain who leads. So the least willing voter counts.
     const willingness = WILLINGNESS[Math.min(...agreeing.map(other => WILLINGNESS.indexOf(other.facts.willingness)))]
     // Voters of older versions name no ancestors.
@@ -165,12 +188,9 @@ export function prove (clusterId: string, witnesses: readonly Witness[]): Proven
   return undefined
 }
 
-function sameCommitted (a: Pick<Witness, 'voters' | 'facts'>, b: Pick<Witness, 'voters' | 'facts'>): boolean {
-  const text = ({ voters, facts }: Pick<Witness, 'voters' | 'facts'>): string => {
-    const { provisional, accepts, declines, absorbed, replaced = [], retired } = facts
-    return JSON.stringify([voters, provisional, accepts, declines, absorbed, replaced, retired])
-  }
-  return text(a) === text(b)
+/** Returns what a witness says is committed, as a text that can be compared. */
+function committedText ({ voters, facts: { provisional, accepts, declines, absorbed, replaced = [], retired } }: Witness): string {
+  return JSON.stringify([voters, provisional, accepts, declines, absorbed, replaced, retired])
 }
 
 export const without = (ids: readonly string[], id: string): string[] => ids.filter(other => other !== id)

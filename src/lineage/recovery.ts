@@ -1,20 +1,12 @@
 import { prove } from './facts.js'
 import { timeWithLeader } from './uptime.js'
-import type { Claimant, Recovery, Witness } from './facts.js'
+import type { GroupFacts, Recovery, Witness } from './facts.js'
 import type { Uptime } from './uptime.js'
 
 /** Time with a leader after a recovery, in ms, from which a group that takes writes keeps them. */
 export const GONE_ON_MS = 60_000
 /** Members apply an entry a little after the leader has dated it, in ms. A recovery takes longer than that. */
 const APPLY_MS = 5_000
-
-/** The old group, as one of its members knows it. */
-export interface OldGroup {
-  /** Peer ids of the members in the last configuration of its log. After a crash, the one that is known to be committed may be old. */
-  readonly members: readonly string[]
-  readonly lastIndex: number
-  readonly uptime: Uptime
-}
 
 /**
  * - `was-down`: the group was down while one of its members was recovered, so it gives way.
@@ -23,8 +15,11 @@ export interface OldGroup {
  */
 export type Verdict = 'was-down' | 'was-working' | 'was-outside'
 
-/** Decides whether a group gives way to the one that was recovered in its place. Returns undefined if the facts do not decide that. */
-export function verdictOn ({ founder, index, at }: Recovery, { members, lastIndex, uptime }: OldGroup): Verdict | undefined {
+/**
+ * Decides whether a group gives way to the one that was recovered in its place. Returns undefined if the facts do not decide that.
+ * `members`: the peers in the last configuration of its log. After a crash, the one that is known to be committed may be old.
+ */
+export function verdictOn ({ founder, index, at }: Recovery, members: string[], lastIndex: number, uptime: Uptime): Verdict | undefined {
   if (at !== undefined && uptime.spans.some(({ from, to }) => from <= at && at <= to)) return 'was-working'
   if (members.includes(founder)) return at === undefined ? undefined : 'was-down'
   if (at !== undefined && uptime.removals.some(([peer, removedAt]) => peer === founder && removedAt > at)) return 'was-down'
@@ -32,8 +27,8 @@ export function verdictOn ({ founder, index, at }: Recovery, { members, lastInde
   return lastIndex >= index ? 'was-outside' : undefined
 }
 
-/** A group, and the groups whose state it has. */
-interface Absorber { readonly clusterId: string, readonly absorbed: readonly string[] }
+type Absorber = Pick<GroupFacts, 'clusterId' | 'absorbed'>
+type Claimant = Pick<Witness, 'recovery' | 'lastEntries'> & { readonly facts: Pick<GroupFacts, 'absorbed' | 'ancestors'> }
 
 /**
  * Returns whether a group has gone on since it was recovered: it has had a leader for a minute in all, and has committed a write of a

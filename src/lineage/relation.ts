@@ -1,15 +1,64 @@
-import { afterCancel, joinAncestors, MAX_ABSORBED, MAX_ACCEPTS, MAX_DECLINES, mergeFactsOf, without } from './facts.js'
+// How two groups of one name are related, and what follows from that. See docs/internals/lineage.md.
+import { afterCancel, afterDecline, afterRetire, joinAncestors, MAX_ACCEPTS, MAX_DECLINES, mergeFactsOf, without } from './facts.js'
 import type { GroupFacts, MergeFacts } from './facts.js'
 
 /**
- * Next step of a group in a merge.
+ * What another group is to this one. The first that applies counts.
  *
- * - `accept`, `decline`, `withdraw`, `retire`: commit the facts from {@link after}.
- * - `import`: import the other group's state, then commit the facts from {@link factsAfterImport}.
- * - `move`: the other group has this group's state, so its nodes join the other group.
+ * - `replacer`, `absorber`: it claims to have this group's state, from a recovery or from a merge.
+ * - `absorbed`: this group has its state.
+ * - `retired-here`, `retired-elsewhere`: it has closed its log, and waits for this group or for a third one.
+ * - `relative`: both have data of the same group, which a merge would repeat.
+ * - `loser`, `winner`: the two can merge, and that is its part.
+ * - `stranger`: it only has the same name.
+ */
+export type Relation =
+  'replacer' | 'absorber' | 'absorbed' | 'retired-here' | 'retired-elsewhere' | 'relative' | 'loser' | 'winner' | 'stranger'
+
+/**
+ * Next step of a group towards another one.
+ *
+ * - `accept`, `decline`, `withdraw`, `retire`: commit the facts from {@link nextMergeFacts}.
+ * - `import`: import the other group's state, then commit the facts from `factsAfterImport`.
+ * - `move`: go to the other group if its claim holds. A member tests that with `respondToClaim`, and a client with `successorOf`.
  * - `apart`: the groups would merge if they were not relatives.
  */
 export type Step = 'none' | 'apart' | 'accept' | 'decline' | 'withdraw' | 'retire' | 'import' | 'move'
+
+/** Returns what `other` is to `own`. */
+export function relationOf (own: GroupFacts, other: GroupFacts): Relation {
+  if (other.absorbed.includes(own.clusterId)) return other.replaced?.includes(own.clusterId) === true ? 'replacer' : 'absorber'
+  if (own.absorbed.includes(other.clusterId)) return 'absorbed'
+  if (other.retired !== undefined) {
+    return other.retired === own.clusterId || own.absorbed.includes(other.retired) ? 'retired-here' : 'retired-elsewhere'
+  }
+  if (areRelatives(own, other)) return 'relative'
+  const loser = loserOf(own, other)
+  return loser === undefined ? 'stranger' : loser === other.clusterId ? 'loser' : 'winner'
+}
+
+/** Returns the step that follows for `own` from that relation. The facts of `other` may be outdated: no step depends on the latest. */
+export function nextStep (own: GroupFacts, other: GroupFacts): Step {
+  const relation = relationOf(own, other)
+  if (relation === 'replacer' || relation === 'absorber') return 'move'
+  if (relation === 'absorbed' || own.retired !== undefined) return 'none'
+  const isDeclined = other.declines.includes(own.clusterId)
+  if (own.accepts.includes(other.clusterId)) {
+    if (relation === 'retired-here') return 'import'
+    return relation === 'retired-elsewhere' || relation === 'relative' || isDeclined ? 'withdraw' : 'none'
+  }
+  const accept = own.accepts.length < MAX_ACCEPTS ? 'accept' : 'none'
+  const isAwaited = other.accepts.includes(own.clusterId) && !own.declines.includes(other.clusterId)
+  switch (relation) {
+    case 'retired-here': return accept
+    case 'relative': return loserOf(own, other) === undefined ? 'none' : 'apart'
+    case 'loser':
+      if (isAwaited) return own.declines.length < MAX_DECLINES ? 'decline' : 'none'
+      return isDeclined ? 'none' : accept
+    case 'winner': return isAwaited && own.accepts.length === 0 ? 'retire' : 'none'
+    default: return 'none'
+  }
+}
 
 /**
  * Returns the cluster id of the group that retires without an operator's help, or undefined if neither does. A provisional group retires
@@ -22,33 +71,6 @@ export function loserOf (a: GroupFacts, b: GroupFacts): string | undefined {
   const [loser, winner] = givesWay ? [a, b] : [b, a]
   // The winner must have the same rules. Otherwise data that only some peers may read would become readable for others.
   return loser.rules === '' || loser.rules === winner.rules ? loser.clusterId : undefined
-}
-
-/**
- * Returns the next step of `own`, given proven facts about another group. The facts may be outdated: no step depends on having the latest.
- */
-export function nextStep (own: GroupFacts, other: GroupFacts): Step {
-  const step = wantedStep(own, other)
-  const isFull = (step === 'accept' && own.accepts.length >= MAX_ACCEPTS) || (step === 'decline' && own.declines.length >= MAX_DECLINES)
-  return isFull ? 'none' : step
-}
-
-function wantedStep (own: GroupFacts, other: GroupFacts): Step {
-  if (other.absorbed.includes(own.clusterId)) return 'move'
-  if (own.retired !== undefined || own.absorbed.includes(other.clusterId)) return 'none'
-  const accepted = own.accepts.includes(other.clusterId)
-  if (other.retired !== undefined) {
-    // This includes a retirement into a group that this one has absorbed since.
-    if (other.retired === own.clusterId || own.absorbed.includes(other.retired)) return accepted ? 'import' : 'accept'
-    return accepted ? 'withdraw' : 'none'
-  }
-  if (accepted) return other.declines.includes(own.clusterId) || areRelatives(own, other) ? 'withdraw' : 'none'
-  const loser = loserOf(own, other)
-  if (loser !== undefined && areRelatives(own, other)) return 'apart'
-  const isAwaited = other.accepts.includes(own.clusterId)
-  const declined = own.declines.includes(other.clusterId)
-  if (loser === other.clusterId) return isAwaited && !declined ? 'decline' : other.declines.includes(own.clusterId) ? 'none' : 'accept'
-  return loser === own.clusterId && isAwaited && !declined && own.accepts.length === 0 ? 'retire' : 'none'
 }
 
 /** Returns whether two groups contain data of the same group, or will once they have imported the third groups that they have accepted. */
@@ -67,39 +89,12 @@ function familyOf ({ clusterId, ancestors = [], absorbed, accepts, awaited = [] 
 
 /** Returns the facts that `own` commits for its next step, or undefined if it commits none. */
 export function nextMergeFacts (own: GroupFacts, other: GroupFacts): MergeFacts | undefined {
-  const facts = mergeFactsOf(own)
-  const { accepts, declines } = facts
   switch (nextStep(own, other)) {
     case 'accept':
-      return mergeFactsOf({ ...facts, accepts: [...accepts, other.clusterId], awaited: joinAncestors(own.awaited, other.ancestors) })
-    case 'withdraw': return afterCancel(facts, other.clusterId)
-    case 'decline': return { ...facts, declines: [...declines, other.clusterId] }
-    case 'retire': return { ...facts, retired: other.clusterId }
+      return mergeFactsOf({ ...own, accepts: [...own.accepts, other.clusterId], awaited: joinAncestors(own.awaited, other.ancestors) })
+    case 'withdraw': return afterCancel(own, other.clusterId)
+    case 'decline': return afterDecline(own, other.clusterId)
+    case 'retire': return afterRetire(own, other.clusterId)
     default: return undefined
   }
-}
-
-/** Returns the facts with which `own` declines a group that claims to replace it. Undefined if it has done so, or has no room for that. */
-export function factsAfterOutliving (own: MergeFacts, clusterId: string): MergeFacts | undefined {
-  const { declines } = own
-  if (declines.includes(clusterId) || declines.length >= MAX_DECLINES) return undefined
-  return { ...mergeFactsOf(own), declines: [...declines, clusterId] }
-}
-
-/** Returns the facts with which `own` gives way to the group that replaces it. Undefined if it has committed a decision already. */
-export function factsAfterYielding (own: MergeFacts, clusterId: string): MergeFacts | undefined {
-  return own.retired !== undefined || own.declines.includes(clusterId) ? undefined : { ...mergeFactsOf(own), retired: clusterId }
-}
-
-/** Returns the facts that `own` commits once it has all of the other's state, or undefined if they are committed already. */
-export function factsAfterImport (own: GroupFacts, other: GroupFacts): MergeFacts | undefined {
-  if (nextStep(own, other) !== 'import') return undefined
-  const { accepts, declines, absorbed, ancestors } = own
-  return mergeFactsOf({
-    ...own,
-    accepts: without(accepts, other.clusterId),
-    declines: without(declines, other.clusterId),
-    absorbed: [...new Set([...other.absorbed, ...absorbed, other.clusterId])].slice(-MAX_ABSORBED),
-    ancestors: joinAncestors(ancestors, [...other.ancestors ?? [], ...other.absorbed, other.clusterId])
-  })
 }

@@ -1,6 +1,7 @@
+import { knownById, prove } from './facts.js'
 import { hasGoneOn } from './recovery.js'
-import { prove } from './facts.js'
-import type { Witness } from './facts.js'
+import { nextStep, relationOf } from './relation.js'
+import type { GroupFacts, Witness } from './facts.js'
 
 /** A member of 0.3.0 has a leader if its last span ends at most this long before the client has asked, in ms. */
 const SPAN_SLACK_MS = 1_000
@@ -25,10 +26,13 @@ export interface Successor {
   readonly isCertain: boolean
 }
 
+/** Returns whether a group claims to have taken over the group `own`, so that a client of that one must test the claim. */
+export const claimsGroup = (other: GroupFacts, own: string): boolean => nextStep(knownById(own), other) === 'move'
+
 /** Returns the group that a client follows, or undefined if it stays with its own. */
 export function successorOf ({ own, members, witnesses, askedAt, declined }: Evidence): Successor | undefined {
   const fellows = witnesses.filter(({ facts }) => facts.clusterId === own)
-  const claimants = witnesses.filter(({ facts }) => facts.absorbed.includes(own))
+  const claimants = witnesses.filter(({ facts }) => claimsGroup(facts, own))
   const retired = fellows.find(({ facts, settled }) => settled && facts.retired !== undefined)?.facts.retired
   if (retired !== undefined) {
     const winner = claimants.find(({ facts }) => facts.clusterId === retired) ??
@@ -40,12 +44,10 @@ export function successorOf ({ own, members, witnesses, askedAt, declined }: Evi
   if (works) return undefined
 
   // Several groups can have the claim, because any copy can be recovered. The one that most peers are in comes first.
-  const groups = [...new Set(claimants.map(({ facts }) => facts.clusterId))]
-    .map(clusterId => ({ clusterId, peers: claimants.filter(({ facts }) => facts.clusterId === clusterId) }))
-    .sort((a, b) => b.peers.length - a.peers.length)
+  const groups = byGroup(claimants).sort((a, b) => b.peers.length - a.peers.length)
   const areMost = (peers: readonly Witness[]): boolean => 2 * peers.filter(({ peer }) => members.includes(peer)).length > members.length
   // After a merge, the members that have moved no longer say that their group has retired.
-  const merged = groups.find(({ peers }) => areMost(peers.filter(({ facts }) => facts.replaced?.includes(own) !== true)))
+  const merged = groups.find(({ peers }) => areMost(peers.filter(({ facts }) => relationOf(knownById(own), facts) === 'absorber')))
   if (merged !== undefined) return { clusterId: merged.clusterId, isCertain: true }
   const opposed = declinedGroups(own, witnesses)
   // An operator can still choose a group that was declined, and move the members there.
@@ -58,11 +60,15 @@ export function successorOf ({ own, members, witnesses, askedAt, declined }: Evi
 /** Returns the claimants to which the group `own` never gives way, because a member says that it has declined them or has gone on. */
 export function declinedGroups (own: string, witnesses: readonly Witness[]): string[] {
   const fellows = witnesses.filter(({ facts }) => facts.clusterId === own)
-  const claimants = witnesses.filter(({ facts }) => facts.absorbed.includes(own))
-  return [...new Set(claimants.map(({ facts }) => facts.clusterId))].filter(clusterId => fellows.some(({ facts, uptime }) => {
-    const peers = claimants.filter(claimant => claimant.facts.clusterId === clusterId)
+  const groups = byGroup(witnesses.filter(({ facts }) => claimsGroup(facts, own)))
+  return groups.filter(({ clusterId, peers }) => fellows.some(({ facts, uptime }) => {
     return facts.declines.includes(clusterId) || (uptime !== undefined && hasGoneOn(facts, uptime, peers))
-  }))
+  })).map(({ clusterId }) => clusterId)
+}
+
+function byGroup (witnesses: readonly Witness[]): Array<{ clusterId: string, peers: Witness[] }> {
+  const ids = [...new Set(witnesses.map(({ facts }) => facts.clusterId))]
+  return ids.map(clusterId => ({ clusterId, peers: witnesses.filter(({ facts }) => facts.clusterId === clusterId) }))
 }
 
 function hasLeader ({ hasLeader, uptime }: Witness, askedAt: number): boolean {

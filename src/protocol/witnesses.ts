@@ -7,9 +7,9 @@ import { decodeUptime, MAX_ROUND_TRIP_MS } from './uptime-codec.js'
 import type { CommandPort } from './requests.js'
 import type { Clock } from '../base/async/clock.js'
 import type { KeyRing } from '../crypto/index.js'
-import type { Proven, Witness } from '../lineage/facts.js'
+import type { GroupFacts, Proven, Witness } from '../lineage/facts.js'
 import type { Span } from '../lineage/uptime.js'
-import type { GroupFacts, RequestBody, Response } from '../wire/index.js'
+import type { GroupFacts as GroupFactsMessage, RequestBody, Response } from '../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
 
 const TIMEOUT_MS = 3_000
@@ -73,16 +73,20 @@ export class Witnesses {
 /** Converts a past wall time to the monotonic clock. A time in the future becomes the present, because a wall clock is wrong. */
 export const monotonicTime = (clock: Clock, wallTime: number): number => clock.now() - Math.max(0, clock.wall() - wallTime)
 
-/** `made`: the time from the request to the response. */
-function witnessOf (peer: string, message: GroupFacts, made: Span, clock: Clock): Witness {
-  const { clusterId, configurationIndex, settled, voters, hasLeader, majorities, willingness, provisional, rules } = message
-  const { accepts, declines, absorbed, replaced, retired, ancestors } = message
+/** Returns the facts in a peer's response. */
+export function factsIn (message: GroupFactsMessage): GroupFacts {
+  const { clusterId, willingness, provisional, rules, accepts, declines, absorbed, replaced, retired, ancestors } = message
   const merge = { accepts, declines, absorbed, replaced, ancestors, ...(retired === undefined ? {} : { retired }) }
-  const facts = { ...merge, clusterId: hex(clusterId), provisional, willingness: WILLINGNESS[willingness] ?? 'never', rules }
+  return { ...merge, clusterId: hex(clusterId), provisional, willingness: WILLINGNESS[willingness] ?? 'never', rules }
+}
+
+/** `made`: the time from the request to the response. */
+function witnessOf (peer: string, message: GroupFactsMessage, made: Span, clock: Clock): Witness {
+  const { configurationIndex, settled, voters, hasLeader, majorities } = message
   const uptime = message.uptime && decodeUptime(message.uptime, made)
   const recovery = message.recovery && { ...message.recovery, at: uptime?.recoveredAt }
   // A time in the future shows a wrong clock. It counts as unknown, or the old group would seem to have done nothing since.
   const lastEntries = message.lastEntries.filter(({ time }) => time <= clock.wall())
     .map(({ clusterId, time }) => ({ clusterId, at: monotonicTime(clock, time) }))
-  return { peer, configurationIndex, settled, voters, facts, hasLeader, majorities, uptime, recovery, lastEntries }
+  return { peer, configurationIndex, settled, voters, facts: factsIn(message), hasLeader, majorities, uptime, recovery, lastEntries }
 }

@@ -1,12 +1,31 @@
 import { describe, expect, it } from 'vitest'
-import { afterCancel, noMerge, prove } from '../../src/lineage/facts.js'
-import { factsAfterImport, loserOf, nextMergeFacts, nextStep } from '../../src/lineage/relation.js'
+import { afterCancel, factsAfterImport, joinAncestors, knownById, noMerge, prove } from '../../src/lineage/facts.js'
+import { loserOf, nextMergeFacts, nextStep, relationOf } from '../../src/lineage/relation.js'
 import { groupAtWork } from '../../src/lineage/recovery.js'
-import { joinAncestors } from '../../src/lineage/facts.js'
 import type { GroupFacts, Witness } from '../../src/lineage/facts.js'
+import type { Relation, Step } from '../../src/lineage/relation.js'
 
 const group = (clusterId: string, more: Partial<GroupFacts> = {}): GroupFacts => ({ clusterId, provisional: true, willingness: 'provisional', rules: '', ...noMerge, ...more })
 const established = (clusterId: string, more: Partial<GroupFacts> = {}): GroupFacts => group(clusterId, { provisional: false, ...more })
+
+describe('the relation of another group', () => {
+  it.each<[Relation, Step, Partial<GroupFacts>, Partial<GroupFacts>]>([
+    ['replacer', 'move', {}, { absorbed: ['a'], replaced: ['a'] }],
+    ['absorber', 'move', { retired: 'b' }, { absorbed: ['a'] }],
+    ['absorbed', 'none', { absorbed: ['b'] }, { retired: 'a' }],
+    ['retired-here', 'import', { accepts: ['b'], ancestors: ['x'] }, { retired: 'a', ancestors: ['x'] }],
+    ['retired-elsewhere', 'withdraw', { accepts: ['b'] }, { retired: 'c' }],
+    ['relative', 'apart', { ancestors: ['x'] }, { ancestors: ['x'] }],
+    ['loser', 'accept', {}, {}],
+    ['winner', 'retire', {}, { provisional: false, accepts: ['a'] }],
+    ['stranger', 'none', { provisional: false }, { provisional: false }]
+  ])('is %s, and the step is %s', (relation, step, own, other) => {
+    expect(relationOf(group('a', own), group('b', other))).toBe(relation)
+    expect(nextStep(group('a', own), group('b', other))).toBe(step)
+    // A client knows only the id of its group, and must recognize the same claims as a member.
+    expect(nextStep(knownById('a'), group('b', other)) === 'move').toBe(step === 'move')
+  })
+})
 
 describe('the group that retires in a merge', () => {
   it('is the provisional one, or the one with the higher cluster id if both are provisional', () => {
@@ -206,7 +225,8 @@ describe('a merge, with every order of steps, crashes and outdated views', () =>
     const chain = [group('a'), group('b', { absorbed: ['c'] })]
     const accepted = { ...chain[0], ...nextMergeFacts(chain[0], chain[1]) }
     const retired = { ...chain[1], ...nextMergeFacts(chain[1], accepted) }
-    expect(factsAfterImport(accepted, retired)?.absorbed).toEqual(['c', 'b'])
+    expect(nextStep(accepted, retired)).toBe('import')
+    expect(factsAfterImport(accepted, retired).absorbed).toEqual(['c', 'b'])
   })
 })
 

@@ -3,7 +3,7 @@ import type { Mutant } from './mutant.js'
 
 /** The rules between groups as 0.3.0 had them. */
 export const groups: readonly Mutant[] = [
-  ...inFile('src/node/merge/recovery-claims.ts', [
+  ...inFile('src/lineage/claims.ts', [
     {
       name: 'gone-on-gives-way',
       bug: 'A group that was down during a recovery gives way to it, however long it has worked since',

@@ -3,25 +3,27 @@ import { Repeater } from '../../base/async/repeater.js'
 import { MembershipError } from '../../errors.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { hex } from '../../base/bytes.js'
-import { factsAfterImport, factsAfterOutliving, factsAfterYielding, nextMergeFacts, nextStep } from '../../lineage/relation.js'
-import { ancestorsOf, noMerge, WILLINGNESS, withoutAncestors } from '../../lineage/facts.js'
+import { nextMergeFacts, nextStep } from '../../lineage/relation.js'
+import { afterDecline, afterRetire, ancestorsOf, factsAfterImport, noMerge, WILLINGNESS, withoutAncestors } from '../../lineage/facts.js'
+import { emptyRecord, isRemoved } from '../../formation/index.js'
+import { respondToClaim } from '../../lineage/claims.js'
 import { adoptQuota, importState, raiseRevision } from './importer.js'
 import { OtherGroupReader } from './other-group-reader.js'
-import { RecoveryClaims } from './recovery-claims.js'
 import { policyOf } from '../../access/policy-edits.js'
 import { digestOfRules, encodePolicy, setRole } from '../../access/policy.js'
-import { peerPart } from '../../protocol/group-view.js'
+import { allMembers, peerPart } from '../../protocol/group-view.js'
 import { Witnesses } from '../../protocol/witnesses.js'
 import { LazySet } from '../../base/memory/lazy-collections.js'
 import type { ImporterPorts } from './importer.js'
 import type { EditPolicy } from '../leader/leader-edits.js'
 import type { WitnessesInit } from '../../protocol/witnesses.js'
-import type { ClaimResponse, RecoveryClaimsInit } from './recovery-claims.js'
+import type { Member } from '../../lineage/claims.js'
 import type { GroupUptime } from './group-uptime.js'
 import type { Access } from '../../access/access.js'
+import type { OtherGroup } from '../../api/api.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { GroupHandle } from '../../engine/index.js'
-import type { GroupFacts, MergeFacts, Proven, Willingness } from '../../lineage/facts.js'
+import type { GroupFacts, MergeFacts, Proven, Willingness, Witness } from '../../lineage/facts.js'
 import type { Step } from '../../lineage/relation.js'
 import type { KvRow } from '../../machine/kv/commands/kv-types.js'
 import type { Configuration } from '../../raft/types.js'
@@ -32,7 +34,11 @@ const LOOK_MS = 1_000
 /** Bounded, because an attacker can generate any number of cluster ids. */
 const MAX_REPORTED = 16
 
-export interface MergerInit extends Omit<WitnessesInit, 'self'>, RecoveryClaimsInit {
+export interface MergerInit extends Omit<WitnessesInit, 'self'>, Pick<Member, 'chosen' | 'isLeading' | 'self'> {
+  /** The other groups in sight. */
+  readonly otherGroups: () => readonly OtherGroup[]
+  /** Peers that may host the namespace, in any group. */
+  readonly candidates: () => readonly string[]
   readonly options: Pick<ResolvedJoinOptions, 'keys' | 'machine' | 'onSplit'>
   readonly access: Pick<Access, 'checkJoin' | 'holdsAll'>
   /** The group of this node. Undefined while it is not open. */
@@ -56,8 +62,8 @@ export interface MergerInit extends Omit<WitnessesInit, 'self'>, RecoveryClaimsI
 }
 
 /**
- * Makes one group of two that have the same name, by the rules in src/lineage/. Every member looks at the other groups while any
- * are in sight. The leader commits what its group does next. Each member moves by itself once the other group has the state of its group.
+ * Makes one group of two that have the same name, by the rules in src/lineage/. Every member looks at the other groups while any are in
+ * sight. The leader commits what its group does next. Each member moves by itself once the other group has the state of its group.
  *
  * Nothing is stored here, and no peer can ask for anything: a member acts on what a majority of the other group's voters has committed.
  */
@@ -65,7 +71,7 @@ export class Merger {
   readonly #repeater: Repeater
   readonly #witnesses: Witnesses
   readonly #reader: OtherGroupReader
-  readonly #claims: RecoveryClaims
+  readonly #declined = new LazySet<string>()
   /** Cluster ids of the other groups that had a proven majority at the last look, and had not retired. */
   #majorities: string[] = []
   readonly #reported = new LazySet<string>()
@@ -77,7 +83,6 @@ export class Merger {
     }
     this.#witnesses = new Witnesses(init)
     this.#reader = new OtherGroupReader(this.#witnesses)
-    this.#claims = new RecoveryClaims(init, this.#witnesses)
     this.#repeater = new Repeater(clock, async ({ signal }) => await this.#examineOthers(signal), onError, LOOK_MS)
   }
 
@@ -184,29 +189,55 @@ export class Merger {
     this.#report(step, clusterId)
     if (step === 'import') await this.#import(group, other, signal)
     const readers = step === 'retire' ? other.voters.filter(peer => !this.init.access.holdsAll(peer, 'read')) : []
-    await this.#commit(group, readers, own => {
-      if (step === 'import') return factsAfterImport(own, other.facts)
-      return nextStep(own, other.facts) === step ? nextMergeFacts(own, other.facts) : undefined
-    })
+    const factsAfter = step === 'import' ? factsAfterImport : nextMergeFacts
+    await this.#commit(group, readers, own => nextStep(own, other.facts) === step ? factsAfter(own, other.facts) : undefined)
   }
 
   /** The other group says that it has the state of this one, from a merge or from a recovery. */
   async #considerMove (group: GroupHandle, other: Proven, signal: AbortSignal): Promise<void> {
-    const { clusterId, replaced } = other.facts
-    const isClaim = replaced?.includes(hex(group.clusterId)) === true
-    const { step, why }: ClaimResponse = isClaim ? await this.#claims.respond(group, other, signal) : { step: 'unproven' }
-    if (step === 'decline') await this.#commit(group, [], own => factsAfterOutliving(own, clusterId))
+    const { clusterId } = other.facts
+    const { step, why } = await respondToClaim(this.#asMember(group, signal), other)
+    if (step === 'decline') await this.#commit(group, [], own => afterDecline(own, clusterId))
     if (step === 'retire') {
-      await this.#commit(group, [], own => factsAfterYielding(own, clusterId))
+      await this.#commit(group, [], own => afterRetire(own, clusterId))
       this.#repeater.kick()
     }
-    const moves = step === 'move' || (step === 'unproven' && await this.#hasRetired(group, clusterId, signal))
-    if (!moves) {
+    if (step !== 'move') {
       if (why !== undefined) this.#report('none', clusterId, why)
       return
     }
-    this.#report('move', clusterId, step === 'move' ? why : undefined)
+    this.#report('move', clusterId, why)
     if (this.init.group() === group) this.init.onAbsorbed(fromString(clusterId, 'base16'))
+  }
+
+  #asMember (group: GroupHandle, signal: AbortSignal): Member {
+    const { self, chosen, options, isLeading, uptime, access } = this.init
+    return {
+      self, chosen, isLeading, uptime,
+      declined: this.#declined,
+      hasKey: options.keys !== undefined,
+      status: () => group.status(),
+      factsOf: configuration => this.#factsOf(group, configuration),
+      askFellows: async () => await this.#askFellows(group, signal),
+      ask: async peers => await this.#witnesses.ask(peers, signal),
+      hasMajority: async peers => await this.#witnesses.prove(hex(group.clusterId), peers, signal) !== undefined,
+      admits: async peer => {
+        if (isRemoved(policyOf(group.status().configuration).record ?? emptyRecord, peer)) return false
+        return await access.checkJoin({ peer, voter: true, addresses: [] }, signal).then(() => true, () => {
+          signal.throwIfAborted()
+          return false
+        })
+      }
+    }
+  }
+
+  async #askFellows (group: GroupHandle, signal: AbortSignal): Promise<Witness[]> {
+    const { self, candidates, otherGroups } = this.init
+    const { leader, configuration } = group.status()
+    const strangers = new Set([self, ...otherGroups().flatMap(({ peers }) => peers)])
+    const peers = new Set(configuration.voters.length === 0 ? candidates() : [leader ?? [], allMembers(configuration)].flat().map(peerPart))
+    const witnesses = await this.#witnesses.ask([...peers].filter(peer => !strangers.has(peer)), signal)
+    return witnesses.filter(({ facts }) => facts.clusterId === hex(group.clusterId))
   }
 
   /**
@@ -234,19 +265,6 @@ export class Merger {
       this.#report('none', facts.clusterId, `it does not pass the admission rules of this group: ${(error as Error).message}`)
       return false
     }
-  }
-
-  /**
-   * Whether this group really has retired. Its own log says so, unless this member was away at that time. In that case, a majority of the
-   * voters that it knows must be in another group by now. A member that was never let in knows no voters, and has nothing to lose.
-   */
-  async #hasRetired (group: GroupHandle, winner: string, signal: AbortSignal): Promise<boolean> {
-    const { configuration } = group.status()
-    if (this.#factsOf(group, configuration).retired !== undefined || configuration.voters.length === 0) return true
-    const voters = configuration.voters.map(peerPart).filter(peer => peer !== this.init.self)
-    const witnesses = await this.#witnesses.ask(voters, signal)
-    const gone = witnesses.filter(({ facts }) => facts.clusterId === winner || facts.retired !== undefined)
-    return gone.length * 2 > configuration.voters.length
   }
 
   async #import (group: GroupHandle, other: Proven, signal: AbortSignal): Promise<void> {
