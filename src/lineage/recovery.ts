@@ -54,9 +54,10 @@ export function hasGoneOn ({ clusterId, absorbed }: Absorber, uptime: Uptime, cl
 
 /**
  * Returns the cluster id of a group that makes the recovery of `clusterId` needless: that group itself if it has not retired, or one that
- * has absorbed or replaced it. Undefined if the witnesses prove neither.
+ * has absorbed or replaced it, and is not among those that it has `declined`. Undefined if the witnesses prove neither.
  */
-export function groupAtWork (clusterId: string, witnesses: readonly Witness[]): string | undefined {
+export function groupAtWork (clusterId: string, heard: readonly Witness[], declined: readonly string[] = []): string | undefined {
+  const witnesses = heard.filter(({ facts }) => !declined.includes(facts.clusterId))
   const groups = [...new Set(witnesses.map(({ facts }) => facts.clusterId))].flatMap(id => prove(id, witnesses)?.facts ?? [])
   const working = groups.filter(({ retired }) => retired === undefined)
   return (working.find(group => group.clusterId === clusterId) ?? working.find(({ absorbed }) => absorbed.includes(clusterId)))?.clusterId

@@ -73,7 +73,7 @@ async function findGroupAtWork (namespace: string, mark: RecoveryMark, ports: Re
       const known = [...new Set([...mark.members, ...named, ...peers.candidates.candidates()])].slice(0, MAX_ASKED)
       asking.push(Promise.allSettled(known.filter(peer => !pending.has(peer)).map(ask)))
       await pause(clock, ROUND_MS, signal)
-      const working = groupAtWork(mark.from, [...answers.values()].filter(({ facts }) => !mark.declined.includes(facts.clusterId)))
+      const working = groupAtWork(mark.from, [...answers.values()], mark.declined)
       if (working !== undefined) return working
     }
     return undefined
