@@ -177,6 +177,8 @@ export function prove (clusterId: string, witnesses: readonly Witness[]): Proven
     const { configurationIndex, voters, facts } = witness
     const agreeing = witnesses.filter(other => other.settled && other.facts.clusterId === clusterId &&
       other.configurationIndex === configurationIndex && voters.includes(other.peer))
+    // The result has the facts of this witness, so it must be one of the majority.
+    if (!agreeing.includes(witness)) continue
     const isMajority = new Set(agreeing.map(({ peer }) => peer)).size * 2 > voters.length
     if (!isMajority || !agreeing.every(other => committedText(other) === committedText(witness))) continue
     // The leader's option decides, but it is not certain who leads. So the least willing voter counts.

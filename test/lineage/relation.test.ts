@@ -73,6 +73,14 @@ describe('the proof of the committed state of a group', () => {
     expect(prove('b', [says('p'), says('q')])).toBeUndefined()
   })
 
+  it.each<[string, Witness]>([
+    ['a voter that is in another group by now', says('r', { facts: group('b') })],
+    ['a peer that is no voter', says('stranger', { facts: group('a', { rules: 'others' }) })],
+    ['a voter whose configuration is not committed', says('r', { settled: false, facts: group('a', { rules: 'others' }) })]
+  ])('takes no fact from %s, although it responds first and reports the same configuration', (_, first) => {
+    expect(prove('a', [first, says('p'), says('q')])?.facts).toMatchObject({ clusterId: 'a', rules: group('a').rules })
+  })
+
   it('ignores an outdated report of a leader if the majority has a newer configuration', () => {
     const newer: Partial<Witness> = { configurationIndex: 9, voters: ['q', 'r', 's'], facts: group('a', { accepts: ['x'] }) }
     expect(prove('a', [says('p'), says('q', newer), says('r', newer)])?.configurationIndex).toBe(9)
