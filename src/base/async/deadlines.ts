@@ -99,16 +99,22 @@ export class Deadlines {
   }
 }
 
-/**
- * Settles like `promise`, but rejects if `ms` pass or `signal` aborts first. The work behind the promise is not stopped. `late` returns the
- * error for the deadline, and `aborted` the one for an aborted signal, which by default is its reason.
- */
-export function bounded<T> (
-  promise: Promise<T>,
-  limits: { deadlines: Deadlines, ms: number, signal?: AbortSignal, late: () => Error, aborted?: (reason: unknown) => unknown }
-): Promise<T> {
+export interface Bounds {
+  readonly deadlines: Deadlines
+  readonly ms: number
+  readonly signal?: AbortSignal
+  /** Returns the error for the deadline. Without it, the wait resolves with undefined. */
+  readonly late?: () => Error
+  /** Returns the error for an aborted signal. Default: its reason. */
+  readonly aborted?: (reason: unknown) => unknown
+}
+
+/** Settles like `promise`, unless `ms` pass or `signal` aborts first. The work behind the promise is not stopped. */
+export function bounded<T> (promise: Promise<T>, limits: Bounds & Required<Pick<Bounds, 'late'>>): Promise<T>
+export function bounded<T> (promise: Promise<T>, limits: Bounds): Promise<T | undefined>
+export function bounded<T> (promise: Promise<T>, limits: Bounds): Promise<T | undefined> {
   const { signal } = limits
-  return new Promise<T>((resolve, reject) => {
+  return new Promise((resolve, reject) => {
     const end = (): void => {
       deadline.cancel()
       signal?.removeEventListener('abort', onAbort)
@@ -119,7 +125,8 @@ export function bounded<T> (
     }
     const deadline = limits.deadlines.add(limits.ms, () => {
       end()
-      reject(limits.late())
+      if (limits.late === undefined) resolve(undefined)
+      else reject(limits.late())
     })
     promise.then(value => { end(); resolve(value) }, (error: Error) => { end(); reject(error) })
     if (signal === undefined) return
@@ -127,19 +134,3 @@ export function bounded<T> (
     else signal.addEventListener('abort', onAbort)
   })
 }
-
-/** Waits for `promise`, but not longer than `ms`. Resolves with whether it has resolved by then. Rejects like {@link bounded}. */
-export async function resolvesWithin (
-  promise: Promise<unknown>, { deadlines, ms, signal }: { deadlines: Deadlines, ms: number, signal?: AbortSignal }
-): Promise<boolean> {
-  try {
-    await bounded(promise, { deadlines, ms, signal, late: elapsed })
-    return true
-  } catch (error) {
-    if (error instanceof Elapsed) return false
-    throw error
-  }
-}
-
-class Elapsed extends Error {}
-const elapsed = (): Error => new Elapsed()

@@ -1,6 +1,6 @@
 import { BusyError, InvalidArgumentError, NoLeaderError, UnavailableError } from '../../errors.js'
 import { checkInteger } from '../../base/arguments.js'
-import { resolvesWithin } from '../../base/async/deadlines.js'
+import { bounded } from '../../base/async/deadlines.js'
 import { MAX_PAGE, PAGE } from '../../handle/kv-operations.js'
 import { LeaseRights } from '../../access/lease-rights.js'
 import { checkAnyTopic, checkKey, checkValue } from '../../api/kv-limits.js'
@@ -327,7 +327,7 @@ export class MemberQueries {
         const isPart = page.next.revision > position.revision && page.next.revision <= kv.revision
         position = page.next
         if (isPart) continue
-        await resolvesWithin(wait.changed, { deadlines: this.init.node.deadlines, ms: left, signal: options.signal ?? sender?.signal })
+        await bounded(wait.changed, { deadlines: this.init.node.deadlines, ms: left, signal: options.signal ?? sender?.signal })
         // The wait has seen every change, so the watch can go on from here even if history up to here is compacted meanwhile.
         if (wait.quietBefore() > position.revision) position = { revision: wait.quietBefore(), skip: 0 }
       } finally {

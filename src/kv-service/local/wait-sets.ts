@@ -1,4 +1,4 @@
-import { resolvesWithin } from '../../base/async/deadlines.js'
+import { bounded } from '../../base/async/deadlines.js'
 import { defer } from '../../base/async/deferred.js'
 import { BusyError, InvalidArgumentError, isError, NotAuthorizedError } from '../../errors.js'
 import { failureOf, responseBytes } from '../../wire/index.js'
@@ -186,7 +186,7 @@ class WaitSet {
       }
       const left = endsAt - clock.now()
       if (answers.length > 0 || left <= 0 || source.needsMark === true) break
-      if (!hasWork()) await resolvesWithin(woken.promise, { deadlines, ms: left, signal })
+      if (!hasWork()) await bounded(woken.promise, { deadlines, ms: left, signal })
     }
     return answers
   }

@@ -3,7 +3,7 @@ import {
   ClosedError, EncryptionKeyError, ForeignClusterError, MembershipError, NoLeaderError, NotLeaderError, UnavailableError
 } from '../../errors.js'
 import { hex } from '../../base/bytes.js'
-import { resolvesWithin } from '../../base/async/deadlines.js'
+import { bounded } from '../../base/async/deadlines.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { deletedError } from '../../protocol/deletion.js'
 import { isMember } from '../../protocol/group-view.js'
@@ -256,7 +256,7 @@ export class MemberState {
       this.#waiting.add(wake)
       try {
         if (left === Infinity && everyMs === undefined && signal === undefined) await changed
-        else await resolvesWithin(changed, { deadlines, ms: Math.min(left, everyMs ?? Infinity, 1e9), signal })
+        else await bounded(changed, { deadlines, ms: Math.min(left, everyMs ?? Infinity, 1e9), signal })
       } finally {
         this.#waiting.delete(wake)
       }

@@ -5,7 +5,7 @@ import { logFailure, logInfo, rareLog } from '../../base/log.js'
 import { GREETING_MS } from '../../formation/index.js'
 import { damageIn, openGroupStorage, preloadGroup } from '../../storage/index.js'
 import { incarnationOf, peerIdOf } from '../../wire/index.js'
-import { resolvesWithin } from '../../base/async/deadlines.js'
+import { bounded } from '../../base/async/deadlines.js'
 import { LinkedSignal, timeLimit } from '../../base/async/signals.js'
 import { Access } from '../../access/access.js'
 import { editAsLeader } from '../leader/leader-edits.js'
@@ -297,7 +297,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     })
     if (!isNew) return
     // If peers refuse this node later, the handle fails instead.
-    await resolvesWithin(this.formation.greeted, { deadlines: this.node.deadlines, ms: GREETING_MS, signal: options.signal })
+    await bounded(this.formation.greeted, { deadlines: this.node.deadlines, ms: GREETING_MS, signal: options.signal })
   }
 
   /** Loads the storage, and the group if this node has one. */

@@ -1,4 +1,4 @@
-import { resolvesWithin } from '../../base/async/deadlines.js'
+import { bounded } from '../../base/async/deadlines.js'
 import type { Deadlines } from '../../base/async/deadlines.js'
 
 /** The part of a namespace that {@link closeNamespaces} uses. */
@@ -20,6 +20,6 @@ export async function closeNamespaces (all: readonly Closable[], deadlines: Dead
   const left = [...all.filter(({ leading }) => leading), ...all.filter(({ leading }) => !leading)].values()
   const close = async (host: Closable): Promise<void> => { await host.stop().catch(onError) }
   const inPortions = Promise.all(Array.from({ length: AT_ONCE }, async () => { for (const host of left) await close(host) }))
-  await resolvesWithin(inPortions, { deadlines, ms: PATIENCE_MS })
+  await bounded(inPortions, { deadlines, ms: PATIENCE_MS })
   await Promise.all([inPortions, ...[...left].map(close)])
 }

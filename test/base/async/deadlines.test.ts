@@ -68,6 +68,13 @@ describe('bounded', () => {
     await seen
   })
 
+  it('resolves with undefined after its time if it has no error for that', async () => {
+    const { clock, deadlines } = setup()
+    const result = bounded(new Promise(() => {}), { deadlines, ms: 10 })
+    await clock.advance(100)
+    await expect(result).resolves.toBeUndefined()
+  })
+
   it('rejects when the signal aborts, and leaves no listener', async () => {
     const { deadlines } = setup()
     const controller = new AbortController()

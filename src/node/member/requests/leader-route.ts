@@ -2,7 +2,7 @@ import {
   ClosedError, ForeignClusterError, NoLeaderError, NotLeaderError, UnavailableError, UnknownNamespaceError
 } from '../../../errors.js'
 import { peerIdOf, RequestLostError } from '../../../wire/index.js'
-import { resolvesWithin } from '../../../base/async/deadlines.js'
+import { bounded } from '../../../base/async/deadlines.js'
 import { allMembers, peerPart } from '../../../protocol/group-view.js'
 import { peerTimeout, requireField } from '../../../protocol/requests.js'
 import { CutOffError } from '../../../protocol/retry.js'
@@ -114,7 +114,7 @@ export class LeaderRoute {
   async whenWritesAnswered (ms: number): Promise<void> {
     if (this.#writes === 0 || ms <= 0) return
     const answered = new Promise<void>(resolve => { this.#onWritesAnswered = resolve })
-    await resolvesWithin(answered, { deadlines: this.init.node.deadlines, ms })
+    await bounded(answered, { deadlines: this.init.node.deadlines, ms })
   }
 
   /** Raft follows this leader now, or none. */
@@ -176,11 +176,12 @@ export class LeaderRoute {
   }
 
   /** Resolves as `response` does. Rejects with CutOffError once this member is cut off, because the response may then never come. */
-  async whileHeard<T> (response: Promise<T>, { ms, signal, late, check }: WaitLimits): Promise<T> {
+  async whileHeard<T extends object | number> (response: Promise<T>, { ms, signal, late, check }: WaitLimits): Promise<T> {
     const { clock, deadlines } = this.init.node
     const endsAt = clock.now() + ms
     for (;;) {
-      if (await resolvesWithin(response, { deadlines, ms: Math.min(endsAt - clock.now(), this.#graceMs), signal })) return await response
+      const result = await bounded(response, { deadlines, ms: Math.min(endsAt - clock.now(), this.#graceMs), signal })
+      if (result !== undefined) return result
       this.check()
       if (clock.now() >= endsAt) throw late()
       check?.()
