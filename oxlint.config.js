@@ -21,6 +21,11 @@ const anyRealm = [
   { selector: 'CallExpression[callee.name="structuredClone"]', message: 'Under Jest, its result is of another realm. Use copyData of base/realms.ts.' }
 ]
 
+const timeoutSignal = {
+  selector: 'MemberExpression[object.name="AbortSignal"][property.name="timeout"]',
+  message: 'This ignores the Clock. base/async/signals.ts lists the ways to limit a wait.'
+}
+
 /**
  * A pure module has no clock, chance, timer or promise: it must run the same, to the last byte, from the same inputs.
  * @type {import('oxlint').OxlintOverride['rules']}
@@ -114,7 +119,7 @@ export default defineConfig({
     },
     {
       files: ['src/**/*.ts'],
-      rules: { 'eslint-js/max-len': ['error', { code: 140, ignoreUrls: true }], 'eslint-js/no-restricted-syntax': ['error', privateNames, ...anyRealm] }
+      rules: { 'eslint-js/max-len': ['error', { code: 140, ignoreUrls: true }], 'eslint-js/no-restricted-syntax': ['error', privateNames, timeoutSignal, ...anyRealm] }
     },
     { files: ['src/**'], rules: { 'raftmesh/one-way-imports': 'error' } },
     { files: ['src/raft/**/*.ts', 'src/formation/pure/**/*.ts', 'src/pool/planne*.ts', 'src/machine/kv/{rules,commands,definitions}/*.ts'], rules: pure }

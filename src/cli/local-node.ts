@@ -2,8 +2,7 @@ import { connect } from 'node:net'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { raceSignal } from 'race-signal'
 import { systemClock } from '../base/async/clock.js'
-import { Deadlines } from '../base/async/deadlines.js'
-import { LinkedSignal, timeLimit } from '../base/async/signals.js'
+import { Deadlines, LinkedSignal, timeLimit } from '../base/async/signals.js'
 import { ClosedError, InvalidArgumentError, UnavailableError, UnknownNamespaceError } from '../errors.js'
 import { controlPath } from '../node/service/control-address.js'
 import { storeDirectory } from '../storage/directory/store-directory.js'
@@ -73,7 +72,7 @@ export class LocalNode implements ReachedNode, CommandPort {
     const guest = this.#guest = await startNode({ signal, logger: commandLogger() })
     const { addresses } = this.greeting
     try {
-      const limit = AbortSignal.any([signal, timeLimit(systemClock, timeoutMs)])
+      const limit = timeLimit(systemClock, timeoutMs, signal)
       await guest.raft.dial(this.peerId, { addresses: addresses.map(address => multiaddr(address)), signal: limit })
     } catch (cause) {
       throw new UnavailableError(`The node on ${this.dataDir} does not respond at ${addresses.join(', ')}: use --peer`, { cause })

@@ -50,7 +50,7 @@ export class RemoteNode implements ReachedNode {
     // Without a data directory and listening addresses, this node leaves no traces.
     const node = await startNode({ signal, logger: commandLogger() })
     try {
-      const limit = AbortSignal.any([signal, timeLimit(systemClock, timeoutMs)])
+      const limit = timeLimit(systemClock, timeoutMs, signal)
       const bare = addresses.filter(address => namedPeer(address) === undefined)
       return new RemoteNode(node, await withPeerIds(node, addresses, limit), operatorToken, bare, parsed)
     } catch (error) {
@@ -87,7 +87,7 @@ export class RemoteNode implements ReachedNode {
   readonly ask: ReachedNode['ask'] = async (body, { timeoutMs, signal }) => {
     // The request needs no key, but a relay may.
     if (isCircuit(this.peers[0] as Multiaddr)) this.node.relays.addKeys(await keyRing(this.parsed))
-    const limit = AbortSignal.any([signal, timeLimit(systemClock, timeoutMs)])
+    const limit = timeLimit(systemClock, timeoutMs, signal)
     const stream = await this.node.libp2p.dialProtocol(this.peers[0] as Multiaddr, COMMAND_PROTOCOL, { signal: limit })
     await using connection = requestConnection(stream, this.peerId.toString(), this.node.peerId.toString())
     const { operatorToken } = this
@@ -138,7 +138,7 @@ export class RemoteNode implements ReachedNode {
   }
 
   async #hosts (address: Multiaddr, namespace: string, { encryptionKey, timeoutMs, signal }: ClientInit): Promise<boolean> {
-    const limit = AbortSignal.any([signal, timeLimit(systemClock, Math.min(timeoutMs, CONNECT_MS))])
+    const limit = timeLimit(systemClock, Math.min(timeoutMs, CONNECT_MS), signal)
     const peer = peerOfAddress(address)
     const stream = await this.node.libp2p.dialProtocol(address, COMMAND_PROTOCOL, { signal: limit })
     await using connection = requestConnection(stream, peer.toString(), this.node.peerId.toString())

@@ -11,7 +11,7 @@ import { MAX_PEERS_EXCHANGED } from '../net/peers/peer-exchange.js'
 import { nodeRequest } from '../protocol/requests.js'
 import { MemberTracker } from './member-tracker.js'
 import { SearchSteps } from './search-steps.js'
-import { LinkedSignal, pause, timeLimit } from '../base/async/signals.js'
+import { pause, timeLimit } from '../base/async/signals.js'
 import type { ClientGroup } from './client-group.js'
 import type { ClientRouting } from './client-routing.js'
 import type { PeerFinder } from './client-requests.js'
@@ -139,7 +139,7 @@ export class ClientFinder implements PeerFinder {
     if (peer.equals(this.node.self)) return this.hostsIt()
     const isTrusted = this.group.trusts(peer)
     if (isTrusted && this.#isConnected(peer)) return true
-    const signal = this.#limit(QUERY_MS)
+    const signal = timeLimit(this.node.clock, QUERY_MS, this.#closing.signal)
     await this.#exchange(via, EXCHANGE_MS, signal)
     if (!isTrusted && !this.group.trusts(peer)) return false
     await (this.node.dialer ?? connectionManager).openConnection(peer, { signal })
@@ -231,7 +231,7 @@ export class ClientFinder implements PeerFinder {
     this.#steps.start(address.toString(), async () => {
       try {
         const { components: { connectionManager }, dialer } = this.node
-        const [peer, signal] = [namedPeer(address), this.#limit(STEP_MS)]
+        const [peer, signal] = [namedPeer(address), timeLimit(this.node.clock, STEP_MS, this.#closing.signal)]
         const { remotePeer } = peer === undefined || dialer === undefined
           ? await connectionManager.openConnection(address, { signal })
           : await dialer.openConnection(peer, { signal, addresses: [address] })
@@ -288,7 +288,7 @@ export class ClientFinder implements PeerFinder {
   async #lookUp (): Promise<void> {
     await pause(this.node.clock, HEAD_START_MS, this.#closing.signal)
     if (this.#hasPeer) return
-    const signal = this.#limit(QUERY_MS)
+    const signal = timeLimit(this.node.clock, QUERY_MS, this.#closing.signal)
     let found = 0
     await Promise.all(rendezvousCids(this.namespace, this.keys()).map(async cid => {
       try {
@@ -303,9 +303,6 @@ export class ClientFinder implements PeerFinder {
     }))
     if (found === 0) throw new Error('found no peer')
   }
-
-  /** The signal needs no disposal, because it lets go of `#closing` when its time is over. */
-  #limit (ms: number): AbortSignal { return new LinkedSignal([this.#closing.signal, timeLimit(this.node.clock, ms)]).signal }
 }
 
 /** Returns whether the peer that sent this list has chosen a group, but is no member of it yet. */

@@ -1,5 +1,6 @@
 import { fitAdvice } from '../api/advice.js'
 import { mainAddress } from '../net/peers/describe-node.js'
+import { timeLimit } from '../base/async/signals.js'
 import type { GatewayNode } from './options.js'
 import type { GroupEvent, ServedNamespaces } from './served-namespaces.js'
 import type { Client, Cluster, ClusterStats, DiskStats, QuotaStatus } from '../api/api.js'
@@ -143,7 +144,7 @@ export class MeshView {
       const first = known.asked !== undefined && now - known.asked.last < UNUSED_MS ? known.asked.first : now
       const asking = known = { ...known, asked: { first, last: now }, isPending: true }
       this.#known.set(key, asking)
-      this.#clientOf(namespace).stats({ member: peer, signal: AbortSignal.timeout(SILENT_MS) }).then(
+      this.#clientOf(namespace).stats({ member: peer, signal: timeLimit(this.clock, SILENT_MS) }).then(
         stats => { this.#known.set(key, { stats, at: this.clock.now(), isPending: false }) },
         () => { this.#known.set(key, { ...asking, isPending: false }) })
     }

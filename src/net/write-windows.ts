@@ -1,8 +1,8 @@
-import { bounded } from '../base/async/deadlines.js'
+import { bounded } from '../base/async/signals.js'
 import { RecentAmount } from '../base/recent-amount.js'
 import { BusyError } from '../errors.js'
 import { RequestLostError } from '../wire/index.js'
-import type { Deadlines } from '../base/async/deadlines.js'
+import type { Deadlines } from '../base/async/signals.js'
 
 /** Bytes of unanswered writes that keep a leader busy. More would only wait in a queue, where their outcome is unknown to the caller. */
 const WINDOW_BYTES = 4 * 1024 * 1024

@@ -145,7 +145,7 @@ describe('the server side of a command stream', () => {
         for (const id of asked.keys()) expect(answers.filter(answer => answer.id === id).length, `answers to ${id}`).toBeGreaterThanOrEqual(asked.get(id) as number)
       }
       for (const answer of answers) expect(asked.has(answer.id)).toBe(true)
-      await server.close(new AbortController().signal)
+      await server.close()
       expect(ends).toBe(1)
       await clock.advance(2_000)
       expect(clock.pending).toBe(0)

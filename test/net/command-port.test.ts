@@ -1,7 +1,7 @@
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { describe, expect, it, vi } from 'vitest'
-import { Deadlines } from '../../src/base/async/deadlines.js'
+import { Deadlines } from '../../src/base/async/signals.js'
 import { ClosedError, UnavailableError } from '../../src/errors.js'
 import { HandleClosedError } from '../../src/protocol/retry.js'
 import { CommandStreams } from '../../src/net/command-port.js'

@@ -1,3 +1,5 @@
+import { systemClock } from '../../base/async/clock.js'
+import { timeLimit } from '../../base/async/signals.js'
 import { copyOf, utf8Bytes } from '../../base/bytes.js'
 import { BackupError } from '../../errors.js'
 import { hasCode, S3Client, S3Failure } from './s3-client.js'
@@ -68,7 +70,7 @@ export class S3Target implements Target {
       await this.#upload(upload, this.#renewing(upload, partsOf(pieces, partBytes)))
       await check(this.#renewing(upload, this.read(path, options)))
     } catch (error) {
-      await this.#cleanUp({ ...upload, options: { signal: AbortSignal.timeout(CLEANUP_MS) } }, error).catch(() => {
+      await this.#cleanUp({ ...upload, options: { signal: timeLimit(systemClock, CLEANUP_MS) } }, error).catch(() => {
         // The first error says more. The markers stay, so `removeLeftovers` tries again.
       })
       throw error

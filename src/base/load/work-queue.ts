@@ -1,8 +1,8 @@
-import { Deadlines } from '../async/deadlines.js'
+import { Deadlines } from '../async/signals.js'
 import { Fifo } from '../async/fifo.js'
 import { WorkWindow } from './work-window.js'
 import type { Clock, Timer } from '../async/clock.js'
-import type { Deadline } from '../async/deadlines.js'
+import type { Deadline } from '../async/signals.js'
 import type { WindowLimits } from './work-window.js'
 
 /** An amount of work, and the calls and bytes that it consists of. */

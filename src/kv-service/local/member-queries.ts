@@ -1,6 +1,6 @@
 import { BusyError, InvalidArgumentError, NoLeaderError, UnavailableError } from '../../errors.js'
 import { checkInteger } from '../../base/arguments.js'
-import { bounded } from '../../base/async/deadlines.js'
+import { bounded } from '../../base/async/signals.js'
 import { MAX_PAGE, PAGE } from '../../handle/kv-operations.js'
 import { LeaseRights } from '../../access/lease-rights.js'
 import { checkAnyTopic, checkKey, checkValue } from '../../api/kv-limits.js'

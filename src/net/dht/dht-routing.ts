@@ -1,4 +1,4 @@
-import { LinkedSignal, limited } from '../../base/async/signals.js'
+import { limited, LinkedSignal } from '../../base/async/signals.js'
 import { ClosedError, UnavailableError } from '../../errors.js'
 import { splitRouters } from '../../libp2p/content-routers.js'
 import { peerIdOf } from '../../wire/index.js'

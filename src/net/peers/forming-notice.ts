@@ -1,4 +1,4 @@
-import type { Deadline, Deadlines } from '../../base/async/deadlines.js'
+import type { Deadline, Deadlines } from '../../base/async/signals.js'
 
 /** Longest wait for a group that is not reported, in ms. */
 const QUIET_MS = 2_000

@@ -212,8 +212,8 @@ export class PeerDialer implements Dialer {
     const isPending = stored.length > 0 && (isSecond || connectionManager.getDialQueue().some(({ peerId }) => peer.equals(peerId)))
     this.#add(dial, stored, isPending ? [this.#pendingPath()] : [])
     if (race.size > 0 || goal !== 'any' || ended.signal.aborted) return
-    await Promise.race([race.started, pause(this.clock, SEARCH_AFTER_MS, ended.signal)])
-    if (race.size > 0) return
+    await untilSettled(this.clock, SEARCH_AFTER_MS, race.started)
+    if (race.size > 0 || ended.signal.aborted) return
     // With its cache, the DHT answers from the peer store, also if all addresses there have expired.
     const found = peerRouting.findPeer(peer, { signal: ended.signal, useCache: false })
     // As soon as another source names an address, the dial no longer waits for the DHT.

@@ -3,7 +3,7 @@ import {
   ClosedError, EncryptionKeyError, ForeignClusterError, MembershipError, NoLeaderError, NotLeaderError, UnavailableError
 } from '../../errors.js'
 import { hex } from '../../base/bytes.js'
-import { bounded } from '../../base/async/deadlines.js'
+import { bounded } from '../../base/async/signals.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { deletedError } from '../../protocol/deletion.js'
 import { isMember } from '../../protocol/group-view.js'

@@ -1,5 +1,5 @@
-import { bounded } from '../../base/async/deadlines.js'
-import type { Deadlines } from '../../base/async/deadlines.js'
+import { bounded } from '../../base/async/signals.js'
+import type { Deadlines } from '../../base/async/signals.js'
 
 /** The part of a namespace that {@link closeNamespaces} uses. */
 export interface Closable {

@@ -12,7 +12,7 @@ import { Outbox } from './outbox.js'
 import { copyResponseBytes } from './response-bytes.js'
 import { keyName } from '../stream/stream-seal.js'
 import type { FrameSource } from '../stream/framed-stream.js'
-import type { Deadline, Deadlines } from '../../base/async/deadlines.js'
+import type { Deadline, Deadlines } from '../../base/async/signals.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { BoxRefusal, Request, Response, SealedCommands } from './pb/command.js'
 
@@ -138,10 +138,10 @@ export class CommandConnection implements AsyncDisposable {
     })
   }
 
-  async close (signal: AbortSignal = AbortSignal.timeout(1_000)): Promise<void> {
+  async close (): Promise<void> {
     this.#outbox.flush()
     this.#closeReason ??= new ClosedError(`the command stream to ${this.peer} was closed on this side`)
-    await this.#framed.close(signal)
+    await this.#framed.close()
   }
 
   abort (error: Error): void { this.#framed.abort(error) }

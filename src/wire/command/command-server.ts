@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto'
-import { setMaxListeners } from 'node:events'
 import { systemClock } from '../../base/async/clock.js'
 import { BusyError, ClosedError, InvalidArgumentError, MalformedFrameError } from '../../errors.js'
 import { COMMAND_PROTOCOL, namespaceProtocol } from '../protocol-names.js'
@@ -102,9 +101,7 @@ export class CommandServer implements NamespaceService, AsyncDisposable {
       const protocols = [COMMAND_PROTOCOL, ...[...this.#advertised].map(namespaceProtocol)]
       for (const protocol of protocols) await unhandle(this.components.registrar, protocol, this.#log)
     }
-    const signal = AbortSignal.timeout(1_000)
-    setMaxListeners(0, signal)
-    await Promise.all([...this.#streams].map(async s => s.close(signal)))
+    await Promise.all([...this.#streams].map(async s => s.close()))
   }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.close() }

@@ -90,9 +90,9 @@ export class CommandStream {
     this.#framed.send([encodeCommandHello(COMMAND_MAJOR, COMMAND_MINOR, init.salt)])
   }
 
-  async close (signal: AbortSignal): Promise<void> {
+  async close (): Promise<void> {
     this.#outbox.flush()
-    await this.#framed.close(signal)
+    await this.#framed.close()
   }
 
   #onFrame (bytes: Uint8Array): void {
@@ -103,7 +103,7 @@ export class CommandStream {
       } catch (err) {
         if (!(err instanceof ProtocolVersionError)) throw err
         // The peer knows this node's version from the hello that was sent already.
-        void this.#framed.close(AbortSignal.timeout(1_000))
+        void this.#framed.close()
         return
       }
       this.#helloReceived = true

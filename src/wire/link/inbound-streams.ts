@@ -19,7 +19,6 @@ import type { Clock } from '../../base/async/clock.js'
 import type { Connection, Stream } from '@libp2p/interface'
 
 const HELLO_TIMEOUT_MS = 10_000
-const CLOSE_TIMEOUT_MS = 1_000
 
 /** Maximum number of streams that one peer may have open on one protocol. Enough for all lanes and snapshots while they are replaced. */
 export function maxStreamsPerPeer (snapshots: number): number { return 8 + 2 * snapshots }
@@ -214,6 +213,6 @@ export class InboundStreams {
     this.host.counters.refusalsOut++
     this.host.warn(`refuse ${peer}`, `refused a stream of ${peer}: ${message}`)
     framed.send([encodeRefusal(code, message)])
-    void framed.close(AbortSignal.timeout(CLOSE_TIMEOUT_MS))
+    void framed.close()
   }
 }

@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto'
-import { setMaxListeners } from 'node:events'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { MalformedFrameError, UnavailableError, errorFromWire, asError } from '../../errors.js'
 import { systemClock } from '../../base/async/clock.js'
@@ -39,7 +38,6 @@ const MEMBER_TAG = 'raftmesh-member'
 // Higher than the tags of the DHT and others, so that libp2p closes connections to members last when it has too many. Not a keep-alive tag,
 // because links redial by themselves.
 const MEMBER_TAG_VALUE = 100
-const CLOSE_TIMEOUT_MS = 1_000
 
 /** Implements {@link Network} over libp2p, with one {@link Link} to each peer that all groups share. */
 export class LinkManager implements Network, NamespaceService, AsyncDisposable {
@@ -258,9 +256,7 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
     if (this.#started) await unhandle(this.components.registrar, TRANSPORT_PROTOCOL, this.#log)
     for (const namespace of this.#advertised) await this.dropNamespace(namespace)
     this.#inbound.close()
-    const signal = AbortSignal.timeout(CLOSE_TIMEOUT_MS)
-    setMaxListeners(0, signal)
-    await Promise.all([...this.#links.values()].map(async link => link.close(signal)))
+    await Promise.all([...this.#links.values()].map(async link => link.close()))
     this.#links.clear()
   }
 
@@ -296,7 +292,7 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
   #drop (link: Link): void {
     if (this.#links.get(link.peer) !== link) return
     this.#links.delete(link.peer)
-    void link.close(AbortSignal.timeout(CLOSE_TIMEOUT_MS))
+    void link.close()
   }
 
   #connections (peer: PeerId): Connection[] {

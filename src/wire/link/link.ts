@@ -221,7 +221,7 @@ export class Link {
     if (!this.#isUp && this.control.attached && silentMs > timings.abandonMs) this.#abortSilentConnections()
   }
 
-  async close (signal: AbortSignal): Promise<void> {
+  async close (): Promise<void> {
     if (this.#closed) return
     this.#closed = true
     this.#retry?.cancel()
@@ -229,7 +229,7 @@ export class Link {
     this.#down('the link is closed')
     const inbound = [...this.#inbound.values()]
     this.#inbound.clear()
-    await Promise.all([this.control.close(signal), this.log.close(signal), ...inbound.map(async i => i.framed.close(signal))])
+    await Promise.all([this.control.close(), this.log.close(), ...inbound.map(async i => i.framed.close())])
   }
 
   /** Closes the connections to a silent peer. After a pulled cable or a partition, TCP itself would keep retrying for minutes. */

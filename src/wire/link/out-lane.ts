@@ -116,11 +116,11 @@ export class OutLane {
     framed?.abort(error)
   }
 
-  async close (signal: AbortSignal): Promise<void> {
+  async close (): Promise<void> {
     this.flush()
     const framed = this.#framed
     this.#forget()
-    await framed?.close(signal)
+    await framed?.close()
   }
 
   /** Drops the queued messages. There is no stream for them, or they would arrive too late to be useful. */

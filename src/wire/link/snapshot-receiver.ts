@@ -109,6 +109,6 @@ export class SnapshotReceiver {
     this.#over = true
     this.host.failed(this.peer, error)
     this.framed.send([encodeRefusal(error instanceof RaftMeshError ? error.name : UnavailableError.name, error.message)])
-    void this.framed.close(AbortSignal.timeout(1_000))
+    void this.framed.close()
   }
 }

@@ -104,7 +104,7 @@ class Sender {
       await this.#waitUntil(() => this.#acked === manifest.chunks && this.#framed.writable)
       this.#send(encodeDone())
       await this.#waitUntil(() => this.#done)
-      await this.#framed.close(AbortSignal.timeout(1_000))
+      await this.#framed.close()
     } catch (err) {
       this.#framed.abort(asError(err))
       throw err

@@ -2,6 +2,8 @@ import { DEFAULT_MAX_FRAME_BYTES, FrameDecoder, packFrames } from './frames.js'
 import { asError } from '../../errors.js'
 import { readDirectly } from '../../libp2p/shortcuts.js'
 import { allowWideWindow, roundTripOf } from '../../libp2p/yamux-windows.js'
+import { systemClock } from '../../base/async/clock.js'
+import { timeLimit } from '../../base/async/signals.js'
 import type { PartialFrames } from './partial-frames.js'
 import type { Stream, StreamMessageEvent } from '@libp2p/interface'
 
@@ -73,11 +75,12 @@ export class FramedStream {
     return true
   }
 
-  /** Sends the buffered data, then closes the stream. Never rejects. */
-  async close (signal: AbortSignal): Promise<void> {
+  /** Sends the buffered data, then closes the stream. Resets it if that takes more than a second. Never rejects. */
+  async close (): Promise<void> {
     const wasOver = this.#over
     this.#finish()
     if (wasOver) return
+    const signal = timeLimit(systemClock, 1_000)
     try {
       // Nothing reads the stream any more. Without this, it would buffer what the remote still sends.
       await this.stream.closeRead({ signal })
@@ -152,7 +155,7 @@ export class FramedStream {
   readonly #onEnd = (): void => {
     if (this.#over) return
     this.#finish()
-    this.stream.close({ signal: AbortSignal.timeout(CLOSE_TIMEOUT_MS) }).catch(err => { this.stream.abort(asError(err)) })
+    this.stream.close({ signal: timeLimit(systemClock, CLOSE_TIMEOUT_MS) }).catch(err => { this.stream.abort(asError(err)) })
   }
 
   #finish (error?: Error): void {

@@ -1,7 +1,7 @@
+import { getEventListeners } from 'node:events'
 import { describe, expect, it, vi } from 'vitest'
-import { bounded, Deadlines } from '../../../src/base/async/deadlines.js'
 import { ManualClock, settle } from '../../node/support/manual-clock.js'
-import { pause } from '../../../src/base/async/signals.js'
+import { bounded, Deadlines, limited, pause, timeLimit } from '../../../src/base/async/signals.js'
 
 describe('Deadlines', () => {
   it('fire up to 50 ms late and never early, with one timer for all', async () => {
@@ -85,6 +85,29 @@ describe('bounded', () => {
     expect(removed).toHaveBeenCalled()
     await expect(bounded(new Promise(() => {}), { deadlines, ms: 10, signal: controller.signal, late: () => new Error('late') })).rejects.toBe('bored')
   })
+})
+
+describe('limited', () => {
+  it('aborts its task after the time limit or with the signal of the caller', async () => {
+    const clock = new ManualClock()
+    const caller = new AbortController()
+    const task = async (limit: AbortSignal): Promise<void> => { await new Promise((_resolve, reject) => { limit.addEventListener('abort', () => { reject(limit.reason as Error) }) }) }
+    const slow = expect(limited(clock, 100, caller.signal, task)).rejects.toThrow('no answer within 100 ms')
+    await clock.advance(100)
+    await slow
+    const given = expect(limited(clock, 100, caller.signal, task)).rejects.toThrow('enough')
+    caller.abort(new Error('enough'))
+    await given
+  })
+})
+
+it('timeLimit aborts after its time or with the signal of the caller, and then leaves no listener or timer', async () => {
+  const [clock, caller] = [new ManualClock(), new AbortController()]
+  const [short, long] = [timeLimit(clock, 100, caller.signal), timeLimit(clock, 200, caller.signal)]
+  await clock.advance(100)
+  expect([short.reason, long.aborted]).toEqual([new Error('not done within 100 ms'), false])
+  caller.abort('enough')
+  expect([long.reason, clock.pending, getEventListeners(caller.signal, 'abort')]).toEqual(['enough', 0, []])
 })
 
 describe('pause', () => {

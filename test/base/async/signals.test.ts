@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events'
 import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
-import { LinkedSignal, limited, whenAborted } from '../../../src/base/async/signals.js'
+import { LinkedSignal, whenAborted } from '../../../src/base/async/signals.js'
 import { ManualClock } from '../../node/support/manual-clock.js'
 import { collectGarbage } from '../../support/collect-garbage.js'
 
@@ -35,20 +35,6 @@ describe('LinkedSignal', () => {
     }
     expect(getEventListeners(long.signal, 'abort')).toHaveLength(0)
     expect(clock.pending).toBe(0)
-  })
-})
-
-describe('limited', () => {
-  it('aborts its task after the time limit or with the signal of the caller', async () => {
-    const clock = new ManualClock()
-    const caller = new AbortController()
-    const task = async (limit: AbortSignal): Promise<void> => { await new Promise((_resolve, reject) => { limit.addEventListener('abort', () => { reject(limit.reason as Error) }) }) }
-    const slow = expect(limited(clock, 100, caller.signal, task)).rejects.toThrow('no answer within 100 ms')
-    await clock.advance(100)
-    await slow
-    const given = expect(limited(clock, 100, caller.signal, task)).rejects.toThrow('enough')
-    caller.abort(new Error('enough'))
-    await given
   })
 })
 

@@ -25,6 +25,7 @@ const MOVED: ReadonlyArray<readonly [string, string]> = [
   ['cli/backup-place', 'cli/backup-target'],
   ['node/backups/place-alarms', 'node/backups/target-alarms'],
   ['storage/directory/directory-place', 'storage/directory/remembered-directory'],
+  ['base/async/deadlines', 'base/async/signals'],
   ['node/leader/', 'kv-service/leader/'],
   ['node/local-kv/', 'kv-service/local/']
 ]

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import { BusyError, CompactedError, NoLeaderError, NotAuthorizedError } from '../../../src/errors.js'
 import { ChangeFeed } from '../../../src/kv-service/local/change-feed.js'
-import { Deadlines } from '../../../src/base/async/deadlines.js'
+import { Deadlines } from '../../../src/base/async/signals.js'
 import { MemberQueries } from '../../../src/kv-service/local/member-queries.js'
 import { PollLimit } from '../../../src/net/peers/poll-limit.js'
 import { isWithin } from '../../../src/base/bytes.js'

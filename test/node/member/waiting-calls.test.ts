@@ -1,7 +1,7 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import { describe, expect, it, vi } from 'vitest'
 import { resolveJoinOptions } from '../../../src/api/options.js'
-import { Deadlines } from '../../../src/base/async/deadlines.js'
+import { Deadlines } from '../../../src/base/async/signals.js'
 import { silentLog } from '../../../src/base/log.js'
 import { Cluster } from '../../../src/node/member/cluster.js'
 import { SharedReads } from '../../../src/node/member/requests/shared-reads.js'

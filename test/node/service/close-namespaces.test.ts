@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
-import { Deadlines } from '../../../src/base/async/deadlines.js'
+import { Deadlines } from '../../../src/base/async/signals.js'
 import { defer } from '../../../src/base/async/deferred.js'
 import { closeNamespaces } from '../../../src/node/service/close-namespaces.js'
 import { ManualClock } from '../support/manual-clock.js'

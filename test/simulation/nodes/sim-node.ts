@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { Client } from '../../../src/client/client.js'
 import { COMMAND_SET } from '../../../src/base/command-set.js'
-import { Deadlines } from '../../../src/base/async/deadlines.js'
+import { Deadlines } from '../../../src/base/async/signals.js'
 import { NamespaceHost } from '../../../src/node/member/namespace-host.js'
 import { encodePolicy, provisionalPolicy } from '../../../src/access/policy.js'
 import { resolveClientOptions, resolveJoinOptions } from '../../../src/api/options.js'

@@ -57,7 +57,7 @@ it('a link gives a peer the full time to respond after its first lane is open', 
   await clock.advance(timings.abandonMs + 1)
   link.tick(0)
   expect(aborted.map(err => err.message)).toEqual(['the peer is silent'])
-  await link.close(AbortSignal.timeout(1_000))
+  await link.close()
 })
 
 it('a link notices a silent peer in the usual time right after this process was stopped', async () => {
@@ -75,7 +75,7 @@ it('a link notices a silent peer in the usual time right after this process was 
   await clock.advance(timings.deadMs + 1)
   link.tick(0)
   expect(link.up).toBe(false)
-  await link.close(AbortSignal.timeout(1_000))
+  await link.close()
 })
 
 describe('a link with relayed connections', () => {
@@ -113,7 +113,7 @@ describe('a link with relayed connections', () => {
     await runsOn(first)
     const firstLane = theirLane()
     link.accept('control', firstLane, first)
-    return { clock, link, first, firstLane, connect, runsOn, downs, [Symbol.asyncDispose]: async () => { await link.close(AbortSignal.timeout(10)) } }
+    return { clock, link, first, firstLane, connect, runsOn, downs, [Symbol.asyncDispose]: async () => { await link.close() } }
   }
 
   it('moves its lanes to a new direct connection, and stays up', async () => {

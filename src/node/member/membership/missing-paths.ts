@@ -3,7 +3,7 @@ import { equalBytes } from '../../../base/bytes.js'
 import { peerIdOf } from '../../../wire/index.js'
 import type { NamespacePeers } from './namespace-peers.js'
 import type { NodeContext } from '../../context/node-context.js'
-import type { Deadline } from '../../../base/async/deadlines.js'
+import type { Deadline } from '../../../base/async/signals.js'
 import type { Log } from '../../../base/log.js'
 import type { Gap, WitnessedPeer } from '../../../formation/index.js'
 

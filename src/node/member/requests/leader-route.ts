@@ -2,7 +2,7 @@ import {
   ClosedError, ForeignClusterError, NoLeaderError, NotLeaderError, UnavailableError, UnknownNamespaceError
 } from '../../../errors.js'
 import { peerIdOf, RequestLostError } from '../../../wire/index.js'
-import { bounded } from '../../../base/async/deadlines.js'
+import { bounded } from '../../../base/async/signals.js'
 import { allMembers, peerPart } from '../../../protocol/group-view.js'
 import { peerTimeout, requireField } from '../../../protocol/requests.js'
 import { CutOffError } from '../../../protocol/retry.js'
@@ -12,7 +12,7 @@ import type { MemberView } from '../member-state.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
 import type { NodeContext } from '../../context/node-context.js'
 import type { Timer } from '../../../base/async/clock.js'
-import type { Deadline } from '../../../base/async/deadlines.js'
+import type { Deadline } from '../../../base/async/signals.js'
 import type { Response } from '../../../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
 

@@ -1,6 +1,6 @@
 import type { LeaderRoute } from './leader-route.js'
 import type { MemberView } from '../member-state.js'
-import type { Deadline } from '../../../base/async/deadlines.js'
+import type { Deadline } from '../../../base/async/signals.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
 import type { NodeContext } from '../../context/node-context.js'
 

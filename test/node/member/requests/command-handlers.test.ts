@@ -14,7 +14,7 @@ import { SharedEntries } from '../../../../src/node/member/requests/shared-write
 import { MemberState } from '../../../../src/node/member/member-state.js'
 import { PollLimit, SCANS } from '../../../../src/net/peers/poll-limit.js'
 import { resolveJoinOptions } from '../../../../src/api/options.js'
-import { Deadlines } from '../../../../src/base/async/deadlines.js'
+import { Deadlines } from '../../../../src/base/async/signals.js'
 import { systemClock } from '../../../../src/base/async/clock.js'
 import { TimeSlice } from '../../../../src/base/async/time-slice.js'
 import { decodeBundle, decodeKvResult, encodeBundle, MAX_BUNDLE_BYTES } from '../../../../src/machine/index.js'

@@ -1,7 +1,7 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { ForeignClusterError, NotAuthorizedError } from '../../../../src/errors.js'
-import { Deadlines } from '../../../../src/base/async/deadlines.js'
+import { Deadlines } from '../../../../src/base/async/signals.js'
 import { LeaderRoute } from '../../../../src/node/member/requests/leader-route.js'
 import { RequestLostError } from '../../../../src/wire/index.js'
 import { ManualClock, settle } from '../../support/manual-clock.js'

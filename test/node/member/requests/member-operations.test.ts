@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { systemClock } from '../../../../src/base/async/clock.js'
-import { Deadlines } from '../../../../src/base/async/deadlines.js'
+import { Deadlines } from '../../../../src/base/async/signals.js'
 import { DiskFullError } from '../../../../src/errors.js'
 import { encodeBundle, encodeKvCommand } from '../../../../src/machine/index.js'
 import { MemberOperations } from '../../../../src/node/member/requests/member-operations.js'
