@@ -2,7 +2,7 @@ import { isPrivateKey } from '@libp2p/interface'
 import { ping } from '@libp2p/ping'
 import { createLibp2p } from 'libp2p'
 import { systemClock } from './base/async/clock.js'
-import { rethrowFor } from './base/caller-stack.js'
+import { rethrowFor, traceCalls } from './base/caller-stack.js'
 import { isBytes } from './base/realms.js'
 import { InvalidArgumentError, isError, MembershipError, UnavailableError } from './errors.js'
 import { checkBoolean, checkOptions } from './base/arguments.js'
@@ -210,6 +210,7 @@ function libp2pOptions (parts: Parts): Libp2pOptions<Services> {
 /** A node in the process of its application. */
 export class InProcessNode extends NodeBase implements RaftNode {
   static { printAs(this, 'RaftNode', ['peerId']) }
+  static { traceCalls(this.prototype) }
 
   readonly #dialer: BootstrapDialer
   readonly #logger: NodeLogger

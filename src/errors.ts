@@ -11,6 +11,9 @@
  */
 export type Outcome = 'refused' | 'unknown'
 
+/** Number of errors that have been created. It shows whether a call has failed before its first `await`. */
+export let createdErrors = 0
+
 /** Base class of all errors that raftmesh throws. */
 export class RaftMeshError extends Error {
   static override readonly name: string = 'RaftMeshError'
@@ -18,6 +21,7 @@ export class RaftMeshError extends Error {
   constructor (message: string, options?: ErrorOptions) {
     super(message, options)
     this.name = new.target.name
+    createdErrors++
     if (blamesArgument(this)) captureDeepStack(this, new.target)
   }
 }

@@ -2,10 +2,14 @@
  * Puts the caller's line into the stack of an error. Most errors are created in a socket's callback, a timer or another process, where
  * the stack has no frame of the program. V8 finds the caller by following the promises that wait for a call, so a call that succeeds
  * records nothing.
+ *
+ * A public object calls {@link traceCalls} once, which also covers the methods that it gets later. Frequent calls cannot afford its extra
+ * promise. They get the line from the few functions below them, such as `ask`, which catch their errors with {@link forCaller}.
  */
+import { types } from 'node:util'
 import {
-  blamesArgument, BusyError, captureDeepStack, factsOf, GroupFailedError, LeaseLostError, NoLeaderError, RaftMeshError, SessionExpiredError,
-  StorePoisonedError, UnavailableError, UnknownOutcomeError, withFacts
+  blamesArgument, BusyError, captureDeepStack, createdErrors, factsOf, GroupFailedError, LeaseLostError, NoLeaderError, RaftMeshError,
+  SessionExpiredError, StorePoisonedError, UnavailableError, UnknownOutcomeError, withFacts
 } from '../errors.js'
 import { systemClock } from './async/clock.js'
 import type { AbortOptions } from './async/signals.js'
@@ -33,10 +37,12 @@ function takeBulkStack (): boolean {
  * promises. The error itself never changes, because many calls may share it. Its frames are left out, because they may be another caller's.
  * Only the error of a wrong argument keeps them: see {@link keepFrames}.
  *
- * The reason of the caller's signal, and errors that are not raftmesh's own, are returned as they are.
+ * The reason of the caller's signal, and errors that are not raftmesh's own, are returned as they are. `args` are the options of the call,
+ * or all its arguments.
  */
-export function forCaller (error: unknown, options?: AbortOptions): unknown {
-  if (!(error instanceof RaftMeshError) || error === options?.signal?.reason || PUBLISHED.some(type => error instanceof type)) return error
+export function forCaller (error: unknown, ...args: readonly unknown[]): unknown {
+  if (!(error instanceof RaftMeshError) || PUBLISHED.some(type => error instanceof type)) return error
+  if (args.some(arg => error === (arg as AbortOptions | undefined)?.signal?.reason)) return error
   const limit = Error.stackTraceLimit
   if (!(limit > 0) || (IN_BULK.some(type => error instanceof type) && !takeBulkStack())) return error
   // Unlike an assignment, this does not throw if the program has frozen `Error`.
@@ -53,8 +59,8 @@ export function forCaller (error: unknown, options?: AbortOptions): unknown {
 }
 
 /**
- * Puts the frames of an error before those of its copy. An argument is checked while the caller is still on the stack. A caller that uses
- * `then` or `catch` is only in those frames, because V8 follows nothing but `await`.
+ * Puts the frames of an error before those of its copy. It is for errors that were created with the caller still on the stack. A caller
+ * that uses `then` or `catch` is only in those frames, because V8 follows nothing but `await`.
  */
 function keepFrames ({ stack: earlier }: Error, copy: Error): void {
   // With `Error.prepareStackTrace`, a stack may be anything.
@@ -75,25 +81,24 @@ export function rethrowFor (options: AbortOptions | undefined): (error: unknown)
 
 function rethrowWith (this: AbortOptions, error: unknown): never { throw forCaller(error, this) }
 
-/** Like {@link forCaller}, for a call whose options may be any of its arguments. */
-export function forCallerOf (error: unknown, args: readonly unknown[]): unknown {
-  return forCaller(error, (args as ReadonlyArray<AbortOptions | undefined>).findLast(arg => arg?.signal !== undefined))
-}
-
-type AsyncMethod<T> = { [K in keyof T]: T[K] extends (...args: never[]) => Promise<unknown> ? K : never }[keyof T] & string
-
 /**
- * Makes methods of an object or a prototype reject with {@link forCaller}, and returns that target. It costs a promise for each call, so
- * frequent calls catch their errors themselves. It is not for a method such as `update`, which passes on the errors of the program.
+ * Makes each `async` method of an object or a prototype reject with {@link forCaller}, and returns that target. `except` names the
+ * frequent calls, and those that pass on errors of the program.
  */
-export function traceCalls<T extends object> (target: T, names: ReadonlyArray<AsyncMethod<T>>): T {
-  for (const name of names) {
-    const method = target[name] as (...args: unknown[]) => Promise<unknown>
+export function traceCalls<T extends object> (target: T, { except = [] }: { except?: ReadonlyArray<keyof T> } = {}): T {
+  for (const name of Object.getOwnPropertyNames(target)) {
+    const method = Object.getOwnPropertyDescriptor(target, name)?.value as (...args: unknown[]) => Promise<unknown>
+    if (!types.isAsyncFunction(method) || types.isGeneratorFunction(method) || except.includes(name as keyof T)) continue
     const traced = async function (this: T, ...args: unknown[]): Promise<unknown> {
+      const before = createdErrors
+      const result = method.apply(this, args)
+      const failsAtOnce = createdErrors !== before
       try {
-        return await method.apply(this, args)
+        return await result
       } catch (error) {
-        throw forCallerOf(error, args)
+        const copy = forCaller(error, ...args)
+        if (failsAtOnce && copy !== error) keepFrames(error as Error, copy as Error)
+        throw copy
       }
     }
     Object.defineProperties(traced, { name: { value: name }, length: { value: method.length } })

@@ -69,15 +69,12 @@ const FIRST_PROGRESS_MS = 1_000
 /** Longest time in which a member takes a snapshot for a backup, in ms. */
 const SNAPSHOT_MS = 5 * 60_000
 
+const MEMBER_CHANGES = ['addLearner', 'addVoter', 'demote', 'promote', 'removeServer', 'replace'] as const
+
 /** A handle on a namespace for a process that is not a member: see {@link ClientApi}. */
 export class Client extends AdminHandle implements ClientApi {
   static { printAs(this, 'Client', ['namespace', 'closed']) }
-  static {
-    traceCalls(this.prototype, [
-      'destroy', 'exchangePeers', 'joinVoter', 'latestRevision', 'leave', 'members', 'policy', 'ready', 'setQuota', 'stats',
-      'transferLeadership', 'verify'
-    ])
-  }
+  static { traceCalls(this.prototype, { except: ['apply', 'ask', 'barrier', 'passOn'] }) }
 
   readonly namespace: string
   protected readonly context: HandleContext
@@ -118,7 +115,7 @@ export class Client extends AdminHandle implements ClientApi {
     this.#writes = new GatheredWrites({ ...backlog, sendWrite, onBundle: freeWhenWritten })
     this.#reads = new GatheredReads(backlog, (query, options) => this.#ask(query, options), options => this.#barrier(options))
     // These methods need no `this`, so that a program can destructure them: `const { addVoter } = client`.
-    Object.assign(this, this.memberChanges())
+    Object.assign(this, Object.fromEntries(MEMBER_CHANGES.map(name => [name, (...args: [never, never]) => super[name](...args)])))
   }
 
   get clusterId (): string | undefined { return this.#requests.clusterId }

@@ -18,7 +18,7 @@ export interface ChangedPolicy {
 
 /** The methods that change the members and the policy, which a member's handle and a client offer alike. */
 export abstract class AdminHandle extends KvHandle {
-  static { traceCalls(this.prototype, ['authorize', 'cancelMerge', 'deauthorize', 'setRole']) }
+  static { traceCalls(this.prototype) }
 
   protected abstract memberChanges (): MemberChanges
   /** `what`: the name of the method, for errors. */

@@ -133,9 +133,9 @@ const claimedGrant = new NewerCommand()
  */
 export abstract class KvHandle implements KeyValue, Recipes {
   static {
-    // A call that waits passes a signal of its own to `propose` and `ask`, which leave the reason of that signal as it is.
-    traceCalls(this.prototype, ['lock', 'subscribe', 'watch'])
-    traceCalls(Queue.prototype, ['pop', 'result'])
+    traceCalls(this.prototype, {
+      except: ['batch', 'delete', 'get', 'getJson', 'getText', 'increment', 'publish', 'read', 'scan', 'set', 'setJson', 'txn']
+    })
   }
 
   static contextOf (handle: KvHandle): HandleContext { return handle.context }
@@ -343,22 +343,22 @@ export abstract class KvHandle implements KeyValue, Recipes {
 
   semaphore (name: string, permits: number, options?: never): Semaphore {
     warnOfMisplaced(options, 'semaphore', 'pass ttl, wait and signal to acquire()')
-    return traceCalls(semaphore(this.recipes, name, permits), ['acquire'])
+    return traceCalls(semaphore(this.recipes, name, permits))
   }
 
   election (name: string, options?: never): Election {
     warnOfMisplaced(options, 'election', 'pass ttl, wait and signal to campaign()')
-    return traceCalls(election(this.recipes, name), ['campaign'])
+    return traceCalls(election(this.recipes, name))
   }
 
   namedBarrier (name: string, options?: never): NamedBarrier {
     warnOfMisplaced(options, 'namedBarrier', 'pass a signal to hold(), release() or wait()')
-    return traceCalls(namedBarrier(this.recipes, name), ['wait'])
+    return traceCalls(namedBarrier(this.recipes, name))
   }
 
   doubleBarrier (name: string, count: number, options?: never): DoubleBarrier {
     warnOfMisplaced(options, 'doubleBarrier', 'pass ttl and signal to enter()')
-    return traceCalls(doubleBarrier(this.recipes, name, count), ['enter', 'leave'])
+    return doubleBarrier(this.recipes, name, count)
   }
 
   get cron (): CronApi { return new Cron(this.recipes, this) }

@@ -1,4 +1,5 @@
 import { ClosedError, NamespaceDeletedError, NotFoundError } from '../errors.js'
+import { traceCalls } from '../base/caller-stack.js'
 import { checkBoolean, checkOptions } from '../base/arguments.js'
 import { FreshRuns } from '../base/async/fresh-runs.js'
 import { checkReady } from '../api/ready-options.js'
@@ -78,6 +79,7 @@ export async function whyNotReadyOn (pool: PoolApi, node: string, options: Abort
 /** A pool on one node: see {@link PoolApi}. */
 export class Pool implements PoolApi {
   static { printAs(this, 'Pool', ['name']) }
+  static { traceCalls(this.prototype) }
 
   /** All parts use this client, also on a member, because the planner may change which nodes are members. */
   readonly #client: Client

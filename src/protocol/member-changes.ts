@@ -1,5 +1,4 @@
 import { InvalidArgumentError, RaftMeshError } from '../errors.js'
-import { forCaller } from '../base/caller-stack.js'
 import { checkBoolean, checkDuration, checkOptions } from '../base/arguments.js'
 import { ChangeOp } from '../wire/index.js'
 import { checkPeer } from '../api/options.js'
@@ -29,11 +28,7 @@ export type MemberChanges = Omit<MemberOperations, 'transferLeadership'>
 /** Returns the methods that change the members, which members and clients offer alike. `change` sends the changes to the leader. */
 export function memberChanges (change: ChangeMembers): MemberChanges {
   const run = async (changes: readonly ManualChange[], options: MemberChangeOptions | undefined): Promise<void> => {
-    try {
-      await change(changes, { ...checkMemberChange(options), signal: options?.signal })
-    } catch (error) {
-      throw forCaller(error, options)
-    }
+    await change(changes, { ...checkMemberChange(options), signal: options?.signal })
   }
   const one = (op: ManualChange['op']) => async (peer: PeerId | string, options?: MemberChangeOptions): Promise<void> => {
     await run([{ op, peer: idOf(peer, 'peer') }], options)

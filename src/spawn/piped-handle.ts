@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
 import { PassThrough } from 'node:stream'
 import { warnOfIgnored } from '../base/arguments.js'
-import { forCaller, forCallerOf, traceStream } from '../base/caller-stack.js'
+import { forCaller, traceCalls, traceStream } from '../base/caller-stack.js'
 import { systemClock } from '../base/async/clock.js'
 import { LinkedSignal } from '../base/async/signals.js'
 import { asError } from '../errors.js'
@@ -54,6 +54,8 @@ type AsyncMethod<Api> = { [K in keyof Api]: Api[K] extends (...args: never[]) =>
  * work as the group takes, and a renewal is never far behind. Recipes run on top of it, in the application.
  */
 export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHandle {
+  static { traceCalls(this.prototype, { except: ['ask', 'barrier'] }) }
+
   readonly namespace: string
   protected readonly context: HandleContext
   protected readonly pollMs: number
@@ -153,7 +155,7 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
       if (this.known.isClosed) throw this.context.signal.reason
       return await this.init.calls.call('forward', [this.init.id, method, args], { limitMs: this.init.requestMs })
     } catch (error) {
-      throw forCallerOf(error, args)
+      throw forCaller(error, ...args)
     }
   }
 

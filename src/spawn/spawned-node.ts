@@ -1,7 +1,7 @@
 import { checkPeer, checkPeerOrAddress, resolveClientOptions } from '../api/options.js'
 import { checkNamespace } from '../api/validate.js'
 import { systemClock } from '../base/async/clock.js'
-import { forCallerOf, traceCalls } from '../base/caller-stack.js'
+import { traceCalls } from '../base/caller-stack.js'
 import { logFailure, rareLog } from '../base/log.js'
 import { copyData } from '../base/realms.js'
 import { GroupFailedError, InvalidArgumentError, NamespaceDeletedError, UnavailableError, UnknownNamespaceError } from '../errors.js'
@@ -54,7 +54,7 @@ interface Entry {
 /** A node in a child process. It is its own `raft`. */
 export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft, WithInternals<NodeInternals> {
   static { printAs(this, 'SpawnedNode', ['peerId', 'pid']) }
-  static { traceCalls(this.prototype, ['drain', 'join', 'serveHttp']) }
+  static { traceCalls(this.prototype) }
 
   peerId!: PeerId
   failure: Error | undefined
@@ -73,6 +73,8 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
 
   private constructor (private readonly child: Child, private readonly logger: NodeLogger) {
     super(logger.forComponent('raft:node'))
+    // The methods that are fields.
+    traceCalls(this)
     this.#calls = new Calls(child.pipe, this.#applicationSide())
     child.onMessage = message => { this.#calls.receive(message) }
     child.onSilence = ms => { this.#calls.noteSilence(ms) }
@@ -211,13 +213,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   }
 
   #forward<K extends 'compact' | 'dropData' | 'leaveAll'> (method: K): SpawnedRaft[K] {
-    return (async (...args: unknown[]) => {
-      try {
-        return await this.#calls.call('forward', [0, method, args])
-      } catch (error) {
-        throw forCallerOf(error, args)
-      }
-    }) as never
+    return (async (...args: unknown[]) => await this.#calls.call('forward', [0, method, args])) as never
   }
 
   #handleInit (id: number, namespace: string, component: string): Omit<PipedHandleInit, 'pollMs' | 'requestMs' | 'attemptMs'> {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { forCaller } from '../../src/base/caller-stack.js'
+import { forCaller, traceCalls } from '../../src/base/caller-stack.js'
 import { BusyError, ClosedError, factsOf, InvalidArgumentError, NotLeaderError, SessionExpiredError, withFacts } from '../../src/errors.js'
 
 it('a copy keeps the class, the fields, the cause and the facts, and leaves the error as it is', () => {
@@ -36,4 +36,20 @@ it('an overload gets a limited number of stacks, and takes none from other error
   expect(errors[0]).not.toBe(busy)
   expect(errors.includes(busy)).toBe(true)
   expect(forCaller(closed)).not.toBe(closed)
+})
+
+it('traceCalls covers each async method but the exceptions, and keeps the frames of an error that is thrown at once', async () => {
+  const shared = new ClosedError('closed')
+  const object = traceCalls({
+    async later () { throw shared },
+    async frequent () { throw shared },
+    async atOnce () { throw new ClosedError('closed') },
+    plain: () => 1
+  }, { except: ['frequent'] })
+  async function withAwait (): Promise<void> { await object.later() }
+  function withThen (): Promise<void> { return object.atOnce().then(() => {}) }
+  await expect(withAwait()).rejects.toHaveProperty('stack', expect.stringContaining('withAwait'))
+  await expect(withThen()).rejects.toHaveProperty('stack', expect.stringContaining('withThen'))
+  await expect(object.frequent()).rejects.toBe(shared)
+  expect(object.plain()).toBe(1)
 })

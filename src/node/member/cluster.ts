@@ -88,12 +88,7 @@ const EVENTS = Object.keys({
 /** A member's handle on a namespace; see {@link ClusterApi}. */
 export class Cluster extends AdminHandle implements ClusterApi, WithInternals<MemberInternals> {
   static { printAs(this, 'Cluster', ['namespace', 'state'], ['isEncrypted']) }
-  static {
-    traceCalls(this.prototype, [
-      'close', 'destroy', 'dropSetAside', 'joinVoter', 'latestRevision', 'leave', 'ready', 'setQuota', 'transferLeadership', 'verify',
-      'waitForLeader'
-    ])
-  }
+  static { traceCalls(this.prototype, { except: ['apply', 'ask', 'barrier'] }) }
 
   readonly namespace: string
   protected readonly pollMs = MEMBER_POLL_MS

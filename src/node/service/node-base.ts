@@ -1,7 +1,7 @@
 import { raceSignal } from 'race-signal'
 import { checkReady } from '../../api/ready-options.js'
 import { checkBoolean, checkOptions, checkSignal, warnOfIgnored } from '../../base/arguments.js'
-import { rethrowFor } from '../../base/caller-stack.js'
+import { rethrowFor, traceCalls } from '../../base/caller-stack.js'
 import { GuardedEmitter } from '../../base/guarded-emitter.js'
 import { MembershipError } from '../../errors.js'
 import { INTERNALS } from '../context/internals.js'
@@ -11,6 +11,8 @@ import type { NodeInternals, WithInternals } from '../context/internals.js'
 
 /** The probes and the stop of a node, which `createNode` and `spawnNode` share. */
 export abstract class NodeBase extends GuardedEmitter<RaftNodeEvents> {
+  static { traceCalls(this.prototype) }
+
   #stopped: Promise<void> | undefined
   /** Whether the first call of `stop` has asked to leave. */
   #leaves = false

@@ -1,7 +1,7 @@
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { serviceCapabilities, serviceDependencies } from '@libp2p/interface'
 import { systemClock } from '../../base/async/clock.js'
-import { forCaller, traceCalls } from '../../base/caller-stack.js'
+import { traceCalls } from '../../base/caller-stack.js'
 import { printAs } from '../../base/print-as.js'
 import { checkOptions } from '../../base/arguments.js'
 import {
@@ -96,7 +96,7 @@ interface Running {
 /** The raft service of a node: the namespaces that it hosts, and its clients. */
 export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Startable, WithInternals<NodeInternals> {
   static { printAs(this, 'Raft', []) }
-  static { traceCalls(this.prototype, ['compact', 'dropData', 'leaveAll']) }
+  static { traceCalls(this.prototype) }
 
   readonly #init: ReturnType<typeof resolveInit>
   readonly #log: Logger
@@ -374,7 +374,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       if (error instanceof NamespaceDeletedError) this.#deleted.add(namespace)
       else if (!isGivenUp) this.#failedJoins.set(namespace, messageOf(error))
       await host.close()
-      throw forCaller(error, options)
+      throw error
     } finally {
       // A pool may go through any number of names.
       if (this.pools.contains(namespace)) this.#isLoading.delete(namespace)

@@ -1,4 +1,5 @@
 import { ConflictError, InvalidArgumentError, NotFoundError, QuotaExceededError } from '../../errors.js'
+import { traceCalls } from '../../base/caller-stack.js'
 import { checkInteger, checkOneOf, checkOptions, describe, toBytes } from '../../base/arguments.js'
 import { checkList } from '../../base/list-limits.js'
 import { MAX_TXN_OPS } from '../../machine/kv/commands/txn-codec.js'
@@ -88,6 +89,7 @@ interface Change { readonly key: string, readonly stored: Uint8Array, readonly c
  */
 export class Config {
   static { printAs(this, 'Config', [], ['project']) }
+  static { traceCalls(this.prototype, { except: ['get'] }) }
 
   readonly project: string
   readonly #context: RecipeContext

@@ -1,4 +1,5 @@
 import { ConflictError, InvalidArgumentError, MembershipError, NotAuthorizedError, NotFoundError } from '../../errors.js'
+import { traceCalls } from '../../base/caller-stack.js'
 import { checkBoolean, checkInteger, checkOptions, warnOfIgnored, withOwnBytes } from '../../base/arguments.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { NEEDED_SETS } from '../../base/command-set.js'
@@ -35,6 +36,7 @@ interface Known { readonly job: Seen<Definition>, readonly progress: Seen<JobPro
  */
 export class Cron implements CronApi {
   static { printAs(this, 'Cron', []) }
+  static { traceCalls(this.prototype) }
 
   constructor (
     private readonly context: RecipeContext, private readonly group: { commandSet: (options: AbortOptions) => Promise<number> }

@@ -1,3 +1,4 @@
+import { rethrowFor } from '../../base/caller-stack.js'
 import { printAs } from '../../base/print-as.js'
 import type { LiveSubscription } from '../key-value.js'
 
@@ -19,17 +20,19 @@ export class Listening implements AsyncIterableIterator<LogMessage> {
   readonly #emitted: LiveSubscription
   readonly #messages: AsyncGenerator<LogMessage, void, undefined>
   readonly #left = new AbortController()
+  readonly #rethrow: (error: unknown) => never
 
   /** @param follow - yields the appended events until the signal that it gets aborts */
   constructor (emitted: LiveSubscription, follow: (signal: AbortSignal) => AsyncIterable<LogEvent>, signal: AbortSignal | undefined) {
     this.#emitted = emitted
     this.#messages = mergeEvents(emitted, follow, signal, this.#left.signal)
+    this.#rethrow = rethrowFor({ signal })
   }
 
   /** Number of times that emitted events may have been lost. */
   get missed (): number { return this.#emitted.missed }
 
-  async next (): Promise<IteratorResult<LogMessage, void>> { return await this.#messages.next() }
+  async next (): Promise<IteratorResult<LogMessage, void>> { return await this.#messages.next().catch(this.#rethrow) }
 
   async return (): Promise<IteratorResult<LogMessage, void>> {
     // Ends a pending `next()`. The generator itself would notice `return()` only after that.

@@ -1,4 +1,5 @@
 import { CompactedError } from '../../errors.js'
+import { traceCalls } from '../../base/caller-stack.js'
 import { checkInteger, checkOptions, toBytes, warnOfIgnored } from '../../base/arguments.js'
 import { decodeIndex, encodeIndex, eventLogKeys, indexOf } from './event-log-rows.js'
 import { ClosableIterator } from '../shared/closable-iterator.js'
@@ -52,6 +53,7 @@ const stepOf = (retain: number): number => Math.max(1, Math.floor(retain / PART)
  */
 export class EventLog {
   static { printAs(this, 'EventLog', ['name']) }
+  static { traceCalls(this.prototype, { except: ['append', 'emit', 'read'] }) }
 
   readonly name: string
   readonly #context: RecipeContext

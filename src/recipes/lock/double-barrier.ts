@@ -1,4 +1,5 @@
 import { ConflictError } from '../../errors.js'
+import { traceCalls } from '../../base/caller-stack.js'
 import { checkInteger, checkOptions } from '../../base/arguments.js'
 import { equalBytes } from '../../base/bytes.js'
 import { WaitQueue } from './wait-queue.js'
@@ -42,6 +43,7 @@ export function doubleBarrier (context: RecipeContext, name: string, count: numb
 
 class TicketDoubleBarrier implements DoubleBarrier {
   static { printAs(this, 'DoubleBarrier', ['name'], ['count']) }
+  static { traceCalls(this.prototype) }
 
   readonly #queue: WaitQueue
   #entering = false

@@ -1,3 +1,4 @@
+import { rethrowFor, traceCalls } from '../../base/caller-stack.js'
 import { isBytes } from '../../base/realms.js'
 import { ITEM_TABLES } from '../../machine/kv/commands/queue-codec.js'
 import { CONSUMER_LIMITS, QUEUE_DEAD, QUEUE_KEEP, QUEUE_SETTINGS } from '../../machine/kv/commands/queue-options.js'
@@ -144,6 +145,7 @@ const ABORTED_POP_MS = 1_000
  */
 export class Queue {
   static { printAs(this, 'Queue', ['name']) }
+  static { traceCalls(this.prototype, { except: ['consume', 'pushMany'] }) }
 
   readonly name: string
   readonly deadLetters: DeadLetters
@@ -185,7 +187,7 @@ export class Queue {
       progress: async (token, sequence, progress, options) => {
         checkOptions(options, WRITE, 'the options of progress')
         const item = { queue: name, lease: checkToken(token), sequence: checkSequence(sequence) }
-        await reportByToken(context, item, toProgress(progress), options)
+        await reportByToken(context, item, toProgress(progress), options).catch(rethrowFor(options))
       },
       release: async (token, sequences, { untried, ...options } = {}) => {
         checkOptions(options, WRITE, 'the options of release')
