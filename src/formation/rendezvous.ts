@@ -9,7 +9,7 @@ import { elapsed } from './pure/wording.js'
 import { QueryQueue } from './query-queue.js'
 import type { Lane, Query } from './query-queue.js'
 import type { Clock, Timer } from '../base/async/clock.js'
-import type { Deadline, Deadlines } from '../base/async/signals.js'
+import type { Deadlines } from '../base/async/signals.js'
 import type { Deferred } from '../base/async/deferred.js'
 import type { KeyRing } from '../crypto/index.js'
 import type { Logger, PeerId } from '@libp2p/interface'
@@ -202,7 +202,7 @@ interface Confirmation {
   readonly limitMs: number
   /** Start of the time limit. It moves on while this namespace waits for its turn behind queries that work. */
   since: number
-  limit?: Deadline
+  limit?: Timer
   hasBegun: boolean
 }
 
@@ -213,7 +213,7 @@ export class Registration {
   #isSettled = false
   #isClosed = false
   /** Runs until the namespace first uses the DHT. */
-  #headStart: Deadline | undefined
+  #headStart: Timer | undefined
   #failures = 0
   #searches = 0
   /** Start of the last announcement that has worked. */
@@ -448,7 +448,7 @@ export class Registration {
 /** A query that is repeated: it waits for its time, then for its turn, then runs. */
 class Task implements Query {
   #state: 'waiting' | 'queued' | 'running' = 'waiting'
-  #deadline: Deadline | undefined
+  #deadline: Timer | undefined
   #running: AbortController | undefined
   #again = false
 

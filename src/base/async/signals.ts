@@ -10,8 +10,8 @@
  * | `LinkedSignal.limit` | the same, with an error of its own, several signals or several steps                      |
  * | `timeLimit`          | the work outlives the function that starts it, or is rare. Nothing cancels the timer      |
  */
-import { setMaxListeners } from 'node:events'
 import { asError } from '../../errors.js'
+import { LazyAbortController } from './lazy-abort-controller.js'
 import type { Clock, Timer } from './clock.js'
 
 /** Options of a call that can be cancelled. */
@@ -97,13 +97,10 @@ export function whenAborted (signal: AbortSignal, listener: () => void): () => v
 
 const SLOT_MS = 50
 
-/** A deadline that can be cancelled. */
-export interface Deadline { cancel: () => void }
-
 type Slots = Map<number, Set<PendingDeadline>>
 
 /** A deadline in its slot. It forgets its callback when it is cancelled, because V8 keeps old tables of a Set for a while. */
-class PendingDeadline implements Deadline {
+class PendingDeadline implements Timer {
   constructor (private readonly slots: Slots, private readonly slot: number, public fire: (() => void) | undefined) {}
 
   cancel (): void {
@@ -127,7 +124,7 @@ export class Deadlines {
   constructor (readonly clock: Clock) {}
 
   /** Calls `fire` after `ms`, unless the returned deadline is cancelled. */
-  add (ms: number, fire: () => void): Deadline {
+  add (ms: number, fire: () => void): Timer {
     const slot = this.#slotOf(ms)
     let entries = this.#slots.get(slot)
     if (entries === undefined) {
@@ -148,9 +145,7 @@ export class Deadlines {
     const slot = this.#slotOf(ms)
     const known = this.#signals.get(slot)
     if (known !== undefined) return known
-    const controller = new AbortController()
-    // Many streams may listen at the same time. Turn off Node's warning about a leak.
-    setMaxListeners(0, controller.signal)
+    const controller = new LazyAbortController()
     this.#signals.set(slot, controller.signal)
     this.add(ms, () => {
       this.#signals.delete(slot)

@@ -2,7 +2,6 @@ import { Deadlines } from '../async/signals.js'
 import { Fifo } from '../async/fifo.js'
 import { WorkWindow } from './work-window.js'
 import type { Clock, Timer } from '../async/clock.js'
-import type { Deadline } from '../async/signals.js'
 import type { WindowLimits } from './work-window.js'
 
 /** An amount of work, and the calls and bytes that it consists of. */
@@ -39,7 +38,7 @@ export interface WorkQueueInit {
 }
 
 /** A task in its queue. `task` is undefined once it has left. */
-interface Slot { task: Task | undefined, startBy: number, deadline?: Deadline }
+interface Slot { task: Task | undefined, startBy: number, deadline?: Timer }
 interface CallerQueue extends Amount { readonly caller: string, readonly slots: Fifo<Slot>, credit: number }
 
 /** Work that each queue may start in a round. */

@@ -5,8 +5,8 @@ import { failureOf, responseBytes } from '../../wire/index.js'
 import { SET_WEIGHT, SMALL_SET_FACTOR } from '../../net/peers/poll-limit.js'
 import { bytesOfWait } from '../../protocol/queries.js'
 import { encodeResponse } from '../../protocol/query-codec.js'
-import type { Clock } from '../../base/async/clock.js'
-import type { Deadline, Deadlines } from '../../base/async/signals.js'
+import type { Clock, Timer } from '../../base/async/clock.js'
+import type { Deadlines } from '../../base/async/signals.js'
 import type { TimeSlice } from '../../base/async/time-slice.js'
 import type { PollLimit } from '../../net/peers/poll-limit.js'
 import type { Answer, NumberedWait, Query, QuietMark, WaitType } from '../../protocol/queries.js'
@@ -114,7 +114,7 @@ class WaitSet {
   #polls = 0
   #lastId = 0
   /** Undefined during a poll. */
-  #expiry: Deadline | undefined
+  #expiry: Timer | undefined
   #wake: (() => void) | undefined
   #isClosed = false
   #rights: readonly unknown[] = []

@@ -1,4 +1,5 @@
-import type { Deadline, Deadlines } from '../../base/async/signals.js'
+import type { Timer } from '../../base/async/clock.js'
+import type { Deadlines } from '../../base/async/signals.js'
 
 /** Longest wait for a group that is not reported, in ms. */
 const QUIET_MS = 2_000
@@ -14,7 +15,7 @@ export class FormingNotice {
   constructor (private readonly deadlines: Pick<Deadlines, 'add'>, private readonly warn: (message: string) => void) {}
 
   /** Call it when a wait begins, and cancel the result when it ends. `describe` returns what the node waits for at that moment. */
-  begin (describe: () => string | undefined): Deadline | undefined {
+  begin (describe: () => string | undefined): Timer | undefined {
     return this.#isGiven ? undefined : this.deadlines.add(QUIET_MS, () => { this.#give(describe) })
   }
 

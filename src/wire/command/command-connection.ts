@@ -12,7 +12,8 @@ import { Outbox } from './outbox.js'
 import { copyResponseBytes } from './response-bytes.js'
 import { keyName } from '../stream/stream-seal.js'
 import type { FrameSource } from '../stream/framed-stream.js'
-import type { Deadline, Deadlines } from '../../base/async/signals.js'
+import type { Timer } from '../../base/async/clock.js'
+import type { Deadlines } from '../../base/async/signals.js'
 import type { KeyRing } from '../../crypto/index.js'
 import type { BoxRefusal, Request, Response, SealedCommands } from './pb/command.js'
 
@@ -48,7 +49,7 @@ interface Pending {
   readonly resolve: (response: Response) => void
   readonly reject: (error: Error) => void
   sent: boolean
-  readonly deadline: Deadline | undefined
+  readonly deadline: Timer | undefined
   /** The sealed box that contained the request. */
   box?: SentBox
 }

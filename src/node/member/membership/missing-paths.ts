@@ -3,7 +3,7 @@ import { equalBytes } from '../../../base/bytes.js'
 import { peerIdOf } from '../../../wire/index.js'
 import type { NamespacePeers } from './namespace-peers.js'
 import type { NodeContext } from '../../context/node-context.js'
-import type { Deadline } from '../../../base/async/signals.js'
+import type { Timer } from '../../../base/async/clock.js'
 import type { Log } from '../../../base/log.js'
 import type { Gap, WitnessedPeer } from '../../../formation/index.js'
 
@@ -32,7 +32,7 @@ export interface MissingPathsInit {
 export class MissingPaths {
   #gap: Gap | undefined
   #reported = ''
-  #nextLook: Deadline | undefined
+  #nextLook: Timer | undefined
   #looks = 0
   /** The peers that the last look has found. */
   #suspects: readonly string[] = []

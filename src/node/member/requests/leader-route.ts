@@ -12,7 +12,6 @@ import type { MemberView } from '../member-state.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
 import type { NodeContext } from '../../context/node-context.js'
 import type { Timer } from '../../../base/async/clock.js'
-import type { Deadline } from '../../../base/async/signals.js'
 import type { Response } from '../../../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
 
@@ -55,7 +54,7 @@ export class LeaderRoute {
   #searchAgainAt = -Infinity
   /** Number of requests that the leader should answer soon. */
   #unanswered = 0
-  #overdue: Deadline | undefined
+  #overdue: Timer | undefined
   /** Number of forwarded writes that wait for their response. */
   #writes = 0
   #onWritesAnswered: (() => void) | undefined

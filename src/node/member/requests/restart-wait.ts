@@ -1,6 +1,6 @@
 import type { LeaderRoute } from './leader-route.js'
 import type { MemberView } from '../member-state.js'
-import type { Deadline } from '../../../base/async/signals.js'
+import type { Timer } from '../../../base/async/clock.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
 import type { NodeContext } from '../../context/node-context.js'
 
@@ -17,8 +17,8 @@ export interface RestartWaitInit {
 /** Lets the program's calls wait after a restart, because a platform may start the other voters much later than this one. */
 export class RestartWait {
   #calls = 0
-  #nextLook: Deadline | undefined
-  #notice: Deadline | undefined
+  #nextLook: Timer | undefined
+  #notice: Timer | undefined
 
   constructor (private readonly init: RestartWaitInit) {}
 
