@@ -37,8 +37,7 @@ function takeBulkStack (): boolean {
  * promises. The error itself never changes, because many calls may share it. Its frames are left out, because they may be another caller's.
  * Only the error of a wrong argument keeps them: see {@link keepFrames}.
  *
- * The reason of the caller's signal, and errors that are not raftmesh's own, are returned as they are. `args` are the options of the call,
- * or all its arguments.
+ * The reason of a signal among the arguments of the call, and errors that are not raftmesh's own, are returned as they are.
  */
 export function forCaller (error: unknown, ...args: readonly unknown[]): unknown {
   if (!(error instanceof RaftMeshError) || PUBLISHED.some(type => error instanceof type)) return error
@@ -72,14 +71,12 @@ function keepFrames ({ stack: earlier }: Error, copy: Error): void {
 /** Returns the function, file and line of a frame. A call and its `await` differ only in the rest. */
 const lineOf = (frame: string): string => frame.replace('at async ', 'at ').replace(/:\d+\)?$/, '')
 
-function rethrow (error: unknown): never { throw forCaller(error) }
-
 /** Returns a handler of rejections that throws {@link forCaller}. Calls without a signal share one, so that they need no memory for it. */
 export function rethrowFor (options: AbortOptions | undefined): (error: unknown) => never {
-  return options?.signal === undefined ? rethrow : rethrowWith.bind(options)
+  return options?.signal === undefined ? rethrow : rethrow.bind(options)
 }
 
-function rethrowWith (this: AbortOptions, error: unknown): never { throw forCaller(error, this) }
+function rethrow (this: AbortOptions | undefined, error: unknown): never { throw forCaller(error, this) }
 
 /**
  * Makes each `async` method of an object or a prototype reject with {@link forCaller}, and returns that target. `except` names the
