@@ -161,7 +161,7 @@ export class MemberSide {
       const result = await call(handle)
       const group = handle[PIPE_END].servingGroup ?? ''
       isRoutine = this.#usedGroups.get(handle) === group
-      if (!isRoutine && !(INTERNALS in handle && handle[INTERNALS].catchingUp() !== undefined)) this.#usedGroups.set(handle, group)
+      if (!isRoutine && !(INTERNALS in handle && handle[INTERNALS].whyBehind() !== undefined)) this.#usedGroups.set(handle, group)
       return new Plain(result)
     } finally {
       // A report costs more than a call, and such a result changes only figures.
@@ -212,7 +212,7 @@ function clusterReport (cluster: Cluster): ClusterReport {
   delete stats.late
   const { backups } = stats
   return {
-    ...handleReport(cluster), state: cluster.state(), leader: cluster.leader(), catchingUp: cluster[INTERNALS].catchingUp(),
+    ...handleReport(cluster), state: cluster.state(), leader: cluster.leader(), whyBehind: cluster[INTERNALS].whyBehind(),
     members: cluster.members(), policy: cluster.policy(), localQuota: cluster.localQuota(),
     stats: backups?.last === undefined ? stats : { ...stats, backups: { ...backups, last: { ...backups.last, ageMs: 0 } } }
   }

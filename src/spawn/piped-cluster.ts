@@ -62,7 +62,7 @@ export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements
   get limits (): Cluster['limits'] { return { ...this.joined.limits } }
 
   get [INTERNALS] (): MemberInternals {
-    return { catchingUp: () => this.known.report.catchingUp, readWork: async () => await this.#readWork() }
+    return { whyBehind: () => this.known.report.whyBehind, readWork: async () => await this.#readWork() }
   }
 
   isLeader (): boolean { return this.state() === 'leader' }

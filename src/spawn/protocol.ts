@@ -22,7 +22,7 @@ export interface HandleReport {
 
 /** `stats` lacks what changes while a namespace is idle: the figures of the node, and the age of the last backup. */
 export type ClusterReport = HandleReport & Results<Cluster, 'state' | 'leader' | 'members' | 'policy' | 'localQuota' | 'stats'> &
-  Results<MemberInternals, 'catchingUp'>
+  Results<MemberInternals, 'whyBehind'>
 export type ClientReport = HandleReport & Results<Client, 'deleted' | 'peers'>
 
 /** The methods of the application that the child calls. Handles have numbers, and 0 stands for the node. */

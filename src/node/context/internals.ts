@@ -43,7 +43,7 @@ export interface NodeInternals {
 
 export interface MemberInternals {
   /** Says what the member lacks since its start. Returns undefined after it has caught up once. */
-  catchingUp: () => string | undefined
+  whyBehind: () => string | undefined
   /** Returns the queues, cron jobs and locks of the namespace. The result is empty unless the member leads. */
   readWork: () => Promise<WorkReading>
 }

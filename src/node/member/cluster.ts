@@ -120,7 +120,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   get [SCHEDULED_BACKUPS] (): BackupSchedule | undefined { return this.host.openGroup?.backups }
 
   get [INTERNALS] (): MemberInternals {
-    return { catchingUp: () => this.host.catchingUp, readWork: async () => await this.host.kv.readWork() }
+    return { whyBehind: () => this.host.whyBehind, readWork: async () => await this.host.kv.readWork() }
   }
 
   get [PIPE_END] (): PipeEnd {

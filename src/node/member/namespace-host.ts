@@ -189,7 +189,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   get isBlank (): boolean { return this.member.groupId === undefined && this.setAside?.length === 0 && this.formation.isUncommitted }
   get openGroup (): OpenGroup | undefined { return this.#phase.name === 'open' ? this.#phase.open : undefined }
   get membership (): Membership | undefined { return this.openGroup?.membership }
-  get catchingUp (): string | undefined { return this.openGroup?.catchingUp }
+  get whyBehind (): string | undefined { return this.openGroup?.whyBehind }
   get catchUp (): CatchUpProgress | undefined { return this.openGroup?.catchUp }
 
   get #anyStorage (): GroupStorage | DamagedStorage | undefined {

@@ -160,7 +160,7 @@ export class OpenGroup {
   /** Exists while the group works, if this member has the option, or has heard from a member that has it. */
   get backups (): BackupSchedule | undefined { return this.#stops.hasEnded ? undefined : this.#backups }
 
-  get catchingUp (): string | undefined { return this.#stops.hasEnded ? undefined : this.#readiness?.look() }
+  get whyBehind (): string | undefined { return this.#stops.hasEnded ? undefined : this.#readiness?.whyBehind() }
 
   get catchUp (): CatchUpProgress | undefined {
     const { member, operations } = this.host

@@ -43,7 +43,7 @@ export function scheduleBackups (parts: MemberParts, open: BackedUpGroup): Backu
     clusterId: hex(group.clusterId),
     members: () => allMembers(group.status().configuration),
     hasLeader: () => member.leader !== undefined,
-    isCaughtUp: () => parts.catchingUp === undefined,
+    isCaughtUp: () => parts.whyBehind === undefined,
     version: () => versionOf(open),
     exchange: async (peer, backupReport, signal) => {
       const response = await peers.request(peer, { backupReport }, signal, REPORT_MS)

@@ -53,7 +53,7 @@ export class VoterReadiness {
   close (): void { void this.#repeater.stop() }
 
   /** Says what this member still lacks. If that is nothing, it calls `onDone`. */
-  look (): string | undefined {
+  whyBehind (): string | undefined {
     const missing = this.init.member.leading ? undefined : this.#missingEntries() ?? this.#missingRequest()
     if (missing === undefined) this.init.onDone()
     return missing
@@ -86,7 +86,7 @@ export class VoterReadiness {
 
   async #step (): Promise<number> {
     const { group, member, clock } = this.init
-    if (this.look() === undefined || member.leader === undefined || !isMember(group.status().configuration, group.self)) return Infinity
+    if (this.whyBehind() === undefined || member.leader === undefined || !isMember(group.status().configuration, group.self)) return Infinity
     if (this.#goal !== undefined) return LOOK_MS
     await group.confirmLeader()
     this.#goal = { index: group.confirmedReadIndex, setAt: clock.now() }

@@ -12,7 +12,7 @@ export const POOL_NOT_OPEN = 'this node has not opened the pool yet'
 
 /** Returns the internals of a member's handle. A program's own implementation of `Cluster` counts as caught up, and has no queues. */
 export function memberInternals (cluster: Cluster & Partial<WithInternals<MemberInternals>>): MemberInternals {
-  return cluster[INTERNALS] ?? { catchingUp: () => undefined, readWork: async () => ({ queues: [], jobs: [] }) }
+  return cluster[INTERNALS] ?? { whyBehind: () => undefined, readWork: async () => ({ queues: [], jobs: [] }) }
 }
 
 /** Returns the reasons in its state and its leader why a member does not serve. The probes and `raftmesh status` each add their own. */
@@ -28,7 +28,7 @@ export function whyNotServing (cluster: Cluster): string | undefined {
     const { catchUp, disk } = cluster.stats()
     return disk?.state === 'full' ? NO_ROOM_TO_JOIN : withCatchUp('this node is joining', catchUp)
   }
-  return stateProblems(state, cluster.leader() !== undefined).at(0) ?? memberInternals(cluster).catchingUp()
+  return stateProblems(state, cluster.leader() !== undefined).at(0) ?? memberInternals(cluster).whyBehind()
 }
 
 /**

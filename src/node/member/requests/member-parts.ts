@@ -21,7 +21,7 @@ import type { AtRest } from '../../../storage/index.js'
  */
 export interface MemberParts {
   /** Says what this member lacks since it has opened its group. Undefined once it has caught up. */
-  readonly catchingUp: string | undefined
+  readonly whyBehind: string | undefined
   /** See `ClusterStats.catchUp`. */
   readonly catchUp: CatchUpProgress | undefined
   readonly node: NodeContext

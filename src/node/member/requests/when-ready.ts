@@ -103,10 +103,10 @@ async function look (parts: MemberParts, timeoutMs: number, signal: AbortSignal 
   if (encrypting !== undefined) return notReady(encrypting)
   // The read would wait for the same work, and report nothing meanwhile.
   const { catchUp } = parts
-  if (catchUp !== undefined) return notReady(parts.catchingUp ?? withCatchUp('this node is catching up', catchUp))
+  if (catchUp !== undefined) return notReady(parts.whyBehind ?? withCatchUp('this node is catching up', catchUp))
   await operations.readIndex(false, { timeoutMs, signal })
-  const { catchingUp } = parts
-  if (catchingUp !== undefined) return notReady(catchingUp)
+  const { whyBehind } = parts
+  if (whyBehind !== undefined) return notReady(whyBehind)
   // A leader that asks itself waits for silent voters, whatever the timeout.
   using limit = new LinkedSignal([signal])
   limit.limit(parts.node.clock, timeoutMs, () => new UnavailableError('the leader has not heard from all members yet'))
