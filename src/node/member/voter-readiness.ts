@@ -86,7 +86,8 @@ export class VoterReadiness {
 
   async #step (): Promise<number> {
     const { group, member, clock } = this.init
-    if (this.whyBehind() === undefined || member.leader === undefined || !isMember(group.status().configuration, group.self)) return Infinity
+    if (this.whyBehind() === undefined) return Infinity
+    if (member.leader === undefined || !isMember(group.status().configuration, group.self)) return Infinity
     if (this.#goal !== undefined) return LOOK_MS
     await group.confirmLeader()
     this.#goal = { index: group.confirmedReadIndex, setAt: clock.now() }
