@@ -69,8 +69,6 @@ const FIRST_PROGRESS_MS = 1_000
 /** Longest time in which a member takes a snapshot for a backup, in ms. */
 const SNAPSHOT_MS = 5 * 60_000
 
-const MEMBER_CHANGES = ['addLearner', 'addVoter', 'demote', 'promote', 'removeServer', 'replace'] as const
-
 /** A handle on a namespace for a process that is not a member: see {@link ClientApi}. */
 export class Client extends AdminHandle implements ClientApi {
   static { printAs(this, 'Client', ['namespace', 'closed']) }
@@ -115,7 +113,7 @@ export class Client extends AdminHandle implements ClientApi {
     this.#writes = new GatheredWrites({ ...backlog, sendWrite, onBundle: freeWhenWritten })
     this.#reads = new GatheredReads(backlog, (query, options) => this.#ask(query, options), options => this.#barrier(options))
     // These methods need no `this`, so that a program can destructure them: `const { addVoter } = client`.
-    Object.assign(this, Object.fromEntries(MEMBER_CHANGES.map(name => [name, (...args: [never, never]) => super[name](...args)])))
+    Object.assign(this, traceCalls(this.memberChanges()))
   }
 
   get clusterId (): string | undefined { return this.#requests.clusterId }
@@ -329,7 +327,7 @@ export class Client extends AdminHandle implements ClientApi {
 
   async destroy (options?: AbortOptions): Promise<void> {
     checkSignal(options, 'destroy')
-    const { namespace } = this
+    const { namespace, clusterId } = this
     const { clock, options: { requestMs } } = this.#init
     const read: Read<unknown> = (response, peer) => requireField(response.deleted, 'the outcome of the deletion', peer, true)
     // An older member does not know this request.
@@ -337,7 +335,7 @@ export class Client extends AdminHandle implements ClientApi {
       return error instanceof InvalidArgumentError ? outdatedError('destroy', namespace, [peer.toString()]) : error
     }
     await untilDeleted(async timeoutMs => {
-      await this.#administer('the deletion', { destroy: {} }, read, { signal: options?.signal, write: true, timeoutMs, explain })
+      await this.#administer('the deletion', { destroy: {} }, read, { signal: options?.signal, write: true, timeoutMs, clusterId, explain })
     }, clock, requestMs)
     this.#requests.setDeleted()
   }

@@ -1,5 +1,6 @@
 import {
-  EncryptionKeyError, ForeignClusterError, NamespaceDeletedError, NoLeaderError, RaftMeshError, UnknownNamespaceError
+  EncryptionKeyError, ForeignClusterError, LeaseNotFoundError, MembershipError, NamespaceDeletedError, NoLeaderError, RaftMeshError,
+  UnknownNamespaceError
 } from '../errors.js'
 import { nodeRequest } from './requests.js'
 import type { CommandPort, SendOptions } from './requests.js'
@@ -8,6 +9,8 @@ import type { PeerId } from '@libp2p/interface'
 
 /** Maximum number of requests of one deletion whose outcome may be unknown. */
 const MAX_TRIES = 5
+const TAKEN_OVER = 'The namespace was not deleted, because another group has taken it over. That group may have more data than the ' +
+  'former one: check it, and then delete it again'
 
 /** Returns the refusal of every call on a deleted namespace. */
 export function deletedError (namespace: string): NamespaceDeletedError {
@@ -38,7 +41,7 @@ export async function hasMarker (port: CommandPort, peer: PeerId, clusterId: Uin
 
 /**
  * Requests the deletion of a namespace until it is known to be deleted. A second request does no harm, so one with an unknown outcome is
- * repeated within the timeout. `request` gets the time that is left, in ms.
+ * repeated within the timeout. `request` gets the time that is left, in ms. It must be bound to the caller's group by `clusterId`.
  */
 export async function untilDeleted (request: (ms: number) => Promise<unknown>, clock: Clock, timeoutMs: number): Promise<void> {
   const endsAt = clock.now() + timeoutMs
@@ -49,6 +52,7 @@ export async function untilDeleted (request: (ms: number) => Promise<unknown>, c
       return
     } catch (error) {
       if (error instanceof NamespaceDeletedError) return
+      if (error instanceof LeaseNotFoundError) throw new MembershipError(TAKEN_OVER)
       if (!(error instanceof RaftMeshError) || error.outcome !== 'unknown') throw unknown ?? error
       if (clock.now() >= endsAt || tries === MAX_TRIES) throw error
       unknown = error

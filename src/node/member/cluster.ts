@@ -281,17 +281,33 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     warnOfIgnored(options, 'joinVoter')
     if (this.#isStarting) await this.#whenStarted(options)
     const { timeoutMs, signal } = this.#requestOptions(options)
-    this.host.membership?.insist()
-    await this.#member.whenMember(timeoutMs, signal)
-    return await requestVote(this.memberChanges(), this.host.node.self, { signal })
+    const { host, host: { member, node: { clock, self } } } = this
+    const endsAt = clock.now() + timeoutMs
+    const insist = (): void => { host.membership?.insist() }
+    // This node may notice its removal only during the call. Its next membership must insist too.
+    this.addEventListener('state', insist)
+    try {
+      for (insist(); ;) {
+        await member.whenMember(timeoutMs, signal)
+        const { group } = member
+        const result = await requestVote(this.memberChanges(), self, { signal })
+        // A removed node gets no read index until it is back. If the group serves none at all, the result has the reason already.
+        if (!result.voter) await Promise.allSettled([host.operations.readIndex(false, { timeoutMs: endsAt - clock.now(), signal })])
+        signal?.throwIfAborted()
+        if (member.group === group && member.state !== 'joining') return result
+      }
+    } finally {
+      this.removeEventListener('state', insist)
+    }
   }
 
   async leave (options?: LeaveOptions): Promise<void> { await this.host.leave(checkLeave(options)) }
 
   async destroy (options?: AbortOptions): Promise<void> {
     checkSignal(options, 'destroy')
+    const { clusterId } = this
     if (this.#isStarting) await this.#whenStarted(options)
-    await this.host.destroy({ timeoutMs: this.host.options.requestMs, signal: options?.signal })
+    await this.host.destroy({ timeoutMs: this.host.options.requestMs, signal: options?.signal, clusterId })
   }
 
   async ready (options?: ReadyOptions): Promise<void> { await whenReady(this.host, checkReady(options)) }

@@ -165,7 +165,7 @@ export class OpenGroup {
   get catchUp (): CatchUpProgress | undefined {
     const { member, operations } = this.host
     // Without a leader or a working disk, nothing moves, and the last progress would be misleading.
-    if (member.leader === undefined || operations.diskFault !== undefined) return undefined
+    if (this.#stops.hasEnded || member.leader === undefined || operations.diskFault !== undefined) return undefined
     return this.#progressWatch?.progress ?? this.group.snapshotProgressOf(this.group.self)
   }
 

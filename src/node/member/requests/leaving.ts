@@ -23,7 +23,8 @@ export async function requestRemoval (parts: RemovalParts, removed: Promise<void
   const { group, namespace } = member
   if (member.damage !== undefined) throw new MembershipError(`This node cannot leave ${namespace} before its repair. ${member.damage}`)
   if (group === undefined) {
-    throw new MembershipError(`${namespace} is forming, and this node may be one of its founders: wait until it has formed, or close it`)
+    const forming = `${namespace} is forming, and this node may be one of its founders: wait until it has formed, or close it`
+    throw new MembershipError(member.isForming ? forming : `This node is joining ${namespace} as a new member: try again in a moment`)
   }
   // This node is not a member, so there is nothing to remove.
   if (member.isGuest) return
