@@ -166,7 +166,7 @@ it('a new member names its full disk, and reports no progress', async () => {
   expect(cluster.stats().catchUp).toBeUndefined()
 })
 
-it('a new member reports no progress once its leader is gone', async () => {
+it.each(['its leader is gone', 'it closes'])('a new member reports no progress once %s', async end => {
   await using nodes = await Nodes.create()
   using read = gate()
   const first = await nodes.add('createNode', 'leader')
@@ -179,7 +179,14 @@ it('a new member reports no progress once its leader is gone', async () => {
   })
   const cluster = await (await nodes.add('createNode', 'new')).join(NS, JOINER)
   await expect.poll(() => cluster.stats().catchUp?.phase, WAIT).toBe('reading')
-  await first.stop()
-  await expect.poll(() => cluster.leader(), WAIT).toBeUndefined()
+  if (end === 'it closes') {
+    const closing = cluster.close()
+    expect(cluster.stats().catchUp).toBeUndefined()
+    read.resolve()
+    await closing
+  } else {
+    await first.stop()
+    await expect.poll(() => cluster.leader(), WAIT).toBeUndefined()
+  }
   expect(cluster.stats().catchUp).toBeUndefined()
 })
