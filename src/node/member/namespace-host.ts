@@ -14,7 +14,6 @@ import { Cluster } from './cluster.js'
 import { readDamageMark, writeDamageMark } from './damage/damage-mark.js'
 import { MachineKindGuard } from './machine-kind.js'
 import { OpenGroup } from './open-group.js'
-import { FormationEvents } from './membership/formation-events.js'
 import { foundersWarning } from './membership/founders-warning.js'
 import { LeaderRoute } from './requests/leader-route.js'
 import { requestRemoval } from './requests/leaving.js'
@@ -93,7 +92,6 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   readonly kv: LocalKv
   readonly workers: CronWorkerPresence
   readonly snapshots: SnapshotReads
-  readonly formationEvents: FormationEvents
   readonly cluster: Cluster
   readonly machineKind: MachineKindGuard | undefined
   repairs = 0
@@ -127,7 +125,6 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       onState: change => { this.emit('state', change) }
     })
     this.machineKind = options.machine && new MachineKindGuard(namespace, options.machine, node)
-    this.formationEvents = new FormationEvents(clock, progress => { this.emit('formation', progress) })
     const route = this.route = new LeaderRoute({
       member, node, options, log,
       onLost: () => {
@@ -354,7 +351,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       if (mark?.isFinal === true) throw mark.damage
       const data = storage.isEmpty ? 'without data so far' : 'with the data on this disk'
       const detail = `continues in cluster ${hex(storage.identity.clusterId).slice(0, 8)} ${data}`
-      this.formationEvents.report({ phase: 'restored', detail, elapsedMs: 0 })
+      this.formation.emit({ phase: 'restored', detail, elapsedMs: 0 })
       this.member.isRestarted = true
       await OpenGroup.open(this, storage, { scrubsAll: mark !== undefined })
       if (mark !== undefined) await writeDamageMark(store, storage, undefined)
@@ -436,16 +433,16 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
 
   /** Closes the storage, and finds out whether this member can repair itself. See {@link Repair.prepare}. */
   async #prepareRepair (damage: StoreCorruptError): Promise<Repair> {
-    const { member, access, peers, node, options, log, formationEvents } = this
+    const { member, access, peers, node, options, log, formation } = this
     member.damage = damage.message
     await this.#storage?.close()
     this.#storage = undefined
     const onDamage = (text: string | undefined): void => { member.damage = text }
-    const repair = new Repair({ member, access, peers, node, options, log, formationEvents, onDamage }, damage)
+    const repair = new Repair({ member, access, peers, node, options, log, formation, onDamage }, damage)
     this.#phase = { name: 'repairing', repair }
     const storage = await repair.prepare(this.#storageOptions, this.isMachineUsed)
     member.groupId = storage.identity?.clusterId
-    this.formation.start(storage)
+    formation.start(storage)
     member.setState('joining')
     return repair
   }

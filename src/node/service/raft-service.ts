@@ -380,7 +380,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       if (this.pools.contains(namespace)) this.#isLoading.delete(namespace)
       else this.#isLoading.set(namespace, false)
     }
-    host.formationEvents.open()
+    host.formation.openEvents()
     return host.cluster
   }
 

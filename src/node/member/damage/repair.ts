@@ -7,7 +7,7 @@ import { memberId, peerIdOf, peerOf } from '../../../wire/index.js'
 import { writeDamageMark } from './damage-mark.js'
 import { allMembers } from '../../../protocol/group-view.js'
 import { requireField } from '../../../protocol/requests.js'
-import type { FormationEvents } from '../membership/formation-events.js'
+import type { NamespaceFormation } from '../membership/namespace-formation.js'
 import type { MemberView } from '../member-state.js'
 import type { NamespacePeers } from '../membership/namespace-peers.js'
 import type { Access } from '../../../access/access.js'
@@ -24,7 +24,7 @@ export interface RepairInit {
   readonly node: NodeContext
   readonly options: ResolvedJoinOptions
   readonly log: Log
-  readonly formationEvents: FormationEvents
+  readonly formation: Pick<NamespaceFormation, 'emit'>
   /** Sets `MemberState.damage`. */
   readonly onDamage: (text: string | undefined) => void
 }
@@ -135,7 +135,7 @@ export class Repair {
   }
 
   #report (detail: string): void {
-    this.init.formationEvents.report({ phase: 'repairing', detail, elapsedMs: this.init.node.clock.now() - this.#startedAt })
+    this.init.formation.emit({ phase: 'repairing', detail, elapsedMs: this.init.node.clock.now() - this.#startedAt })
   }
 }
 

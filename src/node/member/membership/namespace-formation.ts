@@ -5,7 +5,6 @@ import { NEAREST } from '../../../net/dht/distance.js'
 import { requireField } from '../../../protocol/requests.js'
 import { peerIdOf } from '../../../wire/index.js'
 import type { Log } from '../../../base/log.js'
-import type { FormationEvents } from './formation-events.js'
 import type { NamespacePeers } from './namespace-peers.js'
 import type { MemberView } from '../member-state.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
@@ -15,6 +14,8 @@ import type { GroupStorage, OrderedStore, StoreOp } from '../../../storage/index
 
 const FORMATION_RECORD = 'formation'
 
+interface Progress { readonly phase: string, readonly detail: string, readonly elapsedMs: number }
+
 type FormationStorage = Pick<GroupStorage, 'getStable' | 'identity' | 'putStable'>
 
 export interface NamespaceFormationInit {
@@ -23,7 +24,7 @@ export interface NamespaceFormationInit {
   readonly options: ResolvedJoinOptions
   readonly log: Log
   readonly peers: NamespacePeers
-  readonly formationEvents: FormationEvents
+  emit: (type: 'formation', progress: Progress) => void
 }
 
 /**
@@ -42,6 +43,8 @@ export class NamespaceFormation {
   #storage!: FormationStorage
   #startedAt: number | undefined
   #phase = 'discovering'
+  /** Events before `join` resolves are kept until its caller can add a listener. */
+  #early: Progress[] | undefined = []
   /** Call it when the group has its first leader. */
   #leaveSlot: () => void = () => {}
 
@@ -139,11 +142,25 @@ export class NamespaceFormation {
     }
   }
 
-  /** Reports progress to the program. */
+  /** Reports progress to the program, and keeps the phase for {@link notFormed}. */
   report (phase: string, detail: string): void {
     const now = this.init.node.clock.now()
     this.#phase = phase
-    this.init.formationEvents.report({ phase, detail, elapsedMs: now - (this.#startedAt ?? now) })
+    this.emit({ phase, detail, elapsedMs: now - (this.#startedAt ?? now) })
+  }
+
+  emit (progress: Progress): void {
+    if (this.#early === undefined) this.init.emit('formation', progress)
+    else this.#early.push(progress)
+  }
+
+  /** Call this right before `join` resolves. The events that were kept follow in the next turn. */
+  openEvents (): void {
+    this.init.node.clock.setImmediate(() => {
+      const early = this.#early ?? []
+      this.#early = undefined
+      for (const progress of early) this.emit(progress)
+    })
   }
 
   /** Use it only between `start` and `close`. */

@@ -95,7 +95,7 @@ export class OperatorWorld extends World {
     this.watch.started(node)
     node.start()
     const host = this.hostOf(node) as NamespaceHost
-    host.formationEvents.open()
+    host.formation.openEvents()
     host.cluster.addEventListener('formation', ({ detail: { phase, detail } }) => { if (phase === 'merging') this.trace(`${node.name}: ${detail}`) })
     host.cluster.addEventListener('state', ({ detail: { state } }) => { this.trace(`${node.name} is ${state} in ${short(host.clusterId)}`) })
   }

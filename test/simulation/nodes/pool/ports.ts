@@ -43,7 +43,7 @@ export function simulatedPorts (world: World, node: SimNode, pool: string, onHos
       await host.close()
       throw error
     }
-    host.formationEvents.open()
+    host.formation.openEvents()
     return host.cluster
   }
 
