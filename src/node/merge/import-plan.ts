@@ -13,8 +13,20 @@ import type { Compare, KvCommand, KvRow, OpOf, QueuePush, TxnOp, UsedSequences }
 import type { Ties } from '../../machine/kv/rules/queue-link-rows.js'
 import type { Timeline } from '../../machine/kv/rules/queue-timeline.js'
 
+/** What the command set of this group allows. */
+export interface Abilities {
+  /** Whether this group has command set 7. Without it, `keep` and items with a key go to quarantine, and pending ids are lost. */
+  readonly keepsTies?: boolean
+  /** Whether this group has command set 4. Without it, rows with a ttl, delayed items and the limits of queues go to quarantine. */
+  readonly hasClock?: boolean
+  /** Whether this group has command set 12. Without it, `maxExpiries` and `keepDead` go to quarantine. */
+  readonly hasDeadRules?: boolean
+  /** Whether this group has command set 6. The ids of finished items are then imported after the last row. */
+  readonly keepsIds?: boolean
+}
+
 /** A page of the other group's rows, and what is needed to import it. */
-export interface ImportPart {
+export interface ImportPart extends Abilities {
   /** Cluster id of the other group, hex. */
   readonly source: string
   readonly rows: readonly KvRow[]
@@ -29,14 +41,6 @@ export interface ImportPart {
   readonly timings?: ReadonlyMap<KvRow, ItemTiming>
   /** The keys and pending ids of the rows that are items of queues. */
   readonly ties?: ReadonlyMap<KvRow, Ties>
-  /** Whether this group has command set 7. Without it, `keep` and items with a key go to quarantine, and pending ids are lost. */
-  readonly keepsTies?: boolean
-  /** Whether this group has command set 4. Without it, rows with a ttl, delayed items and the limits of queues go to quarantine. */
-  readonly hasClock?: boolean
-  /** Whether this group has command set 12. Without it, `maxExpiries` and `keepDead` go to quarantine. */
-  readonly hasDeadRules?: boolean
-  /** Whether the ids of the queues are imported after the last row. */
-  readonly keepsIds?: boolean
 }
 
 type Import = Extract<KvCommand, { type: 'import' }>

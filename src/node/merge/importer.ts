@@ -4,22 +4,16 @@ import { planIds, planImport, planSequences, progressKey, quarantineKey, readPro
 import { readOtherClock, readRemainingTtls } from './other-expiries.js'
 import { readIds } from './other-ids.js'
 import { readItemTies, readItemTimings, usedSequences } from './other-items.js'
+import type { Abilities } from './import-plan.js'
 import type { ReadRows } from './other-expiries.js'
 import type { OnSplit } from '../../api/api.js'
 import type { KvCommand, KvResult, KvRow, QuotaLimits } from '../../machine/kv/commands/kv-types.js'
 
-export interface ImporterPorts {
+/** With `hasClock`, `propose` must stamp the commands. `keepsIds` is true by default, and `keepsTies` follows it. */
+export interface ImporterPorts extends Abilities {
   /** Cluster id of the other group, hex. */
   readonly source: string
   readonly read: ReadRows
-  /** Whether this group's command set has the replicated clock. `propose` must stamp the commands then. Default: false. */
-  readonly hasClock?: boolean
-  /** Whether this group's command set can import the ids of finished items. Default: true. */
-  readonly keepsIds?: boolean
-  /** Whether this group's command set has keys, pending ids and finished items. Default: the same as `keepsIds`. */
-  readonly keepsTies?: boolean
-  /** Whether this group has command set 12. */
-  readonly hasDeadRules?: boolean
   /** Returns the time of day, by which dates become delays. Only set if this group's command set has no dates. */
   readonly wall?: (() => number) | undefined
   /** Reads a row of this group as this leader has applied it. */

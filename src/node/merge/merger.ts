@@ -269,23 +269,24 @@ export class Merger {
 
   async #import (group: GroupHandle, other: Proven, signal: AbortSignal): Promise<void> {
     const propose: ImporterPorts['propose'] = async commands => await group.propose(commands.map(this.init.stamp), { signal })
+    const has = (needed: number): boolean => commandSetOf(group.status().configuration) >= needed
     await importState({
-      hasClock: commandSetOf(group.status().configuration) >= NEEDED_SETS.kvCommands,
-      wall: commandSetOf(group.status().configuration) >= NEEDED_SETS.dates ? undefined : () => this.init.clock.wall(),
-      keepsIds: commandSetOf(group.status().configuration) >= NEEDED_SETS.importedIds,
-      keepsTies: commandSetOf(group.status().configuration) >= NEEDED_SETS.keyedJobs,
-      hasDeadRules: commandSetOf(group.status().configuration) >= NEEDED_SETS.deadRules,
+      hasClock: has(NEEDED_SETS.kvCommands),
+      wall: has(NEEDED_SETS.dates) ? undefined : () => this.init.clock.wall(),
+      keepsIds: has(NEEDED_SETS.importedIds),
+      keepsTies: has(NEEDED_SETS.keyedJobs),
+      hasDeadRules: has(NEEDED_SETS.deadRules),
       source: other.facts.clusterId,
       propose,
       own: async key => await this.init.ownRow(key, signal),
       read: async behind => await this.#reader.rows(other, behind, signal)
     }, this.init.options.onSplit ?? 'keep-both')
-    if (commandSetOf(group.status().configuration) >= NEEDED_SETS.quotas && !this.init.hasQuota()) {
+    if (has(NEEDED_SETS.quotas) && !this.init.hasQuota()) {
       const limits = await this.#reader.quota(other, signal)
       if (limits !== undefined && !this.init.hasQuota()) await adoptQuota({ propose }, limits)
     }
     const last = await this.#reader.lastRevision(other, signal)
-    await raiseRevision({ propose }, last, commandSetOf(group.status().configuration) >= NEEDED_SETS.absorbedRevisions)
+    await raiseRevision({ propose }, last, has(NEEDED_SETS.absorbedRevisions))
   }
 
   #report (step: Step, clusterId: string, detail = STEP_TEXTS[step]): void {
