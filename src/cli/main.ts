@@ -3,7 +3,7 @@ import '../base/polyfill.js'
 import { readFile } from 'node:fs/promises'
 import { systemClock } from '../base/async/clock.js'
 import { COMMAND_SET } from '../base/command-set.js'
-import { isError } from '../errors.js'
+import { isError, messageOf } from '../errors.js'
 import { markOwnProcess } from '../node/health/lateness.js'
 import { execute, parseCommand } from './args.js'
 import { helpText } from './help.js'
@@ -57,11 +57,11 @@ function printError (error: unknown): void {
   for (const line of errorLines(error, own.includes('--json'))) output.err(line)
 }
 
-/** Returns the errors in their order. If a clean-up fails after an error, `await using` wraps both without a message. */
+/** Returns each error once, in their order. If a clean-up fails after an error, `await using` wraps both without a message. */
 function errorsIn (error: unknown): unknown[] {
   if (!(isError(error) && error.name === 'SuppressedError')) return [error]
   const { suppressed, error: later } = error as Error & { suppressed: unknown, error: unknown }
-  return [...new Set([...errorsIn(suppressed), later])]
+  return [...new Map([...errorsIn(suppressed), later].map(each => [messageOf(each), each])).values()]
 }
 
 const argv = process.argv.slice(2)
