@@ -3,7 +3,7 @@
  * the stack has no frame of the program. V8 finds the caller by following the promises that wait for a call, so a call that succeeds
  * records nothing.
  *
- * A public object calls {@link traceCalls} once, which also covers the methods that it gets later. Frequent calls cannot afford its extra
+ * A public object calls {@link traceCalls} once, so a method that is added later is covered too. Frequent calls cannot afford its extra
  * promise. They get the line from the few functions below them, such as `ask`, which catch their errors with {@link forCaller}.
  */
 import { types } from 'node:util'

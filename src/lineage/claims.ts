@@ -11,7 +11,7 @@ import type { Configuration, RaftStatus } from '../raft/types.js'
 /** Bounded, because an attacker can generate any number of cluster ids. */
 const MAX_DECLINED = 16
 
-/** A member that faces a claim. It does all I/O. The rules ask it only what they need, because most responses cost requests. */
+/** The member that must respond to a claim. It does all I/O. The rules call it only when they must, because most calls send requests. */
 export interface Member {
   /** Peer id of this node. */
   readonly self: string
@@ -19,7 +19,7 @@ export interface Member {
   readonly chosen: string | undefined
   /** Whether the namespace has an encryption key. */
   readonly hasKey: boolean
-  /** Groups that its group has declined. The rules add to it. It covers the time until this node's log says so. */
+  /** Cluster ids that the member's group has declined, even if this node's log does not say so yet. The rules add to this set. */
   readonly declined: { readonly size: number, has: (clusterId: string) => boolean, add: (clusterId: string) => unknown }
   readonly status: () => RaftStatus
   readonly factsOf: (configuration: Configuration) => GroupFacts

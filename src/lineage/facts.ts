@@ -54,7 +54,7 @@ const MAX_ANCESTORS = 64
 
 export const noMerge: MergeFacts = Object.freeze({ accepts: [], declines: [], absorbed: [] })
 
-/** Returns the facts of a group of which only the id is known, as to a client. */
+/** Returns empty facts for a cluster id. A client knows only the id of its group. */
 export const knownById = (clusterId: string): GroupFacts => ({ ...noMerge, clusterId, provisional: false, willingness: 'never', rules: '' })
 
 /**

@@ -3,13 +3,13 @@ import { afterCancel, afterDecline, afterRetire, joinAncestors, MAX_ACCEPTS, MAX
 import type { GroupFacts, MergeFacts } from './facts.js'
 
 /**
- * What another group is to this one. The first that applies counts.
+ * The relation of another group to this one. If several fit, the first in this list counts.
  *
  * - `replacer`, `absorber`: it claims to have this group's state, from a recovery or from a merge.
  * - `absorbed`: this group has its state.
  * - `retired-here`, `retired-elsewhere`: it has closed its log, and waits for this group or for a third one.
  * - `relative`: both have data of the same group, which a merge would repeat.
- * - `loser`, `winner`: the two can merge, and that is its part.
+ * - `loser`, `winner`: the two can merge, and the other group gives way or stays.
  * - `stranger`: it only has the same name.
  */
 export type Relation =
@@ -25,7 +25,7 @@ export type Relation =
  */
 export type Step = 'none' | 'apart' | 'accept' | 'decline' | 'withdraw' | 'retire' | 'import' | 'move'
 
-/** Returns what `other` is to `own`. */
+/** Returns the relation of `other` to `own`. */
 export function relationOf (own: GroupFacts, other: GroupFacts): Relation {
   if (other.absorbed.includes(own.clusterId)) return other.replaced?.includes(own.clusterId) === true ? 'replacer' : 'absorber'
   if (own.absorbed.includes(other.clusterId)) return 'absorbed'

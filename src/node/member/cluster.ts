@@ -284,14 +284,15 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     const { host, host: { member, node: { clock, self } } } = this
     const endsAt = clock.now() + timeoutMs
     const insist = (): void => { host.membership?.insist() }
+    insist()
     // This node may notice its removal only during the call. Its next membership must insist too.
     this.addEventListener('state', insist)
     try {
-      for (insist(); ;) {
+      for (;;) {
         await member.whenMember(timeoutMs, signal)
         const { group } = member
         const result = await requestVote(this.memberChanges(), self, { signal })
-        // A removed node gets no read index until it is back. If the group serves none at all, the result has the reason already.
+        // The refusal may mean that this node was removed. The read then waits until it is back. If it fails, the refusal stands.
         if (!result.voter) await Promise.allSettled([host.operations.readIndex(false, { timeoutMs: endsAt - clock.now(), signal })])
         signal?.throwIfAborted()
         if (member.group === group && member.state !== 'joining') return result

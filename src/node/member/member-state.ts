@@ -44,7 +44,7 @@ export interface MemberStateInit {
 /** How often a wait for a change of the configuration looks again, in ms. The configuration commits without waking anybody. */
 const CONFIGURATION_POLL_MS = 50
 
-/** The state as all parts get it, except `NamespaceHost` and `OpenGroup`. Only these two change it. */
+/** A read-only view of {@link MemberState}. Only `NamespaceHost` and `OpenGroup` may change the state. */
 export type MemberView = Readonly<Omit<MemberState, 'follow' | 'setBarred' | 'setFailure' | 'setState' | 'stop' | 'updateRole'>>
 
 /** The present state of this node in one namespace: its group, the leader and its own role. Lets callers wait for a change of these. */

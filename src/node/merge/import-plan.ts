@@ -13,7 +13,7 @@ import type { Compare, KvCommand, KvRow, OpOf, QueuePush, TxnOp, UsedSequences }
 import type { Ties } from '../../machine/kv/rules/queue-link-rows.js'
 import type { Timeline } from '../../machine/kv/rules/queue-timeline.js'
 
-/** What the command set of this group allows. */
+/** The features of the importing group, which depend on its command set. */
 export interface Abilities {
   /** Whether this group has command set 7. Without it, `keep` and items with a key go to quarantine, and pending ids are lost. */
   readonly keepsTies?: boolean

@@ -57,8 +57,8 @@ export interface MembershipHost {
 }
 
 /**
- * Makes this node a member of an open group, and keeps it one. On the leader, it also takes care of the other members. It is a part of
- * `OpenGroup`, and records all that it starts in the stops of that.
+ * Makes this node a member of an open group, and keeps it one. On the leader, it also takes care of the other members. `OpenGroup`
+ * owns it, and stops its parts through the `stops` that it passes in.
  */
 export class Membership {
   readonly health: GroupHealth
@@ -126,7 +126,7 @@ export class Membership {
     this.noteHosts(peers.candidates.candidates().filter(peer => peers.candidates.isNamed(peer)))
   }
 
-  /** Keeps this node a member from now on. Calls the host's `onEnded` once it is one no more. */
+  /** Keeps this node a member from now on. Calls the host's `onEnded` when the membership ends. */
   keep (): void {
     const { memberChecks } = this.host.node
     this.#isKept = true

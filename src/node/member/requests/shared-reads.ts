@@ -12,7 +12,7 @@ export class SharedReads {
 
   constructor (private readonly group: GroupHandle, init: RoundPacerInit) { this.#pacer = new RoundPacer(init) }
 
-  /** Whether this member has not applied yet what its leader had confirmed when a read was overdue. */
+  /** Whether this member still lacks the log entries that an overdue read was waiting for. */
   get isOverdue (): boolean {
     if (this.#overdueIndex > 0 && this.group.status().applied >= this.#overdueIndex) this.#overdueIndex = 0
     return this.#overdueIndex > 0
