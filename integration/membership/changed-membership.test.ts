@@ -36,8 +36,8 @@ it('destroy does not follow its group into a merged one, until it is called agai
 it.each(KINDS)('joinVoter brings back a node that notices its removal only during the call: %s', async kind => {
   await using nodes = await Nodes.create()
   const [first, second] = [await nodes.add('createNode', 'a'), await nodes.add(kind, 'b')]
-  const leader = await first.join(NS, { ...ALONE, preset: 'local' })
-  const LEARNER = { role: 'learner', preset: 'local', timeouts: { request: 60_000 } } as const
+  const leader = await first.join(NS, ALONE)
+  const LEARNER = { role: 'learner' } as const
   const isListed = (): boolean => leader.members().some(({ peer }) => peer.equals(second.peerId))
   const open = await second.join(NS, LEARNER)
   await open.ready()
