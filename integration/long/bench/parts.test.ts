@@ -109,11 +109,13 @@ it('the part callers measures each load at its maximum and at half that of the s
   }
 })
 
-it('the part calls counts more work for a job than for a write', async () => {
-  const { calls: [write, job] } = await bench('--only', 'calls', '--load', 'write|job')
+it('the part calls counts more work for a lock and for a job than for a write', async () => {
+  const { calls: [write, lock, job] } = await bench('--only', 'calls', '--load', 'write|lock|job')
   for (const name of ['functions', 'ownFunctions', 'messages', 'promises'] as const) {
     expect(write[name], name).toBeGreaterThan(1)
-    expect(job[name], name).toBeGreaterThan(write[name])
+    expect(lock[name], name).toBeGreaterThan(write[name])
+    // A job's acknowledgement shares its log entry with the next push. So a job needs as many messages as a write.
+    expect(job[name], name).toBeGreaterThan(name === 'messages' ? 1 : write[name])
   }
 })
 
