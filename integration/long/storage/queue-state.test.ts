@@ -15,12 +15,12 @@ let nodes: LocalNodes
 let source: Cluster
 let expected: unknown
 
-/** Returns everything that a program can see of the queue, except the time that is left of a delay. */
+/** Returns everything that a program can see of the queue, except the time that is left of a delay, and how long items have waited. */
 async function stateOf (cluster: Cluster): Promise<unknown> {
   const queue = cluster.queue('q')
   const lists = await Promise.all((['ready', 'delayed', 'dead'] as const).map(async state => await queue.list(state)))
   const items = lists.flat().map(({ dueIn, value, ...item }) => ({ ...item, value: Buffer.from(value).toString(), isFar: (dueIn ?? 0) > 3_600_000 }))
-  return { items, counts: await queue.counts(), limits: await queue.limits() }
+  return { items, counts: { ...await queue.counts(), unattendedFor: undefined, oldestReadyFor: undefined }, limits: await queue.limits() }
 }
 
 async function fill (cluster: Cluster): Promise<void> {

@@ -58,6 +58,13 @@ const emptyParameter: Release['edits'][number] = {
   file: 'integration/api/values.test.ts', from: ", 'consistency=bounded&maxAge='", to: '', reason: 'an empty parameter of a read is absent, as in 078fb78'
 }
 
+const countsWithoutWaits: Release['edits'][number] = {
+  file: 'integration/long/storage/queue-state.test.ts',
+  from: 'counts: await queue.counts()',
+  to: 'counts: { ...await queue.counts(), unattendedFor: undefined, oldestReadyFor: undefined }',
+  reason: 'the counts have new fields once items have waited for 10 s'
+}
+
 const set5: Release = {
   ...layout,
   commit: SET_5_RELEASE,
@@ -97,6 +104,7 @@ const set5: Release = {
       reason: 'this internal class of the command line now needs a timeout'
     },
     emptyParameter,
+    { ...countsWithoutWaits, file: 'integration/storage/queue-state.test.ts' },
     purgeInstead('large'),
     ...pagesFromFloor('integration/gateway/gateway-dashboard.test.ts'),
     skip('integration/api/values.test.ts', 'refuses options for a recipe', 'they only cause a warning, because 078fb78 accepted them'),
@@ -138,6 +146,7 @@ const set7: Release = {
   excluded: excludedSinceSet7,
   edits: [
     emptyParameter,
+    countsWithoutWaits,
     ...['keyed', 'large'].map(purgeInstead),
     ...pagesFromFloor('integration/long/gateway/gateway-dashboard.test.ts'),
     {
@@ -170,6 +179,7 @@ const set10: Release = {
     'integration/long/upgrade-set-7.test.ts': OTHER_COMMIT
   },
   edits: [
+    countsWithoutWaits,
     searchOfDurations,
     newDurationFlag,
     {
