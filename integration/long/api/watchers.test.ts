@@ -49,15 +49,21 @@ async function watch (prefix: string): Promise<{ events: () => number, stop: () 
   }
 }
 
-/** Returns how much CPU time this process needs for a write, in ms. Unlike its duration, it hardly depends on what else the machine does. */
-async function measure (): Promise<number> {
-  const before = process.cpuUsage()
+/**
+ * Returns how much CPU time this process needs for a write, in ms. Unlike its duration, it hardly depends on what else the machine does.
+ * Every few seconds, each quiet watcher is told its position, however many writes there were. That is in the mean, and not in the median.
+ */
+async function measure (): Promise<{ mean: number, median: number }> {
+  const costs = []
   for (let i = 0; i < WRITES; i++) {
+    const before = process.cpuUsage()
     await cluster.set(`w/${i % 50}`, 'x'.repeat(100))
     await sleep(50)
+    const { user, system } = process.cpuUsage(before)
+    costs.push((user + system) / 1_000)
   }
-  const { user, system } = process.cpuUsage(before)
-  return (user + system) / 1_000 / WRITES
+  costs.sort((a, b) => a - b)
+  return { mean: costs.reduce((sum, cost) => sum + cost) / WRITES, median: costs[WRITES / 2]! }
 }
 
 describe('a thousand watchers over HTTP', () => {
@@ -79,9 +85,9 @@ describe('a thousand watchers over HTTP', () => {
     await expect.poll(watchers.events, { timeout: 60_000 }).toBe(WATCHERS * WRITES)
     slow.destroy()
     await watchers.stop()
-    const costs = `CPU time of a write: ${alone.toFixed(2)} ms without watchers, ${withOthers.toFixed(2)} ms with ${WATCHERS} of other keys, ` +
-      `${watched.toFixed(2)} ms with ${WATCHERS} of its key`
-    expect(withOthers, costs).toBeLessThan(alone * 2 + 2)
-    expect(watched, costs).toBeLessThan(0.1 * WATCHERS)
+    const costs = `CPU time of a write, in ms: ${JSON.stringify({ alone, withOthers, watched })}`
+    expect(withOthers.median, costs).toBeLessThan(alone.median * 2 + 2)
+    expect(withOthers.mean, costs).toBeLessThan(watched.mean / 3)
+    expect(watched.mean, costs).toBeLessThan(0.1 * WATCHERS)
   })
 })

@@ -65,6 +65,13 @@ const countsWithoutWaits: Release['edits'][number] = {
   reason: 'the counts have new fields once items have waited for 10 s'
 }
 
+const costOfQuietWatchers: Release['edits'][number] = {
+  file: 'integration/long/api/watchers.test.ts',
+  from: 'toBeLessThan(alone * 2 + 2)',
+  to: 'toBeLessThan(watched / 3)',
+  reason: 'its mean includes the positions that quiet watchers get every few seconds. The test of today has this limit for the median'
+}
+
 const set5: Release = {
   ...layout,
   commit: SET_5_RELEASE,
@@ -105,6 +112,7 @@ const set5: Release = {
     },
     emptyParameter,
     { ...countsWithoutWaits, file: 'integration/storage/queue-state.test.ts' },
+    costOfQuietWatchers,
     purgeInstead('large'),
     ...pagesFromFloor('integration/gateway/gateway-dashboard.test.ts'),
     skip('integration/api/values.test.ts', 'refuses options for a recipe', 'they only cause a warning, because 078fb78 accepted them'),
@@ -147,6 +155,7 @@ const set7: Release = {
   edits: [
     emptyParameter,
     countsWithoutWaits,
+    costOfQuietWatchers,
     ...['keyed', 'large'].map(purgeInstead),
     ...pagesFromFloor('integration/long/gateway/gateway-dashboard.test.ts'),
     {
@@ -180,6 +189,7 @@ const set10: Release = {
   },
   edits: [
     countsWithoutWaits,
+    costOfQuietWatchers,
     searchOfDurations,
     newDurationFlag,
     {
