@@ -8,6 +8,7 @@ import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { programPath } from '../../../test/support/program.js'
+import { percentile } from '../../../test/support/table.js'
 import { createNode } from '../../../src/index.js'
 import { serveHttp } from '../../../src/gateway/index.js'
 import type { Cluster, RaftNode } from '../../../src/index.js'
@@ -63,7 +64,7 @@ async function measure (): Promise<{ mean: number, median: number }> {
     costs.push((user + system) / 1_000)
   }
   costs.sort((a, b) => a - b)
-  return { mean: costs.reduce((sum, cost) => sum + cost) / WRITES, median: costs[WRITES / 2]! }
+  return { mean: costs.reduce((sum, cost) => sum + cost) / WRITES, median: percentile(costs, 0.5) }
 }
 
 describe('a thousand watchers over HTTP', () => {

@@ -5,6 +5,7 @@ import { HEAD_KEY, NOW_KEY } from '../../../src/machine/kv/rules/clock.js'
 import { MAX_TICK_ENTRIES } from '../../../src/machine/kv/rules/tick.js'
 import { entry, keysIn } from '../../../test/machine/support.js'
 import { bytes, diskStore } from '../../../test/storage/support.js'
+import { percentile } from '../../../test/support/table.js'
 import { PendingWrite } from '../../../src/protocol/pending-write.js'
 import type { KvCommand, KvResult } from '../../../src/machine/index.js'
 
@@ -22,8 +23,6 @@ async function costOf (work: () => Promise<void>): Promise<number> {
   const { user, system } = process.cpuUsage(before)
   return (user + system) / PART
 }
-
-const median = (costs: number[]): number => costs.toSorted((a, b) => a - b)[costs.length >> 1]
 
 it('a million keys with a ttl need no lease, and make a set or an expiry less than four times as costly', async () => {
   const machine = new KvMachine({ store: await diskStore(), namespace: '/raft/expiring' })
@@ -55,7 +54,7 @@ it('a million keys with a ttl need no lease, and make a set or an expiry less th
         await machine.flush()
       }))
     }
-    return median(costs)
+    return percentile(costs.sort((a, b) => a - b), 0.5)
   }
   /** Sets `ROUNDS` parts at `now` and later, and expires as many. */
   const costsAt = async (now: number): Promise<{ set: number, expiry: number }> => ({
