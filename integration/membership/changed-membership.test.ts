@@ -56,3 +56,31 @@ it.each(KINDS)('joinVoter brings back a node that notices its removal only durin
   await leader.removeServer(second.peerId, { force: true })
   await expect.poll(() => reopened.state(), WAIT).toBe('removed')
 })
+
+it('leave says whether its node has no group yet, or is between two memberships', async () => {
+  await using nodes = await Nodes.create()
+  const [first, second] = [await nodes.add('createNode', 'a'), await nodes.add('createNode', 'b')] as RaftNode[]
+  const forming = await second.join('/raft/forming', { preset: 'local', bootstrap: { mode: 'expect', expect: 3 } })
+  await expect(forming.leave()).rejects.toThrow('is forming')
+
+  const [resetting, reset] = [defer(), defer()]
+  const machine = {
+    apply: (commands: readonly Uint8Array[]) => [...commands],
+    async * snapshot () { yield Uint8Array.of(0) },
+    restore: async () => {},
+    // The node stays between its memberships until this resolves.
+    reset: async () => {
+      resetting.resolve()
+      await reset.promise
+    }
+  }
+  const leader = await first.join(NS, { ...ALONE, preset: 'local', machine })
+  const removed = await second.join(NS, { role: 'learner', preset: 'local', machine })
+  await removed.ready()
+  await leader.removeServer(second.peerId, { force: true })
+  await resetting.promise
+  await expect(removed.leave().finally(reset.resolve)).rejects.toThrow('as a new member: try again in a moment')
+  await expect.poll(() => removed.state(), WAIT).toBe('removed')
+  await removed.leave()
+  expect(removed.state()).toBe('closed')
+})

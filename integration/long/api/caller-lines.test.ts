@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { isPromise } from '../../../src/base/realms.js'
+import { createNode } from '../../../src/index.js'
 import { root } from '../../../test/compatibility/old-version.js'
 import { readDeclared } from '../../../test/compatibility/public-objects/declared.js'
 import { makeSamples } from '../../../test/compatibility/public-objects/samples.js'
@@ -69,4 +70,11 @@ it('each method fails with the line of its caller after the stop of its node', a
     'RaftNode.join of createNode', 'SpawnedNode.compact of spawnNode', 'Cluster.set of member of createNode',
     'Client.demote of client of spawnNode', 'JsonQueue.push of member of spawnNode', 'Pool.open of testMesh'
   ]))
+})
+
+it("a client's changes of members keep their names, which stacks show", async () => {
+  await using node = await createNode()
+  const { addLearner, addVoter, demote, promote, removeServer, replace } = node.client('/raft/names')
+  const methods = { addLearner, addVoter, demote, promote, removeServer, replace }
+  expect(Object.values(methods).map(({ name }) => name)).toEqual(Object.keys(methods))
 })
