@@ -58,26 +58,11 @@ import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { Proposed } from '../protocol/proposed.js'
 import type { SubscriptionInit } from './live-subscription.js'
 import type { WatchProgress } from './watch.js'
-import type { Clock } from '../base/async/clock.js'
 import type { KvAnswer, TxnCommand } from '../machine/kv/commands/kv-types.js'
 import type { AbortOptions } from '../base/async/signals.js'
-import type { Log } from '../base/log.js'
-import type { RunningWork } from '../recipes/shared/running-work.js'
 
 /** The parts of the node that a handle uses. */
-export interface HandleContext {
-  /** Peer id of this node, if it is known. */
-  readonly self?: string
-  /** The work that a shutdown of the node ends. */
-  readonly work?: RunningWork | undefined
-  readonly clock: Clock
-  /** Returns a number in [0, 1). */
-  readonly random: () => number
-  /** Returns 16 random hex digits, which nobody can guess. */
-  readonly newId: () => string
-  readonly log: Log
-  /** Aborts when the handle is closed. */
-  readonly signal: AbortSignal
+export interface HandleContext extends Pick<RecipeContext, 'self' | 'work' | 'clock' | 'random' | 'newId' | 'log' | 'signal'> {
   /** Returns the cluster id of the group that the handle uses now. A merge or a recovery changes it. */
   readonly clusterId?: () => string | undefined
   /** The option `limits.batch`. Only members know it. */

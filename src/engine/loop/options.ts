@@ -55,20 +55,8 @@ export const defaultEngineOptions: EngineOptions = {
   spareEntries: 131_072
 }
 
-/** Limits of one group. Sizes in bytes count the data of log entries. */
-export interface GroupLimits {
-  /** Maximum size of one append message. Default 1 MiB. */
-  readonly maxAppendBytes: number
-  /** Maximum number of append messages in flight to one follower. Default 256. */
-  readonly maxInflight: number
-  /** Maximum size of all append messages in flight to one follower. Default 16 MiB. */
-  readonly maxInflightBytes: number
-  /** Maximum size of uncommitted entries, and of the proposals that wait to be appended. More get BusyError. Default 64 MiB. */
-  readonly maxUncommittedBytes: number
-  /** Maximum size of the committed entries that the state machine gets at a time. Default 1 MiB. */
-  readonly maxCommittedBytes: number
-  /** Maximum size of the applied entries that a leader keeps in memory until it has sent them to all followers. Default 1 MiB. */
-  readonly maxCachedBytes: number
+/** Limits of one group. Sizes in bytes count the data of log entries. Here, `maxUncommittedBytes` also covers proposals that wait. */
+export interface GroupLimits extends Pick<RaftOptions, Extract<keyof RaftOptions, `max${string}`>> {
   /**
    * Number of received messages that may wait to be processed. More appends are dropped, and the leader sends them again. Other messages
    * are dropped only at four times this number. Default 4,096.

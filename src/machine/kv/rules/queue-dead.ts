@@ -9,24 +9,19 @@ import {
 import { keepsItems } from './queue-finished-rows.js'
 import { decodeSequence, sequenceOf } from './queue-rows.js'
 import { deleteKey } from './write-row.js'
-import type { CommandContext, View } from '../commands/kv-types.js'
 import type { DeadRules } from '../commands/queue-options.js'
 import type { DeadPruning } from './queue-dead-rows.js'
 import type { ItemNotes } from './queue-extras.js'
-import type { QueueCounters, QueueKeys } from './queue-rows.js'
+import type { QueueAccess, QueueCounters } from './queue-rows.js'
 
 /** A range makes the tick start again, so a step that reads one counts as a full step of pruning, whatever it finds. */
 const STEP_BYTES = MAX_PRUNED_ITEMS * PRUNED_BYTES
 const NOTHING = new Uint8Array(0)
 
 /** The part of a queue's state that the rules of dead letters use. */
-interface Rows {
-  readonly view: View
-  readonly keys: QueueKeys
-  readonly context: CommandContext
+interface Rows extends QueueAccess {
   readonly counters: QueueCounters
   notes: (sequence: number) => ItemNotes
-  write: (key: Uint8Array, value: Uint8Array) => void
   delete: (table: 'dead', sequence: number) => void
   save: () => void
 }

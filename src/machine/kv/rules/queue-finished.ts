@@ -11,22 +11,18 @@ import {
 import { decodeSequence, MAX_PURGED_ITEMS } from './queue-rows.js'
 import { keysOfRowAt, quotaAt } from './quota-record.js'
 import { deleteKey, written } from './write-row.js'
-import type { CommandContext, CommandOf, ItemResult, KvResult, KvRow, View } from '../commands/kv-types.js'
+import type { CommandOf, ItemResult, KvResult, KvRow } from '../commands/kv-types.js'
 import type { StoredKeep } from '../commands/queue-options.js'
 import type { QueueExtras } from './queue-extras.js'
 import type { FinishedCounters, StoredFinished } from './queue-finished-rows.js'
-import type { QueueKeys } from './queue-rows.js'
+import type { QueueAccess } from './queue-rows.js'
 
 /** Maximum bytes of the items that one transaction keeps. Each is written again, and snapshots limit the changes of one revision. */
 export const MAX_TXN_KEPT = 32 * 1024 * 1024
 
 /** The part of a queue's state that finished items use. */
-interface Rows {
-  readonly view: View
-  readonly keys: QueueKeys
-  readonly context: CommandContext
+interface Rows extends QueueAccess {
   readonly extras: QueueExtras
-  write: (key: Uint8Array, value: Uint8Array) => void
   saveExtras: () => void
 }
 

@@ -4,19 +4,14 @@ import { u64 } from '../../../base/codec.js'
 import { decodeLink, decodeLinkCounts, encodeLink, encodeLinkCounts, hasTies } from './queue-link-rows.js'
 import { decodeSequence, sequenceOf } from './queue-rows.js'
 import { deleteKey } from './write-row.js'
-import type { View, CommandContext } from '../commands/kv-types.js'
 import type { QueueExtras } from './queue-extras.js'
 import type { Link, LinkCounts, Ties } from './queue-link-rows.js'
-import type { QueueKeys } from './queue-rows.js'
+import type { QueueAccess } from './queue-rows.js'
 
-interface Rows {
-  readonly view: View
-  readonly keys: QueueKeys
-  readonly context: CommandContext
+interface Rows extends QueueAccess {
   readonly extras: QueueExtras
   /** Returns whether any table has this item. */
   has: (sequence: number) => boolean
-  write: (key: Uint8Array, value: Uint8Array) => void
 }
 
 /**

@@ -1,6 +1,7 @@
 import { allocateShared, concat, equalBytes, hasPrefix, utf8Bytes } from '../../../base/bytes.js'
 import { Reader, readExactly, readU32, u64, Writer, writeU32, writeU64 } from '../../../base/codec.js'
 import { QUEUE_SETTINGS } from '../commands/queue-options.js'
+import type { CommandContext, View } from '../commands/kv-types.js'
 import type { ItemTable } from '../commands/queue-codec.js'
 
 /**
@@ -92,6 +93,12 @@ export interface QueueKeys {
   readonly deadPruning: Uint8Array
   readonly death: (revision: number, sequence: number) => Uint8Array
   readonly expiries: (sequence: number) => Uint8Array
+}
+
+/** What every group of rules needs to read and write the rows of one queue during a command. */
+export interface QueueAccess {
+  readonly view: View, readonly keys: QueueKeys, readonly context: CommandContext
+  write: (key: Uint8Array, value: Uint8Array) => void
 }
 
 export interface QueueCounters {
