@@ -65,7 +65,7 @@ it('leave says whether its node has no group yet, or is between two memberships'
 
   const [resetting, reset] = [defer(), defer()]
   const machine = {
-    apply: (commands: readonly Uint8Array[]) => [...commands],
+    apply: (commands: readonly unknown[]) => commands.map(() => Uint8Array.of()),
     async * snapshot () { yield Uint8Array.of(0) },
     restore: async () => {},
     // The node stays between its memberships until this resolves.

@@ -94,7 +94,7 @@ export interface Cluster
    * place. Afterwards you may delete the node's data of this namespace. If the node joins again, it is a new member.
    *
    * @throws MembershipError if this is the only voter, or if the others could not continue; NoLeaderError if a majority of the voters
-   * cannot be reached. This node then remains a member
+   * cannot be reached, also while this node is joining. Keep its data then
    */
   leave: (options?: LeaveOptions) => Promise<void>
   /**

@@ -18,7 +18,7 @@ export type { CatchUpProgress }
  * - `follower`: a member that is not the leader, with or without a vote.
  * - `candidate`: a member that stands for election, because it hears no leader.
  * - `leader`: the leader.
- * - `removed`: an operator removed this node. With the key-value store, the other members serve the calls on its handle, and it returns by
+ * - `removed`: an operator removed this node. With the key-value store, the other members serve its reads and writes, and it returns by
  *   itself once an operator adds it again. With a state machine of your own that has no `reset`, close the handle and join again with a
  *   fresh state machine.
  * - `failed`: this member has stopped for good, and every call rejects with the reason. Close the handle.

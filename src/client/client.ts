@@ -318,6 +318,12 @@ export class Client extends AdminHandle implements ClientApi {
     })
   }
 
+  /** See `GuestClient.withdraw`. `force`: the node has asked its pool itself, and has no vote to hand over. */
+  async withdraw ({ signal, timeoutMs }: AbortOptions & { timeoutMs?: number }): Promise<number> {
+    const changeMembers = encodeChanges([{ op: 'remove', peer: this.#init.self as string }], { leaving: true, force: true })
+    return await this.#requests.request('leaving', { changeMembers }, readIndex, { signal, timeoutMs, write: true })
+  }
+
   async verify (options?: VerifyOptions): Promise<Verification> {
     const { timeoutMs, signal } = checkVerify(options)
     // Nearly all of the time is a wait, because an attempt that is given up would start another check.
@@ -479,7 +485,7 @@ export class Client extends AdminHandle implements ClientApi {
 interface ReadPart { readonly part: SnapshotPart, readonly peer: PeerId }
 
 /** Reads the log index in the response to a change. */
-const readIndex: Read<unknown> = (response, peer) => requireField(response.index, 'an index', peer, true)
+const readIndex: Read<number> = (response, peer) => requireField(response.index, 'an index', peer, true).index
 
 /** Turns the error of a response that cannot be read into one that lets the client try another peer. For reads only. */
 function readable<T> (what: string, read: () => T): T {

@@ -29,6 +29,11 @@ export interface JoinerPorts {
   readonly role: 'voter' | 'learner'
   /** Whether this member was in a configuration of its group already. If it is not in one any more, it was removed. */
   readonly wasMember: boolean
+  /**
+   * `isWanted`: a person wants this node in the group, so its requests override a removal by an operator. It outlives the membership,
+   * because the node may have yet to notice that removal. The joiner clears it once a leader has confirmed that the node is a member.
+   */
+  readonly wish: { isWanted: boolean }
   /** Returns peers that may serve the namespace, best first: known members, then candidates. */
   readonly peers: () => string[]
   /** Signs a new join request (see `signJoin`) for the configuration with this index. `byHand`: a person asked for it. */
@@ -96,7 +101,6 @@ export class Joiner {
   #called: string | undefined
   #suspected = false
   #isCheckDue = false
-  #byHand = false
   #isBarred = false
   #isRemoved = false
   #isRunning = false
@@ -127,7 +131,7 @@ export class Joiner {
     void this.#repeater.stop().then(this.ports.onRemoved)
   }
 
-  /** Call it when the configuration, the leader or the known peers have changed. It triggers a check immediately. */
+  /** Call it when the configuration, the leader, the wish or the known peers have changed. It triggers a check immediately. */
   changed (): void {
     // Record it now, not in the next check. This member may be added and removed again while a check is running. The next check would then
     // treat it as a node that never was a member, and ask to join with an incarnation that must not return.
@@ -153,12 +157,6 @@ export class Joiner {
     this.changed()
   }
 
-  /** Call it when a person wants this node back in the group. The next join request then overrides a removal by an operator. */
-  insist (): void {
-    this.#byHand = true
-    this.changed()
-  }
-
   /**
    * Call it with peers that host the namespace. One that this member does not know may be its leader. A quiet leader greets only when the
    * link comes up, and the group may not have been open then.
@@ -175,7 +173,7 @@ export class Joiner {
   /** Does what is due now. Resolves with the ms until the next check. */
   async #check (stopping: LazyAbortController): Promise<number> {
     const { configuration, configurationPending, leader } = this.ports.group.status()
-    const { self } = this.ports.group
+    const { group: { self }, wish } = this.ports
     const voter = configuration.voters.includes(self) || configuration.outgoing.includes(self)
     const member = isIn(configuration, self)
     if (member) this.#wasMember = true
@@ -201,14 +199,20 @@ export class Joiner {
     // A learner, or a member of a quiesced group, does not notice when the leader stops sending to it. So it asks the leader from time to
     // time. A member that is being removed asks as well: the leader may have stopped sending before this member learned that the removal is
     // committed.
-    if ((member || leaving) && leader !== self && (this.#suspected || this.#isCheckDue)) {
+    if ((member || leaving) && leader !== self && (this.#suspected || this.#isCheckDue || wish.isWanted)) {
       this.#isCheckDue = false
       const waitMs = await this.#checkRemoval(stopping.signal, leader === undefined ? undefined : peerOf(leader))
       if (this.#isRemoved) return Infinity // Don't ask to join again with an incarnation that was removed.
       // No leader could be reached, so the suspicion remains until a leader denies it.
       if (this.#suspected) return waitMs
+      if (wish.isWanted) return Math.min(waitMs, this.#pause())
     }
     if (leaving) return MIN_MS
+    if (leader === self && wish.isWanted) {
+      // The others may have replaced this leader.
+      await this.ports.group.readIndex({ signal: stopping.signal })
+      wish.isWanted = false
+    }
     if (voter || (member && this.ports.role === 'learner')) {
       this.#attempts = 0
       return Infinity
@@ -235,13 +239,14 @@ export class Joiner {
           this.#suspected = true
           return false
         }
-        const join = await this.ports.sign(at.configurationIndex, this.#byHand)
+        const { isWanted } = this.ports.wish
+        const join = await this.ports.sign(at.configurationIndex, isWanted)
         const response = await limited(this.ports.clock, ATTEMPT_MS, signal, async limit => {
           return await this.ports.request(peer, join, { signal: limit })
         })
         this.#hint = response.leader ?? this.#hint
         this.#attempts = 0
-        this.#byHand = false
+        if (isWanted) this.ports.wish.isWanted = false
         this.#setBarred(false)
         return true
       } catch (error) {
@@ -268,6 +273,7 @@ export class Joiner {
 
   /** Finds out whether this member was removed while it was offline. Nobody sends to a removed member, so it has to ask the voters. */
   async #checkRemoval (signal: AbortSignal, leader?: string): Promise<number> {
+    const { isWanted } = this.ports.wish
     const found = await this.#inquiry.ask(signal, leader)
     this.#hint = found.leader ?? this.#hint
     if (found.verdict === 'removed') return this.#removed('the voters say that this member was removed')
@@ -275,6 +281,7 @@ export class Joiner {
     this.ports.onStranded(stranded)
     if (stranded !== undefined) this.#report(stranded)
     if (found.reassured) this.#suspected = false
+    if (found.reassured && isWanted) this.ports.wish.isWanted = false
     return Math.max(LEADERLESS_MS, backoffMs(this.#inquiries++, { minMs: LEADERLESS_MS, maxMs: MAX_MS }, this.ports.random))
   }
 

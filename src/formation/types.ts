@@ -145,4 +145,5 @@ export interface JoinerGroup {
     'configuration' | 'configurationPending' | 'committedConfiguration' | 'committedConfigurationIndex' | 'lastTerm' | 'leader'
   >
   trustedPeers: () => ReadonlySet<string>
+  readIndex: (options: { signal: AbortSignal }) => Promise<number>
 }

@@ -9,8 +9,9 @@ import type { PeerId } from '@libp2p/interface'
 
 /** Maximum number of requests of one deletion whose outcome may be unknown. */
 const MAX_TRIES = 5
-const TAKEN_OVER = 'The namespace was not deleted, because another group has taken it over. That group may have more data than the ' +
-  'former one: check it, and then delete it again'
+
+export const takenOverError = (): MembershipError => new MembershipError('The namespace was not deleted, because another group has ' +
+  'taken it over. That group may have more data than the former one: check it, and then delete it again')
 
 /** Returns the refusal of every call on a deleted namespace. */
 export function deletedError (namespace: string): NamespaceDeletedError {
@@ -52,7 +53,7 @@ export async function untilDeleted (request: (ms: number) => Promise<unknown>, c
       return
     } catch (error) {
       if (error instanceof NamespaceDeletedError) return
-      if (error instanceof LeaseNotFoundError) throw new MembershipError(TAKEN_OVER)
+      if (error instanceof LeaseNotFoundError) throw takenOverError()
       if (!(error instanceof RaftMeshError) || error.outcome !== 'unknown') throw unknown ?? error
       if (clock.now() >= endsAt || tries === MAX_TRIES) throw error
       unknown = error

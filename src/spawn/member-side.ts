@@ -4,6 +4,7 @@ import { ClosedError } from '../errors.js'
 import { PIPE_END } from '../handle/pipe-end.js'
 import { startNode } from '../create-node.js'
 import { INTERNALS } from '../node/context/internals.js'
+import { takenOverError } from '../protocol/deletion.js'
 import { counted } from '../recipes/shared/running-work.js'
 import { Calls } from './calls.js'
 import { Reporter } from './reporter.js'
@@ -96,10 +97,11 @@ export class MemberSide {
     whenAborted(client[PIPE_END].signal, () => { this.#forget(id) })
   }
 
-  /** Calls any method of a handle. The id 0 stands for the raft service. */
-  async forward (id: number, method: string, args: unknown[]): Promise<unknown> {
+  /** Calls any method of a handle. The id 0 stands for the raft service. `seen`: the handle's cluster id, as the application knew it. */
+  async forward (id: number, method: string, args: unknown[], seen?: string): Promise<unknown> {
     const target: Handle | Raft = id === 0 ? this.#node.raft : this.#handle(id)
     try {
+      if (method === 'destroy' && seen !== undefined && seen !== this.#handle(id).clusterId) throw takenOverError()
       return await Reflect.apply(Reflect.get(target, method) as () => unknown, target, args)
     } finally {
       this.#reporter.now(id)

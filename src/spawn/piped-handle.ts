@@ -153,7 +153,7 @@ export abstract class PipedHandle<Api, Report extends HandleReport> extends KvHa
   async #call (method: string, args: unknown[]): Promise<unknown> {
     try {
       if (this.known.isClosed) throw this.context.signal.reason
-      return await this.init.calls.call('forward', [this.init.id, method, args], { limitMs: this.init.requestMs })
+      return await this.init.calls.call('forward', [this.init.id, method, args, this.clusterId], { limitMs: this.init.requestMs })
     } catch (error) {
       throw forCaller(error, ...args)
     }

@@ -28,6 +28,8 @@ let met: string[]
 let bars: boolean[]
 let settled: number
 let byHand: boolean
+let wish: { isWanted: boolean }
+let readIndex: () => Promise<number>
 let stranded: string | undefined
 let inquiries: TaskLimit
 let joinings: Turns
@@ -44,6 +46,7 @@ beforeEach(() => {
   met = []
   bars = []
   settled = 0
+  wish = { isWanted: false }
   stranded = undefined
   inquiries = new TaskLimit(1)
   joinings = new Turns(clock, 1, 3_000)
@@ -59,7 +62,11 @@ function start (role: 'voter' | 'learner' = 'voter', wasMember = false): { joine
     clusterId: CLUSTER,
     inquiries,
     joinings,
-    group: { self: 'X.1', status: () => statusOf(shape), trustedPeers: () => new Set(shape.voters?.map(voter => voter.split('.')[0])) },
+    group: {
+      self: 'X.1', status: () => statusOf(shape), trustedPeers: () => new Set(shape.voters?.map(voter => voter.split('.')[0])),
+      readIndex: async () => await readIndex()
+    },
+    wish,
     role,
     wasMember,
     peers: () => peers,
@@ -187,12 +194,26 @@ describe('Joiner', () => {
     expect(asked.length).toBeLessThan(30)
     expect(byHand).toBe(false)
     answer = async () => ({})
-    joiner.insist()
+    wish.isWanted = true
+    joiner.changed()
     await quiet()
-    expect(byHand).toBe(true)
+    expect([byHand, wish.isWanted]).toEqual([true, false])
     expect(bars).toEqual([true, false])
     abort.abort(new Error('closing'))
     await result
+  })
+
+  it.each(['A.1', 'X.1'])('keeps the wish of a member until the leader %s has confirmed the membership', async leader => {
+    shape = { voters: ['A.1', 'B.1', 'X.1'], leader }
+    members = readIndex = async () => { throw new UnavailableError('out of reach') }
+    wish.isWanted = true
+    start()
+    await clock.advance(60_000)
+    expect([wish.isWanted, settled]).toEqual([true, 0])
+    readIndex = async () => 1
+    members = async () => ({ clusterId: CLUSTER, members: [{ peer: 'X', incarnation: '1' }], leader: 'A', configurationIndex: 0, pending: false, term: 2 })
+    await clock.advance(60_000)
+    expect([wish.isWanted, settled]).toEqual([false, 1])
   })
 
   it('finds its removal in its own log', async () => {

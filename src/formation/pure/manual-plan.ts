@@ -68,6 +68,9 @@ export function planByHand (view: ManualView, wanted: readonly ManualChange[], o
     const members = [...voters, ...learners].filter(member => peerOf(member) === peer)
     const member = members.find(each => view.liveMembers.has(each)) ?? members[0]
     const isAdd = op === 'add-voter' || op === 'add-learner'
+    if (options.leaving && view.applicants.some(applicant => peerOf(applicant.member) === peer)) {
+      return { type: 'wait', why: 'its request to join is still in progress' }
+    }
     // It never became a member, or has already left.
     if (member === undefined && options.leaving) continue
     if (member === undefined && !isAdd) return refused(`peer ${peer} is no member: see "member ls" or members() for the members`)

@@ -42,6 +42,8 @@ export interface GuestClient {
   readonly clusterId: string | undefined
   send: (what: string, command: Uint8Array, kv: boolean, options?: GuestOptions) => Promise<Proposed>
   ask: <K extends QueryType>(query: Query<K>, options?: GuestOptions) => Promise<Answer<K>>
+  /** Has the group remove every incarnation of this node. Resolves with the index of a configuration without it. */
+  withdraw: (options: GuestOptions) => Promise<number>
   close: () => Promise<void>
 }
 

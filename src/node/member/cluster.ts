@@ -70,6 +70,8 @@ export interface ClusterHost extends MemberParts {
   readonly openGroup: OpenGroup | undefined
   /** Number of repairs since `join`. */
   readonly repairs: number
+  /** See `JoinerPorts.wish`. */
+  isWanted: boolean
   dropSetAside: (incarnation?: string) => Promise<void>
   leave: (options: CheckedLeaveOptions) => Promise<void>
   destroy: (options: RequestOptions) => Promise<void>
@@ -281,25 +283,14 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     warnOfIgnored(options, 'joinVoter')
     if (this.#isStarting) await this.#whenStarted(options)
     const { timeoutMs, signal } = this.#requestOptions(options)
-    const { host, host: { member, node: { clock, self } } } = this
-    const endsAt = clock.now() + timeoutMs
-    const insist = (): void => { host.membership?.insist() }
-    insist()
-    // This node may notice its removal only during the call. Its next membership must insist too.
-    this.addEventListener('state', insist)
-    try {
-      for (;;) {
-        await member.whenMember(timeoutMs, signal)
-        const { group } = member
-        const result = await requestVote(this.memberChanges(), self, { signal })
-        // The refusal may mean that this node was removed. The read then waits until it is back. If it fails, the refusal stands.
-        if (!result.voter) await Promise.allSettled([host.operations.readIndex(false, { timeoutMs: endsAt - clock.now(), signal })])
-        signal?.throwIfAborted()
-        if (member.group === group && member.state !== 'joining') return result
-      }
-    } finally {
-      this.removeEventListener('state', insist)
+    const { host, namespace } = this
+    signal?.throwIfAborted()
+    host.isWanted = true
+    host.membership?.onWanted()
+    if (await host.member.whenMember(() => !host.isWanted, timeoutMs, signal)) {
+      return await requestVote(this.memberChanges(), host.node.self, { signal })
     }
+    return { voter: false, reason: `No leader of ${namespace} has confirmed yet that this node is still a member: it goes on asking` }
   }
 
   async leave (options?: LeaveOptions): Promise<void> { await this.host.leave(checkLeave(options)) }

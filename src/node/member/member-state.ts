@@ -200,14 +200,16 @@ export class MemberState {
     }, ms, signal, () => this.isForming ? this.#unavailable(this.init.notFormed()) : this.leaderless())
   }
 
-  /** Resolves once this node is a member by a committed configuration. */
-  async whenMember (ms: number, signal?: AbortSignal): Promise<void> {
+  /** Resolves with true once this node is a member by a committed configuration, and `isConfirmed`. With false if only that is missing. */
+  async whenMember (isConfirmed: () => boolean, ms: number, signal?: AbortSignal): Promise<boolean> {
+    const endsAt = this.init.node.clock.now() + ms
     const late = (): Error => {
       return new UnavailableError(`This node is not a member of ${this.namespace} again after ${Math.round(ms)} ms: it goes on asking`)
     }
-    await this.until(() => {
+    return await this.until(() => {
       const status = this.group?.status()
-      return status !== undefined && !status.configurationPending && isMember(status.configuration, status.id) ? true : undefined
+      if (status === undefined || status.configurationPending || !isMember(status.configuration, status.id)) return undefined
+      return isConfirmed() || (this.init.node.clock.now() < endsAt ? undefined : false)
     }, ms, signal, late, CONFIGURATION_POLL_MS)
   }
 
@@ -231,7 +233,11 @@ export class MemberState {
   whyUnserved (origin?: string): string { return this.init.whyUnserved(origin) }
 
   /** The error for a request that no leader could serve. */
-  leaderless (origin?: string): Error { return this.#unavailable(`${this.namespace} has no leader: ${this.whyUnserved(origin)}`) }
+  leaderless (origin?: string): Error {
+    return this.#unavailable(this.#state === 'removed'
+      ? `An operator has removed this node from ${this.namespace}, so it follows no leader: make this call on a member`
+      : `${this.namespace} has no leader: ${this.whyUnserved(origin)}`)
+  }
 
   #unavailable (message: string): Error {
     const keyTrouble = this.init.keyTrouble()

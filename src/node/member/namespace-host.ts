@@ -99,6 +99,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   /** Undefined until it is loaded, and during a repair. */
   #storage: GroupStorage | undefined
   isMachineUsed = false
+  isWanted = false
   /** The guest clients by cluster id. The client of a former group stays open, because it may still have calls. */
   #guests: Map<string | undefined, GuestClient> | undefined
   #queries: MemberQueries | undefined
@@ -176,6 +177,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
 
   get group (): GroupHandle | undefined { return this.member.group }
   get leading (): boolean { return this.member.leading }
+  get isLeaving (): boolean { return this.#onLeft !== undefined }
   get leader (): PeerId | undefined { return this.member.leader }
   get state (): ClusterState { return this.member.state }
   get clusterId (): string | undefined { return this.member.clusterId }
@@ -460,7 +462,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
    */
   async leave (options: LeaveOptions): Promise<void> {
     this.member.checkOpen()
-    if (this.#onLeft !== undefined) throw new MembershipError(`This node is leaving ${this.namespace} already`)
+    if (this.isLeaving) throw new MembershipError(`This node is leaving ${this.namespace} already`)
     let isOut = false
     const removed = new Promise<void>(resolve => {
       this.#onLeft = () => {
@@ -553,7 +555,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   onGroupFailure (error: Error): void {
     const damage = damageIn(error)
     // A node that leaves or closes must not come back.
-    if (damage === undefined || this.#onLeft !== undefined || this.member.isStopping) this.#fail(error)
+    if (damage === undefined || this.isLeaving || this.member.isStopping) this.#fail(error)
     else this.#onDamage(damage)
   }
 

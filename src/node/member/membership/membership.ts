@@ -2,7 +2,7 @@ import { withCatchUp } from '../../../base/catch-up-progress.js'
 import {
   changeByHand, isDeletionProven, Joiner, Seniority, signJoin, Steward, takeStopNotice, UnknownSenders
 } from '../../../formation/index.js'
-import { NotAuthorizedError, UnknownNamespaceError } from '../../../errors.js'
+import { MembershipError, NotAuthorizedError, UnknownNamespaceError } from '../../../errors.js'
 import { nextLeader } from '../../../engine/index.js'
 import { pause } from '../../../base/async/signals.js'
 import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
@@ -19,16 +19,11 @@ import { allMembers, isMember, peerPart } from '../../../protocol/group-view.js'
 import { requireField } from '../../../protocol/requests.js'
 import { incarnationOf, peerIdOf } from '../../../wire/index.js'
 import type { Access } from '../../../access/access.js'
-import type { Log } from '../../../base/log.js'
-import type { NamespaceFormation } from './namespace-formation.js'
-import type { NamespacePeers } from './namespace-peers.js'
+import type { NamespaceFormation, NamespaceFormationInit } from './namespace-formation.js'
 import type { ChangeRequestOptions } from '../../../protocol/member-changes.js'
-import type { MemberView } from '../member-state.js'
-import type { ResolvedJoinOptions } from '../../../api/options.js'
 import type { EditPolicy } from '../../leader/leader-edits.js'
 import type { GroupSafety } from '../../../base/group-safety.js'
 import type { GroupUptime } from '../../merge/group-uptime.js'
-import type { NodeContext } from '../../context/node-context.js'
 import type { Stops } from '../../context/stops.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { JoinClaim, ManualChange, Readiness, SignedJoin } from '../../../formation/index.js'
@@ -39,15 +34,14 @@ const RETRY_REMOVED_MS = 1_000
 const REMOVED_TRIES = 3
 
 /** The parts of the namespace, which outlive a membership. */
-export interface MembershipHost {
-  readonly member: MemberView
-  readonly node: NodeContext
-  readonly options: ResolvedJoinOptions
-  readonly log: Log
+export interface MembershipHost extends Omit<NamespaceFormationInit, 'emit'> {
   readonly access: Access
-  readonly peers: NamespacePeers
   readonly formation: NamespaceFormation
   readonly editPolicy: EditPolicy
+  /** Whether a call of `leave` is in progress. */
+  readonly isLeaving: boolean
+  /** See `JoinerPorts.wish`. */
+  isWanted: boolean
   /** See `MemberState.setBarred`. */
   onBarred: (barred: boolean) => void
   /** Called when this node is a member no more. `winner`: cluster id of the group that has taken over the state. */
@@ -75,6 +69,7 @@ export class Membership {
   #provisionalTimer: ProvisionalTimer | undefined
   /** Peers that have reported that the group was deleted. */
   #deletionWitnesses: Set<string> | undefined
+  #joinRequest: Promise<unknown> | undefined
   #stranded: string | undefined
   #winner: Uint8Array | undefined
   #isKept = false
@@ -111,6 +106,9 @@ export class Membership {
 
   /** Whether this node asks to become a member whenever it is none. */
   get isKept (): boolean { return this.#isKept }
+
+  /** Resolves when this node's request to join has ended, with any outcome. Undefined if none is in progress. */
+  get joinRequest (): Promise<unknown> | undefined { return this.#joinRequest && Promise.allSettled([this.#joinRequest]) }
 
   /** Begins to follow the group. */
   start (): void {
@@ -201,8 +199,8 @@ export class Membership {
     this.host.peers.setSettled(leader !== undefined && isMember(configuration, id))
   }
 
-  /** A person wants this node to be a member again. This ends a removal by an operator. */
-  insist (): void { this.#joiner.insist() }
+  /** Call it when the host's `isWanted` was set. */
+  onWanted (): void { this.#joiner.changed() }
 
   /** The peer `from` says that this node was removed. Only members are believed to know, and the joiner asks others before it acts. */
   suspect (from: string): void { if (memberPeers(this.group).includes(from)) this.#joiner.suspect() }
@@ -351,10 +349,13 @@ export class Membership {
       joinings,
       role,
       wasMember: this.#wasSettled,
+      wish: host,
       peers: () => [...new Set([...memberPeers(group), ...peers.candidates.candidates()])],
       sign: async (configurationIndex, byHand) => await this.#sign(configurationIndex, byHand),
       request: async (peer, join, { signal }) => {
-        const response = await peers.request(peer, { join: join as Join }, signal)
+        if (host.isLeaving) throw new MembershipError('this node is leaving the group')
+        const response = await (this.#joinRequest = peers.request(peer, { join: join as Join }, signal))
+          .finally(() => { this.#joinRequest = undefined })
         const joined = requireField(response.joined, 'the outcome of joining', peerIdOf(peer))
         this.#hasAskedToJoin = true
         this.#unknownSenders.introduced(peer, joined.members)

@@ -1,4 +1,5 @@
-import { MembershipError, NoLeaderError } from '../../../errors.js'
+import { bounded } from '../../../base/async/signals.js'
+import { MembershipError, NamespaceDeletedError, NoLeaderError } from '../../../errors.js'
 import { isVoter } from '../../../protocol/group-view.js'
 import type { MemberParts } from './member-parts.js'
 
@@ -26,17 +27,25 @@ export async function requestRemoval (parts: RemovalParts, removed: Promise<void
     const forming = `${namespace} is forming, and this node may be one of its founders: wait until it has formed, or close it`
     throw new MembershipError(member.isForming ? forming : `This node is joining ${namespace} as a new member: try again in a moment`)
   }
-  // This node is not a member, so there is nothing to remove.
-  if (member.isGuest) return
+  const { clock, deadlines } = node
+  const endsAt = clock.now() + timeoutMs
+  // Otherwise this request could arrive after the removal, and make the node a member again.
+  const joining = parts.membership?.joinRequest
+  const late = (): Error => new NoLeaderError(`This node cannot leave ${namespace}, as no leader has answered its request to join`)
+  if (joining !== undefined) await bounded(joining, { deadlines, ms: timeoutMs, signal, late })
+  // Only the leader's refusal shows that a guest is no member. The group may still count on its vote, also on that of a lost disk.
+  if (member.isGuest && member.state === 'removed') return
   if (member.leading && group.status().configuration.voters.length > 1) {
     // Safe without this too: a leader can remove itself, and then hands over leadership once that is committed.
     const onError = (error: Error): void => { log('leadership was not handed over before leaving: %s', error.message) }
     await group.transfer(undefined, { signal }).catch(onError)
   }
-  const removal = operations.changeMembers([{ op: 'remove', peer: node.self.toString() }], { timeoutMs, signal, leaving: true })
+  const options = { timeoutMs: Math.max(1, endsAt - clock.now()), signal, leaving: true }
+  const removal = operations.changeMembers([{ op: 'remove', peer: node.self.toString() }], options)
   try {
     await Promise.race([removal, removed])
   } catch (error) {
+    if (error instanceof NamespaceDeletedError && member.isGuest) return
     const { configuration, leader } = group.status()
     if (leader !== undefined || !isVoter(configuration, group.self)) throw error
     const stranded = parts.membership?.stranded

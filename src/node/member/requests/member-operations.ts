@@ -354,6 +354,7 @@ export class MemberOperations {
         if (hasLeft && changes.length === 1) return member.group?.status().configurationIndex ?? configurationIndex
       }
     }
+    if (member.isGuest && options.leaving === true && options.origin === undefined) return await this.init.guest().withdraw(options)
     return await this.callLeader({
       what: 'a membership change',
       write: true,
