@@ -4,7 +4,7 @@ import { COMMAND_SET } from '../../src/base/command-set.js'
 import { MembershipError } from '../../src/errors.js'
 import { changeByHand } from '../../src/formation/manual-changes.js'
 import { Steward } from '../../src/formation/steward.js'
-import { ManualClock, quiet } from './clock.js'
+import { ManualClock } from './clock.js'
 import { FakeGroup, records } from './group.js'
 import type { ManualChange } from '../../src/formation/pure/manual-plan.js'
 import type { ManualChangeOptions } from '../../src/formation/manual-changes.js'
@@ -308,7 +308,6 @@ describe('leaving the group', () => {
   it('waits for a request to join of that node, which would otherwise undo it', async () => {
     await lead({ voters: ['A.1', 'B.1', 'C.1'] })
     const joining = ask('D.1')
-    await quiet()
     expect(await change([remove('D')], { leaving: true })).toBe('done')
     await joining
     expect(group.changes).toEqual([['add-learner D.1'], ['remove D.1']])
