@@ -23,6 +23,8 @@ const STALLED_MS = 120_000
 const HOPELESS_MS = 10_000
 /** Longest wait for the directory to forget a node that stops, in ms. */
 const FORGET_MS = 3_000
+/** A node without a record has not left: it is about to write one, and then gets copies. */
+const NOT_ENTERED = 'this node is still entering the pool, and can only be drained afterwards'
 
 export interface DeparturesInit {
   readonly ports: PoolPorts
@@ -62,9 +64,9 @@ export class Departures {
    * @throws MembershipError if no node can take over. The drain has not begun then
    */
   async step (peer: string, options: AbortOptions): Promise<DrainProgress> {
-    const { admin, directory, ports: { self } } = this.init
+    const { admin, directory, member, ports: { self } } = this.init
     const share = await this.#share(peer, options)
-    if (share === undefined) return progressOf(share)
+    if (share === undefined) return { ...progressOf(share), missing: peer === self && member !== undefined ? NOT_ENTERED : undefined }
     const isRunning = peer === self || share.node.state === 'up'
     if (!share.node.draining) {
       const why = isRunning ? whyIndispensable(share) : undefined
@@ -83,8 +85,8 @@ export class Departures {
     await waitUntil(clock, async signal => {
       // An operator may cancel the drain, and it must not begin again then.
       if (hasBegun) await this.progress(self, { signal })
-      const { missing } = await this.step(self, { signal })
-      hasBegun = true
+      const { missing, isKnown } = await this.step(self, { signal })
+      hasBegun = isKnown
       return missing
     }, { ...options, failure: `This node has not left ${directory.pool}, and its drain goes on` })
   }
@@ -107,7 +109,7 @@ export class Departures {
         signal.throwIfAborted()
       }
       const share = await this.#share(self, { signal })
-      if (share === undefined) return undefined
+      if (share === undefined) return NOT_ENTERED
       if (!share.node.draining) {
         await memory?.set(STOP_DRAIN, 'true')
         await admin.drain(self, { signal })
@@ -140,7 +142,7 @@ export class Departures {
       const { copies, missing, isKnown, isMember } = await this.step(peer, { signal: limit })
       hasLeft = isKnown && !isMember
       // This node cannot wait for its own exit from the directory, because the caller may be that exit.
-      return copies > 0 || peer !== self ? missing : undefined
+      return copies > 0 || peer !== self || !isKnown ? missing : undefined
     }
     await waitUntil(clock, look, { timeoutMs, signal, failure: `Node ${peer} is not drained` }).catch((error: unknown) => {
       if (!(error instanceof UnavailableError)) throw error
@@ -158,7 +160,7 @@ export class Departures {
     const { ports: { self }, member } = this.init
     const isSelf = share.node.peer === self
     const progress = progressOf({ ...share, node: { ...share.node, draining: true, ...isSelf ? { state: 'up' } : {} } })
-    if (!isSelf || progress.missing !== undefined || !share.isMember) return progress
+    if (!isSelf || progress.missing !== undefined || !(share.isMember || member?.takesPart === true)) return progress
     const why = whyIndispensable(share)
     if (why === undefined) member?.wish('client')
     return { ...progress, missing: why ?? 'this node is leaving the directory' }

@@ -32,6 +32,9 @@ export class DirectoryMember {
     this.#steps = loop(ports, `the membership in the directory ${pool}`, async signal => await this.#step(signal))
   }
 
+  /** Whether this node is a member of the directory, or asks to become one. */
+  get takesPart (): boolean { return this.#cluster !== undefined && !['removed', 'closed', 'failed'].includes(this.#cluster.state()) }
+
   /** @throws the errors of `join` */
   async start ({ signal }: AbortOptions): Promise<void> {
     const remembered = await this.memory.get(ROLE)

@@ -51,6 +51,16 @@ it('drains a node on each way out of a pool, or refuses', async () => {
   for (const name of NAMES) expect(await (await nodes.get('new-c').pool.open(name)).getText('owner')).toBe(name)
 }, 300_000)
 
+it('drains a node that leaves before it has entered the pool', async () => {
+  await using nodes = await startPool()
+  const { node, peer, pool } = await nodes.add('brief')
+  await pool.leave()
+  expect((await pool.status()).nodes).toContainEqual(expect.objectContaining({ peer, draining: true }))
+  await pool.open('dora')
+  expect(node.raft.namespaces()).toEqual([])
+  expect((await node.client(POOL).members()).members.map(member => member.peer.toString())).not.toContain(peer)
+}, 300_000)
+
 it('reports a stop that could not leave, and takes the node back when it starts with its disk', async () => {
   await using nodes = await startPool()
   const { node } = nodes.get('c')
