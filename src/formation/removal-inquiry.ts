@@ -20,7 +20,7 @@ export interface Findings {
   readonly verdict: RemovalVerdict
   /** Peer id of the leader, if a response named one. */
   readonly leader?: string
-  /** The leader responded, and its committed configuration does not show that this member was removed. */
+  /** The leader responded, and its committed configuration has this member. */
   readonly reassured: boolean
   /** A peer that counts this member in, and leads or is a new member. A leader is preferred. */
   readonly contact?: Contact | undefined
@@ -130,7 +130,7 @@ export class RemovalInquiry {
     const leader = latest?.leader
     if (leader === undefined) return { reassured: false }
     const own = reports.get(leader)
-    return { leader, reassured: own !== undefined && own.leader === leader && !own.pending && !this.#saysRemoved(own) }
+    return { leader, reassured: own?.leader === leader && !own.pending && own.members.some(each => isSame(each, this.ports.group.self)) }
   }
 }
 

@@ -62,15 +62,14 @@ import type { KvAnswer, TxnCommand } from '../machine/kv/commands/kv-types.js'
 import type { AbortOptions } from '../base/async/signals.js'
 
 /** The parts of the node that a handle uses. */
-export interface HandleContext extends Pick<RecipeContext, 'self' | 'work' | 'clock' | 'random' | 'newId' | 'log' | 'signal'> {
+export interface HandleContext
+  extends Pick<RecipeContext, 'self' | 'work' | 'clock' | 'random' | 'newId' | 'log' | 'signal' | 'whyUnserved'> {
   /** Returns the cluster id of the group that the handle uses now. A merge or a recovery changes it. */
   readonly clusterId?: () => string | undefined
   /** The option `limits.batch`. Only members know it. */
   readonly maxOperations?: number
   /** Checks the option `peer` of a call. Only clients have it. */
   readonly checkPeer?: (peer: unknown) => void
-  /** Says why the group does not respond. Returns an empty string if no reason is known. */
-  readonly whyUnserved?: () => string
 }
 
 export interface ProposeOptions extends WriteOptions {

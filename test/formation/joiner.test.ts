@@ -216,6 +216,19 @@ describe('Joiner', () => {
     expect([wish.isWanted, settled]).toEqual([false, 1])
   })
 
+  it('keeps the wish if it learns of its removal while it asks the leader', async () => {
+    shape = { voters: ['A.1', 'B.1', 'X.1'], leader: 'A.1' }
+    members = async () => {
+      shape = { voters: ['A.1', 'B.1'], leader: 'A.1' }
+      const { committedConfigurationIndex: configurationIndex } = statusOf(shape)
+      return { clusterId: CLUSTER, members: [{ peer: 'A', incarnation: '1' }], leader: 'A', configurationIndex, pending: false, term: 2 }
+    }
+    wish.isWanted = true
+    const { result } = start()
+    await clock.advance(10_000)
+    expect([await result, wish.isWanted]).toEqual(['removed', true])
+  })
+
   it('finds its removal in its own log', async () => {
     shape = { voters: ['A.1', 'B.1', 'X.1'] }
     const { joiner, result } = start()

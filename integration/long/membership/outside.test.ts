@@ -45,10 +45,16 @@ describe('leave', () => {
     expect(lists(first, c)).toBe(false)
   })
 
-  it('removes a node whose request to join was on its way', async () => {
+  it.each(['new', 'removed'])('removes a %s node whose request to join was on its way', async past => {
     await using nodes = await Nodes.create()
     const [a, b] = [await nodes.add('createNode', 'a'), await nodes.add('createNode', 'b')]
     const leader = await a.join(NS, FIRST)
+    const removed = past === 'removed' ? await b.join(NS, LEARNER) : undefined
+    if (removed !== undefined) {
+      await removed.ready(WAIT)
+      await leader.removeServer(b.peerId, { force: true })
+      await expect.poll(() => removed.state(), WAIT).toBe('removed')
+    }
     const [arrived, delay] = [defer(), defer()]
     const admit = Reflect.get(MemberOperations.prototype, 'admit')
     const admitting = vi.spyOn(MemberOperations.prototype, 'admit').mockImplementation(async function (this: MemberOperations, ...args) {
@@ -56,7 +62,8 @@ describe('leave', () => {
       await delay.promise
       return await admit.apply(this, args)
     })
-    const joining = await b.join(NS, LEARNER)
+    const joining = removed ?? await b.join(NS, LEARNER)
+    if (removed !== undefined) await expect(removed.joinVoter({ signal: AbortSignal.timeout(1) })).rejects.toThrow()
     await arrived.promise
     await expect(joining.leave({ timeout: 500 })).rejects.toThrow(NoLeaderError)
     const leaving = joining.leave()

@@ -20,28 +20,27 @@ type RemovalParts = Pick<MemberParts, 'log' | 'member' | 'membership' | 'node' |
  * @throws MembershipError with the reason, if the group would not survive it; NoLeaderError if there is no leader to ask
  */
 export async function requestRemoval (parts: RemovalParts, removed: Promise<void>, { timeoutMs, signal }: LeaveOptions): Promise<void> {
-  const { member, node, operations, log } = parts
+  const { member, node: { clock, deadlines, self }, operations, log } = parts
   const { group, namespace } = member
   if (member.damage !== undefined) throw new MembershipError(`This node cannot leave ${namespace} before its repair. ${member.damage}`)
   if (group === undefined) {
     const forming = `${namespace} is forming, and this node may be one of its founders: wait until it has formed, or close it`
     throw new MembershipError(member.isForming ? forming : `This node is joining ${namespace} as a new member: try again in a moment`)
   }
-  const { clock, deadlines } = node
-  const endsAt = clock.now() + timeoutMs
-  // Otherwise this request could arrive after the removal, and make the node a member again.
   const joining = parts.membership?.joinRequest
-  const late = (): Error => new NoLeaderError(`This node cannot leave ${namespace}, as no leader has answered its request to join`)
-  if (joining !== undefined) await bounded(joining, { deadlines, ms: timeoutMs, signal, late })
   // Only the leader's refusal shows that a guest is no member. The group may still count on its vote, also on that of a lost disk.
-  if (member.isGuest && member.state === 'removed') return
+  if (joining === undefined && member.isGuest && member.state === 'removed') return
+  const endsAt = clock.now() + timeoutMs
+  const late = (): Error => new NoLeaderError(`This node cannot leave ${namespace}, as no leader has answered its request to join`)
+  // Otherwise that request could arrive after the removal, and make the node a member again.
+  if (joining !== undefined) await bounded(joining, { deadlines, ms: timeoutMs, signal, late })
   if (member.leading && group.status().configuration.voters.length > 1) {
     // Safe without this too: a leader can remove itself, and then hands over leadership once that is committed.
     const onError = (error: Error): void => { log('leadership was not handed over before leaving: %s', error.message) }
     await group.transfer(undefined, { signal }).catch(onError)
   }
   const options = { timeoutMs: Math.max(1, endsAt - clock.now()), signal, leaving: true }
-  const removal = operations.changeMembers([{ op: 'remove', peer: node.self.toString() }], options)
+  const removal = operations.changeMembers([{ op: 'remove', peer: self.toString() }], options)
   try {
     await Promise.race([removal, removed])
   } catch (error) {
