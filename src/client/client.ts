@@ -318,7 +318,7 @@ export class Client extends AdminHandle implements ClientApi {
     })
   }
 
-  /** See `GuestClient.withdraw`. `force`: the node has asked its pool itself, and has no vote to hand over. */
+  /** See `GuestClient.withdraw`. It sets `force`, so that the members wait neither for a pool's drain nor for a learner. */
   async withdraw ({ signal, timeoutMs }: AbortOptions & { timeoutMs?: number }): Promise<number> {
     const changeMembers = encodeChanges([{ op: 'remove', peer: this.#init.self as string }], { leaving: true, force: true })
     return await this.#requests.request('leaving', { changeMembers }, readIndex, { signal, timeoutMs, write: true })

@@ -30,8 +30,8 @@ export interface JoinerPorts {
   /** Whether this member was in a configuration of its group already. If it is not in one any more, it was removed. */
   readonly wasMember: boolean
   /**
-   * `isWanted`: a person wants this node in the group, so its requests override a removal by an operator. It outlives the membership,
-   * because the node may have yet to notice that removal. The joiner clears it once a leader has confirmed that the node is a member.
+   * `joinVoter` sets `isWanted`. Join requests then override a removal by an operator. The flag outlives the membership, because the node
+   * may notice its removal only later. The joiner clears the flag once a leader has confirmed that the node is a member.
    */
   readonly wish: { isWanted: boolean }
   /** Returns peers that may serve the namespace, best first: known members, then candidates. */
@@ -209,7 +209,7 @@ export class Joiner {
     }
     if (leaving) return MIN_MS
     if (leader === self && wish.isWanted) {
-      // The others may have replaced this leader.
+      // A read index proves that this member still leads, and so was not removed.
       await this.ports.group.readIndex({ signal: stopping.signal })
       wish.isWanted = false
     }

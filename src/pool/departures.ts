@@ -23,7 +23,7 @@ const STALLED_MS = 120_000
 const HOPELESS_MS = 10_000
 /** Longest wait for the directory to forget a node that stops, in ms. */
 const FORGET_MS = 3_000
-/** A node without a record has not left: it is about to write one, and then gets copies. */
+/** Progress of a node that has not written its record yet. It must wait, because it gets copies once the record exists. */
 const NOT_ENTERED = 'this node is still entering the pool, and can only be drained afterwards'
 
 export interface DeparturesInit {

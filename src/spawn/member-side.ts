@@ -97,7 +97,7 @@ export class MemberSide {
     whenAborted(client[PIPE_END].signal, () => { this.#forget(id) })
   }
 
-  /** Calls any method of a handle. The id 0 stands for the raft service. `seen`: the handle's cluster id, as the application knew it. */
+  /** Calls any method of a handle. The id 0 stands for the raft service. `seen` is the cluster id that the application knows. */
   async forward (id: number, method: string, args: unknown[], seen?: string): Promise<unknown> {
     const target: Handle | Raft = id === 0 ? this.#node.raft : this.#handle(id)
     try {

@@ -1,4 +1,4 @@
-/** A node cannot tell from its own state whether its group counts it, or has been replaced. Calls that depend on that must ask. */
+/** Tests `leave`, `joinVoter` and `destroy` on a node whose view of its group is out of date. */
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { defer } from '../../../src/base/async/deferred.js'
 import { MembershipError, NoLeaderError } from '../../../src/index.js'
@@ -36,7 +36,7 @@ describe('leave', () => {
     await expect(wiped.leave({ timeout: 2_000 })).rejects.toThrow()
     expect(wiped.state()).toBe('joining')
 
-    // Without an admission, the group knows only the incarnation whose copy is lost.
+    // The leader refuses the new incarnation, so only the old one is a member.
     vi.spyOn(MemberOperations.prototype, 'admit').mockRejectedValue(new MembershipError('not now'))
     await b.join(NS, options)
     await first.set('key', 'value')
@@ -131,7 +131,7 @@ it('destroy of a spawned node spares a merged group that a busy application has 
   await expect.poll(async () => await client.keys(), WAIT).toEqual(['left', 'right'])
 
   for (const handle of [gives.cluster, client]) {
-    // What the application sees until it has read the child's report.
+    // A busy application still sees the old cluster id, because it has not read the child's report.
     const stale = vi.spyOn(handle, 'clusterId', 'get').mockReturnValue(gives.id)
     await expect(handle.destroy()).rejects.toThrow(MembershipError)
     stale.mockRestore()

@@ -42,7 +42,7 @@ export interface GuestClient {
   readonly clusterId: string | undefined
   send: (what: string, command: Uint8Array, kv: boolean, options?: GuestOptions) => Promise<Proposed>
   ask: <K extends QueryType>(query: Query<K>, options?: GuestOptions) => Promise<Answer<K>>
-  /** Has the group remove every incarnation of this node. Resolves with the index of a configuration without it. */
+  /** Removes all incarnations of this node from the group. Resolves with the index of the resulting configuration. */
   withdraw: (options: GuestOptions) => Promise<number>
   close: () => Promise<void>
 }

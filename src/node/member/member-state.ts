@@ -200,7 +200,7 @@ export class MemberState {
     }, ms, signal, () => this.isForming ? this.#unavailable(this.init.notFormed()) : this.leaderless())
   }
 
-  /** Resolves with true once this node is a member by a committed configuration, and `isConfirmed`. With false if only that is missing. */
+  /** Waits until a committed configuration has this node. Resolves with whether `isConfirmed` also became true within `ms`. */
   async whenMember (isConfirmed: () => boolean, ms: number, signal?: AbortSignal): Promise<boolean> {
     const endsAt = this.init.node.clock.now() + ms
     const late = (): Error => {

@@ -95,7 +95,7 @@ export interface QueueKeys {
   readonly expiries: (sequence: number) => Uint8Array
 }
 
-/** What every group of rules needs to read and write the rows of one queue during a command. */
+/** Reads and writes the rows of one queue during a command. */
 export interface QueueAccess {
   readonly view: View, readonly keys: QueueKeys, readonly context: CommandContext
   write: (key: Uint8Array, value: Uint8Array) => void

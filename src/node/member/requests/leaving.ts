@@ -28,11 +28,11 @@ export async function requestRemoval (parts: RemovalParts, removed: Promise<void
     throw new MembershipError(member.isForming ? forming : `This node is joining ${namespace} as a new member: try again in a moment`)
   }
   const joining = parts.membership?.joinRequest
-  // Only the leader's refusal shows that a guest is no member. The group may still count on its vote, also on that of a lost disk.
+  // The leader has refused this node, so it is no member. Any other guest may still be a voter, for example after the loss of its disk.
   if (joining === undefined && member.isGuest && member.state === 'removed') return
   const endsAt = clock.now() + timeoutMs
   const late = (): Error => new NoLeaderError(`This node cannot leave ${namespace}, as no leader has answered its request to join`)
-  // Otherwise that request could arrive after the removal, and make the node a member again.
+  // A join request that arrived after the removal would make the node a member again.
   if (joining !== undefined) await bounded(joining, { deadlines, ms: timeoutMs, signal, late })
   if (member.leading && group.status().configuration.voters.length > 1) {
     // Safe without this too: a leader can remove itself, and then hands over leadership once that is committed.
