@@ -57,14 +57,14 @@ spec:
       initContainers:
         # Kubernetes lets the group read secrets. The node accepts only a key that nobody else can read.
         - name: key
-          image: raftmesh:0.4.0
+          image: raftmesh:0.5.0
           command: ["install", "-m", "600", "/secret/orders.key", "/run/raftmesh/orders.key"]
           volumeMounts:
             - { name: secret, mountPath: /secret }
             - { name: key, mountPath: /run/raftmesh }
       containers:
         - name: raftmesh
-          image: raftmesh:0.4.0
+          image: raftmesh:0.5.0
           env:
             - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: RAFTMESH_NAMESPACE, value: /raft/orders }
