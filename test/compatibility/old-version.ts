@@ -24,6 +24,9 @@ export const SET_10_RELEASE = 'b6c138e'
 /** Version 0.3.0, with format 6 and command set 11. All later versions support it too. */
 export const SET_11_RELEASE = 'afcfc12'
 
+/** Version 0.4.0, with format 6 and command set 12. All later versions support it too. */
+export const SET_12_RELEASE = '2f12903'
+
 export const LAST_RELEASE = SET_11_RELEASE
 
 /** The last commit with format 2 of the data directory, or the commit or tag in `UPGRADE_FROM`. */
@@ -35,7 +38,8 @@ export const CHECKOUT_VARIABLES: ReadonlyMap<string, string> = new Map([
   [SET_5_RELEASE, 'SET_5_CHECKOUT'],
   [SET_7_RELEASE, 'SET_7_CHECKOUT'],
   [SET_10_RELEASE, 'SET_10_CHECKOUT'],
-  [SET_11_RELEASE, 'SET_11_CHECKOUT']
+  [SET_11_RELEASE, 'SET_11_CHECKOUT'],
+  [SET_12_RELEASE, 'SET_12_CHECKOUT']
 ])
 
 const run = promisify(execFile)
@@ -85,7 +89,7 @@ export async function hasCheckout (commit: string): Promise<boolean> {
 /**
  * Returns the directory of a built checkout, which other tests share: do not write into it.
  *
- * A variable such as `SET_11_CHECKOUT` can name it. Otherwise the commit is built once, into the cache.
+ * A variable such as `SET_12_CHECKOUT` can name it. Otherwise the commit is built once, into the cache.
  */
 export async function builtCheckout (commit: string): Promise<string> {
   const given = givenCheckout(commit)
