@@ -1,32 +1,46 @@
 import { existsSync } from 'node:fs'
 import { defineConfig } from 'vitest/config'
 import { packageAlias as alias } from './integration/support/package-alias.js'
-import { RISKS, SPAWNED } from './integration/support/test-lists.js'
+import { budgetOf, RISKS, SLOW, SPAWNED } from './integration/support/test-lists.js'
+import { QuietReporter } from './test/support/quiet-reporter.js'
 
-const missing = [...RISKS, ...SPAWNED].find(file => !existsSync(new URL(file, import.meta.url)))
+const missing = [...SLOW, ...RISKS, ...SPAWNED].find(file => !existsSync(new URL(file, import.meta.url)))
 if (missing !== undefined) throw new Error(`${missing} does not exist: correct its list in integration/support/test-lists.ts`)
 
 /** Keeps the transformed sources on disk. Transforming them takes each run of Vitest 10 to 20 s. */
 const experimental = { fsModuleCache: true }
+const CAPTURE_WARNINGS = 'test/support/capture-warnings.ts'
 
-const slow = { alias, experimental, globalSetup: 'integration/support/bundle.ts', maxWorkers: 1, testTimeout: 30 * 60_000, hookTimeout: 120_000 }
+const long = {
+  alias, experimental, globalSetup: 'integration/support/bundle.ts', setupFiles: CAPTURE_WARNINGS, maxWorkers: 1, testTimeout: 30 * 60_000, hookTimeout: 120_000
+}
 
-export default defineConfig({
+/** Returns the files of a folder, without those of one subfolder. The mode `quick` leaves out the slow files, and `slow` all others. */
+function filesOf (mode: string, folder: string, subfolder?: string): { include: string[], exclude: string[] } {
+  return {
+    include: mode === 'slow' ? SLOW.filter(file => file.startsWith(`${folder}/`)) : [`${folder}/**/*.test.ts`],
+    exclude: [...subfolder === undefined ? [] : [`${folder}/${subfolder}/**`], ...mode === 'quick' ? SLOW : []]
+  }
+}
+
+// `npm test` uses the mode `quick`, and `npm run test:risks` the mode `slow`. Without a mode, a project has all of its files.
+export default defineConfig(({ mode }) => ({
   test: {
+    ...mode === 'quick' || mode === 'slow' ? { reporters: [new QuietReporter(mode === 'quick' ? budgetOf : undefined)] } : {},
     projects: [
       {
         // No real network, clock or disk (storage tests use a temporary directory). The files share their modules: loading them anew for each file
         // took half of the time.
         test: {
-          name: 'unit', alias, experimental, include: ['test/**/*.test.ts'], exclude: ['test/simulation/**'], setupFiles: 'test/support/property-seed.ts', isolate: false,
-          pool: 'threads', maxWorkers: 2, testTimeout: 120_000
+          name: 'unit', alias, experimental, ...filesOf(mode, 'test', 'simulation'), setupFiles: ['test/support/property-seed.ts', CAPTURE_WARNINGS],
+          isolate: false, pool: 'threads', maxWorkers: 2, testTimeout: 120_000
         }
       },
       {
         // zlib must be replaced before any source file is loaded, whichever test file a worker runs first.
         test: {
-          name: 'simulation', experimental, include: ['test/simulation/**/*.test.ts'], setupFiles: 'test/simulation/nodes/zlib-at-once.ts', isolate: false, pool: 'threads',
-          maxWorkers: 2, testTimeout: 300_000
+          name: 'simulation', experimental, ...filesOf(mode, 'test/simulation'), setupFiles: ['test/simulation/nodes/zlib-at-once.ts', CAPTURE_WARNINGS],
+          isolate: false, pool: 'threads', maxWorkers: 2, testTimeout: 300_000
         }
       },
       {
@@ -35,9 +49,9 @@ export default defineConfig({
           name: 'integration',
           alias,
           experimental,
-          include: ['integration/**/*.test.ts'],
-          exclude: ['integration/long/**'],
+          ...filesOf(mode, 'integration', 'long'),
           globalSetup: 'integration/support/bundle.ts',
+          setupFiles: CAPTURE_WARNINGS,
           isolate: false,
           maxWorkers: 3,
           sequence: { groupOrder: 1 },
@@ -47,14 +61,17 @@ export default defineConfig({
       },
       {
         // Proofs that take minutes each. `npm run test:long` runs them, `npm test` does not.
-        test: { ...slow, name: 'long', include: ['integration/long/**/*.test.ts'] }
+        test: { ...long, name: 'long', include: ['integration/long/**/*.test.ts'] }
       },
       {
-        test: { ...slow, name: 'risks', include: RISKS }
+        test: { ...long, name: 'risks', include: RISKS }
       },
       {
-        test: { ...slow, name: 'spawned', include: SPAWNED, setupFiles: 'integration/support/spawn-instead.ts', testTimeout: 180_000, maxWorkers: 2 }
+        test: {
+          ...long, name: 'spawned', include: SPAWNED, exclude: mode === 'slow' ? ['integration/long/**'] : [],
+          setupFiles: ['integration/support/spawn-instead.ts', CAPTURE_WARNINGS], testTimeout: 180_000, maxWorkers: 2
+        }
       }
     ]
   }
-})
+}))

@@ -67,7 +67,7 @@ describe('runCommand', () => {
   })
 
   it.each([5_000, 30 * 24 * 3_600_000])('ends the command and its child processes, and waits for them (at most %d ms)', async graceMs => {
-    const ran = run('(trap "sleep 0.2; echo ended > \\"$FILE\\"; exit" TERM; sh -c \'echo $PPID > "$PID_FILE"\'; while :; do sleep 0.05; done); true', { graceMs })
+    const ran = run('(trap "sleep 0.2; echo ended > \\"$FILE\\"; exit" TERM; sh -c \'echo $PPID > "$PID_FILE"\'; while :; do sleep 0.05; done) 2> /dev/null; true', { graceMs })
     await written(pidFile)
     stop.abort(new Error('enough'))
     expect(await ran).toBe(128 + 15)

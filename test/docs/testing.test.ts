@@ -1,5 +1,6 @@
 import { readdirSync } from 'node:fs'
 import { expect, it } from 'vitest'
+import { SLOW } from '../../integration/support/test-lists.js'
 import { root } from './program.js'
 import { namesIn, page, rowsOf } from './tables.js'
 
@@ -11,4 +12,12 @@ it.each([['test', 1], ['integration', 2], ['integration/long', 3]])('the table o
   const named = rows.flatMap(row => namesIn(row[column]))
   expect(named.filter(name => !tests.some(file => file.startsWith(name)))).toEqual([])
   expect(tests.filter(file => file.includes('/') && !named.some(name => file.startsWith(name)))).toEqual([])
+})
+
+it('has a test of each subject in `npm test`', () => {
+  const quick = ['test', 'integration'].map(folder => readdirSync(root + folder, { recursive: true, encoding: 'utf8' })
+    .map(file => file.replaceAll('\\', '/'))
+    .filter(file => file.endsWith('.test.ts') && !file.startsWith('long/') && !SLOW.includes(`${folder}/${file}`)))
+  const isTested = (row: string[]): boolean => quick.some((files, i) => namesIn(row[i + 1]).some(name => files.some(file => file.startsWith(name))))
+  expect(rows.filter(row => !isTested(row)).map(([subject]) => subject)).toEqual([])
 })

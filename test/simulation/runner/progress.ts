@@ -1,15 +1,16 @@
 import type { Totals } from './totals.js'
 import { duration } from './totals.js'
 
-const EVERY_MS = 2_000
+/** Time between two reports, in ms. A log keeps every line, so it gets fewer. */
+const EVERY_MS = { terminal: 2_000, log: 20_000 }
 
-/** Prints the progress every two seconds to stderr. On a terminal, it updates the same line. */
+/** Prints the progress to stderr. On a terminal, it updates the same line. */
 export class Progress {
   private readonly timer: NodeJS.Timeout
   private written = false
 
   constructor (private readonly suite: string, private readonly seeds: number, private readonly totals: Totals, private readonly out: NodeJS.WriteStream = process.stderr) {
-    this.timer = setInterval(() => this.show(), EVERY_MS)
+    this.timer = setInterval(() => this.show(), out.isTTY ? EVERY_MS.terminal : EVERY_MS.log)
   }
 
   end (): void {
