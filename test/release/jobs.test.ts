@@ -1,10 +1,11 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
+import { TESTED_RELEASE } from '../compatibility/old-programs/last-release.js'
 import { root } from '../compatibility/old-version.js'
 import { allJobs, chooseJobs } from './jobs.js'
 
-const files = ['integration/long/api/memory.test.ts', 'integration/long/mesh/old-mesh.test.ts'].map(file => ({ commit: 'afcfc12', file }))
+const files = ['integration/long/api/memory.test.ts', 'integration/long/mesh/old-mesh.test.ts']
 const jobs = allJobs(root, { folder: 'projects', files })
 const names = (...only: string[]): string[] => chooseJobs(jobs, only).map(({ name }) => name)
 
@@ -23,8 +24,8 @@ it('chooses a part or a file after the preparation, and names the parts after a 
   expect(() => names('mutant')).toThrow(/no part "mutant": choose from .*mutants/)
 })
 
-it('treats each file of an earlier release like its counterpart of today', () => {
-  expect(chooseJobs(jobs, ['afcfc12/']).slice(1)).toMatchObject([
-    { part: 'old-programs', name: `afcfc12/${files[0].file}`, isAlone: true }, { isAlone: false, env: { MESH_HOURS: '10' } }
+it('treats each file of the last release like its counterpart of today', () => {
+  expect(chooseJobs(jobs, [`${TESTED_RELEASE}/`]).slice(1)).toMatchObject([
+    { part: 'old-programs', name: `${TESTED_RELEASE}/${files[0]}`, isAlone: true }, { isAlone: false, env: { MESH_HOURS: '10' } }
   ])
 })

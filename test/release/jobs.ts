@@ -2,13 +2,14 @@ import { randomInt } from 'node:crypto'
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { SPAWNED } from '../../integration/support/test-lists.js'
+import { TESTED_RELEASE } from '../compatibility/old-programs/last-release.js'
 import type { Job } from './job.js'
 
 /** The part of a file of integration/long/. The first pattern that fits counts. */
 const PARTS: ReadonlyArray<readonly [part: string, files: RegExp]> = [
   ['old-programs', /^old-programs/],
   ['upgrades', /upgrade|^api\/released-|^membership\/old-group/],
-  ['installs', /^runtimes\/|^docs\/(install|libp2p-versions)|^api\/helia|^nestjs\/fleet/],
+  ['installs', /^runtimes\/|^docs\/(install|libp2p-versions|lowest-versions)|^api\/helia|^nestjs\/fleet/],
   ['long', /./]
 ]
 
@@ -33,8 +34,8 @@ const vitest = (...args: string[]): string[] =>
 /** Makes what several jobs need. Every choice of jobs begins with it. */
 export const PREPARE: Job = { part: 'prepare', name: 'prepare', command: ['node', 'dist/test/release/prepare.js'], isAlone: true }
 
-/** The test files of earlier releases that have to run, and the folder in which their projects are made. */
-export interface OldFiles { readonly folder: string, readonly files: ReadonlyArray<{ readonly commit: string, readonly file: string }> }
+/** The test files of the last release that have to run, and the folder in which their project is made. */
+export interface OldFiles { readonly folder: string, readonly files: readonly string[] }
 
 /** Returns all jobs of a release's proof, in the order in which they start. */
 export function allJobs (root: string, { folder, files }: OldFiles): Job[] {
@@ -48,13 +49,13 @@ export function allJobs (root: string, { folder, files }: OldFiles): Job[] {
       part: PARTS.find(([, files]) => files.test(file))![0],
       name: `integration/long/${file}`,
       command: vitest('--project', 'long', `integration/long/${file}`),
-      env: file.startsWith('old-programs/') ? { NO_OLD_FILES: '1' } : SOAKS[file],
+      env: file === 'old-programs/last-release.test.ts' ? { NO_OLD_FILES: '1' } : SOAKS[file],
       isAlone: ALONE.test(file)
     }))
-  const old = files.map(({ commit, file }): Job => ({
+  const old = files.map((file): Job => ({
     part: 'old-programs',
-    name: `${commit}/${file}`,
-    command: ['node', 'dist/test/release/old-file.js', folder, commit, file],
+    name: `${TESTED_RELEASE}/${file}`,
+    command: ['node', 'dist/test/release/old-file.js', folder, file],
     env: SOAKS[file.replace('integration/long/', '')],
     isAlone: ALONE.test(file)
   }))

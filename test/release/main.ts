@@ -3,8 +3,9 @@ import { chmodSync, mkdtempSync, realpathSync, rmSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { TESTED_RELEASE } from '../compatibility/old-programs/last-release.js'
 import { selectFiles } from '../compatibility/old-programs/selection.js'
-import { root } from '../compatibility/old-version.js'
+import { hasCommit, root } from '../compatibility/old-version.js'
 import { count } from '../simulation/runner/arguments.js'
 import { tryLock } from '../support/file-lock.js'
 import { allJobs, chooseJobs, PREPARE } from './jobs.js'
@@ -20,7 +21,7 @@ const USAGE = `npm run test:release -- [options]
   --jobs N         at most so many jobs at a time (two for each core)`
 
 /** Variables that choose other code, seeds or lengths for a test, or settings for a node. */
-const CHANGES_TESTS = /^(RAFTMESH_(?!TEST_CACHE)|MESH_|FLIP_|POOL_|FUZZ_|UPDATE_|UPGRADE_|BASELINE_|BENCH_|SOAK|SPAWN_NODES|NO_OLD_FILES)|_(CHECKOUT|SEEDS?)$/
+const CHANGES_TESTS = /^(RAFTMESH_(?!TEST_CACHE)|MESH_|FLIP_|POOL_|FUZZ_|UPDATE_|UPGRADE_|BASELINE_|BENCH_|SOAK|SPAWN_NODES|NO_OLD_FILES|ON_OWN_RELEASE)|_(CHECKOUT|SEEDS?)$/
 
 const print = (line: string): void => { process.stdout.write(`${line}\n`) }
 
@@ -33,7 +34,8 @@ function temporaryFolder (): string {
 }
 
 async function listJobs (): Promise<Job[]> {
-  const files = [...await selectFiles()].flatMap(([{ commit }, { distinct }]) => distinct.map(file => ({ commit, file })))
+  // Without the commit, last-release.test.ts reports that it is skipped.
+  const files = await hasCommit(TESTED_RELEASE) ? selectFiles().distinct : []
   return allJobs(root, { folder: temporaryFolder(), files })
 }
 

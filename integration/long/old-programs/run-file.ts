@@ -3,10 +3,8 @@ import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { NOT_APPLICABLE } from '../../../test/compatibility/old-programs/releases.js'
+import { EDITS, TESTED_RELEASE } from '../../../test/compatibility/old-programs/last-release.js'
 import { root } from '../../../test/compatibility/old-version.js'
-import { DeadPorts } from '../../support/dead-ports.js'
-import type { Release } from '../../../test/compatibility/old-programs/project.js'
 
 interface Report {
   readonly numPassedTests: number
@@ -14,23 +12,20 @@ interface Report {
 }
 
 /**
- * Runs a test file in the project of a release, and throws its output if it fails. Resolves with a description of the tests that it has
+ * Runs a test file in the project of the last release, and throws its output if it fails. Resolves with a description of the tests that it has
  * skipped by itself, for example because a tool is missing.
  */
-export async function runFile (release: Release, project: string, file: string, signal?: AbortSignal): Promise<string | undefined> {
-  await using dead = await DeadPorts.open()
+export async function runFile (project: string, file: string, signal?: AbortSignal): Promise<string | undefined> {
   const reportFile = join(project, `report-${randomUUID()}.json`)
   const args = ['run', join(project, file), '--reporter=default', '--reporter=json', `--outputFile=${reportFile}`]
-  const env = { ...process.env, DEAD_ADDRESS: dead.address }
-  const child = spawn(process.execPath, [join(root, 'node_modules/vitest/vitest.mjs'), ...args], { cwd: project, env, signal })
+  const child = spawn(process.execPath, [join(root, 'node_modules/vitest/vitest.mjs'), ...args], { cwd: project, signal })
   let output = ''
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (data: Buffer) => { output += data.toString() })
   const [code] = await once(child, 'close') as [number | null]
-  if (code !== 0) throw new Error(`${file} of ${release.commit} has failed:\n${output}`)
+  if (code !== 0) throw new Error(`${file} of ${TESTED_RELEASE} has failed:\n${output}`)
 
   const { numPassedTests, testResults } = JSON.parse(await readFile(reportFile, 'utf8')) as Report
-  const skipped = testResults.flatMap(({ assertionResults }) => assertionResults)
-    .filter(({ fullName, status }) => status !== 'passed' && !NOT_APPLICABLE.test(fullName))
-  const skippedByEdits = release.edits.filter(edit => edit.file === file && edit.to.startsWith('it.skip(')).length
+  const skipped = testResults.flatMap(({ assertionResults }) => assertionResults).filter(({ status }) => status !== 'passed')
+  const skippedByEdits = EDITS.filter(edit => edit.file === file && edit.to.startsWith('it.skip(')).length
   return skipped.length > skippedByEdits ? `${numPassedTests} tests ran, but not: ${skipped.map(({ fullName }) => fullName).join('; ')}` : undefined
 }

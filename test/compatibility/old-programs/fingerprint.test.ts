@@ -1,9 +1,5 @@
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { root } from '../old-version.js'
 import { Fingerprints } from './fingerprint.js'
-import { RELEASES } from './releases.js'
 
 const TEST = 'integration/a.test.ts'
 const FILES: Readonly<Record<string, string>> = {
@@ -48,9 +44,4 @@ describe('the fingerprint of a test file', () => {
     const moved = Object.entries(FILES).map(([file, text]) => [file.replace('integration/', 'integration/long/'), text.replace('../src', '../../src')])
     expect(fingerprint(Object.fromEntries(moved), 'integration/long/a.test.ts')).toBe(fingerprint(FILES))
   })
-})
-
-// A release without a test file would hide the same files of older releases.
-it.each(RELEASES.map(({ commit }) => commit))('the programs of %s have a test file', commit => {
-  expect(existsSync(join(root, `integration/long/old-programs/${commit}.test.ts`))).toBe(true)
 })

@@ -8,8 +8,6 @@
 import { createHash } from 'node:crypto'
 import { posix } from 'node:path'
 import { parseSync, transformSync } from 'rolldown/utils'
-import { currentPath } from './moved-modules.js'
-import { MACHINE_HELPERS } from './same-helpers.js'
 import type { Tree } from './trees.js'
 
 interface Code {
@@ -27,6 +25,15 @@ interface SyntaxNode {
   readonly value?: unknown
   readonly quasis?: ReadonlyArray<{ readonly value: { readonly raw: string } }>
 }
+
+/** These helpers only prepare the machine, or find and install files. They make no call to a node and have no expectation, so any version will do. */
+const MACHINE_HELPERS = new RegExp(`^(${[
+  '(test|examples)/support/program',
+  'test/compatibility/old-version',
+  'integration/support/(projects|browser|mesh/checkout)',
+  'integration/faults/(namespace|namespace-network|shaping|shop/releases)',
+  'bench/systems/redis-server'
+].join('|')})\\.js$`)
 
 const hash = (text: string): string => createHash('sha256').update(text).digest('hex')
 
@@ -98,7 +105,7 @@ export class Fingerprints {
     if (!/[a-z]/i.test(word)) return word.startsWith('../') ? posix.join(folder, word) : word
     const isRelative = /^\.\.?\//.test(word)
     const path = (isRelative ? posix.join(folder, word) : word).replace(/^(\*\/)?(dist\/(bundled\/)?)?/, '').replace(/\/$/, '')
-    if (path.startsWith('src/')) return currentPath(path)
+    if (path.startsWith('src/')) return path
     if (MACHINE_HELPERS.test(path)) return posix.basename(path)
     const files = (isRelative ? [path] : [path, `docs/${path}`, `${folder}/${word.replace(/\/$/, '')}`]).flatMap(place => this.#match(place))
     return files.length > 0 ? files : isRelative ? path : word

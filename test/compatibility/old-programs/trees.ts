@@ -7,7 +7,7 @@ import { root } from '../old-version.js'
 /** The content of files by their paths. */
 export type Tree = ReadonlyMap<string, string>
 
-const FOLDERS = ['integration', 'examples', 'demo', 'bench', 'docs', 'test', 'api', 'README.md']
+export const FOLDERS = ['integration', 'examples', 'demo', 'bench', 'docs', 'test', 'api', 'README.md']
 
 const git = (args: readonly string[], input?: string): Buffer => execFileSync('git', args, { cwd: root, input, maxBuffer: Infinity })
 

@@ -1,37 +1,32 @@
+/** Runs the tests of the last release against today's build. `-t gateway.test.ts` selects a file. */
 import { mkdtemp, realpath, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { isAbsolute, join } from 'node:path'
 import { rolldown } from 'rolldown'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { EXCLUDED, TESTED_RELEASE } from '../../../test/compatibility/old-programs/last-release.js'
 import { makeProject } from '../../../test/compatibility/old-programs/project.js'
-import { releaseOf } from '../../../test/compatibility/old-programs/releases.js'
 import { selectFiles } from '../../../test/compatibility/old-programs/selection.js'
 import { hasCommit } from '../../../test/compatibility/old-version.js'
 import { runFile } from './run-file.js'
-import type { Release } from '../../../test/compatibility/old-programs/project.js'
-import type { Selection } from '../../../test/compatibility/old-programs/selection.js'
 
-/** Runs the tests of an earlier release against today's build. `-t '264c26f.*gateway.test.ts'` selects a file. */
-export function testRelease (commit: string): void {
-  const release = releaseOf(commit)
-  describe(`the programs of ${commit}`, async () => {
-    if (await hasCommit(commit)) await defineTests(release)
-    else it.skip('need git, and a clone that has this commit')
-  })
-}
+describe(`the tests of ${TESTED_RELEASE}`, async () => {
+  if (await hasCommit(TESTED_RELEASE)) defineTests()
+  else it.skip('need git, and a clone that has this commit')
+})
 
-async function defineTests (release: Release): Promise<void> {
-  const { all, files, distinct } = (await selectFiles(release)).get(release) as Selection
+function defineTests (): void {
+  const { all, files, distinct } = selectFiles()
   let directory: string
 
   beforeAll(async () => {
     directory = await realpath(await mkdtemp(join(tmpdir(), 'raftmesh-old-programs-')))
-    await makeProject(release, directory)
+    await makeProject(directory)
   })
   afterAll(async () => { await rm(directory, { recursive: true }) })
 
   it('have a file for each exclusion', () => {
-    expect(Object.keys(release.excluded).filter(start => !all.some(file => file.startsWith(start)))).toEqual([])
+    expect(Object.keys(EXCLUDED).filter(start => !all.some(file => file.startsWith(start)))).toEqual([])
   })
 
   it('find every module and name that they import', async () => {
@@ -51,7 +46,7 @@ async function defineTests (release: Release): Promise<void> {
   if (process.env.NO_OLD_FILES === '1') return
   for (const file of process.env.ALL_OLD_FILES === '1' ? files : distinct) {
     it(`pass ${file}`, async ({ signal, skip }) => {
-      const skipped = await runFile(release, directory, file, signal)
+      const skipped = await runFile(directory, file, signal)
       if (skipped !== undefined) skip(skipped)
     })
   }
