@@ -29,10 +29,10 @@ jobs:
           npm install --global bun@1.5 deno@2.9
           sudo apt-get update && sudo apt-get install --yes nftables strace wrk
       - run: npm ci
-      # Some tests change their user, which only root may do.
+      # Some tests change their user, which only root may do. The tests of npm 12 get Node 24 with conda.
       - run: |
           sudo git config --system safe.directory '*'
-          sudo env "PATH=$PATH" npm run test:release
+          sudo env "PATH=$PATH:$CONDA/bin" npm run test:release
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
