@@ -5,7 +5,8 @@ import { dirname, join, relative } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { checkQuickStart, checkReadme, killPrograms, start } from '../../api/readme-programs.js'
-import { copyWorkingTree, packedWorkingTree, runInProject as run } from '../../support/projects.js'
+import { packedWorkingTree, runInProject as run } from '../../support/projects.js'
+import { commitWorkingTree } from './clone.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 
@@ -32,10 +33,7 @@ async function filesIn (folder: string): Promise<string[]> {
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), 'raftmesh-install-'))
   clone = join(directory, 'raftmesh')
-  await copyWorkingTree(clone)
-  await run(clone, 'git', 'init')
-  await run(clone, 'git', 'add', '--all')
-  await run(clone, 'git', '-c', 'user.name=test', '-c', 'user.email=test@example.com', '-c', 'commit.gpgsign=false', 'commit', '-qm', 'Test')
+  await commitWorkingTree(clone)
   await symlink(join(root, 'node_modules'), join(clone, 'node_modules'))
 })
 afterEach(killPrograms)
@@ -63,6 +61,8 @@ describe.each(['git', 'tarball'] as const)('an install from %s into an empty fol
     installed = join(app, 'node_modules/raftmesh')
     await mkdir(app)
     await run(app, 'npm', 'init', '-y')
+    // For npm 12. npm-versions.test.ts tests the settings that each version needs.
+    if (source === 'git') await writeFile(join(app, '.npmrc'), 'allow-git=root\n')
     await run(app, 'npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', await sources[source]())
   }, 15 * 60_000)
 

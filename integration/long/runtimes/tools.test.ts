@@ -109,7 +109,8 @@ beforeAll(async () => {
     DO_NOT_TRACK: '1'
   }
   tarball = await packedWorkingTree()
-  await makeProject('tools', {})
+  // These two get their binaries in an install script, which npm 12 must be allowed to run.
+  await makeProject('tools', { 'package.json': JSON.stringify({ private: true, allowScripts: { bun: true, pnpm: true } }) })
   await run('tools', 'npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', ...TOOLS)
 }, INSTALL_MS)
 afterEach(() => {
