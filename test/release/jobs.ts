@@ -9,7 +9,7 @@ import type { Job } from './job.js'
 const PARTS: ReadonlyArray<readonly [part: string, files: RegExp]> = [
   ['old-programs', /^old-programs/],
   ['upgrades', /upgrade|^api\/released-|^membership\/old-group/],
-  ['installs', /^runtimes\/|^docs\/(install|libp2p-versions|lowest-versions)|^api\/helia|^nestjs\/fleet/],
+  ['installs', /^runtimes\/|^docs\/(install|(libp2p|lowest|npm)-versions)|^api\/helia|^nestjs\/fleet/],
   ['long', /./]
 ]
 
