@@ -4,7 +4,17 @@ import { toJson } from '../read.js'
 import { NAMESPACES, readContent as readSet10 } from '../set-10/node.js'
 import type { Host } from '../set-10/node.js'
 
-export const DATA = join(root, 'test/fixtures/set-11/data')
+/** The fixtures of one release, with command set 11 or later. */
+export interface FixtureSet {
+  readonly commandSet: number
+  /** Folder of the fixtures. */
+  readonly data: string
+  /** Returns what a program can read of the namespaces, as JSON data. */
+  readonly readContent: (host: Host) => Promise<object>
+}
+
+export const SET_11: FixtureSet = { commandSet: 11, data: join(root, 'test/fixtures/set-11/data'), readContent }
+
 /** The fixtures that are a whole group. `backups` has a backup of each namespace of `stopped`, and `restored` was made from them. */
 export const FIXTURES = ['stopped', 'killed', 'backups', 'restored', 'recovered'] as const
 /** The other voters of the group that `recovered` has replaced. */
@@ -12,8 +22,7 @@ export const LOST = ['lost-a', 'lost-b'] as const
 
 export const clusterIds = ({ clusters }: Host): Array<string | undefined> => NAMESPACES.map(name => clusters[name].clusterId)
 
-/** Returns what a program can read of the namespaces, as JSON data. */
-export async function readContent (host: Host): Promise<object> {
+async function readContent (host: Host): Promise<object> {
   const { jobs } = host.clusters
   return {
     ...await readSet10(host),

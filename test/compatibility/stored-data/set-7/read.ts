@@ -2,15 +2,16 @@ import { join } from 'node:path'
 import { describeRow, toJson } from '../read.js'
 import { DATA } from './node.js'
 import type { Host } from './node.js'
-import type { Client, Queue, QueueItemStatus } from '../../../../src/index.js'
+import type { Client, Queue, QueueCounts, QueueItemStatus } from '../../../../src/index.js'
 import type { Raftmesh } from '../../old-version.js'
 
 /** Leaves out the fields that depend on the time of the call. */
 const withoutTimes = ({ dueIn: _dueIn, age: _age, ...entry }: QueueItemStatus): object => entry
+const withoutWaits = ({ oldestReadyFor: _oldestReadyFor, unattendedFor: _unattendedFor, ...counts }: QueueCounts): object => counts
 
 export async function readQueue (queue: Queue): Promise<object> {
   const lists = await Promise.all((['ready', 'delayed', 'taken', 'dead'] as const).map(async state => await queue.list(state)))
-  return { counts: await queue.counts(), items: [...lists.flat(), ...await queue.finished.list()].map(withoutTimes) }
+  return { counts: withoutWaits(await queue.counts()), items: [...lists.flat(), ...await queue.finished.list()].map(withoutTimes) }
 }
 
 async function readNamespace (handle: Pick<Client, 'rows' | 'queue' | 'quota'>): Promise<object> {

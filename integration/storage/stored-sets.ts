@@ -1,0 +1,70 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeEach, describe, expect, it, vi } from 'vitest'
+import { COMMAND_SET } from '../../src/base/command-set.js'
+import * as raftmesh from '../../src/index.js'
+import { joinAll, NAMESPACES, openFixture } from '../../test/compatibility/stored-data/set-10/node.js'
+import { clusterIds, FIXTURES, LOST } from '../../test/compatibility/stored-data/set-11/node.js'
+import type { FixtureSet } from '../../test/compatibility/stored-data/set-11/node.js'
+
+export const POLL = { timeout: 60_000 }
+
+interface Expected { readonly content: object, readonly clusterIds?: string[] }
+
+/** Defines the tests that the fixtures of all releases since command set 11 must pass. */
+export function testFixtureSet ({ commandSet, data, readContent }: FixtureSet): void {
+  /** Returns what the writing version itself has read. */
+  const expectedOf = (fixture: string): Expected => JSON.parse(readFileSync(join(data, `${fixture}.json`), 'utf8')) as never
+
+  it.each(FIXTURES)(`the fixture "%s" of command set ${commandSet} opens whole, and takes writes`, async fixture => {
+    await using opened = await openFixture(raftmesh, data, fixture)
+    const host = await joinAll(raftmesh, opened.node, 'join')
+    // `toMatchObject` allows results to get new fields. Lists must be equal in length and order.
+    expect({ content: await readContent(host), clusterIds: clusterIds(host) }).toMatchObject(expectedOf(fixture))
+    expect((await host.clusters.jobs.queue('deleted').push('new')).sequence).toBeGreaterThan(5)
+    for (const name of NAMESPACES) expect(await host.clusters[name].verify()).toMatchObject({ ok: true })
+  })
+
+  describe(`a group that was recovered with command set ${commandSet}`, () => {
+    const expected = expectedOf('recovered')
+    // Only a node that 0.4.0 or later has recovered asks for its old group before it serves.
+    const asksFirst = commandSet >= 12
+
+    // The nodes compare the time of the recovery with their clock, which may be behind the one that wrote the fixtures.
+    beforeEach(() => {
+      const { now } = Date
+      const [{ time }] = (expected.content as { bare: [{ time: number }] }).bare
+      const offset = time + 60 * 60_000 - now()
+      const clock = vi.spyOn(Date, 'now').mockImplementation(() => now() + offset)
+      return () => { clock.mockRestore() }
+    })
+
+    it('takes in a lost voter that returns, and moves to the newest command set', async () => {
+      await using recovered = await openFixture(raftmesh, data, 'recovered')
+      const { clusters, ledgers } = await joinAll(raftmesh, recovered.node, 'join')
+      await clusters.jobs.barrier()
+      await using lost = await openFixture(raftmesh, data, LOST[0], [recovered.node])
+      // The other namespaces have a state machine without `reset`, so the program would have to join them again.
+      const jobs = await lost.node.join('/raft/jobs', { preset: 'local', bootstrap: { mode: 'join' } })
+      await expect.poll(() => jobs.clusterId, POLL).toBe(clusters.jobs.clusterId)
+      await jobs.ready()
+      expect(await readContent({ ledgers, clusters: { ...clusters, jobs } })).toMatchObject(expected.content)
+      await expect.poll(() => jobs.stats().commandSet, POLL).toBe(COMMAND_SET)
+    })
+
+    it(`${asksFirst ? 'refuses to start' : 'starts also'} if the old group has a majority again`, async () => {
+      await using a = await openFixture(raftmesh, data, LOST[0])
+      await using b = await openFixture(raftmesh, data, LOST[1], [a.node])
+      const [old] = await Promise.all([a, b].map(async ({ node }) => await joinAll(raftmesh, node, 'join')))
+      for (const name of NAMESPACES) await old.clusters[name].barrier()
+      await using recovered = await openFixture(raftmesh, data, 'recovered', [a.node, b.node])
+      const joining = joinAll(raftmesh, recovered.node, 'join')
+      if (asksFirst) {
+        await expect(joining).rejects.toMatchObject({ name: 'ConflictError', message: expect.stringContaining('found its old group at work') })
+        return
+      }
+      const host = await joining
+      expect({ content: await readContent(host), clusterIds: clusterIds(host) }).toMatchObject(expected)
+    })
+  })
+}
