@@ -27,7 +27,7 @@ export const SET_11_RELEASE = 'afcfc12'
 /** Version 0.4.0, with format 6 and command set 12. All later versions support it too. */
 export const SET_12_RELEASE = '2f12903'
 
-export const LAST_RELEASE = SET_11_RELEASE
+export const LAST_RELEASE = SET_12_RELEASE
 
 /** The last commit with format 2 of the data directory, or the commit or tag in `UPGRADE_FROM`. */
 export const OLDER_COMMIT = process.env.UPGRADE_FROM ?? '39b0141'
@@ -41,6 +41,9 @@ export const CHECKOUT_VARIABLES: ReadonlyMap<string, string> = new Map([
   [SET_11_RELEASE, 'SET_11_CHECKOUT'],
   [SET_12_RELEASE, 'SET_12_CHECKOUT']
 ])
+
+/** The commits of all releases, oldest first. */
+export const RELEASED_COMMITS: readonly string[] = [...CHECKOUT_VARIABLES.keys()]
 
 const run = promisify(execFile)
 

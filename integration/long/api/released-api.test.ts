@@ -3,9 +3,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { describeCheckout, findBreaks, readReport } from '../../../test/compatibility/api-report.js'
-import { extractCommit, hasCommit, root, SET_5_RELEASE, SET_7_RELEASE, SET_10_RELEASE, SET_11_RELEASE } from '../../../test/compatibility/old-version.js'
+import { BASELINE, extractCommit, hasCommit, RELEASED_COMMITS, root } from '../../../test/compatibility/old-version.js'
 
-const RELEASES = [SET_5_RELEASE, SET_7_RELEASE, SET_10_RELEASE, SET_11_RELEASE]
+/** The first release has no report. */
+const RELEASES = RELEASED_COMMITS.filter(commit => commit !== BASELINE)
 
 // The files in api/ could be edited by hand, but those of a release cannot.
 it.for(RELEASES)('the built package has everything that the report of %s lists', async (release, { skip, onTestFinished }) => {

@@ -1,6 +1,6 @@
 /** Compiles the examples and the snippets of the docs of all releases against today's types. */
 import { describe, expect, it } from 'vitest'
-import { BASELINE, hasCommit, SET_5_RELEASE, SET_7_RELEASE, SET_10_RELEASE, SET_11_RELEASE } from '../../../test/compatibility/old-version.js'
+import { hasCommit, RELEASED_COMMITS } from '../../../test/compatibility/old-version.js'
 import { readSources, withoutRepeats } from '../../../test/compatibility/released-sources.js'
 import { STEP_IMPORTS, TYPE_STEPS } from '../../../test/compatibility/type-steps.js'
 import { program, root } from '../../../test/docs/program.js'
@@ -46,12 +46,11 @@ function expectOnly (errors: readonly string[], exceptions: Exceptions): void {
 }
 
 describe("today's types", async () => {
-  const commits = [BASELINE, SET_5_RELEASE, SET_7_RELEASE, SET_10_RELEASE, SET_11_RELEASE]
-  if ((await Promise.all(commits.map(hasCommit))).includes(false)) {
+  if ((await Promise.all(RELEASED_COMMITS.map(hasCommit))).includes(false)) {
     it.skip('need git, and a clone that has all releases')
     return
   }
-  const releases = await Promise.all(commits.map(readSources))
+  const releases = await Promise.all(RELEASED_COMMITS.map(readSources))
   const [examples, snippets] = ['example', 'snippet'].map(wanted => releases.flat().filter(({ kind }) => kind === wanted))
 
   it('meet examples and snippets of each release', () => {
