@@ -91,6 +91,7 @@ export const SLOW = [
   'integration/storage/set-aside-backup.test.ts',
   'integration/storage/stored-data.test.ts',
   'integration/storage/stored-set-11.test.ts',
+  'integration/storage/stored-set-12.test.ts',
   'integration/support/harness.test.ts',
   'integration/wire/wire-commands.test.ts',
   'integration/wire/wire-sealed.test.ts',
@@ -117,7 +118,7 @@ export const RISKS = [
   'overload/open-loop.test.ts',
   'spawn/processes.test.ts',
   'storage/damage-repair.test.ts',
-  'upgrade-set-11.test.ts'
+  'upgrade-set-12.test.ts'
 ].map(file => `integration/long/${file}`)
 
 /** The tests that run a second time, with `spawnNode` in the place of `createNode`. `npm run test:risks` leaves out the long ones. */

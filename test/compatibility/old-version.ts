@@ -98,7 +98,7 @@ export async function builtCheckout (commit: string): Promise<string> {
   const given = givenCheckout(commit)
   if (given !== undefined) return resolve(given)
   const hash = await fullHash(commit)
-  return await cached(`checkout-${hash}-${process.platform}-${process.arch}-abi${process.versions.modules}`, async checkout => {
+  return await cached(`checkout-${hash}-${process.platform}-${process.arch}`, async checkout => {
     console.warn(`Building ${commit}`)
     await extractCommit(hash, [], checkout)
     const options = { cwd: checkout, env: ownVariables() }
