@@ -827,6 +827,7 @@ declare module 'raftmesh' {
     removeAfter?: Duration | undefined;
     leaseReads?: boolean | undefined;
     repair?: boolean | undefined;
+    optional?: boolean | undefined;
     advertise?: boolean | undefined;
     useDht?: boolean | undefined;
     encryptionKey?: Secret | KeyRingInit | KeyRing | undefined;
@@ -1517,6 +1518,7 @@ declare module 'raftmesh' {
     zone?: string | undefined;
     repairAfter?: Duration | undefined;
     hosts?: boolean | undefined;
+    optional?: boolean | undefined;
     encryptionKey?: JoinOptions['encryptionKey'];
     directory?: PoolDirectoryOptions | undefined;
     backups?: BackupOptions | undefined;

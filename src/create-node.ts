@@ -278,7 +278,7 @@ export class InProcessNode extends NodeBase implements RaftNode {
     const { backups } = options ?? {}
     if (backups !== undefined && this.store !== undefined) checkBackupTarget(resolveBackupOptions(backups), this.store.dataDir)
     const closed = this.#pools.get(name)
-    this.#pools.set(name, undefined)
+    this.raft.pools.begin(name, options?.optional === true)
     try {
       await closed?.close()
       const log = this.#logger.forComponent('raft:pool')

@@ -1,6 +1,6 @@
 // integration/long/nestjs/ has the cases with failures and several processes.
 import { expect, it } from 'vitest'
-import { CronHandler, QueueHandler, RAFTMESH_NODE } from '../../src/nestjs/index.js'
+import { CronHandler, QueueHandler, RAFTMESH_NODE, RaftmeshHealthIndicator } from '../../src/nestjs/index.js'
 import { handleOf, healthOf, member, provider, start } from './nestjs-app.js'
 import type { RaftNode } from '../../src/index.js'
 import type { SpawnedNode } from '../../src/spawn/index.js'
@@ -23,4 +23,11 @@ it.each([false, true])('a NestJS application runs its handlers, stores their res
   expect('pid' in node).toBe(spawn)
   if ('pid' in node) expect(() => process.kill(node.pid, 0)).toThrow('ESRCH')
   else expect(node.libp2p.status).toBe('stopped')
+})
+
+it.each([false, true])('is healthy without a group only if its namespace is optional: spawn %s', async spawn => {
+  const join = { bootstrap: { mode: 'expect', expect: 3 } } as const
+  const [optional, required] = [await start({ ...await member(), spawn, join: { ...join, optional: true } }), await start({ ...await member(), spawn, join })]
+  await expect.poll(async () => await healthOf(optional), { timeout: 60_000 }).toEqual({ status: 'up' })
+  expect(await required.get(RaftmeshHealthIndicator).isHealthy('raft', { timeout: 100 })).toMatchObject({ raft: { status: 'down' } })
 })

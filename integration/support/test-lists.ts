@@ -71,6 +71,7 @@ export const SLOW = [
   'integration/gateway/merged-holders.test.ts',
   'integration/kinds/catch-up-progress.test.ts',
   'integration/kinds/dead-letters.test.ts',
+  'integration/kinds/optional-namespaces.test.ts',
   'integration/kinds/probes.test.ts',
   'integration/kinds/routes.test.ts',
   'integration/membership/changed-membership.test.ts',

@@ -33,6 +33,7 @@ export const REWORDINGS: readonly Rewording[] = [
   [/Start a node that all can reach with relay: true, or forward a port to each node, or set announce to/g,
     'Start a node that all can reach with --relay, or forward a port to each node, or set --announce to',
     'The operator can start a node that all can reach as a relay, forward a port to each node, or announce'],
+  [/open (\S+) with optional: true/g, 'start it with --optional $1', `${OPERATOR} make $1 optional`],
   [/give the nodes the option backups/g, 'start the nodes with --backup-to', `${OPERATOR} start the nodes with a target for backups`],
   [/raise limits\.connections/g, 'raise --max-connections'],
   [/(?<=are allowed|accepts more than \w+) \(limits\.\w+\)/g, ''],

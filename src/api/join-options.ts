@@ -155,6 +155,12 @@ export interface JoinOptions extends AbortOptions {
    */
   repair?: boolean | undefined
   /**
+   * Whether a node may be ready while too few nodes run this namespace, so that a rolling update can add it, drop it and be rolled back.
+   * The namespace still delays the first readiness while its group could serve this node, or while only other nodes have its data. It never
+   * ends the readiness. Its calls wait for the group without a limit, also after a restart. Default false.
+   */
+  optional?: boolean | undefined
+  /**
    * Whether the namespace may get protocol names of its own, within the node's limit `advertise`. Every peer that connects can then see
    * that this node hosts it. Default: true without an `encryptionKey`, false with one.
    */

@@ -63,6 +63,7 @@ export interface ResolvedJoinOptions extends PoolHooks {
   readonly repair: boolean
   readonly advertise: boolean
   readonly useDht: boolean
+  readonly isOptional: boolean
   readonly keepsFailed?: boolean
   /** Whether the program has set `bootstrap.timeout`. */
   readonly hasBootstrapTimeout?: boolean
@@ -111,7 +112,7 @@ export const REST_AFTER = Symbol('rest after')
 const JOIN_OPTIONS = [
   'signal', 'bootstrap', 'preset', 'timeouts', 'snapshots', 'limits', 'history', 'machine', 'role', 'maxVoters', 'minVoters',
   'replaceAfter', 'removeAfter', 'leaseReads', 'encryptionKey', 'encryptAtRest', 'admission', 'onSplit', 'clusterId', 'repair', 'advertise',
-  'useDht', 'backups'
+  'useDht', 'backups', 'optional'
 ]
 
 /**
@@ -159,6 +160,7 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
     // identify shows the protocols to everybody, but a key is meant to hide who the members are.
     advertise: checkBoolean(options.advertise, keys === undefined, 'advertise'),
     useDht: checkBoolean(options.useDht, true, 'useDht'),
+    isOptional: checkBoolean(options.optional, false, 'optional'),
     ...(KEEP_FAILED in options ? { keepsFailed: true } : {}),
     ...(options.bootstrap?.timeout === undefined ? {} : { hasBootstrapTimeout: true }),
     ...(options.timeouts?.request === undefined ? {} : { hasRequestTimeout: true }),

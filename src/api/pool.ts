@@ -42,6 +42,8 @@ export interface PoolOptions extends AbortOptions {
   repairAfter?: Duration | undefined
   /** Whether this node hosts namespaces. If not, it only uses them. Default: true if the node has a `dataDir`. */
   hosts?: boolean | undefined
+  /** Whether a node may be ready while too few nodes run this pool: see `optional` of `join`. Default false. */
+  optional?: boolean | undefined
   /** Secret of the directory and of all namespaces: see `encryptionKey` of `join`. Only nodes that have it can take part. Default: none. */
   encryptionKey?: JoinOptions['encryptionKey']
   /** Options of `join` for the directory, which is the namespace with the pool's name. */

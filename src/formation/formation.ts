@@ -13,7 +13,7 @@ import { timingsOf } from './pure/timings.js'
 import { AUTO, FORCE, isFixed, JOIN } from './pure/view.js'
 import { elapsed, names } from './pure/wording.js'
 import { LazyMap } from '../base/memory/lazy-collections.js'
-import type { CoreOutcome, Effects } from './pure/core-types.js'
+import type { CoreOutcome, Effects, Survey } from './pure/core-types.js'
 import type { FormationRecord } from './pure/proposal.js'
 import type { FormationTimings } from './pure/timings.js'
 import type { FormationOptions, FormationOutcome, FormationPorts } from './types.js'
@@ -112,6 +112,9 @@ export class Formation implements AsyncDisposable {
 
   /** See {@link FormationCore.signsOfGroups}. Read it before `setFormed`. */
   get signsOfGroups (): FormationCore['signsOfGroups'] { return this.#core?.signsOfGroups ?? [] }
+
+  /** See {@link FormationCore.survey}. */
+  get survey (): Survey | undefined { return this.#core?.survey(this.ports.clock.now()) }
 
   /** Describes what formation waits for, for messages. */
   get waitingFor (): string {

@@ -2,7 +2,7 @@ export type { FormationOptions, FormationOutcome, FormationPorts, JoinClaim, Sig
 export { Formation } from './formation.js'
 export { FormingSlots } from './forming-slots.js'
 export { genesisEntry } from './genesis.js'
-export type { Absence, FormationPhase, Gap } from './pure/core-types.js'
+export type { Absence, FormationPhase, Gap, Survey } from './pure/core-types.js'
 export type { EntryPoint } from './pure/entries.js'
 export type { WitnessedPeer } from './pure/witnesses.js'
 export { GREETING_MS } from './pure/timings.js'

@@ -64,6 +64,8 @@ export interface JoinerPorts {
    * when there is nothing to decide.
    */
   readonly onStranded: (why: string | undefined) => void
+  /** Called after each inquiry of a member without a leader. See `Findings.missingVoters`. */
+  readonly onMissingVoters?: (peers: readonly string[] | undefined) => void
   /** Reports progress as text for people. */
   readonly onProgress: (detail: string) => void
 }
@@ -279,6 +281,7 @@ export class Joiner {
     if (found.verdict === 'removed') return this.#removed('the voters say that this member was removed')
     const stranded = found.verdict === 'unproven' ? STRANDED.removed : await this.#findBack(found.contact)
     this.ports.onStranded(stranded)
+    if (this.#seeksLeader) this.ports.onMissingVoters?.(stranded === undefined ? found.missingVoters : undefined)
     if (stranded !== undefined) this.#report(stranded)
     if (found.reassured) this.#suspected = false
     if (found.reassured && isWanted) this.ports.wish.isWanted = false

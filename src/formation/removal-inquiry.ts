@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events'
+import { faultTolerance } from '../raft/quorum.js'
 import { peerOf } from '../wire/link/member-id.js'
 import { areVotersSilent, judgeRemoval } from './pure/removal-proof.js'
 import { requestMembers } from './request-members.js'
@@ -24,6 +25,8 @@ export interface Findings {
   readonly reassured: boolean
   /** A peer that counts this member in, and leads or is a new member. A leader is preferred. */
   readonly contact?: Contact | undefined
+  /** The voters that do not run the group. Set only if the rest is no majority, and no peer knows a leader. */
+  readonly missingVoters?: readonly string[] | undefined
 }
 
 /** A peer through which a member without a leader may find back to its group. */
@@ -81,7 +84,17 @@ export class RemovalInquiry {
     if (named !== undefined) await this.#ask([named], reports, signal)
     // A member may lag behind and know less than this one. Only the leader surely knows everything that is committed.
     const isCertain = [...reports].some(([peer, report]) => this.#leads(peer, report) && this.#saysRemoved(report))
-    return { verdict: isCertain ? judgeRemoval(evidence()) : 'member', ...this.#leaderOf(reports), contact: this.#contactIn(reports) }
+    const verdict = isCertain ? judgeRemoval(evidence()) : 'member'
+    return { verdict, ...this.#leaderOf(reports), contact: this.#contactIn(reports), missingVoters: this.#missingVoters(reports) }
+  }
+
+  #missingVoters (reports: ReadonlyMap<string, MembersReport>): string[] | undefined {
+    const { group } = this.ports
+    const { configuration, committedConfiguration } = group.status()
+    const runs = (peer: string): boolean => peer === peerOf(group.self) || reports.has(peer)
+    const halves = [configuration, committedConfiguration].flatMap(({ voters, outgoing }) => [voters.map(peerOf), outgoing.map(peerOf)])
+    const isLost = halves.some(half => half.length > 0 && faultTolerance(half, runs) < 0)
+    return isLost && this.#leaderOf(reports).leader === undefined ? [...new Set(halves.flat())].filter(peer => !runs(peer)) : undefined
   }
 
   #contactIn (reports: ReadonlyMap<string, MembersReport>): Contact | undefined {

@@ -1,6 +1,8 @@
+import { fitAdvice } from '../api/advice.js'
 import { internalsOf } from '../node/service/internals-of.js'
 import { nodeFailure } from '../node/service/node-failure.js'
-import { NOT_JOINED, POOL_NOT_OPEN, withFaults } from '../node/service/node-readiness.js'
+import { withFaults } from '../node/service/node-readiness.js'
+import type { Expected } from '../node/context/internals.js'
 import type { GatewayContext } from './gateway-context.js'
 
 /** The result of a health check: 200 or 503, with a reason for each namespace that fails it, or for the whole `node`. */
@@ -21,24 +23,23 @@ export function checkAlive ({ node }: Context): Health {
 
 /** Gives the answer of `isReady()`, except that the gateway's options say what the node must have opened. A hub opens nothing. */
 export function checkReady (context: Context): Health {
-  const { node: { raft }, served, pools } = context
-  const own = internalsOf(raft).whyNotReady().filter(({ isUnused }) => isUnused !== true).map(({ namespace, why }): Reason => {
+  const { raft } = context.node
+  const reasons = internalsOf(raft).whyNotReady(missingIn(context)).filter(({ isUnused }) => isUnused !== true)
+  return healthOf(reasons.map(({ namespace, why }): Reason => {
     if (namespace === undefined) return ['node', why]
-    return isNamed(context, namespace) ? [namespace, withFaults(why, raft.joined(namespace))] : [UNNAMED, why]
-  })
-  return healthOf([
-    ...served.missing().map((name): Reason => [name, NOT_JOINED]), ...pools.missing().map((name): Reason => [name, POOL_NOT_OPEN]), ...own
-  ])
+    return isNamed(context, namespace) ? [namespace, fitAdvice(withFaults(why, raft.joined(namespace)), 'http')] : [UNNAMED, why]
+  }))
 }
 
 export async function checkSafeToStop (context: Context): Promise<Health> {
-  const expected = { namespaces: context.served.missing(), pools: context.pools.missing() }
-  const objections = await internalsOf(context.node.raft).objectionsToStop(expected)
+  const objections = await internalsOf(context.node.raft).objectionsToStop(missingIn(context))
   return healthOf(objections.map(({ namespace, why, summary }): Reason => {
     if (namespace === undefined) return ['node', why]
     return isNamed(context, namespace) ? [namespace, why] : [UNNAMED, summary]
   }))
 }
+
+const missingIn = ({ served, pools }: Context): Expected => ({ namespaces: served.missing(), pools: pools.missing() })
 
 /** Returns whether HTTP clients may know a namespace or pool, and its members. */
 function isNamed ({ options, served, pools }: Context, name: string): boolean {

@@ -29,7 +29,8 @@ export class RaftmeshHealthIndicator {
 
   /**
    * Returns `up` if a majority of the group confirms its leader now, this node serves its namespaces, and no worker has ended with an
-   * error. It is `down` from the beginning of a shutdown. Each call costs one request, and writes nothing.
+   * error. It is `down` from the beginning of a shutdown. Each call costs one request, and writes nothing. If `join` has `optional`,
+   * the group is not asked, and only `isReady()` of the node counts.
    *
    * @throws UnavailableError in place of `down` if the application imports Terminus 10. Its property `causes` has the result
    */
@@ -47,6 +48,8 @@ export class RaftmeshHealthIndicator {
     const { node, handle, options, failedWorkers, isStopping } = this.#running
     if (isStopping) return 'The application is shutting down'
     if (failedWorkers.length > 0) return `The worker of ${failedWorkers.join(' and ')} has ended: see the log for the cause`
+    const whyNotServing = (): string | undefined => node.isReady() ? undefined : 'This node does not serve all of its namespaces'
+    if (options.join?.optional === true) return whyNotServing()
     // A member that has just lost its majority still knows a leader, and a client knows nothing without a request.
     using limit = new LinkedSignal([])
     limit.limit(systemClock, timeoutMs, () => new UnavailableError(`No response within ${timeoutMs} ms`))
@@ -57,7 +60,7 @@ export class RaftmeshHealthIndicator {
     } catch (error) {
       return `No majority of the group has responded (${asError(error).name})`
     }
-    return node.isReady() ? undefined : 'This node does not serve all of its namespaces'
+    return whyNotServing()
   }
 }
 

@@ -24,6 +24,7 @@ export class DirectoryMember {
   #wished: DirectoryRole | undefined
   #onJoin: ((cluster: Cluster) => void) | undefined
   #mustRestart = false
+  #hasServed = false
 
   constructor (
     private readonly ports: PoolPorts, private readonly memory: PoolMemory, private readonly pool: string,
@@ -46,6 +47,14 @@ export class DirectoryMember {
         else throw error
       })
     }
+  }
+
+  /** Lets the calls of an optional pool wait for its directory, like those of an optional namespace. A client's calls would time out. */
+  async whenStarted ({ signal }: AbortOptions): Promise<void> {
+    const cluster = this.#cluster
+    if (this.#hasServed || cluster === undefined || !this.takesPart) return
+    if (cluster.leader() === undefined) await cluster.barrier({ signal })
+    this.#hasServed = true
   }
 
   /** Calls `listener` with the directory's group if this node has joined it, and whenever it joins it again. */

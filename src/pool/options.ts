@@ -34,7 +34,7 @@ export interface ResolvedPoolOptions {
 
 /** @throws InvalidArgumentError, EncryptionKeyError */
 export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): ResolvedPoolOptions {
-  const known = ['replicas', 'zone', 'repairAfter', 'hosts', 'encryptionKey', 'directory', 'namespaces', 'backups', 'signal']
+  const known = ['replicas', 'zone', 'repairAfter', 'hosts', 'encryptionKey', 'directory', 'namespaces', 'backups', 'optional', 'signal']
   refuseMachine(options)
   refuseMachine(options?.directory)
   checkOptions(options, known, 'the options of pool')
@@ -54,7 +54,7 @@ export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): Res
   const encryptionKey = resolveKeyRing(options.encryptionKey)
   const chosen = options.directory?.clusterId
   const clusterId = chosen === undefined ? undefined : checkClusterId(chosen)
-  const directory = { ...options.directory, clusterId: undefined, encryptionKey, maxVoters: DIRECTORY_SIZE }
+  const directory = { ...options.directory, clusterId: undefined, encryptionKey, maxVoters: DIRECTORY_SIZE, optional: options.optional }
   resolveJoinOptions(directory)
 
   const complete = (own: PoolNamespaceOptions): NamespaceOptions => {

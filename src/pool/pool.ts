@@ -139,8 +139,10 @@ export class Pool implements PoolApi {
     this.#checkOpen()
     this.#directory.namespaceOf(name)
     options.signal?.throwIfAborted()
-    if (!checkBoolean(options.create, true, 'create')) return await this.#handles.open(name, undefined, options)
-    const { quota, preset } = checkSettings(options)
+    const settings = checkBoolean(options.create, true, 'create') ? checkSettings(options) : undefined
+    if (this.options.directory.optional === true) await this.member?.whenStarted(options)
+    if (settings === undefined) return await this.#handles.open(name, undefined, options)
+    const { quota, preset } = settings
     const common = this.options.optionsOf(name)
     return await this.#handles.open(name, { quota: quota ?? common.quota, preset: preset ?? common.join.preset }, options)
   }
@@ -149,6 +151,7 @@ export class Pool implements PoolApi {
     checkOptions(options, ['preset', 'timeouts', 'accessToken', 'signal'], 'the options of client')
     this.#checkOpen()
     this.#directory.namespaceOf(name)
+    if (this.options.directory.optional === true) await this.member?.whenStarted(options)
     return await this.#handles.client(name, options)
   }
 

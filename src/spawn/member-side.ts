@@ -63,6 +63,7 @@ export class MemberSide {
     this.#reporter.add(0, () => this.#report = {
       addresses: node.addresses(),
       bootstrap: node.bootstrap(),
+      wasReady: node.raft.wasReady,
       // A node that has stopped has none.
       stats: this.#isStopping && this.#report !== undefined ? this.#report.stats : node.raft.stats()
     })
@@ -132,6 +133,8 @@ export class MemberSide {
 
   async readWork (id: number): Promise<Plain<WorkReading>> { return new Plain(await (this.#handle(id) as Cluster)[INTERNALS].readWork()) }
   async objectionsToStop (expected?: Expected): Promise<Objection[]> { return await this.#node.raft[INTERNALS].objectionsToStop(expected) }
+  /** The probes of the application and of `serveHttp` share one first readiness. */
+  noteReady (): void { this.#node.raft.wasReady = true }
   beginDrain (ms: number): void { this.#node.raft[INTERNALS].beginDrain(ms) }
 
   /** The node has no work of its own. It counts that of the application, which has ended when `whenEnded` resolves. */
@@ -215,7 +218,7 @@ function clusterReport (cluster: Cluster): ClusterReport {
   const { backups } = stats
   return {
     ...handleReport(cluster), state: cluster.state(), leader: cluster.leader(), whyBehind: cluster[INTERNALS].whyBehind(),
-    members: cluster.members(), policy: cluster.policy(), localQuota: cluster.localQuota(),
+    rollout: cluster[INTERNALS].rollout(), members: cluster.members(), policy: cluster.policy(), localQuota: cluster.localQuota(),
     stats: backups?.last === undefined ? stats : { ...stats, backups: { ...backups, last: { ...backups.last, ageMs: 0 } } }
   }
 }

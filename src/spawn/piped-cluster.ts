@@ -62,7 +62,8 @@ export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements
   get limits (): Cluster['limits'] { return { ...this.joined.limits } }
 
   get [INTERNALS] (): MemberInternals {
-    return { whyBehind: () => this.known.report.whyBehind, readWork: async () => await this.#readWork() }
+    const { report } = this.known
+    return { rollout: () => report.rollout, whyBehind: () => report.whyBehind, readWork: async () => await this.#readWork() }
   }
 
   isLeader (): boolean { return this.state() === 'leader' }

@@ -11,7 +11,7 @@ export const HEARTBEAT_MS = 1_000
 /** An object that has the result of each named method under the method's name. */
 type Results<T, K extends keyof T> = { readonly [P in K]: T[P] extends () => infer R ? R : T[P] }
 
-export interface NodeReport extends Results<RaftNode, 'addresses' | 'bootstrap'> { readonly stats: NodeStats }
+export interface NodeReport extends Results<RaftNode, 'addresses' | 'bootstrap'> { readonly stats: NodeStats, readonly wasReady: boolean }
 
 export interface HandleReport {
   readonly clusterId: string | undefined
@@ -22,7 +22,7 @@ export interface HandleReport {
 
 /** `stats` lacks what changes while a namespace is idle: the figures of the node, and the age of the last backup. */
 export type ClusterReport = HandleReport & Results<Cluster, 'state' | 'leader' | 'members' | 'policy' | 'localQuota' | 'stats'> &
-  Results<MemberInternals, 'whyBehind'>
+  Results<MemberInternals, 'rollout' | 'whyBehind'>
 export type ClientReport = HandleReport & Results<Client, 'deleted' | 'peers'>
 
 /** The methods of the application that the child calls. Handles have numbers, and 0 stands for the node. */

@@ -63,13 +63,14 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   readonly #entries = new Map<number, Entry>()
   readonly #joined = new Map<string, PipedCluster>()
   /** The namespaces of the calls of `join` that are under way, by the ids of their handles. */
-  readonly #joining = new Map<number, string>()
+  readonly #joining = new Map<number, { readonly namespace: string, readonly isOptional: boolean }>()
   readonly #deleted = new Set<string>()
   readonly #work = new RunningWork()
   #lastId = 0
   #drained: Promise<Drained> | undefined
   #hasEnded = false
   #opensGroups = false
+  #wasReady = false
 
   private constructor (private readonly child: Child, private readonly logger: NodeLogger) {
     super(logger.forComponent('raft:node'))
@@ -98,7 +99,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   readonly leaveAll = this.#forward('leaveAll')
 
   readonly [INTERNALS]: NodeInternals = {
-    whyNotReady: () => this.#whyNotReady(),
+    whyNotReady: expected => this.#whyNotReady(expected),
     objectionsToStop: async expected => await this.#objectionsToStop(expected),
     beginDrain: ms => {
       if (!this.#hasEnded) this.#calls.tell('beginDrain', ms)
@@ -125,7 +126,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     const [id, known] = [++this.#lastId, new HandleState({} as ClusterReport)]
     const entry: Entry = { known, early: [] }
     this.#entries.set(id, entry)
-    this.#joining.set(id, namespace)
+    this.#joining.set(id, { namespace, isOptional: options?.optional === true })
     const followed = this.#calls.call('follow', [workingDirectory(), { ...process.env }])
     const [facts] = await Promise.all([this.#calls.call('join', [id, namespace, options], known), followed]).catch((error: unknown) => {
       if (error instanceof NamespaceDeletedError) this.#deleted.add(namespace)
@@ -193,12 +194,22 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   }
 
   /** Judges the reports of the handles, so that the answer fits their events. It adds what the child cannot know yet, or cannot say. */
-  #whyNotReady (): readonly Unreadiness[] {
+  #whyNotReady (expected: Expected | undefined): readonly Unreadiness[] {
     if (this.#hasEnded) return [{ why: this.failure?.message ?? SHUTTING_DOWN }]
     if (this.child.isSilent) return [{ why: SILENT }]
-    const joining = [...this.#joining.values()].filter(name => !this.#joined.has(name)).map(namespace => ({ namespace, why: NOT_JOINED }))
+    const wasReady = this.#wasReady || this.#report.wasReady
+    const joining = [...this.#joining.values()]
+      .filter(({ namespace, isOptional }) => !this.#joined.has(namespace) && !(isOptional && wasReady))
     const facts = { isStopping: this.isStopping, opensGroups: this.#opensGroups, isDiskStalled: this.#report.stats.diskStalled === true }
-    return [...joining, ...whyNotReady({ ...facts, raft: this, pools: NO_POOLS })]
+    const reasons = [
+      ...joining.map(({ namespace }) => ({ namespace, why: NOT_JOINED })),
+      ...whyNotReady({ ...facts, wasReady, expected, raft: this, pools: NO_POOLS })
+    ]
+    if (reasons.length === 0 && !wasReady) {
+      this.#wasReady = true
+      this.#calls.tell('noteReady')
+    }
+    return reasons
   }
 
   async #objectionsToStop (expected: Expected | undefined): Promise<Objection[]> {

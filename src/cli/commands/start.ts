@@ -36,6 +36,11 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   if (namespaces.length === 0 && poolName === undefined && !parsed.flag('relay')) {
     throw new UsageError('start needs at least one --namespace, such as --namespace /raft/demo, or a --pool, or --relay', 'start')
   }
+  const optional = parsed.list('optional')
+  const unknown = optional.find(name => name !== poolName && !namespaces.includes(name))
+  if (unknown !== undefined) {
+    throw new UsageError(`--optional ${unknown} names nothing that this node opens: add --namespace ${unknown}`, 'start')
+  }
   const options = { ...joinOptions(parsed), backups: backupOptionsOf(parsed), encryptionKey: await keyRing(parsed) }
   const { KEEP_FAILED, resolveJoinOptions } = await import('../../api/options.js')
   // Check all options before the node starts.
@@ -103,7 +108,7 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
       failed = true
       tell('failed', { namespace, error: error.message }, () => [`${namespace}: failed: ${errorText(error)}`])
     }
-    const own = isShared ? { ...options, [KEEP_FAILED as symbol]: true } : options
+    const own = { ...options, optional: optional.includes(namespace), ...isShared ? { [KEEP_FAILED as symbol]: true } : {} }
     const cluster = await node.join(namespace, own).catch((error: unknown) => {
       if (error instanceof NamespaceDeletedError) onDeleted()
       // A recovered namespace that refuses to serve must not stop the others.
@@ -116,7 +121,7 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
     onClusterFailure(cluster, onFailure)
   }
   const openPool = async (pool: string): Promise<void> => {
-    await node.pool(pool, poolOptions)
+    await node.pool(pool, { ...poolOptions, optional: optional.includes(pool) })
     const directory = node.raft.joined(pool)
     if (directory !== undefined) report(directory, tell, names)
     tell('pool', { pool, zone: poolOptions.zone }, () => [`${pool}: this node is in the pool; "raftmesh pool status ${pool}" shows it`])
@@ -278,6 +283,10 @@ function report (cluster: Cluster, tell: Tell, { describeNode, mainAddress }: ty
 /** Options of `raftmesh start`. Each can also be set by an environment variable: `--listen` by `RAFTMESH_LISTEN`. */
 const startOptions = withEnvironment({
   namespace: { type: 'string', multiple: true, short: 'n', value: 'NS', help: 'join this namespace, such as /raft/demo (repeatable)' },
+  optional: {
+    type: 'string', multiple: true, value: 'NS',
+    help: 'get ready while too few nodes run this --namespace or --pool, so that a rolling update can add or drop it (repeatable)'
+  },
   ...startPoolOptions,
   ...startRelayOptions,
   ...startBackupOptions,

@@ -278,6 +278,11 @@ export class Contacts {
   /** Returns the peers that have data of a group on disk but don't run it. */
   dormant (): string[] { return [...this.#known].filter(([, known]) => known.dormant).map(([peer]) => peer).sort() }
 
+  /** Returns the peers whose last response said that they do not host the namespace. */
+  absentees (): string[] {
+    return [...this.#known].filter(([, { absences, failures }]) => absences > 0 && failures === 0).map(([peer]) => peer).sort()
+  }
+
   /** Returns the peers from which nothing has ever come. */
   unheard (): string[] { return [...this.#known].filter(([, known]) => known.heardAt === -Infinity).map(([peer]) => peer).sort() }
 

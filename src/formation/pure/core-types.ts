@@ -47,6 +47,16 @@ export type Gap =
   /** This node reaches both peers, but they do not reach each other. */
   | { readonly apart: readonly [string, string] }
 
+/** The answers of the peers to a node that is still forming. */
+export interface Survey {
+  /** A majority of the entry peers has answered, all known peers were asked, and none of them knows a group. */
+  readonly findsNoGroup: boolean
+  /** Peers that run without the namespace. */
+  readonly absent: readonly string[]
+  /** Those of them that have data of a group on disk. */
+  readonly dormant: readonly string[]
+}
+
 /** The step that formation has reached, for progress reports. */
 export type FormationPhase = 'discovering' | 'agreeing' | 'promising' | 'founded' | 'joining' | 'conflict' | 'waiting'
 

@@ -14,7 +14,7 @@ import { elapsed, names, shortId } from './wording.js'
 import { AUTO, FORCE, isFixed, JOIN } from './view.js'
 import { Witnesses } from './witnesses.js'
 import type { Contact } from './contacts.js'
-import type { CoreOptions, CoreOutcome, Effects, Absence, FormationPhase, Gap } from './core-types.js'
+import type { CoreOptions, CoreOutcome, Effects, Absence, FormationPhase, Gap, Survey } from './core-types.js'
 import type { EntryQuorum } from './entries.js'
 import type { FounderSet } from './founder-sets.js'
 import type { FormationRecord, Proposal } from './proposal.js'
@@ -115,6 +115,20 @@ export class FormationCore {
     const alive = this.#contacts.alive(at)
     const apart = expect === undefined || this.#founderSet(at, alive) !== undefined ? undefined : pairApart(alive, overdue)
     return apart === undefined ? undefined : { apart }
+  }
+
+  /** Returns undefined before and after formation. */
+  survey (now: number): Survey | undefined {
+    if (!this.#isForming) return undefined
+    const at = this.#clock.advance(now)
+    const contacts = this.#contacts
+    const dormant = contacts.dormant()
+    const mayHaveGroup = this.#knowsGroup || dormant.length > 0 || contacts.isRefused || this.signsOfGroups.length > 0 ||
+      contacts.alive(at).some(({ view }) => view.clusterId !== undefined || view.knowsGroup === true) ||
+      this.#witnesses.unreached(at, 0).some(({ clusterId }) => clusterId !== undefined)
+    const hasAsked = contacts.allTried && this.options.entries().every(({ tried }) => tried) &&
+      this.#entryQuorum(peer => contacts.isInTouch(peer)).reached
+    return { findsNoGroup: hasAsked && !mayHaveGroup, absent: contacts.absentees(), dormant }
   }
 
   /** Returns this node's view, to be sent to peers. Call it only after the record of the last step is on disk. */

@@ -4,8 +4,8 @@ import type { Deadlines } from '../../base/async/signals.js'
 /** Longest wait for a group that is not reported, in ms. */
 const QUIET_MS = 2_000
 
-/** A running node is out of reach, or a node at a bootstrap address refuses this one. */
-type Obstacle = 'path' | 'refusal'
+/** A running node is out of reach, a node at a bootstrap address refuses this one, or other nodes run without a namespace. */
+type Obstacle = 'path' | 'refusal' | 'rollout'
 
 /** Says what a node waits for when a group takes long to form. It does so only once, because a node may have thousands of namespaces. */
 export class FormingNotice {
@@ -25,6 +25,8 @@ export class FormingNotice {
     this.#named.add(kind)
     this.#isGiven = true
   }
+
+  hasNamed (kind: Obstacle): boolean { return this.#named.has(kind) }
 
   #give (describe: () => string | undefined): void {
     const message = this.#isGiven ? undefined : describe()

@@ -30,8 +30,11 @@ export interface Objection {
 export interface Expected { readonly namespaces?: readonly string[] | undefined, readonly pools?: readonly string[] | undefined }
 
 export interface NodeInternals {
-  /** Returns the reasons why the node should get no requests. `isReady()` and `/ready` both read them. */
-  whyNotReady: () => readonly Unreadiness[]
+  /**
+   * Returns the reasons why the node should get no requests. `isReady()` and `/ready` both read them. The first empty result is the node's
+   * first readiness, after which optional namespaces no longer count.
+   */
+  whyNotReady: (expected?: Expected) => readonly Unreadiness[]
   /** Returns the reasons why the node should not stop now. No part of the result is older than the call. */
   objectionsToStop: (expected?: Expected) => Promise<Objection[]>
   /**
@@ -41,7 +44,18 @@ export interface NodeInternals {
   beginDrain: (ms: number) => RunningWork
 }
 
+/** How a namespace on this node stands towards a rolling update that adds or drops it. */
+export interface Rollout {
+  /** The program has joined it with `optional`. */
+  readonly isOptional: boolean
+  /** Too few nodes run the namespace, and no data depends on this node's wait for them. */
+  readonly isExcused: boolean
+  /** Says which nodes run without the namespace, and what helps. It names nodes, so it is only for those who may know them. */
+  readonly obstacle?: string | undefined
+}
+
 export interface MemberInternals {
+  rollout: () => Rollout
   /** Says what the member lacks since its start. Returns undefined after it has caught up once. */
   whyBehind: () => string | undefined
   /** Returns the queues, cron jobs and locks of the namespace. The result is empty unless the member leads. */

@@ -7,6 +7,16 @@ import type { Pool } from '../../pool/pool.js'
 export class NodePools {
   /** Undefined while a pool is being opened. */
   readonly byName = new Map<string, Pool | undefined>()
+  readonly #optional = new Set<string>()
+
+  /** Records that a pool is being opened. */
+  begin (name: string, isOptional: boolean): void {
+    this.byName.set(name, undefined)
+    if (isOptional) this.#optional.add(name)
+    else this.#optional.delete(name)
+  }
+
+  isOptional (name: string): boolean { return this.#optional.has(name) }
 
   /** Returns the pools that are open. */
   all (): Pool[] { return [...this.byName.values()].filter((pool): pool is Pool => pool?.isClosed === false) }
@@ -20,8 +30,11 @@ export class NodePools {
   contains (namespace: string): boolean { return this.byName.has(namespace) || this.byName.has(parentOf(namespace)) }
 
   /** Like {@link contains}, but without the pools that are closed. */
-  manages (namespace: string): boolean {
-    return [namespace, parentOf(namespace)].some(name => this.byName.has(name) && this.byName.get(name)?.isClosed !== true)
+  manages (namespace: string): boolean { return this.poolOf(namespace) !== undefined }
+
+  /** Returns the name of the pool that {@link manages} a namespace. */
+  poolOf (namespace: string): string | undefined {
+    return [namespace, parentOf(namespace)].find(name => this.byName.has(name) && this.byName.get(name)?.isClosed !== true)
   }
 
   /** Returns the peer ids of the nodes of these pools. Undefined if one of them is not open. */

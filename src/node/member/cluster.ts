@@ -122,7 +122,8 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   get [SCHEDULED_BACKUPS] (): BackupSchedule | undefined { return this.host.openGroup?.backups }
 
   get [INTERNALS] (): MemberInternals {
-    return { whyBehind: () => this.host.whyBehind, readWork: async () => await this.host.kv.readWork() }
+    const { host } = this
+    return { rollout: () => host.formation.rollout, whyBehind: () => host.whyBehind, readWork: async () => await host.kv.readWork() }
   }
 
   get [PIPE_END] (): PipeEnd {

@@ -11,7 +11,9 @@ export function internalsOf (raft: Raft & Partial<WithInternals<NodeInternals>>)
   if (raft[INTERNALS] !== undefined) return raft[INTERNALS]
   const facts = { raft, pools: new NodePools() }
   return {
-    whyNotReady: () => whyNotReady({ ...facts, isStopping: false, opensGroups: false, isDiskStalled: raft.stats().diskStalled === true }),
+    whyNotReady: expected => whyNotReady({
+      ...facts, expected, isStopping: false, opensGroups: false, wasReady: false, isDiskStalled: raft.stats().diskStalled === true
+    }),
     objectionsToStop: async expected => await objectionsToStop({ ...facts, expected, isStarting: () => false, joins: new Map() }),
     beginDrain: () => new RunningWork()
   }

@@ -3,7 +3,7 @@ import { NO_ROOM_TO_JOIN, withCatchUp } from '../../base/catch-up-progress.js'
 import { INTERNALS } from '../context/internals.js'
 import { nodeFailure } from './node-failure.js'
 import type { Cluster, Raft } from '../../api/api.js'
-import type { MemberInternals, Unreadiness, WithInternals } from '../context/internals.js'
+import type { Expected, MemberInternals, Unreadiness, WithInternals } from '../context/internals.js'
 import type { NodePools } from '../context/node-pools.js'
 
 export const SHUTTING_DOWN = 'it is shutting down'
@@ -12,7 +12,9 @@ export const POOL_NOT_OPEN = 'this node has not opened the pool yet'
 
 /** Returns the internals of a member's handle. A program's own implementation of `Cluster` counts as caught up, and has no queues. */
 export function memberInternals (cluster: Cluster & Partial<WithInternals<MemberInternals>>): MemberInternals {
-  return cluster[INTERNALS] ?? { whyBehind: () => undefined, readWork: async () => ({ queues: [], jobs: [] }) }
+  return cluster[INTERNALS] ?? {
+    rollout: () => ({ isOptional: false, isExcused: false }), whyBehind: () => undefined, readWork: async () => ({ queues: [], jobs: [] })
+  }
 }
 
 /** Returns the reasons in its state and its leader why a member does not serve. The probes and `raftmesh status` each add their own. */
@@ -43,7 +45,8 @@ function whyStranded (cluster: Cluster | undefined): string | undefined {
 /** Adds the cause to the reason why a member does not serve. The result is only for those who may know the members. */
 export function withFaults (why: string, cluster: Cluster | undefined): string {
   const { faults = [], needsDecision } = cluster?.stats() ?? {}
-  if (needsDecision !== undefined) return `${why}. ${needsDecision}`
+  const advice = needsDecision ?? (cluster && memberInternals(cluster).rollout().obstacle)
+  if (advice !== undefined) return `${why}. ${advice}`
   return faults.length === 0 ? why : `${why}: ${faults.join(', and ')}`
 }
 
@@ -54,24 +57,42 @@ export interface ReadinessFacts {
   /** Whether the node is expected to open a namespace or pool. */
   readonly opensGroups: boolean
   readonly isDiskStalled: boolean
+  /** Whether the node has been ready since its start. */
+  readonly wasReady: boolean
+  readonly expected?: Expected | undefined
 }
 
 /** Returns the reasons why a node should get no requests. */
 export function whyNotReady (facts: ReadinessFacts): Unreadiness[] {
-  const { raft, pools, opensGroups } = facts
-  const [ofNode, namespaces, open, opening] = [whyNodeNotReady(facts), raft.namespaces(), pools.all(), pools.opening()]
-  const isUnused = opensGroups && namespaces.length + open.length + opening.length === 0
+  const { raft, pools, opensGroups, expected = {} } = facts
+  const ofNode = whyNodeNotReady(facts)
+  const isUnused = opensGroups && raft.namespaces().length + pools.all().length + pools.opening().length === 0
   return [
     ...ofNode !== undefined ? [{ why: ofNode }] : isUnused ? [{ why: 'it has joined no namespace', isUnused }] : [],
-    ...opening.map(namespace => ({ namespace, why: POOL_NOT_OPEN })),
-    ...open.filter(pool => pool.lacksDirectory)
+    ...(expected.namespaces ?? []).map(namespace => ({ namespace, why: NOT_JOINED })),
+    ...(expected.pools ?? []).map(namespace => ({ namespace, why: POOL_NOT_OPEN })),
+    ...whyGroupsNotReady(facts).filter(({ namespace }) => !isSpared(facts, namespace))
+  ]
+}
+
+function whyGroupsNotReady ({ raft, pools }: ReadinessFacts): Array<Required<Pick<Unreadiness, 'namespace' | 'why'>>> {
+  return [
+    ...pools.opening().map(namespace => ({ namespace, why: POOL_NOT_OPEN })),
+    ...pools.all().filter(pool => pool.lacksDirectory)
       .map(({ name }) => ({ namespace: name, why: 'this node has not found the directory of the pool yet' })),
-    ...namespaces.flatMap(namespace => {
+    ...raft.namespaces().flatMap(namespace => {
       const cluster = raft.joined(namespace)
       const why = pools.manages(namespace) ? whyStranded(cluster) : cluster === undefined ? NOT_JOINED : whyNotServing(cluster)
       return why === undefined ? [] : [{ namespace, why }]
     })
   ]
+}
+
+/** An optional namespace or pool may delay the first readiness, but never ends it: all replicas would turn unready together. */
+function isSpared ({ raft, pools, wasReady }: ReadinessFacts, namespace: string): boolean {
+  const [pool, cluster] = [pools.poolOf(namespace), raft.joined(namespace)]
+  const { isOptional = false, isExcused = false } = cluster === undefined ? {} : memberInternals(cluster).rollout()
+  return (pool === undefined ? isOptional : pools.isOptional(pool)) && (wasReady || isExcused)
 }
 
 function whyNodeNotReady ({ raft, isStopping, isDiskStalled }: ReadinessFacts): string | undefined {

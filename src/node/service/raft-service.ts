@@ -41,6 +41,7 @@ import { NodePools } from '../context/node-pools.js'
 import { INTERNALS } from '../context/internals.js'
 import { whyNotReady } from './node-readiness.js'
 import { objectionsToStop } from './safe-to-stop.js'
+import { findSkipped } from './optional-groups.js'
 import { OpenWarning } from './open-warning.js'
 import { NamespaceHost } from '../member/namespace-host.js'
 import { hasAnyGroup } from '../restore/stored-groups.js'
@@ -122,6 +123,8 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
   readonly #openWarning = new OpenWarning()
   /** False for a node without a data directory, and for a relay whose directory had no group at its start. */
   opensGroups = false
+  /** Whether a probe has found the node ready since its start. */
+  wasReady = false
   #started = false
   /** Whether the node's stop has begun. It may hand over its copies for a long time before libp2p stops this service. */
   #isStopAnnounced = false
@@ -160,12 +163,17 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
   readonly [serviceDependencies]: string[] = ['@libp2p/identify']
 
   readonly [INTERNALS]: NodeInternals = {
-    whyNotReady: () => whyNotReady({
-      raft: this, pools: this.pools, isStopping: !this.#started || this.#isStopAnnounced, opensGroups: this.opensGroups,
-      isDiskStalled: this.isDiskStalled
-    }),
+    whyNotReady: expected => {
+      const reasons = whyNotReady({
+        raft: this, pools: this.pools, isStopping: !this.#started || this.#isStopAnnounced, opensGroups: this.opensGroups,
+        isDiskStalled: this.isDiskStalled, wasReady: this.wasReady, expected
+      })
+      this.wasReady ||= reasons.length === 0
+      return reasons
+    },
     objectionsToStop: async expected => await objectionsToStop({
       raft: this, pools: this.pools, expected, joins: this.#isLoading,
+      skipped: this.running && await findSkipped(this.running.node, [...this.#hosts.values()]),
       isStarting: () => this.opensGroups && this.#isLoading.size + this.pools.byName.size + this.#clients.size === 0
     }),
     beginDrain: ms => {
@@ -184,6 +192,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     if (this.running !== undefined) return
     this.#work = new RunningWork()
     this.#drained = undefined
+    this.wasReady = false
     this.#failedJoins.clear()
     try {
       const store = await this.#openStore()

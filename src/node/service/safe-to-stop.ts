@@ -3,6 +3,7 @@ import { NOT_JOINED, POOL_NOT_OPEN } from './node-readiness.js'
 import type { Cluster, ClusterStats, Raft } from '../../api/api.js'
 import type { Expected, Objection } from '../context/internals.js'
 import type { NodePools } from '../context/node-pools.js'
+import type { Skipped } from './optional-groups.js'
 
 export interface StopFacts {
   readonly raft: Pick<Raft, 'failure' | 'isDraining' | 'joined' | 'namespaces'>
@@ -12,11 +13,12 @@ export interface StopFacts {
   readonly isStarting: () => boolean
   /** The namespaces that `join` was ever called for, and whether that call is still running. */
   readonly joins: ReadonlyMap<string, boolean>
+  readonly skipped?: Skipped | undefined
 }
 
 /** Returns the reasons why a node should not stop now. No part of the result is older than the call. */
 export async function objectionsToStop (facts: StopFacts): Promise<Objection[]> {
-  const [own, pools] = [ownObjections(facts), facts.pools.all()]
+  const [own, pools] = [ownObjections(facts), facts.pools.all().filter(({ name }) => facts.skipped?.pools.has(name) !== true)]
   if (own.length > 0 || pools.length === 0 || facts.raft.failure !== undefined) return own
   const isSpare = (cluster: Cluster): boolean => isUncounted(cluster, facts.raft.isDraining)
   const shortfalls = (await Promise.all(pools.map(async pool => await pool.shortfallsForStop(isSpare)))).flat()
@@ -25,15 +27,16 @@ export async function objectionsToStop (facts: StopFacts): Promise<Objection[]> 
   return [...shortfalls.map(shortfall => ({ ...shortfall, summary })), ...ownObjections(facts)]
 }
 
-function ownObjections ({ raft, pools, expected, isStarting, joins }: StopFacts): Objection[] {
+function ownObjections ({ raft, pools, expected, isStarting, joins, skipped }: StopFacts): Objection[] {
   // A namespace or pool that the node has left or closed needs nothing of it. One that it has yet to open may.
   const unjoined = (expected?.namespaces ?? []).filter(name => !joins.has(name) && raft.joined(name) === undefined)
   const unopened = [...pools.opening(), ...(expected?.pools ?? []).filter(name => !pools.byName.has(name))]
+  const judged = raft.namespaces().filter(namespace => skipped?.groups.has(namespace) !== true)
   return [
     ...isStarting() ? [plainly('it has not opened its groups yet')] : [],
     ...unjoined.map(namespace => ({ namespace, ...plainly(NOT_JOINED) })),
     ...unopened.map(namespace => ({ namespace, ...plainly(POOL_NOT_OPEN) })),
-    ...raft.namespaces().flatMap(namespace => raft.joined(namespace) ?? []).flatMap(cluster => {
+    ...judged.flatMap(namespace => raft.joined(namespace) ?? []).flatMap(cluster => {
       const { namespace } = cluster
       const objection = joins.get(namespace) === true ? plainly('this node is still loading it') : objectionOf(cluster, raft.isDraining)
       return objection === undefined ? [] : [{ namespace, ...objection }]

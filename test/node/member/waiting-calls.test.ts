@@ -106,6 +106,15 @@ describe('a call after a restart', () => {
     expect(await follower.after(1, read)).toBe('enough')
   })
 
+  it('has no limit in an optional namespace', async () => {
+    const { follower, cluster, served } = restarted({ optional: true })
+    expect(await follower.after(10 * RESTART_WAIT_MS, cluster.set('k', 'v'))).toBe('waits')
+    expect(follower.warnings).toEqual([expect.stringMatching(/until the group is back.*b and c are missing/)])
+    follower.follow(LEADER)
+    await follower.clock.advance(1)
+    expect(served).toHaveBeenCalledOnce()
+  })
+
   it('ends with the finite wait of a lock, and says why', async () => {
     const { follower, cluster } = restarted()
     expect(String(await follower.after(10_100, cluster.lock('l', { wait: 1_000 })))).toMatch(/not acquired.*b and c are missing/)

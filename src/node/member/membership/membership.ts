@@ -371,6 +371,7 @@ export class Membership {
       },
       onBarred: barred => { host.onBarred(barred) },
       onStranded: why => { this.#strand(why) },
+      onMissingVoters: voters => { formation.noteMissingVoters(voters) },
       members: async (peer, { signal }) => await peers.membersOf(peer, signal),
       onProgress: detail => { formation.report('joining', detail) }
     })

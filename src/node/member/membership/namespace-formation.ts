@@ -1,5 +1,6 @@
 import { Formation } from '../../../formation/index.js'
 import { MissingPaths } from './missing-paths.js'
+import { rolloutOf } from './rollout.js'
 import { encodePolicy, provisionalPolicy } from '../../../access/policy.js'
 import { NEAREST } from '../../../net/dht/distance.js'
 import { requireField } from '../../../protocol/requests.js'
@@ -8,11 +9,14 @@ import type { Log } from '../../../base/log.js'
 import type { NamespacePeers } from './namespace-peers.js'
 import type { MemberView } from '../member-state.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
+import type { Rollout } from '../../context/internals.js'
 import type { NodeContext } from '../../context/node-context.js'
 import type { FormationOptions, FormationOutcome } from '../../../formation/index.js'
 import type { GroupStorage, OrderedStore, StoreOp } from '../../../storage/index.js'
 
 const FORMATION_RECORD = 'formation'
+/** Time for which other nodes may run without the namespace before a warning, in ms. They may be about to join it. */
+const ROLLOUT_NOTICE_MS = 5_000
 
 interface Progress { readonly phase: string, readonly detail: string, readonly elapsedMs: number }
 
@@ -38,6 +42,10 @@ export class NamespaceFormation {
   #formation: Formation | undefined
   /** Exists only while this node follows no leader. */
   #missingPaths: MissingPaths | undefined
+  /** See `Findings.missingVoters`. */
+  #missingVoters: readonly string[] | undefined
+  /** Time since which the rollout has an obstacle. */
+  #obstructedAt: number | undefined
   /** Cluster id of the group that this node is in, or was in last. Peers get it from a node that was just removed, too. */
   #clusterId: Uint8Array | undefined
   #storage!: FormationStorage
@@ -84,6 +92,14 @@ export class NamespaceFormation {
   /** Says which running nodes this one cannot reach while it has no leader, and what helps. Undefined if it knows of none. */
   get missingPath (): string | undefined { return this.#missingPaths?.description }
 
+  get rollout (): Rollout { return rolloutOf(this.init, this.#formation?.survey, this.#missingVoters) }
+
+  /** Call it with the result of each inquiry while the open group has no leader. */
+  noteMissingVoters (voters: readonly string[] | undefined): void {
+    this.#missingVoters = voters
+    this.#warnOfRollout()
+  }
+
   /** The peers that {@link missingPath} names. */
   get runningPeersApart (): readonly string[] { return this.#missingPaths?.unreached ?? [] }
 
@@ -128,7 +144,7 @@ export class NamespaceFormation {
   endWait (): void {
     this.#leaveSlot()
     this.#missingPaths?.close()
-    this.#missingPaths = undefined
+    this.#missingPaths = this.#missingVoters = this.#obstructedAt = undefined
   }
 
   async handle (from: string, message: Uint8Array): Promise<Uint8Array> {
@@ -183,6 +199,14 @@ export class NamespaceFormation {
     })
   }
 
+  #warnOfRollout (): void {
+    const { clock, formingNotice } = this.init.node
+    if (formingNotice.hasNamed('rollout')) return
+    const { obstacle } = this.rollout
+    this.#obstructedAt = obstacle === undefined ? undefined : this.#obstructedAt ?? clock.now()
+    if (obstacle !== undefined && clock.now() - (this.#obstructedAt ?? 0) >= ROLLOUT_NOTICE_MS) formingNotice.lasts('rollout', obstacle)
+  }
+
   /** Call it when this node founds a group. Warns of peers that may have one, and could not prevent that. */
   #warnOfUnseenGroups (): void {
     const { member: { namespace }, node, options: { bootstrap, useDht }, peers } = this.init
@@ -216,7 +240,10 @@ export class NamespaceFormation {
       meet: async (peer, limits) => await node.exchange.meet(peer, { namespace, keys: options.keys }, limits),
       witness: async (peer, limits) => await node.exchange.witness(peer, peers, limits),
       search: options.useDht && options.bootstrap.waitForAddresses !== false ? peers.search : undefined,
-      onGap: gap => { (gap === undefined ? this.#missingPaths : this.#paths)?.set(gap) },
+      onGap: gap => {
+        (gap === undefined ? this.#missingPaths : this.#paths)?.set(gap)
+        this.#warnOfRollout()
+      },
       onRefusingEntry: () => { node.formingNotice.lasts('refusal', this.notFormed) },
       entryPoints: () => options.bootstrap.waitForAddresses === false ? [] : node.entryPoints?.() ?? [],
       slots: node.forming,

@@ -4,14 +4,14 @@ import type { Timer } from '../../../base/async/clock.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
 import type { NodeContext } from '../../context/node-context.js'
 
-/** Longest wait of a call for the first leader after a restart, in ms. */
+/** Longest wait of a call for the first leader after a restart, in ms. In an optional namespace, there is no limit. */
 export const RESTART_WAIT_MS = 120_000
 
 export interface RestartWaitInit {
   readonly member: MemberView
   readonly route: Pick<LeaderRoute, 'isCutOff' | 'peer'>
   readonly node: Pick<NodeContext, 'deadlines' | 'formingNotice'>
-  readonly options: Pick<ResolvedJoinOptions, 'timings'>
+  readonly options: Pick<ResolvedJoinOptions, 'isOptional' | 'timings'>
 }
 
 /** Lets the program's calls wait after a restart, because a platform may start the other voters much later than this one. */
@@ -28,11 +28,11 @@ export class RestartWait {
    * @throws NoLeaderError after {@link RESTART_WAIT_MS}
    */
   async wait (signal: AbortSignal | undefined): Promise<void> {
-    const { member, route } = this.init
+    const { member, route, options } = this.init
     if (this.#calls++ === 0) this.#keepSearching()
     try {
       const isServed = (): true | undefined => !member.isResuming || route.peer !== undefined ? true : undefined
-      await member.until(isServed, RESTART_WAIT_MS, signal, () => member.leaderless())
+      await member.until(isServed, options.isOptional ? Infinity : RESTART_WAIT_MS, signal, () => member.leaderless())
     } finally {
       if (--this.#calls === 0) {
         this.#nextLook?.cancel()
@@ -47,7 +47,8 @@ export class RestartWait {
     const { member, route, node: { deadlines, formingNotice }, options } = this.init
     // An ordinary election is not worth a warning.
     if (route.isCutOff) {
-      this.#notice ??= formingNotice?.begin(() => `Calls wait for up to two minutes after this restart. ${member.leaderless().message}`)
+      const limit = options.isOptional ? 'until the group is back' : 'for up to two minutes after this restart'
+      this.#notice ??= formingNotice?.begin(() => `Calls wait ${limit}. ${member.leaderless().message}`)
     }
     this.#nextLook = deadlines.add(options.timings.electionMs / 2, () => {
       this.#keepSearching()

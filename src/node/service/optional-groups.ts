@@ -1,0 +1,69 @@
+import { RaftMeshError, UnknownNamespaceError } from '../../errors.js'
+import { peerPart } from '../../protocol/group-view.js'
+import { nodeRequest } from '../../protocol/requests.js'
+import { faultTolerance } from '../../raft/quorum.js'
+import { peerIdOf } from '../../wire/index.js'
+import type { NodeContext } from '../context/node-context.js'
+import type { NamespaceHost } from '../member/namespace-host.js'
+
+/** Timeout of a question to a peer, in ms. A peer that takes longer counts as down. */
+const ASK_MS = 2_000
+
+/** A peer runs a namespace or pool, runs `without` it, or is `down`, which includes every other failure. */
+type Attendance = 'runs' | 'without' | 'down'
+
+/** The groups and the pools that `safeToStop` does not judge, by their names. */
+export interface Skipped { readonly groups: ReadonlySet<string>, readonly pools: ReadonlySet<string> }
+
+/**
+ * Finds the optional namespaces and pools that other nodes run without, because a rolling update adds or drops them. They cannot get their
+ * voters back before that update goes on. A voter that is down may come back by itself, so it is still a reason against a stop.
+ */
+export async function findSkipped (
+  { port, pools }: Pick<NodeContext, 'port' | 'pools'>, hosts: readonly NamespaceHost[]
+): Promise<Skipped> {
+  const skipped = { groups: new Set<string>(), pools: new Set<string>() }
+  const withGroup = hosts.filter(({ group }) => group !== undefined)
+
+  const judge = async (groups: readonly NamespaceHost[], ask: (peer: string) => Promise<unknown>): Promise<boolean> => {
+    const others = [...new Set(groups.flatMap(({ peers }) => peers.members()))]
+    const answers = new Map(await Promise.all(others.map(async peer => [peer, await attendanceOf(ask(peer))] as const)))
+    for (const host of groups) if (lacksOnlyUpdatedVoters(votersOf(host), answers)) skipped.groups.add(host.namespace)
+    return [...answers.values()].includes('without')
+  }
+
+  const ofNamespaces = withGroup
+    .filter(({ options, namespace }) => options.isOptional && !pools.manages(namespace))
+    .filter(({ cluster }) => (cluster.stats().faultTolerance ?? 0) < 1)
+    .map(async host => await judge([host], async peer => await host.peers.request(peer, { members: {} }, undefined, ASK_MS)))
+  // The question is about the pool, because a node that has just started has yet to open its copies.
+  const ofPools = pools.all().filter(({ name }) => pools.isOptional(name)).map(async ({ name }) => {
+    const groups = withGroup.filter(({ namespace }) => pools.poolOf(namespace) === name)
+    const question = nodeRequest(ASK_MS, { poolQuestion: { pool: name, probe: true } })
+    const isIncomplete = await judge(groups, async peer => await port.request(peerIdOf(peer), question, { timeoutMs: ASK_MS }))
+    if (isIncomplete || groups.length === 0) skipped.pools.add(name)
+  })
+  await Promise.all([...ofNamespaces, ...ofPools])
+  return skipped
+}
+
+/** Returns whether a voter runs without the group, and the voters that are down would not keep this node from stopping by themselves. */
+function lacksOnlyUpdatedVoters (voters: readonly string[], answers: ReadonlyMap<string, Attendance>): boolean {
+  const isUp = (peer: string): boolean => answers.get(peer) !== 'down'
+  return voters.some(peer => answers.get(peer) === 'without') && (voters.every(isUp) || faultTolerance(voters, isUp) >= 1)
+}
+
+async function attendanceOf (response: Promise<unknown>): Promise<Attendance> {
+  try {
+    await response
+    return 'runs'
+  } catch (error) {
+    if (!(error instanceof RaftMeshError)) throw error
+    return error instanceof UnknownNamespaceError ? 'without' : 'down'
+  }
+}
+
+function votersOf ({ group }: NamespaceHost): string[] {
+  const { voters = [], outgoing = [] } = group?.status().configuration ?? {}
+  return [...new Set([...voters, ...outgoing].map(peerPart))]
+}
