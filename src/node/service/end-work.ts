@@ -49,13 +49,16 @@ export async function endWork (work: RunningWork, graceMs: number): Promise<Drai
   const isIdle = (): boolean => work.workers + work.handlers === 0 && !work.positions.some(({ isSection }) => isSection)
   work.stopTaking()
   const finished = await until(isIdle, graceMs)
-  work.isClosed = true
+  work.close()
   work.abortHandlers(graceIsOver(graceMs))
   for (const position of work.positions) position.warn()
   await windDown(work, isIdle)
   // A handler that ignores its signal may still work under any of the locks. They end after their ttl, as after a crash.
   const abandoned = work.handlers
-  if (abandoned === 0) await Promise.all(work.positions.map(async held => { await held.giveUp() }))
+  const givingUp = abandoned === 0 ? work.positions.map(async held => { await held.giveUp() }) : []
+  // No handler can work under something whose response is still on its way, or that was given up. So this wait holds in both cases.
+  if (work.requests > 0) await windDown(work, () => work.requests === 0)
+  await Promise.all(givingUp)
   return { finished, abandoned }
 }
 

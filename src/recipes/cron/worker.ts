@@ -43,14 +43,13 @@ export class Worker implements Subscription {
    * the scheduler does not know about a run that is still ending here.
    */
   readonly #waiting = new Map<number, Seen<RunRecord>>()
-  #lease: Lease
 
-  private constructor (private readonly init: WorkerInit, lease: Lease) {
-    this.#lease = lease
+  /** Without a lease, the worker has ended already. */
+  private constructor (private readonly init: WorkerInit, lease: Lease | undefined) {
     const { work } = init.context
     this.#aborting = new LinkedSignal([init.signal, init.context.signal, work?.overdue])
     const ignoreShutdown = work === undefined ? undefined : whenAborted(work.stopping, () => { this.#closing.abort() })
-    this.closed = counted(work, 'workers', async () => { await this.#serve() }).finally(() => {
+    this.closed = counted(work, 'workers', async () => { if (lease !== undefined) await this.#serve(lease) }).finally(() => {
       this.#aborting[Symbol.dispose]()
       ignoreShutdown?.()
     })
@@ -60,8 +59,14 @@ export class Worker implements Subscription {
   }
 
   static async begin (init: WorkerInit): Promise<Worker> {
-    init.signal?.throwIfAborted()
-    return new Worker(init, await register(init, init.signal))
+    const { context, signal } = init
+    const isTooLate = (): boolean => context.work?.stopping.aborted === true && !context.signal.aborted
+    signal?.throwIfAborted()
+    if (isTooLate()) return new Worker(init, undefined)
+    const lease = await counted(context.work, 'requests', async () => await register(init, signal))
+    if (!isTooLate()) return new Worker(init, lease)
+    await revokeSoon(context, lease)
+    return new Worker(init, undefined)
   }
 
   async close (): Promise<void> {
@@ -71,16 +76,16 @@ export class Worker implements Subscription {
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
 
-  async #serve (): Promise<void> {
+  async #serve (first: Lease): Promise<void> {
     const { context, job } = this.init
     const { signal: given } = this.#aborting
-    for (;;) {
+    for (let lease = first; ;) {
       try {
-        await this.#serveUnderLease()
+        await this.#serveUnderLease(lease)
         if (this.#closing.signal.aborted || given.aborted) return
         using until = new LinkedSignal([given, this.#closing.signal])
         const who = `the worker of cron job ${job}`
-        this.#lease = await retryForRoom(context, who, until.signal, async () => await register(this.init, until.signal))
+        lease = await retryForRoom(context, who, until.signal, async () => await register(this.init, until.signal))
       } catch (error) {
         if (this.#closing.signal.aborted || given.aborted || error instanceof ClosedError) return
         // Only a new lease helps against these errors. Others would just occur again.
@@ -91,9 +96,8 @@ export class Worker implements Subscription {
     }
   }
 
-  /** Runs what is assigned to the current lease, until the lease is lost or the subscription ends. All runs have ended when it resolves. */
-  async #serveUnderLease (): Promise<void> {
-    const lease = this.#lease
+  /** Runs what is assigned to a lease, until the lease is lost or the subscription ends. All runs have ended when it resolves. */
+  async #serveUnderLease (lease: Lease): Promise<void> {
     const { context, job } = this.init
     this.#waiting.clear()
     // Each run adds a listener.

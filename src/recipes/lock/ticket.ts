@@ -3,7 +3,7 @@ import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { copyOf } from '../../base/bytes.js'
 import { untilSettled } from '../../base/async/signals.js'
 import { printAs } from '../../base/print-as.js'
-import { noteCleanUp } from '../shared/clean-up.js'
+import { countCleanUps, noteCleanUp } from '../shared/clean-up.js'
 import { hasMoved, keyInGroup } from '../shared/granting-group.js'
 import type { GrantedLease } from '../shared/granting-group.js'
 import type { Comparison, Lease, Row } from '../key-value.js'
@@ -85,6 +85,7 @@ export class Ticket implements HeldPosition {
     this.#ended.abort(() => new LockLostError(`${this.what} was released`))
     this.#leaving ??= this.lease.revoke(options).catch((error: unknown) => {
       this.#leaving = undefined
+      countCleanUps(this.context)
       throw error
     })
     await this.#leaving
@@ -135,7 +136,7 @@ export function failureReason (error: unknown, caller: AbortSignal | undefined, 
   return cause === undefined ? held.reason : new LockLostError(`${what}: the place in the line is lost: ${messageOf(cause)}`, { cause })
 }
 
-type EndContext = Pick<RecipeContext, 'clock' | 'log'> & Partial<Pick<RecipeContext, 'kv'>>
+type EndContext = Pick<RecipeContext, 'clock' | 'log' | 'work'> & Partial<Pick<RecipeContext, 'kv'>>
 
 /** Revokes a lease. Waits for a second at most and never rejects. */
 export async function revokeSoon (context: EndContext, lease: Lease): Promise<void> {

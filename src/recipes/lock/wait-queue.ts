@@ -3,8 +3,9 @@ import { byteString, equalBytes, keyAfter, prefixEnd } from '../../base/bytes.js
 import { numberedKey } from '../shared/names.js'
 import { enterQueue } from './entry.js'
 import { Ticket, failureReason, revokeSoon } from './ticket.js'
-import { retryTransient, watchUntil } from '../shared/waiting.js'
-import { LinkedSignal, whenAborted } from '../../base/async/signals.js'
+import { counted } from '../shared/running-work.js'
+import { retryTransient, waitForStop, watchUntil } from '../shared/waiting.js'
+import { LinkedSignal } from '../../base/async/signals.js'
 import { keyInGroup } from '../shared/granting-group.js'
 import type { GrantedLease } from '../shared/granting-group.js'
 import type { WaitQueueView } from './ticket.js'
@@ -50,14 +51,18 @@ export class WaitQueue {
   /** @param what - names the wait queue in messages, for example `The lock "backup"` */
   constructor (private readonly context: RecipeContext, readonly what: string, readonly prefix: Uint8Array, readonly isRole = false) {}
 
-  get #isClosed (): boolean {
-    const { work } = this.context
-    return work !== undefined && (work.isClosed || (this.isRole && work.hasResigned))
+  /** Runs the requests that take a ticket, so that a shutdown waits for them. Sends none at the end of a shutdown. */
+  #acquire<T> (signal: AbortSignal | undefined, take: () => Promise<T>): Promise<T> {
+    const { context } = this
+    return context.work?.refuses(this.isRole) === true ? waitForStop(context, signal) : counted(context.work, 'requests', take)
   }
 
   /** Takes a ticket at the end of the queue, with one log entry if the group can. If the rule's check fails, it takes none. */
-  async enter (value: Uint8Array, { check }: TurnRule, options: LeaseOptions): Promise<Position> {
-    if (this.#isClosed) await this.#waitForStop(options.signal)
+  async enter (value: Uint8Array, rule: TurnRule, options: LeaseOptions): Promise<Position> {
+    return await this.#acquire(options.signal, () => this.#enter(value, rule, options))
+  }
+
+  async #enter (value: Uint8Array, { check }: TurnRule, options: LeaseOptions): Promise<Position> {
     const request = { prefix: this.prefix, value, withValues: check !== undefined }
     let entry = await enterQueue(this.context, { ...request, refuse: check }, options)
     if (entry === undefined && check !== undefined) {
@@ -65,14 +70,17 @@ export class WaitQueue {
       await this.hasRoom({ permits: 1, check }, { signal: options.signal })
       entry = await enterQueue(this.context, request, options)
     }
-    if (entry === undefined) return { ticket: await this.join(value, options), ahead: undefined }
+    if (entry === undefined) return { ticket: await this.#join(value, options, () => []), ahead: undefined }
     const { lease, own, ahead } = entry
     return { ticket: new Ticket(this.context, this.what, lease, own.key, own.createRevision, this.isRole), ahead }
   }
 
   /** Takes a ticket with a grant and a transaction, which every group knows. If that fails, revokes the lease again. */
-  async join (value: Uint8Array, options: LeaseOptions, also: WithTicket = () => []): Promise<Ticket> {
-    if (this.#isClosed) await this.#waitForStop(options.signal)
+  async join (value: Uint8Array, options: LeaseOptions, also: WithTicket): Promise<Ticket> {
+    return await this.#acquire(options.signal, () => this.#join(value, options, also))
+  }
+
+  async #join (value: Uint8Array, options: LeaseOptions, also: WithTicket): Promise<Ticket> {
     const lease = await this.context.kv.lease(options).catch((error: unknown) => {
       options.signal?.throwIfAborted()
       throw error
@@ -85,12 +93,6 @@ export class WaitQueue {
       await revokeSoon(this.context, lease)
       throw failureReason(error, options.signal, lease.signal, this.what)
     }
-  }
-
-  /** Rejects when the handle closes. A ticket that is taken at the end of a shutdown would block the wait queue until its ttl is over. */
-  async #waitForStop (signal: AbortSignal | undefined): Promise<void> {
-    using ended = new LinkedSignal([signal, this.context.signal])
-    await new Promise((_resolve, reject) => { whenAborted(ended.signal, () => { reject(ended.signal.reason) }) })
   }
 
   /**

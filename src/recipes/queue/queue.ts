@@ -26,6 +26,7 @@ import { keepChanges, runAck, toAckResult, toProgress, warnIfSeconds } from './q
 import { Taker } from './queue-taker.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { inSteps } from '../shared/steps.js'
+import { waitForStop } from '../shared/waiting.js'
 import { printAs } from '../../base/print-as.js'
 import type { Tally } from '../shared/steps.js'
 import type { KvAnswer, QueueCommand } from '../../machine/kv/commands/kv-types.js'
@@ -261,11 +262,13 @@ export class Queue {
     const wait = checkWait(options.wait ?? 0, 'wait')
     const isLimited = options.wait !== undefined && wait !== Infinity
     const worker = checkWorker(options.worker)
-    using linked = new LinkedSignal([options.signal, this.#context.signal])
+    const closed = this.#context.work?.closed
+    using linked = new LinkedSignal([options.signal, this.#context.signal, closed])
     try {
       return await this.#taker.pop({ limit, visibility, wait, worker, isLimited }, linked.signal)
     } catch (error) {
       if (linked.signal.aborted) await this.#taker.untilGivenBack(ABORTED_POP_MS)
+      if (closed?.aborted === true && error === closed.reason) await waitForStop(this.#context, options.signal)
       throw error
     }
   }

@@ -1,6 +1,7 @@
 import { BusyError, messageOf } from '../../errors.js'
 import { backoffMs } from '../../base/async/backoff.js'
 import { pause } from '../../base/async/signals.js'
+import { counted } from './running-work.js'
 import { isTransient } from './waiting.js'
 import type { RecipeContext } from './context.js'
 
@@ -8,7 +9,7 @@ const RETRY = { minMs: 100, maxMs: 1_000 }
 /** Maximum number of clean-ups that one handle repeats. A program that keeps giving up calls in an outage would otherwise pile them up. */
 export const MAX_CLEAN_UPS = 10_000
 
-export type CleanUpContext = Pick<RecipeContext, 'clock' | 'log' | 'random' | 'signal'> & { readonly kv: object }
+export type CleanUpContext = Pick<RecipeContext, 'clock' | 'log' | 'random' | 'signal' | 'work'> & { readonly kv: object }
 
 /** A request that frees something for others. It must be safe to execute it twice. If it names a lease, it must name its group too. */
 export interface CleanUp {
@@ -22,14 +23,31 @@ export interface CleanUp {
 
 /** The clean-ups that are under way, for each handle. */
 const running = new WeakMap<object, Set<Promise<void>>>()
+/** The handles whose clean-ups a shutdown would wait for now. */
+const awaited = new WeakSet<object>()
+
+type HandleAndWork = Pick<RecipeContext, 'work'> & { readonly kv?: object }
 
 /** Records a clean-up that may outlast its call, and returns a promise of its end. `cleanUp` must not reject. */
-export function noteCleanUp ({ kv }: { readonly kv?: object }, cleanUp: Promise<void>): Promise<void> {
+export function noteCleanUp (context: HandleAndWork, cleanUp: Promise<void>): Promise<void> {
+  const { kv } = context
   if (kv === undefined) return cleanUp
   const all = running.get(kv) ?? new Set()
   const noted = cleanUp.finally(() => all.delete(noted))
   running.set(kv, all.add(noted))
+  countCleanUps(context)
   return noted
+}
+
+/** Makes a shutdown wait until the handle has no clean-ups any more. That includes the revocations that its leases repeat. */
+export function countCleanUps ({ kv, work }: HandleAndWork): void {
+  if (kv === undefined || work === undefined || awaited.has(kv)) return
+  const all = running.get(kv) ?? new Set()
+  awaited.add(kv)
+  void counted(work, 'requests', async () => {
+    while (all.size > 0) await Promise.all(all)
+    awaited.delete(kv)
+  })
 }
 
 export const hasRoomForCleanUp = ({ kv }: Pick<CleanUpContext, 'kv'>): boolean => (running.get(kv)?.size ?? 0) < MAX_CLEAN_UPS

@@ -14,33 +14,48 @@ export interface HeldPosition {
 
 const MIN_PRUNED = 64
 
-/** The consumers, cron workers and locks of one node, so that a shutdown can end them in order. */
+/**
+ * The consumers, cron workers and locks of one node, so that a shutdown can end them in order.
+ *
+ * A request that acquires or frees something is counted in `requests`, and the shutdown waits for it. If its response comes when the node
+ * takes no more, the caller gets nothing, and another such request gives it back.
+ */
 export class RunningWork {
   readonly #stopping = new AbortController()
   readonly #overdue = new AbortController()
+  readonly #closed = new AbortController()
   readonly #positions = new Set<HeldPosition>()
   #pruneAt = MIN_PRUNED
   /** Number of consumers and cron workers that have not ended. */
   workers = 0
   /** Number of handlers that run, including those that a consumer has abandoned. */
   handlers = 0
-  /** Whether no more positions may be taken. */
-  isClosed = false
+  /** Number of requests in flight that acquire or free a position, items, or the row of a cron worker. */
+  requests = 0
   /** Whether no more campaigns may begin, although other positions may still be taken. */
   hasResigned = false
 
-  constructor () { setMaxListeners(0, this.#stopping.signal, this.#overdue.signal) }
+  constructor () { setMaxListeners(0, this.#stopping.signal, this.#overdue.signal, this.#closed.signal) }
 
   /** Aborts when no more items and ticks are to be taken. */
   get stopping (): AbortSignal { return this.#stopping.signal }
   /** Aborts when running handlers are to give up. */
   get overdue (): AbortSignal { return this.#overdue.signal }
+  /** Aborts when no more positions and items may be taken, by any caller. */
+  get closed (): AbortSignal { return this.#closed.signal }
+  get isClosed (): boolean { return this.#closed.signal.aborted }
   get positions (): HeldPosition[] { return [...this.#positions].filter(({ isOver }) => !isOver) }
 
   stopTaking (): void { this.#stopping.abort() }
   abortHandlers (reason: Error): void { this.#overdue.abort(reason) }
+  close (): void { this.#closed.abort() }
+
+  /** Returns whether it is too late for a new position. `isRole`: see {@link HeldPosition.isRole}. */
+  refuses (isRole: boolean): boolean { return this.isClosed || (isRole && this.hasResigned) }
 
   add (position: HeldPosition): void {
+    // Its request was in flight when the others were warned. The call that waits with it gives it up.
+    if (this.refuses(position.isRole)) position.warn()
     this.#positions.add(position)
     if (this.#positions.size < this.#pruneAt) return
     // A lost position is reported only when its holder checks it, so the set is pruned here.
@@ -51,8 +66,10 @@ export class RunningWork {
   delete (position: HeldPosition): void { this.#positions.delete(position) }
 }
 
-/** Counts a worker or a handler while it runs. */
-export async function counted<T> (work: RunningWork | undefined, what: 'workers' | 'handlers', run: () => T | Promise<T>): Promise<T> {
+/** Counts a worker, a handler or a request while it runs. */
+export async function counted<T> (
+  work: RunningWork | undefined, what: 'workers' | 'handlers' | 'requests', run: () => T | Promise<T>
+): Promise<T> {
   if (work === undefined) return await run()
   work[what]++
   try {

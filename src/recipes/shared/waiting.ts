@@ -3,7 +3,7 @@ import {
   StorePoisonedError, UnavailableError, UnknownNamespaceError
 } from '../../errors.js'
 import { retry } from '../../base/async/backoff.js'
-import { pause } from '../../base/async/signals.js'
+import { LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
 import { logFailure } from '../../base/log.js'
 import type { KeyRange, WatchEvent } from '../key-value.js'
 import type { RecipeContext } from './context.js'
@@ -40,6 +40,15 @@ export async function retryTransient<T> (
       log('retries after: %s', error.message)
     }
   })
+}
+
+/**
+ * Rejects when the handle closes or `signal` aborts. A call that comes too late in a shutdown ends this way, because a program that retries
+ * an immediate error would spin.
+ */
+export async function waitForStop (context: RecipeContext, signal: AbortSignal | undefined): Promise<never> {
+  using ended = new LinkedSignal([signal, context.signal])
+  return await new Promise((_resolve, reject) => { whenAborted(ended.signal, () => { reject(ended.signal.reason) }) })
 }
 
 /** Returns whether a write was refused because of the disks or the quota. Nothing was written. */

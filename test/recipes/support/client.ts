@@ -9,6 +9,7 @@ import type { HandleContext } from '../../../src/handle/handle.js'
 import type { Proposed } from '../../../src/protocol/proposed.js'
 import type { Answer, Query, QueryType } from '../../../src/protocol/queries.js'
 import type { WriteOptions } from '../../../src/recipes/key-value.js'
+import type { RunningWork } from '../../../src/recipes/shared/running-work.js'
 import type { Clock } from '../../../src/base/async/clock.js'
 import type { SimGroup } from './group.js'
 import type { AbortOptions } from '@libp2p/interface'
@@ -32,6 +33,8 @@ export interface ClientInit {
   readonly delay: () => number
   /** Peer id of its node. */
   readonly self?: string
+  /** The work that a shutdown of its node ends. */
+  readonly work?: RunningWork | undefined
 }
 
 /** Delay of a `late` write in ms. */
@@ -60,7 +63,7 @@ export class SimClient extends KvHandle {
     super()
     this.process = new ProcessClock(init.clock)
     setMaxListeners(0, this.closing.signal)
-    this.context = { self: init.self, clock: this.process, random: init.random, newId: () => (++ids).toString(16).padStart(16, '0'), log: silentLog, signal: this.closing.signal }
+    this.context = { self: init.self, work: init.work, clock: this.process, random: init.random, newId: () => (++ids).toString(16).padStart(16, '0'), log: silentLog, signal: this.closing.signal }
   }
 
   override async propose (what: string, command: Uint8Array, options?: WriteOptions): Promise<Proposed> {

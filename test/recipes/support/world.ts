@@ -2,6 +2,7 @@ import { SimClock } from '../../engine/support/sim-clock.js'
 import { Random } from '../../simulation/random.js'
 import { SimClient } from './client.js'
 import { SimGroup } from './group.js'
+import type { RunningWork } from '../../../src/recipes/shared/running-work.js'
 
 /** Maximum simulated time in ms that a test waits for a condition. */
 const PATIENCE_MS = 30 * 60_000
@@ -20,10 +21,10 @@ export class World {
 
   constructor (readonly seed = 1) { this.random = new Random(seed) }
 
-  client (): SimClient {
+  client (work?: RunningWork): SimClient {
     const client = new SimClient({
       clock: this.clock, group: this.group, random: () => this.random.next(), delay: () => 1 + Math.floor(this.random.next() * this.slowness),
-      self: `node ${this.clients.length + 1}`
+      self: `node ${this.clients.length + 1}`, work
     })
     this.clients.push(client)
     return client

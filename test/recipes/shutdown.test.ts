@@ -1,0 +1,159 @@
+/** A shutdown that begins at any moment of a call that acquires something. */
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { defer } from '../../src/base/async/deferred.js'
+import { endBackgroundWork, endWork } from '../../src/node/service/end-work.js'
+import { RunningWork } from '../../src/recipes/shared/running-work.js'
+import { settled } from './support/pending.js'
+import { World } from './support/world.js'
+import type { Drained } from '../../src/api/node.js'
+import type { SimClient } from './support/client.js'
+
+let world: World
+let work: RunningWork
+let own: SimClient
+let other: SimClient
+
+vi.mock('node:timers/promises', () => ({
+  setTimeout: async (ms: number) => { await new Promise<void>(resolve => { world.clock.setTimer(ms, resolve) }) }
+}))
+
+/** Longest delay of a message in ms. A round trip takes several polls of the shutdown. */
+const SLOWNESS = 100
+const LONG = { ttl: 300_000 }
+const MOMENTS = [0, 40, 80, 120, 200, 300, 500]
+
+function begin (seed = 1): void {
+  world = Object.assign(new World(seed), { slowness: SLOWNESS })
+  work = new RunningWork()
+  own = world.client(work)
+  other = world.client()
+}
+
+beforeEach(() => {
+  vi.spyOn(performance, 'now').mockImplementation(() => world.clock.now())
+  begin()
+})
+afterEach(() => {
+  world.close()
+  vi.restoreAllMocks()
+})
+
+/** Ends the work and closes the handle. Then lets the group apply the requests that were sent. */
+async function shutDown (graceMs = 0): Promise<Drained> {
+  const drained = await world.run(endWork(work, graceMs).finally(() => { own.close() }))
+  await world.advance(2 * SLOWNESS)
+  return drained
+}
+
+const outcomeOf = async (call: Promise<unknown>): Promise<string> => await call.then(() => 'resolved', (error: Error) => error.name)
+/** Returns the number of keys that are attached to a lease: tickets, their notes, and the rows of cron workers. */
+const leasedKeys = async (): Promise<number> => (await world.run(other.scan({ prefix: '\0' }))).rows.filter(({ lease }) => lease > 0).length
+
+describe('a shutdown leaves nothing behind', () => {
+  it.each<[string, () => Promise<unknown>]>([
+    ['lock', async () => await own.lock('x', LONG)],
+    ['lock in a group with an older member', async () => await Object.assign(own, { joinsLines: false }).lock('x', LONG)],
+    ['tryLock', async () => await own.tryLock('x', LONG)],
+    ['acquire', async () => await own.semaphore('x', 2).acquire(LONG)],
+    ['tryAcquire', async () => await own.semaphore('x', 2).tryAcquire(LONG)],
+    ['campaign', async () => await own.election('x').campaign('me', LONG)],
+    ['enter', async () => await own.doubleBarrier('x', 2).enter(LONG)],
+    ['cron.run', async () => await own.cron.run('x', () => {}, LONG)]
+  ])('of a call of %s', async (_, call) => {
+    const left = []
+    for (const ms of MOMENTS) {
+      world.close()
+      begin(ms + 1)
+      const outcome = outcomeOf(call())
+      await world.advance(ms)
+      await shutDown()
+      await world.run(outcome)
+      left.push(await leasedKeys())
+    }
+    expect(left).toEqual(MOMENTS.map(() => 0))
+  })
+
+  it('of a waiter whose first revocation is refused', async () => {
+    await world.run(other.lock('x', LONG))
+    const outcome = outcomeOf(own.lock('x', LONG))
+    await world.advance(1_000)
+    own.fate = what => what === 'revoke' && own.sent.get(what) === 1 ? 'refused' : 'done'
+    await shutDown()
+    expect([await outcome, await leasedKeys()]).toEqual(['LockLostError', 1])
+  })
+
+  it('of a release that is repeated in the background', async () => {
+    const lock = await world.run(own.lock('x', LONG))
+    own.fate = what => what === 'revoke' && own.sent.get(what) === 1 ? 'refused' : 'done'
+    expect(await world.run(outcomeOf(lock.release()))).toBe('NoLeaderError')
+    await shutDown()
+    expect(await leasedKeys()).toBe(0)
+  })
+
+  it('of a join whose response is lost', async () => {
+    own.fate = what => what === 'line-join' && own.sent.get(what) === 1 ? 'unanswered' : 'done'
+    const outcome = outcomeOf(own.lock('x', LONG))
+    await shutDown()
+    expect([await outcome, await leasedKeys()]).toEqual(['LockLostError', 0])
+  })
+
+  it.each<[string, () => Promise<unknown>, string]>([
+    ['pop', async () => await own.queue('q').pop({ visibility: LONG.ttl }), 'ClosedError'],
+    ['consume', async () => { await own.queue('q').consume(() => {}, { visibility: LONG.ttl }) }, 'resolved']
+  ])('of a take of %s, whose item returns untried', async (_, call, expected) => {
+    await world.run(other.queue('q').push('job'))
+    const outcome = outcomeOf(call())
+    await shutDown()
+    expect(await outcome).toBe(expected)
+    expect(await world.run(other.queue('q').pop())).toMatchObject([{ attempts: 1 }])
+  })
+})
+
+it('a node that has drained acquires nothing, and its calls end when it stops', async () => {
+  const waiting = outcomeOf(own.queue('q').pop({ wait: Infinity }))
+  await world.advance(1_000)
+  await world.run(endWork(work, 0))
+  await world.run(other.queue('q').push('job'))
+  own.sent.clear()
+  const calls = [waiting, outcomeOf(own.queue('q').pop()), outcomeOf(own.lock('x'))]
+  await world.run((await world.run(own.cron.run('x', () => {}))).closed)
+  await world.advance(5_000)
+  expect([[...own.sent.keys()], await settled(Promise.race(calls))]).toEqual([[], false])
+  own.close()
+  expect(await world.run(Promise.all(calls))).toEqual(['ClosedError', 'ClosedError', 'ClosedError'])
+  expect(await world.run(outcomeOf(own.cron.run('x', () => {})))).toBe('ClosedError')
+})
+
+it('the end of the background work refuses a campaign in flight, and lets a request have its lock', async () => {
+  const calls = Promise.all([outcomeOf(own.election('x').campaign('me', LONG)), outcomeOf(own.lock('x', LONG))])
+  await world.run(endBackgroundWork(work, 0))
+  expect([await world.run(calls), await leasedKeys()]).toEqual([['LockLostError', 'resolved'], 1])
+})
+
+it('a handler that still runs keeps its lock, but a lock that nobody has got is given back', async () => {
+  const [started, go] = [defer(), defer()]
+  await world.run(other.queue('q').push('job'))
+  const consuming = own.queue('q').consume(async () => {
+    await own.lock('of the handler', LONG)
+    started.resolve()
+    await go.promise
+  }, { visibility: LONG.ttl })
+  await world.run(started.promise)
+  const outcome = outcomeOf(own.lock('late', LONG))
+  expect(await shutDown()).toEqual({ finished: false, abandoned: 1 })
+  expect([await outcome, await world.run(other.tryLock('of the handler'))]).toEqual(['LockLostError', undefined])
+  expect(await world.run(other.tryLock('late'))).toBeDefined()
+  go.resolve()
+  await world.run(consuming)
+})
+
+it('a shutdown ends although the group responds to nothing, and does not spend its grace time on that', async () => {
+  const graceMs = 60_000
+  await world.run(own.election('x').campaign('me', LONG))
+  world.slowness = 1e9
+  const calls = Promise.all([own.lock('x', LONG), own.queue('q').pop(), own.cron.run('x', () => {})].map(outcomeOf))
+  const startedAt = world.clock.now()
+  expect(await shutDown(graceMs)).toEqual({ finished: true, abandoned: 0 })
+  expect(world.clock.now() - startedAt).toBeLessThan(3_000)
+  expect(await world.run(calls)).not.toContain('resolved')
+})
