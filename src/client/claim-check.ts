@@ -1,11 +1,12 @@
 import { pause, untilSettled } from '../base/async/signals.js'
 import { peerIdOrNone } from '../net/peers/addresses.js'
-import { claimsGroup, declinedGroups, successorOf } from '../lineage/successor.js'
+import { claimsGroup, declinedGroups, refusedSuccessor, successorOf } from '../lineage/successor.js'
 import type { ClientGroup } from './client-group.js'
 import type { ClientRouting } from './client-routing.js'
 import type { Clock } from '../base/async/clock.js'
 import type { Log } from '../base/log.js'
 import type { Witness } from '../lineage/facts.js'
+import type { Evidence } from '../lineage/successor.js'
 import type { Witnesses } from '../protocol/witnesses.js'
 import type { PeerId } from '@libp2p/interface'
 
@@ -17,8 +18,11 @@ const ROUNDS = 8
 const AGAIN_MS = 1_000
 /** Maximum number of peers asked in one round. Bounded, because peers can name any number of others. */
 const MAX_ASKED = 32
+/** Shortest time between two warnings that the client stays with a group that does not work, in ms. */
+const WARN_AGAIN_MS = 60_000
 
 export interface ClaimCheckInit {
+  readonly namespace: string
   readonly clock: Clock
   readonly witnesses: Pick<Witnesses, 'ask'>
   readonly routing: ClientRouting
@@ -27,6 +31,8 @@ export interface ClaimCheckInit {
   /** Aborts when the client is closed. */
   readonly signal: AbortSignal
   readonly log: Log
+  /** Tells the operator, also if no logging is turned on. */
+  readonly warn: (message: string) => void
 }
 
 type Group = Pick<ClientGroup, 'hexId' | 'members' | 'moveTo' | 'trusts'>
@@ -40,6 +46,7 @@ export class ClaimCheck {
   isLeaving = false
   #running: Promise<void> | undefined
   #endedAt = -Infinity
+  #warnedAt = -Infinity
   /** Cluster ids of the claimants that the client's group has declined. */
   readonly #declined = new Set<string>()
 
@@ -74,6 +81,7 @@ export class ClaimCheck {
     const heard = new Map<string, Witness>()
     const asking = new Map<string, Promise<void>>()
     if (own === undefined) return
+    const evidence = (): Evidence => ({ own, members: group.members, witnesses: [...heard.values()], askedAt, declined: this.#declined })
     for (let round = 1; ; round++) {
       const endsAt = clock.now() + ROUND_MS
       for (const peer of this.#peers(group, own, [...heard.values()])) {
@@ -85,16 +93,32 @@ export class ClaimCheck {
       if (group.hexId !== own) return
       const witnesses = [...heard.values()]
       for (const clusterId of declinedGroups(own, witnesses)) if (this.#declined.size < MAX_ASKED) this.#declined.add(clusterId)
-      const successor = successorOf({ own, members: group.members, witnesses, askedAt, declined: this.#declined })
+      const successor = successorOf(evidence())
       if (successor !== undefined && (successor.isCertain || round >= ROUNDS)) return this.#follow(group, successor.clusterId, witnesses)
       this.isLeaving = successor !== undefined
       const claiming = witnesses.filter(({ facts }) => claimsGroup(facts, own)).map(({ peer }) => peer)
       for (const peer of routing.claimants()) if (heard.has(peer.toString()) && !claiming.includes(peer.toString())) routing.seen(peer)
       // Without the response of a claimant, there was nothing to decide.
       const stays = successor === undefined && (asking.size === 0 || claiming.length > 0)
-      if (stays || round >= ROUNDS) return
+      if (stays || round >= ROUNDS) {
+        // A slow member may still say that the group works. The next check need not wait for that.
+        void Promise.allSettled(asking.values()).then(() => { if (group.hexId === own) this.#warnIfStranded(evidence()) })
+        return
+      }
       await pause(clock, Math.max(0, endsAt - clock.now()), signal)
     }
+  }
+
+  /** Consumers and watches retry without an error, so nobody would notice that they have no group any more. */
+  #warnIfStranded (evidence: Evidence): void {
+    const { namespace, clock, signal, warn } = this.init
+    const refused = refusedSuccessor(evidence)
+    if (refused === undefined || signal.aborted || clock.now() - this.#warnedAt < WARN_AGAIN_MS) return
+    this.#warnedAt = clock.now()
+    warn(`A client of ${namespace} reaches no majority of its group, cluster ${evidence.own}, so its calls fail, and its consumers and ` +
+      `watches wait. It does not follow the recovered group, cluster ${refused}, because its own group has refused to give way to ` +
+      'that one. If you have given up the old group, restart this program or make a new client. Otherwise bring back the old members. ' +
+      'See docs/guide/two-groups.md')
   }
 
   async #ask (peer: string, heard: Map<string, Witness>): Promise<void> {

@@ -53,6 +53,7 @@ interface FinderNode {
   readonly routing: Pick<Routing, 'search'>
   readonly dialer: PeerDialer | undefined
   readonly introductions: Introductions | undefined
+  readonly warn: (message: string, kind: 'split') => void
 }
 
 /**
@@ -133,6 +134,8 @@ export class ClientFinder implements PeerFinder {
   }
 
   report (): string { return this.#steps.report() }
+
+  warnOfSplit (message: string): void { this.node.warn(message, 'split') }
 
   async reach (peer: PeerId, via: PeerId): Promise<boolean> {
     const { connectionManager } = this.node.components

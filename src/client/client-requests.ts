@@ -43,6 +43,8 @@ export interface PeerFinder {
   report: () => string
   /** Called before each attempt of a request. */
   used?: () => void
+  /** Warns the operator of the node that the client stays apart from another group that it has found. */
+  warnOfSplit?: (message: string) => void
   close: () => void
 }
 
@@ -157,7 +159,8 @@ export class ClientRequests {
     // In a namespace of a pool, only the directory replaces a group, and its decision is final.
     if (followsNode === true || isForPool === true) return undefined
     const witnesses = new Witnesses({ namespace, clock, port, keys: () => keys })
-    return new ClaimCheck({ clock, witnesses, routing: this.routing, known, signal: this.signal, log })
+    const warn = (message: string): void => { this.#finder.warnOfSplit?.(message) }
+    return new ClaimCheck({ namespace, clock, witnesses, routing: this.routing, known, signal: this.signal, log, warn })
   }
 
   /** Aborts when the client is closed. */

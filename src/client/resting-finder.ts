@@ -29,6 +29,7 @@ export class RestingFinder implements PeerFinder {
   refresh (via: PeerId): void { this.#awake()?.refresh(via) }
   search (wanted?: PeerId | Multiaddr): void { this.#awake()?.search(wanted) }
   report (): string { return this.#finder?.report() ?? '' }
+  warnOfSplit (message: string): void { this.#finder?.warnOfSplit?.(message) }
 
   close (): void {
     this.#isClosed = true

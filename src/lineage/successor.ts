@@ -39,9 +39,7 @@ export function successorOf ({ own, members, witnesses, askedAt, declined }: Evi
       claimants.find(({ facts }) => facts.absorbed.includes(retired))
     return winner === undefined ? undefined : { clusterId: winner.facts.clusterId, isCertain: true }
   }
-  const works = fellows.some(fellow => hasLeader(fellow, askedAt)) || prove(own, fellows) !== undefined ||
-    claimants.some(({ majorities }) => majorities?.includes(own))
-  if (works) return undefined
+  if (works(own, witnesses, askedAt)) return undefined
 
   // Several groups can have the claim, because any copy can be recovered. The one that most peers are in comes first.
   const groups = byGroup(claimants).sort((a, b) => b.peers.length - a.peers.length)
@@ -55,6 +53,23 @@ export function successorOf ({ own, members, witnesses, askedAt, declined }: Evi
     return !opposed.includes(clusterId) && (declined?.has(clusterId) !== true || areMost(peers))
   })
   return unopposed === undefined ? undefined : { clusterId: unopposed.clusterId, isCertain: false }
+}
+
+/**
+ * Returns the claimant that a client refuses although its own group does not work, because that group has declined it. No response tells
+ * members that are gone for good from members that are cut off and go on. So only an operator can end this state.
+ */
+export function refusedSuccessor (evidence: Evidence): string | undefined {
+  const { own, witnesses, askedAt } = evidence
+  const hasRetired = witnesses.some(({ facts }) => facts.clusterId === own && facts.retired !== undefined)
+  if (hasRetired || works(own, witnesses, askedAt) || successorOf(evidence) !== undefined) return undefined
+  return witnesses.find(({ facts }) => claimsGroup(facts, own))?.facts.clusterId
+}
+
+function works (own: string, witnesses: readonly Witness[], askedAt: number): boolean {
+  const fellows = witnesses.filter(({ facts }) => facts.clusterId === own)
+  return fellows.some(fellow => hasLeader(fellow, askedAt)) || prove(own, fellows) !== undefined ||
+    witnesses.some(({ facts, majorities }) => claimsGroup(facts, own) && majorities?.includes(own))
 }
 
 /** Returns the claimants to which the group `own` never gives way, because a member says that it has declined them or has gone on. */

@@ -32,6 +32,9 @@ class Scene {
   /** A peer without an entry is lost, and its requests time out. */
   readonly peers = new Map<string, GroupFacts>(voters.map(peer => [peer, working]))
   readonly requests: Array<{ peer: string, body: RequestBody }> = []
+  readonly warnings: string[] = []
+  /** Time that a peer takes to say what its group has committed, in ms. */
+  readonly delays = new Map<string, number>()
   readonly client: Client
   routing!: ClientRouting
 
@@ -54,7 +57,7 @@ class Scene {
           for (const peer of [a, b, c]) routing.add(peer)
           group.doubt()
         }
-        return { search, refresh: () => {}, report: () => '', reach: async () => true, close: () => {} }
+        return { search, refresh: () => {}, report: () => '', reach: async () => true, close: () => {}, warnOfSplit: text => { this.warnings.push(text) } }
       },
       signJoin: async () => { throw new Error('not here') },
       port: { request: async (peer, body, { timeoutMs }) => await this.#answer(String(peer), body, timeoutMs) },
@@ -92,6 +95,8 @@ class Scene {
       await new Promise<void>(resolve => { this.clock.setTimer(Math.min(timeoutMs, 3_333), resolve) })
       throw new RequestLostError('cannot be dialled', false)
     }
+    const delay = this.delays.get(peer)
+    if (body.readGroupFacts !== undefined && delay !== undefined) await new Promise<void>(resolve => { this.clock.setTimer(delay, resolve) })
     if (body.readGroupFacts !== undefined) return { id: 1, groupFacts: facts }
     if (body.exchangePeers !== undefined) {
       const peers = facts.voters.map(peer => ({ peer, member: true, record: new Uint8Array(0), ageMs: 0 }))
@@ -161,6 +166,49 @@ describe('a client that meets a needless recovery', () => {
     for (const peer of [a, b]) scene.set(peer, { ...working, retired: hex(NEW) })
     const { group, ms } = await scene.write()
     expect([group, ms < 250]).toEqual([hex(NEW), true])
+  })
+})
+
+describe('a client whose group has declined the recovered one', () => {
+  const declining = { ...working, declines: [hex(NEW)] }
+
+  async function afterDecline (): Promise<Scene> {
+    const scene = await Scene.start()
+    for (const peer of [a, b]) scene.set(peer, declining)
+    await scene.write()
+    await scene.clock.advance(5_000)
+    return scene
+  }
+
+  it.each([
+    ['no member', undefined], ['a member without a leader', { ...declining, hasLeader: false }]
+  ])('stays if %s is left, says what to do once a minute, and goes on if the group returns', async (_, left) => {
+    const scene = await afterDecline()
+    scene.set(a, left)
+    scene.set(b)
+    await expect(scene.write()).rejects.toMatchObject({ outcome: 'refused' })
+    await expect(scene.write()).rejects.toMatchObject({ outcome: 'refused' })
+    expect(scene.warnings).toEqual([expect.stringMatching(`${hex(OLD)}.*does not follow.*${hex(NEW)}.*restart this program or make a new client`)])
+    await scene.clock.advance(60_000)
+    await expect(scene.write()).rejects.toMatchObject({ outcome: 'refused' })
+    expect(scene.warnings).toHaveLength(2)
+    for (const peer of [a, b]) scene.set(peer, declining)
+    expect([(await scene.write()).group, scene.count(c, 'propose')]).toEqual([hex(OLD), 1])
+  })
+
+  it('does not warn while its group works, even if the members respond later than the claimant', async () => {
+    const scene = await afterDecline()
+    for (const peer of [a, b]) scene.delays.set(String(peer), 1_000)
+    scene.routing.prefer(c)
+    expect((await scene.write()).group).toBe(hex(OLD))
+    await scene.clock.advance(5_000)
+    expect([scene.count(a, 'readGroupFacts'), scene.warnings]).toEqual([2, []])
+  })
+
+  it('follows without a warning if most members return empty under their peer ids, and join the recovered group', async () => {
+    const scene = await afterDecline()
+    for (const peer of [a, b]) scene.set(peer, recovered)
+    expect([(await scene.write()).group, scene.warnings]).toEqual([hex(NEW), []])
   })
 })
 

@@ -1,7 +1,7 @@
-import { expect, it, vi } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { generateEncryptionKey } from '../../../src/index.js'
 import { listen } from '../../support/site.js'
-import { needlessRecovery, Scene, SOON } from './claimed-clients.js'
+import { needlessRecovery, NS, Scene, SOON } from './claimed-clients.js'
 
 it.each([
   ['without a key', undefined],
@@ -49,6 +49,38 @@ it('a client whose group has declined stays through an outage, and follows when 
   await vi.waitFor(() => { expect(client.clusterId).toBe(recovered.clusterId) }, SOON)
   await client.set('key', 'new')
   expect(await recovered.getText('key')).toBe('new')
+})
+
+it('consumers say what to do when the group that has declined is replaced with empty nodes, and a new client works', async () => {
+  await using scene = await Scene.open()
+  await scene.found()
+  const { clusterId } = scene.cluster('a')
+  const clients = [await scene.client('pinned', 'c'), await scene.client('open', 'c', { trust: 'any' })]
+  await scene.cutOff('c')
+  const recovered = await scene.recover('c')
+  const said = listen(scene.cluster('a'))
+  await scene.network.partition([])
+  await vi.waitFor(() => { expect(said()).toContain('has declined to give way') }, SOON)
+  const warnings: string[] = []
+  const onWarning = ({ code, message }: Error & { code?: string }): void => {
+    if (code === 'RAFTMESH_SPLIT' && message.startsWith('A client')) warnings.push(message)
+  }
+  process.on('warning', onWarning)
+  onTestFinished(() => { process.off('warning', onWarning) })
+  await Promise.all(clients.map(async client => { await expect(client.stats({ member: scene.id('c') })).rejects.toThrow(/claims to replace/) }))
+  const done = new AbortController()
+  const consuming = clients.map(async client => { await client.queue('q').consume(() => {}, { signal: done.signal }) })
+  expect(warnings).toEqual([])
+
+  await Promise.all([scene.stop('a'), scene.stop('b')])
+  for (const name of ['d', 'e']) await scene.join(name, { bootstrap: { mode: 'join' } })
+  await recovered.queue('q').push('job')
+  await vi.waitFor(() => { expect(warnings).toHaveLength(2) }, SOON)
+  for (const warning of warnings) expect(warning).toMatch(new RegExp(`${recovered.clusterId}.*make a new client`))
+  expect(clients.map(client => client.clusterId)).toEqual([clusterId, clusterId])
+  expect(await scene.node('open').client(NS).queue('q').pop()).toMatchObject([{ attempts: 1 }])
+  done.abort()
+  await Promise.all([...consuming, ...clients.map(async client => { await client.close() })])
 })
 
 it('the clients of both groups go on after a merge, and no call fails', async () => {
