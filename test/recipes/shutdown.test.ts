@@ -20,10 +20,10 @@ vi.mock('node:timers/promises', () => ({
 /** Longest delay of a message in ms. A round trip takes several polls of the shutdown. */
 const SLOWNESS = 100
 const LONG = { ttl: 300_000 }
-const MOMENTS = [0, 40, 80, 120, 200, 300, 500]
+const MOMENTS = Array.from({ length: 16 }, (_, i) => 30 * i)
 
-function begin (seed = 1): void {
-  world = Object.assign(new World(seed), { slowness: SLOWNESS })
+function begin (): void {
+  world = Object.assign(new World(), { slowness: SLOWNESS })
   work = new RunningWork()
   own = world.client(work)
   other = world.client()
@@ -63,7 +63,7 @@ describe('a shutdown leaves nothing behind', () => {
     const left = []
     for (const ms of MOMENTS) {
       world.close()
-      begin(ms + 1)
+      begin()
       const outcome = outcomeOf(call())
       await world.advance(ms)
       await shutDown()
