@@ -229,6 +229,7 @@ export class Formation implements AsyncDisposable {
       known: this.options.known,
       commandSet: this.options.commandSet ?? COMMAND_SET,
       entries: this.ports.entryPoints,
+      silences: this.ports.silences,
       usesDht: this.ports.search !== undefined,
       load: () => this.ports.slots.load
     }, clock.now())
@@ -362,11 +363,14 @@ export class Formation implements AsyncDisposable {
   async #ask (peer: string, message: Uint8Array, question: number): Promise<void> {
     const options = { timeoutMs: this.#timings.answer }
     const askedAt = this.ports.clock.now()
+    this.ports.silences?.tried(peer, this.#core?.isCallingRoll === true)
     this.#unanswered++
     try {
       const view = this.#read(await this.ports.request(peer, message, options))
+      this.ports.silences?.answered(peer)
       await this.#run(core => core.receive(this.ports.clock.now(), peer, view, question))
     } catch (error) {
+      if (error instanceof UnknownNamespaceError || isRefusal(error)) this.ports.silences?.answered(peer)
       if (!(error instanceof UnknownNamespaceError)) throw error
       this.ports.slots.noteResponse(this.ports.clock.now() - askedAt)
       const absence = await this.ports.meet(peer, options)

@@ -4,7 +4,7 @@ import * as Digest from 'multiformats/hashes/digest'
 import { backoffMs } from '../base/async/backoff.js'
 import { defer } from '../base/async/deferred.js'
 import { limited, LinkedSignal } from '../base/async/signals.js'
-import { GREETING_MS } from './pure/timings.js'
+import { FRESH_ATTEMPT_MS, GREETING_MS } from './pure/timings.js'
 import { elapsed } from './pure/wording.js'
 import { QueryQueue } from './query-queue.js'
 import type { Lane, Query } from './query-queue.js'
@@ -41,6 +41,10 @@ const TURNOVER_PAUSE_MS = 250
 const POSTPONE_MS = 5_000
 /** Number of founders that must wait for a search to make a backlog. */
 const BACKLOG = 8
+/** A timer that is later than this shows that the process stood still, in ms. */
+const LATE_MS = 1_000
+/** Shortest time between two looks of a founder at the node's memory of the DHT, in ms. */
+const MIN_WAIT_MS = 250
 /** Interval between the warnings of a founder whose search still fails. */
 const WARN_AGAIN_MS = 10 * 60_000
 
@@ -77,8 +81,19 @@ export interface Routing {
   onTurnover: (() => void) | undefined
 }
 
+/** The node's memory of a DHT that does not work. */
+export interface DhtSilence {
+  /** Call it when a query has failed, or begins for a founder. */
+  tried: () => void
+  worked: () => void
+  /** Returns for how long the node has made queries in vain, in ms. */
+  ms: () => number
+}
+
 export interface RendezvousInit {
   readonly routing: Routing
+  /** Absent: each founder waits for a DHT that does not work anew. */
+  readonly silence?: DhtSilence | undefined
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly random: () => number
@@ -203,7 +218,10 @@ interface Confirmation {
   /** Start of the time limit. It moves on while this namespace waits for its turn behind queries that work. */
   since: number
   limit?: Timer
-  hasBegun: boolean
+  /** Time at which `limit` should fire. */
+  dueAt: number
+  /** Start of the namespace's own attempt. Undefined while it waits for its turn. */
+  begunAt?: number
 }
 
 /** One namespace in the {@link Rendezvous}. */
@@ -264,7 +282,7 @@ export class Registration {
   /** Returns the reason for which a task of this namespace waits in the queue. */
   laneOf (task: Task): Lane | undefined {
     if (this.#isClosed) return undefined
-    if (this.#confirmation !== undefined) return this.#confirmation.hasBegun ? 'continued' : 'awaited'
+    if (this.#confirmation !== undefined) return this.#confirmation.begunAt === undefined ? 'awaited' : 'continued'
     if (this.around.isUrgent(task)) return 'urgent'
     if (this.#isSettled) return 'settled'
     // In a small mesh, the connected peers know as much as the DHT.
@@ -295,20 +313,21 @@ export class Registration {
 
   /**
    * Resolves once this node has announced itself and then searched, so that of two founders the later one has found the earlier one. If
-   * that has not worked within `limitMs`, it calls `onUnsearched` and resolves too.
+   * that has not worked within `limitMs`, it calls `onUnsearched` and resolves too. The time for which the node's queries have failed
+   * before counts, but the namespace gets a fresh attempt.
    */
   async confirm (limitMs: number): Promise<void> {
     const { clock, routing, confirming } = this.around
     if (this.#isClosed || this.#searchedAt >= Math.max(clock.now() - RECENT_MS, routing.countsSince())) return
-    const waiting = this.#confirmation ??= { result: defer(), limitMs, since: clock.now(), hasBegun: false }
+    const waiting = this.#confirmation ??= { result: defer(), limitMs, since: clock.now(), dueAt: Infinity }
     confirming.add(this)
     const peers = routing.wholeMesh()
     const task = this.#isFindable ? this.#searching : this.#announcing
     if (peers !== undefined) this.confirmWith(peers)
     else {
       this.#limit(waiting)
-      if (task.isRunning) waiting.hasBegun = true
-      else task.start()
+      if (!task.isRunning) task.start()
+      else if (waiting === this.#confirmation) this.#begin(waiting)
     }
     await waiting.result.promise
   }
@@ -336,13 +355,29 @@ export class Registration {
     this.#provide([])
   }
 
+  #begin (waiting: Confirmation): void {
+    const { clock, silence, workedAt } = this.around
+    silence?.tried()
+    if (waiting.begunAt !== undefined) return
+    waiting.begunAt = clock.now()
+    waiting.since = Math.max(waiting.since, workedAt)
+    this.#limit(waiting)
+  }
+
   #limit (waiting: Confirmation): void {
-    const { clock, deadlines, workedAt } = this.around
-    if (!waiting.hasBegun) waiting.since = Math.max(waiting.since, workedAt)
+    const { clock, deadlines, silence, workedAt } = this.around
+    const now = clock.now()
+    // An attempt during which this process stood still says nothing about the DHT.
+    if (waiting.begunAt !== undefined && now - waiting.dueAt > LATE_MS) waiting.begunAt = now
+    const { begunAt } = waiting
+    if (begunAt === undefined) waiting.since = Math.max(waiting.since, workedAt)
     // On a busy machine, a query that works can take longer than a short formation phase.
     const limitMs = this.#problem === undefined ? Math.max(waiting.limitMs, GREETING_MS) : waiting.limitMs
-    const left = waiting.since + limitMs - clock.now()
+    const leftForNode = begunAt === undefined ? Infinity : Math.max(begunAt + FRESH_ATTEMPT_MS - now, limitMs - (silence?.ms() ?? 0))
+    // The node's memory grows in steps, so a small remainder must not set one short timer after the other.
+    const left = Math.min(waiting.since + limitMs - now, leftForNode > 0 ? Math.max(leftForNode, MIN_WAIT_MS) : 0)
     waiting.limit?.cancel()
+    waiting.dueAt = now + left
     if (left > 0) waiting.limit = deadlines.add(left, () => { this.#limit(waiting) })
     else this.#giveUp(`${this.#problem ?? 'no query has ended'}, after ${elapsed(limitMs)}`)
   }
@@ -426,19 +461,20 @@ export class Registration {
   async #query (
     what: string, cids: readonly CID[], signal: AbortSignal, run: (cid: CID, limit: AbortSignal) => Promise<void>
   ): Promise<boolean> {
-    const { clock, log } = this.around
-    const waiting = this.#confirmation
-    if (waiting?.hasBegun === false) Object.assign(waiting, { hasBegun: true, since: Math.max(waiting.since, this.around.workedAt) })
+    const { clock, log, silence } = this.around
+    if (this.#confirmation !== undefined) this.#begin(this.#confirmation)
     const results = await limited(clock, QUERY_LIMIT_MS, signal, async limit => {
       return await Promise.allSettled(cids.map(async cid => { await run(cid, limit) }))
     })
     const failure = results.find(result => result.status === 'rejected')
     if (failure === undefined) {
       this.around.workedAt = clock.now()
+      silence?.worked()
       return true
     }
     const problem = this.#problem = (failure.reason as Error).message
     log('the %s of %s has failed: %s', what, this.seeker.namespace, problem)
+    if (!this.#isClosed) silence?.tried()
     if (this.#confirmation !== undefined) this.#limit(this.#confirmation)
     if (clock.now() - (this.#warnedAt ?? Infinity) >= WARN_AGAIN_MS && !this.#isClosed && this.lacksSearch) this.#warn(problem, true)
     return false

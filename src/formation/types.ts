@@ -1,6 +1,6 @@
 import type { FormingSlots } from './forming-slots.js'
 import type { KnownGroup } from './pure/core-types.js'
-import type { Absence, FormationPhase, Gap } from './pure/core-types.js'
+import type { Absence, FormationPhase, Gap, PeerSilences } from './pure/core-types.js'
 import type { EntryPoint } from './pure/entries.js'
 import type { WitnessedPeer } from './pure/witnesses.js'
 import type { Clock } from '../base/async/clock.js'
@@ -62,6 +62,8 @@ export interface FormationPorts {
   entryPoints: () => readonly EntryPoint[]
   /** Shared by all namespaces of the node. */
   readonly slots: Pick<FormingSlots, 'hasBacklog' | 'isCongested' | 'load' | 'notePeerBacklog' | 'noteResponse'>
+  /** Shared likewise. Absent: each founding waits for a silent peer anew. */
+  readonly silences?: PeerSilences | undefined
   /** The formation record on disk. `save` resolves once the record is synced; `undefined` deletes it. */
   readonly promises: {
     load: () => Promise<Uint8Array | undefined>

@@ -290,6 +290,85 @@ describe('before it founds a group, a node', () => {
     expect(node.outcome).toMatchObject({ kind: 'founded', founders: ['B.b'] })
   })
 
+  describe('that has tried the peer P in vain for other namespaces', () => {
+    const NEVER = { ofPeer: () => 0, ofAddress: () => 0, isReplaced: () => false }
+    const LONG = { ...NEVER, ofPeer: () => 60_000 }
+    const REPLACED = { ...NEVER, isReplaced: () => true }
+
+    /** Returns a node that needs no other founder. Its entry peer X answers. */
+    function founder (silences: CoreOptions['silences'], more: EntryPoint[] = []): FormationCore {
+      const node = core({ policy: 'expect:1', expect: 1, silences, entries: () => [entry('X'), ...more] })
+      if (more.length === 0) node.candidate(now, 'P')
+      return node
+    }
+    /** Returns the time of the founding, in whole seconds. Infinity if there is none within two minutes. */
+    function foundedAfter (node: FormationCore, { fails = true, witnessed = [] as string[], isUp = true } = {}): number {
+      const handle = ({ send, witnesses = [] }: Effects): void => {
+        for (const peer of send) {
+          if (peer === 'X' && isUp) handle(node.absent(now, peer, node.question, absence))
+          else if (fails) handle(node.failed(now, peer))
+        }
+        for (const peer of witnesses) handle(node.witnessed(now, peer, node.question, witnessed.map(named => ({ peer: named }))))
+      }
+      for (; now < 120_000; now += 100) {
+        handle(node.tick(now))
+        if (node.outcome?.kind === 'founded') return Math.floor(now / 1_000)
+      }
+      return Infinity
+    }
+
+    it.each([true, false])('gives it one fresh attempt (requests fail: %s)', fails => {
+      const node = founder(LONG)
+      expect([foundedAfter(node, { fails }), node.givenUp]).toEqual([3, ['P']])
+    })
+
+    it('waits for the rest of its patience', () => {
+      expect(foundedAfter(founder({ ...NEVER, ofPeer: () => 40_000 + now }))).toBe(20)
+    })
+
+    it('joins the group that it names in the fresh attempt', () => {
+      const node = founder(LONG)
+      play(node, 2_900, peer => { if (peer === 'X') node.absent(now, peer, node.question, absence) })
+      node.receive(now, 'P', view('p', {}, { clusterId: new Uint8Array(32) }), node.question)
+      expect(node.outcome).toMatchObject({ kind: 'join' })
+    })
+
+    it('does not count its own pause as the fresh attempt', () => {
+      const node = founder(LONG)
+      play(node, 500, peer => { if (peer === 'X') node.absent(now, peer, node.question, absence) })
+      now += 30_000
+      expect(foundedAfter(node)).toBeGreaterThan(30)
+    })
+
+    it('waits in full if an entry peer says that it wants the namespace', () => {
+      expect(foundedAfter(founder(LONG), { witnessed: ['P'] })).toBe(60)
+    })
+
+    it.each([LONG, REPLACED])('still needs a majority of its entry peers (%#)', silences => {
+      expect(foundedAfter(founder(silences), { isUp: false })).toBe(Infinity)
+    })
+
+    it.each([LONG, REPLACED])('still founds nothing if it has a group on disk, and its survey says so (%#)', silences => {
+      const node = founder(silences)
+      node.absent(now, 'P', node.question, { dormant: true, peers: [] })
+      expect([foundedAfter(node), node.survey(now)?.findsNoGroup]).toEqual([Infinity, false])
+    })
+
+    it('does not wait if other nodes have replaced it, and does not name it in a warning', () => {
+      const node = founder(REPLACED)
+      expect([foundedAfter(node), node.givenUp]).toEqual([0, []])
+    })
+
+    it('takes it for replaced only after a request of the roll call has failed', () => {
+      expect(foundedAfter(founder(REPLACED), { fails: false })).toBe(60)
+    })
+
+    it.each([[60_000, 3], [0, 60]])('counts the %i ms for which an entry address has been silent', (ms, seconds) => {
+      const node = founder({ ...NEVER, ofAddress: () => ms }, [{ address: '/dns4/P/tcp/4001', tried: true, isSilent: true }])
+      expect(foundedAfter(node)).toBe(seconds)
+    })
+  })
+
   describe('that is connected to the peer U', () => {
     /** Returns a node to which U has given this answer. */
     function beside (answer: Absence): FormationCore {

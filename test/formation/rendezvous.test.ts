@@ -269,6 +269,42 @@ describe('a founder', () => {
     expect(states).toEqual([false, true, false, true, false])
   })
 
+  describe('on a node whose queries have failed for long', () => {
+    let failedMs: number
+
+    beforeEach(() => {
+      rendezvous.stop()
+      failedMs = 60_000
+      const silence = { tried: () => {}, worked: () => { failedMs = 0 }, ms: () => failedMs }
+      rendezvous = new Rendezvous({ routing: dht.routing, silence, clock, deadlines, random: generator(1), log: silent })
+    })
+
+    it.each([0, 60 * 60_000])('makes one fresh attempt, and warns (queries take %i ms)', async delay => {
+      Object.assign(dht, { lonely: true, delay })
+      const outcomes = confirm(enterMany(1)[0])
+      await clock.advance(2_900)
+      expect(outcomes).toEqual([])
+      await clock.advance(500)
+      expect(outcomes).toEqual([expect.stringContaining('after 60000 ms')])
+    })
+
+    it('waits for its search if the announcement works', async () => {
+      dht.delay = 2_500
+      const outcomes = confirm(enterMany(1)[0])
+      await clock.advance(5_100)
+      expect([outcomes, dht.done.slice(0, 2)]).toEqual([[undefined], ['announce', 'search']])
+    })
+
+    it('repeats the attempt if this process was paused during it', async () => {
+      dht.lonely = true
+      const outcomes = confirm(enterMany(1)[0])
+      await clock.advance(100)
+      clock.suspend(10_000)
+      await clock.advance(2_000)
+      expect(outcomes).toEqual([])
+    })
+  })
+
   it('learns the reason when the time is over', async () => {
     dht.lonely = true
     const outcomes = confirm(await enter())

@@ -255,6 +255,15 @@ export class Contacts {
     }).map(([peer]) => peer).sort()
   }
 
+  /** Returns the time since which the peer is known, unless its last answer came from a node that runs the namespace. */
+  strangerSince (peer: string): number | undefined {
+    const known = this.#known.get(peer)
+    return known === undefined || known.contact !== undefined || known.refused !== undefined ? undefined : known.knownSince
+  }
+
+  /** Returns whether a request of the last roll call to the peer has failed. */
+  hasFailedRollCall (peer: string): boolean { return (this.#known.get(peer)?.failedIn ?? 0) >= this.#firstQuestion }
+
   /**
    * Returns the peers that refuse this node and have repeated the refusal after `ms` or more. Empty if any reached host accepts this node.
    */

@@ -12,6 +12,20 @@ export interface KnownGroup {
   readonly isDeleted: (id: string) => boolean
 }
 
+/** The node's memory of peers and entry addresses that do not answer. All its namespaces share it. */
+export interface PeerSilences {
+  /** Call it before each request to a peer. `isRollCall`: the dial must not rely on what an earlier one has found. */
+  tried: (peer: string, isRollCall: boolean) => void
+  /** Call it when a peer has responded, whatever it has said. */
+  answered: (peer: string) => void
+  /** Returns for how long the node has tried a peer in vain, in ms. */
+  ofPeer: (peer: string) => number
+  /** Returns for how long an entry address has accepted connections without a handshake, in ms. */
+  ofAddress: (address: string) => number
+  /** Returns whether other nodes hold all addresses of a peer, and no entry peer is connected to it. */
+  isReplaced: (peer: string) => boolean
+}
+
 export interface CoreOptions extends FormationTimings {
   readonly namespace: string
   readonly self: string
@@ -33,6 +47,8 @@ export interface CoreOptions extends FormationTimings {
   readonly threshold: number
   /** Returns the current state of the addresses through which this node connects to the mesh. */
   readonly entries: () => readonly EntryPoint[]
+  /** Absent: this founding waits for each silent peer itself. */
+  readonly silences?: Omit<PeerSilences, 'answered' | 'tried'> | undefined
   /** Whether the caller carries out `Effects.search`. */
   readonly usesDht?: boolean
   readonly random: () => number

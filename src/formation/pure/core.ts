@@ -37,7 +37,8 @@ export const MAX_CONTACTS = 256
  * 1. **A majority of its founders decides whether a promised set is founded or abandoned.** Their promises and votes are on disk before any
  *    peer learns of them. So at most one of two sets that share a node is founded, even if messages are slow or lost and nodes die.
  * 2. **A node proposes a set only after all peers that it knows have answered once more**, and enough of its entry peers are among them. So
- *    two sets without a common node are possible only if their nodes could not hear of each other for `patience`.
+ *    two sets without a common node are possible only if their nodes could not hear of each other for `patience`. That time may have
+ *    passed before this founding began.
  * 3. **In `auto`, a node does not give up on a silent peer that is connected to one of its entry peers** and wants the namespace.
  * 4. **A node founds nothing while one of its entry peers refuses it**, unless that peer says that it has no group.
  * 5. **A node announces itself in the DHT and then searches there, and asks the peers that it finds.** So of two nodes that share no peer,
@@ -76,12 +77,12 @@ export class FormationCore {
     this.#clock = new AwakeClock(now, longestPause + interval)
     const isEntry = (peer: string): boolean => options.entries().some(entry => entry.peer === peer)
     this.#contacts = new Contacts(self, { ...options, isEntry, maxBackoff: Math.max(interval, Math.min(5_000, timeout / 4)) })
-    this.#rollCall = new RollCall(this.#contacts, options)
     this.#witnesses = new Witnesses(this.#contacts, {
       entryPeers: () => options.entries().flatMap(({ peer }) => peer === undefined || peer === self ? [] : [peer]),
       repeat: options.repeat,
       pause: () => options.moment * options.load()
     })
+    this.#rollCall = new RollCall(this.#contacts, this.#witnesses, options)
     this.#ballot = new Ballot({ self: this.#member, record, patience, recordOf: founder => this.#founder(founder)?.view.record })
   }
 
@@ -89,10 +90,12 @@ export class FormationCore {
   get outcome (): CoreOutcome | undefined { return this.#outcome }
   /** Number of the current question. A response counts for the question that was current when its request was sent. */
   get question (): number { return this.#rollCall.question }
+  /** Whether this node has decided to propose a set, and asks all peers once more. */
+  get isCallingRoll (): boolean { return this.#isForming && this.#rollCall.isRunning }
   /** Describes why formation is waiting, for messages. Empty if it only waits for its next step. */
   get waitingFor (): string { return this.#waitingFor }
 
-  /** The peers without which this node has proposed a set after its roll call, and from which it has never heard. */
+  /** The peers without which this node has proposed a set, from which it has never heard, and which may still run. */
   get givenUp (): string[] { return this.#contacts.unheard().filter(peer => this.#givenUp.includes(peer)) }
 
   /** The entry addresses that had not answered when this node proposed a set. */
@@ -463,7 +466,7 @@ export class FormationCore {
     if (answered?.proposer !== this.#member || at < this.#proposeAfter || !this.#entryQuorum(hasAnswered).reached) return
     this.#needsWitnesses = policy === AUTO && !this.#contacts.allAnswered(this.question)
     if (this.#needsWitnesses && !this.#witnesses.confirmAbsence(this.question)) return
-    this.#givenUp = this.#contacts.unheard()
+    this.#givenUp = this.#contacts.unheard().filter(peer => !this.#rollCall.replaced.includes(peer))
     this.#missedEntries = this.#entryQuorum(hasAnswered).missing
     this.#offer(at, answered.founders)
   }

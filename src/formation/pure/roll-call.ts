@@ -1,39 +1,52 @@
+import { FRESH_ATTEMPT_MS } from './timings.js'
 import type { Contacts } from './contacts.js'
 import type { CoreOptions } from './core-types.js'
+import type { Witnesses } from './witnesses.js'
 
 interface Call { readonly question: number, readonly since: number, readonly hearsayUntil: number }
 
 /**
  * Asks all known peers once more before a group is founded. Each must respond to a request that was sent after the roll call began. Earlier
  * responses don't count, because the peer may have met others since. A silent peer delays founding by at most `patience`, and so does a
- * silent entry address, whose peer may not be known.
+ * silent entry address, whose peer may not be known. The time for which the node has tried them before counts, but each gets a fresh
+ * attempt.
  *
  * The search of the DHT runs at the same time, so that both wait for the same silent peers only once. The roll call ends after it.
  */
 export class RollCall {
   #question = 1
   #call: Call | undefined
+  /** Start of the roll call, which a repeated question does not change. */
+  #begunAt = 0
+  /** The peers that the roll call does not wait for, because other nodes have replaced them. */
+  #replaced: string[] = []
   #search: 'wanted' | 'running' | 'done' | undefined
   /** The entry peers that were in touch when the search began. */
   #searchedWith: readonly string[] = []
   /** The entry addresses that may still answer, each with the time until which a roll call waits for it. */
-  #pending = new Map<string, { readonly isSilent: boolean, readonly until: number }>()
+  #pending = new Map<string, { readonly isSilent: boolean, readonly since: number }>()
 
   constructor (
-    private readonly contacts: Contacts, private readonly options: Pick<CoreOptions, 'entries' | 'moment' | 'patience' | 'usesDht'>
+    private readonly contacts: Contacts, private readonly witnesses: Pick<Witnesses, 'names'>,
+    private readonly options: Pick<CoreOptions, 'entries' | 'moment' | 'patience' | 'silences' | 'usesDht'>
   ) {}
 
   /** Call it at each step. A first dial gets a moment, because a distant node accepts it only after nearer ones have answered. */
   noteEntries (at: number): void {
-    const { entries, moment, patience } = this.options
+    const { entries } = this.options
     this.#pending = new Map(entries().filter(({ tried, isSilent = false }) => isSilent || !tried).map(({ address, isSilent = false }) => {
       const known = this.#pending.get(address)
-      return [address, known?.isSilent === isSilent ? known : { isSilent, until: at + (isSilent ? patience : moment) }]
+      return [address, known?.isSilent === isSilent ? known : { isSilent, since: at }]
     }))
   }
 
   /** Number of the current question. A response counts for the question that was current when its request was sent. */
   get question (): number { return this.#question }
+
+  get isRunning (): boolean { return this.#call !== undefined }
+
+  /** The peers that the last call of {@link awaited} has left out, because other nodes have replaced them. */
+  get replaced (): readonly string[] { return this.#replaced }
 
   cancel (): void {
     this.#call = undefined
@@ -74,8 +87,7 @@ export class RollCall {
     this.#call ??= this.#begin(at, at + patience, false)
     const isSearching = this.#isSearching()
     const { question, since, hearsayUntil } = this.#call
-    const addresses = [...this.#pending].flatMap(([address, { until }]) => at < until ? [address] : [])
-    const peers = [...this.contacts.awaited(at, question, hearsayUntil), ...addresses]
+    const peers = [...this.#withoutGone(at, this.contacts.awaited(at, question, hearsayUntil)), ...this.#awaitedAddresses(at)]
     // A silent peer was given up after a long wait, so the other responses may be outdated. Ask once more, without waiting for peers that
     // are only known by hearsay.
     if (peers.length === 0 && !isSearching && at - since >= patience / 2 && hearsayUntil > since) {
@@ -87,7 +99,34 @@ export class RollCall {
 
   hasAnswered (peer: string): boolean { return this.#call !== undefined && this.contacts.hasAnswered(peer, this.#call.question) }
 
+  /** Leaves out the peers that the node has found to be gone, whichever namespace has asked. */
+  #withoutGone (at: number, peers: readonly string[]): string[] {
+    const { patience, silences } = this.options
+    this.#replaced = []
+    return peers.filter(peer => {
+      const since = this.contacts.strangerSince(peer)
+      // A peer that an entry peer names may have just come back.
+      if (silences === undefined || since === undefined || this.witnesses.names(peer)) return true
+      if (this.contacts.hasFailedRollCall(peer) && silences.isReplaced(peer)) {
+        this.#replaced.push(peer)
+        return false
+      }
+      return !this.#hadFreshAttempt(at, since) || silences.ofPeer(peer) < patience
+    })
+  }
+
+  #awaitedAddresses (at: number): string[] {
+    const { moment, patience, silences } = this.options
+    return [...this.#pending].filter(([address, { isSilent, since }]) => {
+      if (at - since >= (isSilent ? patience : moment)) return false
+      return !isSilent || !this.#hadFreshAttempt(at, since) || (silences?.ofAddress(address) ?? 0) < patience
+    }).map(([address]) => address)
+  }
+
+  #hadFreshAttempt (at: number, knownSince: number): boolean { return at - Math.max(knownSince, this.#begunAt) >= FRESH_ATTEMPT_MS }
+
   #begin (at: number, hearsayUntil: number, isRepeat: boolean): Call {
+    if (!isRepeat) this.#begunAt = at
     this.#question++
     this.contacts.askAll(at, this.#question, isRepeat)
     return { question: this.#question, since: at, hearsayUntil }

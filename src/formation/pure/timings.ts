@@ -21,7 +21,9 @@ export interface FormationTimings {
  * answers late, and `join` should report a wrong key.
  */
 export const GREETING_MS = 5_000
-const MAX_PATIENCE = 60_000
+/** Time that a founding gives to a peer, an address or the DHT that the node has tried in vain for all its `patience` before, in ms. */
+export const FRESH_ATTEMPT_MS = 3_000
+export const MAX_PATIENCE = 60_000
 /** It does not depend on `bootstrap.timeout`, because connecting takes its time on a busy machine. */
 const OVERDUE_MS = 3_000
 

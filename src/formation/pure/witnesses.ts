@@ -54,6 +54,9 @@ export class Witnesses {
     for (const { peer } of peers) this.contacts.mentioned(now, peer)
   }
 
+  /** Returns whether the last statement of an entry peer names this peer. */
+  names (peer: string): boolean { return [...this.#witnesses.values()].some(({ peers }) => peers.some(named => named.peer === peer)) }
+
   /** Returns the witnessed peers that have been out of touch with this node for `ms` or more, sorted by peer id. */
   unreached (now: number, ms: number): WitnessedPeer[] {
     if (this.#witnesses.size === 0) return []

@@ -55,6 +55,9 @@ export class DialRace {
   /** Whether no path runs or waits. */
   get isExhausted (): boolean { return this.#waiting.length === 0 && this.#attempts.every(({ error }) => error !== undefined) }
 
+  /** Whether the other end of any path has answered, even if the handshake has failed. */
+  get wasAccepted (): boolean { return this.#attempts.some(({ hasAnswered }) => hasAnswered) }
+
   /** Adds paths. If the race is running, the best new one starts at once, unless better ones still wait. */
   add (paths: readonly Path[]): void {
     const news = paths.filter(({ name }) => !this.#names.has(name) && this.#names.add(name))

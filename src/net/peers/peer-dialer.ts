@@ -5,6 +5,7 @@ import { abortReason, LinkedSignal, pause, untilSettled, whenAborted } from '../
 import { asError, ClosedError, isError, UnavailableError } from '../../errors.js'
 import { signedAddressesFirst } from '../../libp2p/address-order.js'
 import { dialSettings } from '../../libp2p/dial-settings.js'
+import { isOtherPeer } from '../../libp2p/other-peer.js'
 import { usableConnections } from '../../wire/index.js'
 import { relaysOf } from './relays.js'
 import { isCircuit, isLoopback } from './addresses.js'
@@ -28,6 +29,7 @@ const RANK = { pending: 0, signed: 1, observed: 2, question: 3, unsigned: 4, dia
 /** How long a dial whose paths have all failed waits for other nodes to say where they see the peer, in ms. */
 const QUESTION_MS = 1_000
 const DIAL_BACK = 'dial back'
+const OWN_ADDRESS = 'this node listens there'
 /** How long a dial that libp2p has begun for another service runs alone, in ms. */
 const PENDING_MS = 250
 /**
@@ -51,6 +53,10 @@ export interface DialFailure {
   readonly addresses: readonly string[]
   /** One line that says what happened at each of them. */
   readonly reason: string
+  /** Whether every path was tried, and has led to this node itself or to another peer id. */
+  readonly isTaken?: boolean
+  /** Whether something has accepted a connection at one of the addresses. */
+  readonly wasAccepted?: boolean
 }
 
 export interface DialOptions extends AbortOptions {
@@ -138,6 +144,15 @@ export class PeerDialer implements Dialer {
 
   /** Returns why the last dial of a peer failed. Undefined if none has failed since the peer was last connected. */
   lastFailure (peer: string): DialFailure | undefined { return this.#failures.get(peer) }
+
+  /** Returns whether a running dial of a peer was accepted, although the last one was not. The peer may be starting, and busy. */
+  isReturning (peer: string): boolean {
+    const last = this.#failures.get(peer)
+    return last?.wasAccepted === false && last.isTaken !== true && this.#dials.get(keyOf(peer, 'any'))?.race.wasAccepted === true
+  }
+
+  /** Makes the next dial of a peer try the addresses again at which another peer has answered more than a few seconds ago. */
+  recheck (peer: string): void { this.#taken.shorten(peer) }
 
   getConnections (peer: PeerId): Connection[] { return this.components.connectionManager.getConnections(peer) }
 
@@ -283,7 +298,7 @@ export class PeerDialer implements Dialer {
     const target = address.encapsulate(`/p2p/${peer.toString()}`)
     const onProgress = ({ type }: { type: string }): void => { if (type === 'upgrader:encrypt-outbound-connection') onAnswer() }
     // Every home has the same private addresses, and every machine has 127.0.0.1.
-    if (!isCircuit(address) && transportManager.getAddrs().some(own => own.equals(address))) throw new Error('this node listens there')
+    if (!isCircuit(address) && transportManager.getAddrs().some(own => own.equals(address))) throw new Error(OWN_ADDRESS)
     // Only the dial queue uses the resolvers. It shows the gater the addresses that they return.
     const isQueued = this.settings.hasResolver(target) || transportManager.dialTransportForMultiaddr(target) === undefined
     if (await connectionGater.denyDialPeer?.(peer) === true || (!isQueued && await connectionGater.denyDialMultiaddr?.(target) === true)) {
@@ -311,7 +326,9 @@ export class PeerDialer implements Dialer {
       : `no address is known, and the DHT has none${searchError === undefined ? '' : `: ${asError(searchError).message}`}`
     if (dial.goal === 'any' && usableConnections(this.getConnections(dial.peer)).length === 0) {
       this.#failures.delete(peer)
-      this.#failures.set(peer, { addresses: tried.flatMap(({ path }) => path.address ?? []), reason })
+      const { isExhausted, wasAccepted } = dial.race
+      const isTaken = isExhausted && tried.length > 0 && tried.every(({ error }) => isOtherPeer(error) || error.message === OWN_ADDRESS)
+      this.#failures.set(peer, { addresses: tried.flatMap(({ path }) => path.address ?? []), reason, isTaken, wasAccepted })
       dropOldest(this.#failures, MAX_FAILURES)
     }
     const cause = tried.length === 1 ? tried[0].error : searchError
@@ -327,6 +344,6 @@ export class PeerDialer implements Dialer {
   }
 }
 
-const keyOf = (peer: PeerId, goal: Goal): string => `${goal} ${peer.toString()}`
+const keyOf = (peer: PeerId | string, goal: Goal): string => `${goal} ${peer.toString()}`
 
 const stopped = (): ClosedError => new ClosedError('This node has stopped, and dials no more peers')

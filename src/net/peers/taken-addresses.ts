@@ -10,7 +10,7 @@ const PAUSES = { minMs: 5_000, maxMs: 60_000 }
 const MAX_PEERS = 1_024
 const MAX_ADDRESSES = 16
 
-interface Taken { readonly times: number, readonly until: number, readonly error: Error }
+interface Taken { readonly times: number, readonly at: number, until: number, readonly error: Error }
 
 /**
  * Pauses the dials of a peer at an address that another peer has now.
@@ -31,11 +31,16 @@ export class TakenAddresses {
       await dial()
     } catch (thrown) {
       const error = asError(thrown)
-      const times = last?.times ?? 0
-      if (isOtherPeer(error)) this.#set(peer, address, { times: times + 1, until: this.clock.now() + backoffMs(times, PAUSES), error })
+      const [times, at] = [last?.times ?? 0, this.clock.now()]
+      if (isOtherPeer(error)) this.#set(peer, address, { times: times + 1, at, until: at + backoffMs(times, PAUSES), error })
       else this.#byPeer.get(peer)?.delete(address)
       throw thrown
     }
+  }
+
+  /** Cuts the running pauses of a peer to the shortest. */
+  shorten (peer: string): void {
+    for (const taken of this.#byPeer.get(peer)?.values() ?? []) taken.until = Math.min(taken.until, taken.at + PAUSES.minMs)
   }
 
   /** Ends the pauses of a peer that has connected. It may have its old address again. */

@@ -11,6 +11,7 @@ import type { DialFailure, PeerDialer } from '../../net/peers/peer-dialer.js'
 import type { PeerExchange } from '../../net/peers/peer-exchange.js'
 import type { PollLimit } from '../../net/peers/poll-limit.js'
 import type { RaftComponents } from '../../net/peers/raft-components.js'
+import type { Silences } from '../../net/peers/silences.js'
 import type { ProcessPauses } from './process-pauses.js'
 import type { Scrubs } from './scrubs.js'
 import type { StopWindow } from './stop-window.js'
@@ -141,6 +142,8 @@ export interface NodeContext {
   readonly dialer: PeerDialer | undefined
   /** Returns why the last dial of a peer failed. Undefined if none has failed since the peer was last connected. */
   readonly lastDialFailure: (peer: string) => DialFailure | undefined
+  /** Remembers which peers and bootstrap addresses do not answer, for all foundings. */
+  readonly silences: Silences
   /** Connects peers that cannot dial each other at their signed addresses. Undefined in simulations. */
   readonly introductions: Introductions | undefined
   /** Exchanges with other nodes who hosts which namespace. */

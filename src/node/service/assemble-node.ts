@@ -16,6 +16,7 @@ import { JoinLimit } from '../context/join-limit.js'
 import { NodeNames } from '../../net/peers/node-names.js'
 import { PeerExchange } from '../../net/peers/peer-exchange.js'
 import { PollLimit, SCANS, SHARED_WAITS, WAITS_PER_POLL } from '../../net/peers/poll-limit.js'
+import { Silences } from '../../net/peers/silences.js'
 import { Scrubs } from '../context/scrubs.js'
 import { ProcessPauses } from '../context/process-pauses.js'
 import { StopWindow } from '../context/stop-window.js'
@@ -127,13 +128,14 @@ export class AssembledNode {
     const health = stops.of(engine && this.#makeHealth(engine, names))
     stops.of(names)
     const exchange = stops.of(new PeerExchange({ components, addresses, port, clock, store, log }))
-    const rendezvous = stops.of(new Rendezvous({ routing, clock, deadlines, random, log }))
+    const silences = stops.of(new Silences({ components, entryPoints: init.entryPoints, dialer, port, clock, log }))
+    const rendezvous = stops.of(new Rendezvous({ routing, silence: silences.dht, clock, deadlines, random, log }))
     const openings = new TaskLimit(inner.openings)
     this.#rendezvous = rendezvous
     this.#balancer = engine === undefined || !init.balanceLeaders ? undefined : this.#makeBalancer(engine, openings)
     this.context = {
       ...given, self, port, addresses, keyRings, dialer, introductions, lastDialFailure, routing,
-      store, engine, deletions, backups, addressBook, names, health, exchange, rendezvous, openings,
+      store, engine, deletions, backups, addressBook, names, health, exchange, silences, rendezvous, openings,
       space: engine && storage && this.#makeSpace(engine, storage.disk, names),
       balancer: this.#balancer,
       formingNotice: new FormingNotice(deadlines, message => { warn(message, 'waiting') }),
@@ -173,7 +175,10 @@ export class AssembledNode {
   }
 
   /** Call it once libp2p runs. */
-  afterStart (): void { this.#rendezvous.start() }
+  afterStart (): void {
+    this.#rendezvous.start()
+    if (this.context.engine !== undefined) this.context.silences.start()
+  }
 
   /** Closes clients and namespaces. Call it while there are still connections, so that the namespaces can hand over their leadership. */
   async beforeStop (clients: ReadonlyArray<{ close: () => Promise<void> }>, hosts: ReadonlyMap<string, Closable>): Promise<void> {

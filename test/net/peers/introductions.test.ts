@@ -225,7 +225,9 @@ describe('two nodes that are connected to a third one', () => {
     await opening
     expect(a.dialer.lastFailure(b.name)).toEqual({
       addresses: [b.inner, b.outer],
-      reason: `${b.inner}: no answer within 5000 ms; ${b.outer}: no answer within 5000 ms; dial back: the peer cannot dial this node either`
+      reason: `${b.inner}: no answer within 5000 ms; ${b.outer}: no answer within 5000 ms; dial back: the peer cannot dial this node either`,
+      isTaken: false,
+      wasAccepted: false
     })
   })
 

@@ -203,7 +203,7 @@ it('the last failure names the addresses and the reasons, until the peer connect
   await world.pass(5_000)
   expect(await opening).toBeInstanceOf(UnavailableError)
   expect(dialer.lastFailure(peer.toString()))
-    .toEqual({ addresses: [PUBLIC, PRIVATE], reason: `${PUBLIC}: no answer within 5000 ms; ${PRIVATE}: refused` })
+    .toEqual({ addresses: [PUBLIC, PRIVATE], reason: `${PUBLIC}: no answer within 5000 ms; ${PRIVATE}: refused`, isTaken: false, wasAccepted: false })
   world.connect(peer, PUBLIC)
   expect(dialer.lastFailure(peer.toString())).toBeUndefined()
 })
@@ -248,6 +248,34 @@ describe('an address at which another peer answers', () => {
 
   it('is tried more and more rarely, but at least once in a minute', async () => {
     expect(await dialFor(200, OTHER_PEER)).toEqual([0, 5, 15, 35, 75, 135, 195])
+  })
+
+  it('is tried again for a founding, but at most once in five seconds', async () => {
+    await dialFor(40, OTHER_PEER)
+    dialer.recheck(peer.toString())
+    expect(await dialFor(1, OTHER_PEER)).toEqual([40])
+    dialer.recheck(peer.toString())
+    expect(await dialFor(5, OTHER_PEER)).toEqual([45])
+  })
+
+  it.each([[OTHER_PEER, true], [new Error('refused'), false]])('makes the peer look replaced only if all its addresses are taken (%s)', async (error, isTaken) => {
+    world.listening.push(multiaddr(PRIVATE))
+    world.store(peer, [PUBLIC, PRIVATE])
+    await dialFor(1, error)
+    expect(dialer.lastFailure(peer.toString())?.isTaken).toBe(isTaken)
+  })
+
+  it('is no sign that the peer returns, unlike an address that has refused before and accepts now', async () => {
+    const states: boolean[] = []
+    for (const error of [new Error('refused'), new Error('no handshake'), new Error('no handshake'), OTHER_PEER]) {
+      const opening = open()
+      await world.pass()
+      if (error.message !== 'refused') world.dials.at(-1)?.answer()
+      states.push(dialer.isReturning(peer.toString()))
+      world.dials.at(-1)?.refuse(error)
+      await opening
+    }
+    expect(states).toEqual([false, true, false, false])
   })
 
   it('is the only kind that pauses', async () => {
@@ -305,6 +333,6 @@ describe('a peer without an address', () => {
     await world.pass(250)
     world.searches[0].reject(new Error('not found'))
     expect(await opening).toBeInstanceOf(UnavailableError)
-    expect(dialer.lastFailure(peer.toString())).toEqual({ addresses: [], reason: 'no address is known, and the DHT has none: not found' })
+    expect(dialer.lastFailure(peer.toString())).toEqual({ addresses: [], reason: 'no address is known, and the DHT has none: not found', isTaken: false, wasAccepted: false })
   })
 })

@@ -212,9 +212,12 @@ export class NamespaceFormation {
     const { member: { namespace }, node, options: { bootstrap, useDht }, peers } = this.init
     const { givenUp, missedEntries, signsOfGroups } = this.#started
     // The few peers may all be new, and the mesh behind that address. A group of `auto` gives way when it meets another one.
-    if (missedEntries.length > 0 && useDht && bootstrap.mode !== 'auto' && node.exchange.peers().length < NEAREST) {
-      node.warn(`This node founds a group of ${namespace} without an answer from the bootstrap address ${missedEntries.join(', ')}. ` +
-        'Its search has missed any group that only that node knows: start it, or remove its address', 'dht')
+    const mayMissMesh = useDht && bootstrap.mode !== 'auto' && node.exchange.peers().length < NEAREST
+    const missed = mayMissMesh ? node.silences.takeUnreported(missedEntries) : []
+    if (missed.length > 0) {
+      node.warn(`This node founds a group of ${namespace} without an answer from the bootstrap address ${missed.join(', ')}. ` +
+        'Its search has missed any group that only that node knows: start it, or remove its address. ' +
+        'Later foundings do not repeat this warning', 'dht')
     }
     const hosts = givenUp.filter(peer => peers.candidates.isNamed(peer))
     if (hosts.length > 0) this.#paths.warnOfFounding(hosts)
@@ -247,6 +250,7 @@ export class NamespaceFormation {
       onRefusingEntry: () => { node.formingNotice.lasts('refusal', this.notFormed) },
       entryPoints: () => options.bootstrap.waitForAddresses === false ? [] : node.entryPoints?.() ?? [],
       slots: node.forming,
+      silences: node.silences,
       promises: { load: async () => await this.#storage.getStable(FORMATION_RECORD), save: async record => { await this.#save(record) } },
       discovery: peers.candidates,
       onProgress: (phase, detail) => { this.report(phase, detail) }
