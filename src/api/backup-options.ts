@@ -26,6 +26,8 @@ export interface ResolvedBackupOptions {
   readonly to: string
   readonly everyMs: number
   readonly keep: Retention
+  /** False if `keep` is the default, which is never stored, and yields to the group's stored rule. */
+  readonly isKeepGiven: boolean
   readonly pool?: InPool | undefined
 }
 
@@ -55,6 +57,7 @@ export function resolveBackupOptions (options: BackupOptions & { [IN_POOL]?: InP
     to: /^s3:/i.test(to) ? to : location,
     everyMs: Math.round(checkDuration(every, DEFAULT_EVERY_MS, 'backups.every', EVERY)),
     keep: resolveKeep(keep, 'backups.keep'),
+    isKeepGiven: options.keep !== undefined,
     pool: options[IN_POOL]
   }
 }

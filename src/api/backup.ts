@@ -8,7 +8,10 @@ export interface BackupOptions {
   to: string
   /** Time between two backups of a namespace that changes, in ms. Default 3,600,000 (1 hour). */
   every?: Duration | undefined
-  /** The backups of each group that are kept: a number, an age such as `30d`, or both. The newest one always stays. Default 24. */
+  /**
+   * The backups of each group that are kept: a number, an age such as `30d`, or both. The newest one always stays. The rule is stored with
+   * the backups. Default: 24, and all that the stored rule keeps.
+   */
   keep?: BackupKeep | undefined
 }
 

@@ -32,7 +32,10 @@ export function backupsOfCopy (
 ): BackupOptions | undefined {
   if (options === undefined) return undefined
   const pool: InPool = { isNamed: clusterId => placement()?.id === clusterId }
-  return { to: options.to, every: options.everyMs, keep: options.keep, ...{ [IN_POOL]: pool } }
+  const { count, age } = options.keep
+  // The default must not pass for a rule that the user gave. An age has its unit, or a short one would cause a warning.
+  const keep = options.isKeepGiven ? { count, age: age === undefined ? undefined : `${Math.ceil(age)}ms` } : undefined
+  return { to: options.to, every: options.everyMs, keep, ...{ [IN_POOL]: pool } }
 }
 
 const scheduleOf = (cluster: Cluster | undefined): ScheduledBackups | undefined => {

@@ -7,9 +7,10 @@ import { catalogOf, isUnusable, newestFirst } from './catalog.js'
 import { chooseGroup } from './choice.js'
 import { folderOf, groupPrefixOf, newPathOf, parsePath, prefixOf } from './layout.js'
 import { manualMarkerOf } from './markers.js'
-import { isKept, resolveKeep } from './retention.js'
+import { describeKeep, isKept, resolveKeep } from './retention.js'
 import { hasCode } from './s3-client.js'
 import { decisionMarkers, deletionMarkers, groupIn, pruningMarkers, signsOfLife, claimMarkers } from './event-markers.js'
+import { ruleIn, ruleMarkerOf } from './stored-rule.js'
 import { missingFile } from './target.js'
 import { matchingName, verifyBackup } from './verify.js'
 import type { AbortOptions } from '../../base/async/signals.js'
@@ -18,8 +19,9 @@ import type { BackupHeader, BackupManifest } from '../backup-file.js'
 import type { ListedBackup, NamespaceBackups } from './catalog.js'
 import type { BackupName, StoredBackup } from './layout.js'
 import type { Marker } from './markers.js'
-import type { BackupKeep } from './retention.js'
+import type { BackupKeep, Retention } from './retention.js'
 import type { JudgedGroup } from './standing.js'
+import type { StoredRule } from './stored-rule.js'
 import type { Target, TargetFile, TargetOptions } from './target.js'
 
 /** Progress of the work on one backup. */
@@ -43,6 +45,9 @@ export interface PruneOptions extends KeyOptions {
   /** Whether backups that were made by hand are neither counted nor deleted. */
   readonly sparesManual?: boolean
 }
+
+/** The facts about a group from which a pruning chooses its rule. `count`: the number of backups that the rule applies to. */
+export interface PrunedGroup { readonly rule: StoredRule | undefined, readonly count: number }
 
 /** One namespace, or the namespaces of a pool without the pool's own. Neither: all. */
 export interface BackupSelection extends AbortOptions { readonly namespace?: string | undefined, readonly pool?: string | undefined }
@@ -166,13 +171,22 @@ export class BackupStore {
    * @throws BackupError or EncryptionKeyError if no backup of the group is good. Nothing was deleted
    */
   async prune (namespace: string, clusterId: string, keep: BackupKeep, options: PruneOptions = {}): Promise<StoredBackup[]> {
-    const { keys, signal, onActivity, sparesManual = false } = options
     const retention = resolveKeep(keep)
+    return await this.pruneBy(namespace, clusterId, () => retention, options)
+  }
+
+  /** Like {@link prune}, but `choose` returns the rule. It sees the same listing from which backups are deleted. */
+  async pruneBy (
+    namespace: string, clusterId: string, choose: (group: PrunedGroup) => Retention, options: PruneOptions = {}
+  ): Promise<StoredBackup[]> {
+    const { keys, signal, onActivity, sparesManual = false } = options
     const folder = groupPrefixOf(namespace, clusterId)
     const all = await this.#target.list(prefixOf(namespace), { signal, onActivity })
     const [groups, files] = [groupsOf(all), all.filter(({ path }) => path.startsWith(folder))]
     const modified = new Map(files.map(file => [file.path, file.modifiedAt]))
-    const backups = groupIn(groups, clusterId).backups.filter(({ path }) => !sparesManual || !modified.has(manualMarkerOf(path)))
+    const group = groupIn(groups, clusterId)
+    const backups = group.backups.filter(({ path }) => !sparesManual || !modified.has(manualMarkerOf(path)))
+    const retention = choose({ rule: ruleIn(group.markers), count: backups.length })
     this.#forgetAdded()
     // A backup is old only if the nodes' clocks and the target's agree on that. A file that was just added shows the target's time.
     const targetNow = files.findLast(file => this.#added.has(file.path))?.modifiedAt ?? Infinity
@@ -195,6 +209,13 @@ export class BackupStore {
     }
     await this.#target.removeLeftovers(prefixOf(namespace), { signal, onActivity })
     return expired
+  }
+
+  /** Stores a group's rule of retention, and returns the name of its marker. `serial` must be above that of the stored rule. */
+  async markRule (namespace: string, clusterId: string, serial: number, keep: Retention, options: TargetOptions = {}): Promise<string> {
+    const name = ruleMarkerOf(serial, keep)
+    await this.#mark(namespace, [{ clusterId, name, details: { keep: describeKeep(keep) } }], options)
+    return name
   }
 
   /** Records that a group was deleted on purpose, or has closed its log for the group `retiredInto`. Its backups stay. */

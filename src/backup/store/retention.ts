@@ -41,3 +41,26 @@ export function resolveKeep (keep: BackupKeep, what = 'keep'): Retention {
 export function isKept ({ count = 1, age }: Retention, position: number, ageMs: number): boolean {
   return position < count || (age !== undefined && ageMs <= age)
 }
+
+/** Returns the rule that keeps each backup that one of two rules keeps. */
+export function unionOf (a: Retention, b: Retention): Retention {
+  const age = Math.max(a.age ?? 0, b.age ?? 0)
+  return { count: Math.max(a.count ?? 1, b.count ?? 1), ...age === 0 ? {} : { age } }
+}
+
+/** Returns whether `keep` keeps less than `before`. If a count replaces an age or the reverse, it assumes a backup each `everyMs`. */
+export function isLower (keep: Retention, before: Retention, everyMs: number): boolean {
+  const [{ count = 1, age = 0 }, { count: oldCount = 1, age: oldAge = 0 }] = [keep, before]
+  const losesCount = count < oldCount && (oldAge > 0 || age < (oldCount - 1) * everyMs)
+  const losesAge = Math.ceil(age) < oldAge && (oldCount > 1 || (count - 1) * everyMs < oldAge)
+  return losesCount || losesAge
+}
+
+const UNITS = [['d', 86_400_000], ['h', 3_600_000], ['m', 60_000], ['s', 1_000]] as const
+
+/** Returns a rule as a user would write it: `24`, `30d`, or `24 and 30d`. */
+export function describeKeep ({ count = 1, age }: Retention): string {
+  if (age === undefined) return String(count)
+  const [unit, ms] = UNITS.find(([, size]) => age % size === 0) ?? ['ms', 1]
+  return `${count === 1 ? '' : `${count} and `}${age / ms}${unit}`
+}

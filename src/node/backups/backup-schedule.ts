@@ -42,7 +42,10 @@ export interface BackupMaker {
   readonly prune: (signal: AbortSignal) => Promise<void>
   /** `isThorough`: the file is also read and checked. */
   readonly exists: (file: Pick<BackupRecord, 'path' | 'bytes'>, signal: AbortSignal, isThorough?: boolean) => Promise<boolean>
-  /** Answers the claims against the group in its target. Resolves with the reason if a restore would not take its backups. */
+  /**
+   * Stores this member's rule of retention, and answers the claims against the group in its target. Resolves with the reason if a restore
+   * would not take its backups.
+   */
   readonly checkStanding?: (signal: AbortSignal) => Promise<string | undefined>
   readonly load: () => Promise<DatedRecord | undefined>
   readonly save: (record: DatedRecord) => Promise<void>

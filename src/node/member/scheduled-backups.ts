@@ -7,6 +7,7 @@ import { KvMachine } from '../../machine/index.js'
 import { peerIdOf } from '../../wire/index.js'
 import { hashOf } from '../backups/backup-record.js'
 import { BackupSchedule } from '../backups/backup-schedule.js'
+import { GroupRetention } from '../backups/group-retention.js'
 import { allMembers } from '../../protocol/group-view.js'
 import { requireField } from '../../protocol/requests.js'
 import { quotaStatus } from '../../protocol/quota-results.js'
@@ -61,10 +62,11 @@ function versionOf ({ group, machine }: BackedUpGroup): StateVersion {
 }
 
 function makerOf (parts: MemberParts, open: BackedUpGroup, options: ResolvedBackupOptions, targets: BackupTargets): BackupMaker {
-  const { node, member: { namespace }, operations, options: { keys, requestMs } } = parts
-  const { to, everyMs, keep, pool } = options
+  const { node, member: { namespace }, operations, log, options: { keys, requestMs } } = parts
+  const { to, everyMs, pool } = options
   const clusterId = hex(open.group.clusterId)
   const { store, queue } = targets.get(to)
+  const retention = new GroupRetention({ store, namespace, clusterId, options, log })
   const use = async <T>(task: (signal: AbortSignal, onProgress: () => void) => Promise<T>, caller: AbortSignal): Promise<T> => {
     return await queue.run(async ({ signal, onProgress }) => {
       onProgress()
@@ -81,6 +83,7 @@ function makerOf (parts: MemberParts, open: BackedUpGroup, options: ResolvedBack
       const reader = { ...snapshot, poolSettings, close: (): void => {} }
       const stream = backupStream({ namespace, keys, takeSnapshot: async () => reader, requestedAt: at })
       const stored = await store.add(stream, { keys, signal, onProgress, onActivity: onProgress })
+      retention.onBackup()
       return { at, settings, index: stored.index, revision: stored.revision, bytes: stored.bytes, path: store.locate(stored) }
     } finally {
       snapshot.close?.()
@@ -90,6 +93,15 @@ function makerOf (parts: MemberParts, open: BackedUpGroup, options: ResolvedBack
   const barrier: BackupMaker['barrier'] = async signal => await operations.barrier({ timeoutMs: requestMs, signal })
   const checkStanding = async (caller: AbortSignal): Promise<string | undefined> => {
     let groups = await use(async (signal, onActivity) => await store.groups(namespace, { signal, onActivity }), caller)
+    if (retention.needsStoring(groups)) {
+      await use(async (signal, onActivity) => {
+        await retention.storeRule(groups, { signal, onActivity })
+      }, caller).catch((error: unknown) => {
+        caller.throwIfAborted()
+        // The next look tries again. This one must still find a rival.
+        targets.warn(to, namespace, `its rule of retention was not stored: ${messageOf(error)}`)
+      })
+    }
     if (signsOfLife(groups, clusterId).length > 0) {
       await barrier(caller)
       if (open.group.closed || !isWanted()) return undefined
@@ -111,11 +123,7 @@ function makerOf (parts: MemberParts, open: BackedUpGroup, options: ResolvedBack
     basis: () => hashOf(to, keys?.current.id),
     onBasis: keys && (listener => keys.onChange(listener)),
     make: async signal => await queue.run(make, signal),
-    prune: async caller => {
-      await use(async (signal, onActivity) => {
-        await store.prune(namespace, clusterId, keep, { keys, signal, onActivity, sparesManual: true })
-      }, caller)
-    },
+    prune: async caller => { await use(async (signal, onActivity) => { await retention.prune({ keys, signal, onActivity }) }, caller) },
     exists: async (file, caller, isThorough) => await use(async (signal, onActivity) => {
       const how = { signal, onActivity }
       return await (isThorough === true ? store.hasIntact(namespace, file, { ...how, keys }) : store.has(namespace, file, how))

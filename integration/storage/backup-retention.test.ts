@@ -1,0 +1,115 @@
+// test/node/backups/group-retention.test.ts has the details of the rules.
+import { join } from 'node:path'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { openBackupStore } from '../../src/backup/store/index.js'
+import { restoreGroup } from '../../src/index.js'
+import { addOldBackups, rulesOf } from '../../test/backup/store/old-backups.js'
+import { Bucket, env, refuse } from '../long/backups/bucket.js'
+import { LocalNodes } from '../support/local-nodes.js'
+import type { BackupStore } from '../../src/backup/store/index.js'
+import type { Cluster } from '../../src/index.js'
+
+const NS = '/raft/orders'
+const POLL = { timeout: 60_000 }
+const FOUND = { preset: 'local', bootstrap: { mode: 'force' } } as const
+const MONTH = ['keep-1-c1-a2592000000.rule']
+
+const idOf = (cluster: Cluster): string => cluster.clusterId as string
+
+/** Returns how many of the added backups a whole pruning leaves. A member ends one before it begins the next backup. */
+async function oldAfterPruning (cluster: Cluster, store: BackupStore): Promise<number> {
+  const { namespace } = cluster
+  for (const value of ['1', '2']) {
+    const { revision } = await cluster.set('key', value)
+    await expect.poll(async () => (await store.newest(namespace))?.revision, POLL).toBe(revision)
+  }
+  return (await store.list({ namespace })).filter(({ index }) => index === 0).length
+}
+
+async function openBucket (): Promise<Bucket> {
+  const bucket = new Bucket()
+  await bucket.open()
+  for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value)
+  onTestFinished(() => { vi.unstubAllEnvs() })
+  return bucket
+}
+
+describe('the retention of scheduled backups', () => {
+  it.each(['directory', 'bucket'])('in a %s follows the rule of a member that has never made a backup', async kind => {
+    const bucket = kind === 'bucket' ? await openBucket() : undefined
+    if (bucket !== undefined) bucket.guard = ({ exists, isDeletion }, response) => exists && !isDeletion && refuse(response, 403, 'AccessDenied')
+    await using nodes = await LocalNodes.start(['a', 'b'])
+    const to = bucket?.url ?? join(nodes.directory, 'backups')
+    const store = openBackupStore(to)
+    const cluster = await nodes.all[0].join(NS, { ...FOUND, backups: { to, every: '1s' } })
+    await expect.poll(() => cluster.stats().backups?.state, POLL).toBe('current')
+    const other = await nodes.all[1].join(NS, { preset: 'local', bootstrap: { mode: 'join' }, backups: { to, every: '2s', keep: '30d' } })
+    await expect.poll(async () => await rulesOf(store, NS, idOf(cluster)), POLL).toEqual(MONTH)
+    await other.leave()
+    expect(await store.list()).toHaveLength(1)
+
+    await addOldBackups(store, NS, idOf(cluster), 23)
+    expect(await oldAfterPruning(cluster, store)).toBe(23)
+  })
+
+  it('follows the stored rule in a pool whose node has lost its option keep', async () => {
+    await using nodes = await LocalNodes.start(['a'])
+    const to = join(nodes.directory, 'backups')
+    const store = openBackupStore(to)
+    const options = { replicas: 1, directory: FOUND, namespaces: { preset: 'local' } } as const
+    const before = await (await nodes.all[0].pool('/raft/tenants', { ...options, backups: { to, every: '1s', keep: '30d' } })).open('anna')
+    const [{ namespace }, clusterId] = [before, idOf(before)]
+    await expect.poll(async () => await rulesOf(store, namespace, clusterId), POLL).toEqual(MONTH)
+    await nodes.all.pop()?.stop()
+    await addOldBackups(store, namespace, clusterId, 40)
+
+    const pool = await (await nodes.add('a')).pool('/raft/tenants', { ...options, backups: { to, every: '1s' } })
+    expect(await oldAfterPruning(await pool.open('anna'), store)).toBe(40)
+    expect(await rulesOf(store, namespace, clusterId)).toEqual(MONTH)
+  })
+
+  it('deletes nothing in a target of an earlier release, and by the default if that has left no more', async () => {
+    using warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    await using nodes = await LocalNodes.start(['a'])
+    const to = join(nodes.directory, 'backups')
+    const store = openBackupStore(to)
+    const counts = await Promise.all([40, 23].map(async count => {
+      const cluster = await nodes.all[0].join(`/raft/of-${count}`, { ...FOUND, backups: { to, every: '1s' } })
+      await expect.poll(() => cluster.stats().backups?.state, POLL).toBe('current')
+      await addOldBackups(store, cluster.namespace, idOf(cluster), count)
+      return await oldAfterPruning(cluster, store)
+    }))
+    expect(counts[0]).toBe(40)
+    await expect.poll(async () => await store.list({ namespace: '/raft/of-23' }), POLL).toHaveLength(24)
+    expect(warning.mock.calls.filter(([, options]) => (options as { code?: string }).code === 'RAFTMESH_RETENTION'))
+      .toEqual([[expect.stringMatching(/of-40 .* deletes none/), expect.anything()]])
+  })
+
+  it('begins anew in a restored group, which leaves the backups and the rule of the old one', async () => {
+    await using nodes = await LocalNodes.start(['a'])
+    const to = join(nodes.directory, 'backups')
+    const store = openBackupStore(to)
+    const cluster = await nodes.all[0].join(NS, { ...FOUND, backups: { to, every: '1s', keep: '30d' } })
+    await expect.poll(() => cluster.stats().backups?.state, POLL).toBe('current')
+    const [newest] = await store.list()
+    await nodes.all.pop()?.stop()
+    await addOldBackups(store, NS, newest.clusterId, 5)
+
+    await restoreGroup(store.read(newest), { dataDir: join(nodes.directory, 'b'), namespace: NS })
+    const restored = await (await nodes.add('b')).join(NS, { preset: 'local', backups: { to, every: '1s', keep: 1 } })
+    expect(await oldAfterPruning(restored, store)).toBe(5)
+    expect([await rulesOf(store, NS, newest.clusterId), await rulesOf(store, NS, idOf(restored))]).toEqual([MONTH, ['keep-1-c1.rule']])
+  })
+
+  it('makes backups while the rule cannot be stored, says so, and stores it later', async () => {
+    using warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    const bucket = await openBucket()
+    bucket.guard = ({ key }, response) => key.endsWith('.rule') && refuse(response, 403, 'AccessDenied')
+    await using nodes = await LocalNodes.start(['a'])
+    const cluster = await nodes.all[0].join(NS, { ...FOUND, backups: { to: bucket.url, every: '1s', keep: '30d' } })
+    await expect.poll(() => cluster.stats().backups?.last, POLL).toBeDefined()
+    await expect.poll(() => warning.mock.calls.join(), POLL).toContain('its rule of retention was not stored')
+    bucket.guard = () => false
+    await expect.poll(async () => await rulesOf(openBackupStore(bucket.url), NS, idOf(cluster)), POLL).toEqual(MONTH)
+  })
+})
