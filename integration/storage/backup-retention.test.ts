@@ -7,17 +7,17 @@ import { addOldBackups, rulesOf } from '../../test/backup/store/old-backups.js'
 import { Bucket, env, refuse } from '../long/backups/bucket.js'
 import { LocalNodes } from '../support/local-nodes.js'
 import type { BackupStore } from '../../src/backup/store/index.js'
-import type { Cluster } from '../../src/index.js'
+import type { Client, Cluster } from '../../src/index.js'
 
 const NS = '/raft/orders'
 const POLL = { timeout: 60_000 }
 const FOUND = { preset: 'local', bootstrap: { mode: 'force' } } as const
 const MONTH = ['keep-1-c1-a2592000000.rule']
 
-const idOf = (cluster: Cluster): string => cluster.clusterId as string
+const idOf = (cluster: Cluster | Client): string => cluster.clusterId as string
 
 /** Returns how many of the added backups a whole pruning leaves. A member ends one before it begins the next backup. */
-async function oldAfterPruning (cluster: Cluster, store: BackupStore): Promise<number> {
+async function oldAfterPruning (cluster: Cluster | Client, store: BackupStore): Promise<number> {
   const { namespace } = cluster
   for (const value of ['1', '2']) {
     const { revision } = await cluster.set('key', value)
@@ -99,6 +99,23 @@ describe('the retention of scheduled backups', () => {
     const restored = await (await nodes.add('b')).join(NS, { preset: 'local', backups: { to, every: '1s', keep: 1 } })
     expect(await oldAfterPruning(restored, store)).toBe(5)
     expect([await rulesOf(store, NS, newest.clusterId), await rulesOf(store, NS, idOf(restored))]).toEqual([MONTH, ['keep-1-c1.rule']])
+  })
+
+  it('is stored for the group into which a member has merged', async () => {
+    await using nodes = await LocalNodes.start([])
+    const to = join(nodes.directory, 'backups')
+    const store = openBackupStore(to)
+    const groups = await Promise.all([30, 40].map(async keep => {
+      const node = await nodes.add(`keeps-${keep}`, { bootstrap: [] })
+      const cluster = await node.join(NS, { ...FOUND, onSplit: 'keep-both', backups: { to, every: '1s', keep } })
+      await expect.poll(async () => await rulesOf(store, NS, idOf(cluster)), POLL).toEqual([`keep-1-c${keep}.rule`])
+      return { cluster, keep, id: idOf(cluster) }
+    }))
+    await using link = nodes.all[0].client(NS, { peers: nodes.all[1].addresses() })
+    await link.get('key')
+    await expect.poll(() => groups.map(({ cluster }) => cluster.members().length), POLL).toEqual([2, 2])
+    const [stays, gives] = groups[0].id === groups[0].cluster.clusterId ? groups : groups.toReversed()
+    await expect.poll(async () => await rulesOf(store, NS, stays.id), POLL).toEqual([`keep-1-c${stays.keep}.rule`, `keep-2-c${gives.keep}.rule`])
   })
 
   it('makes backups while the rule cannot be stored, says so, and stores it later', async () => {
