@@ -1,5 +1,5 @@
 /** The first steps of a new user, as the README and the guides show them. */
-import { writeFile } from 'node:fs/promises'
+import { mkdtemp, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, expect, it, vi } from 'vitest'
 import { EncryptionKeyError, generateEncryptionKey, KeyRing } from '../../src/index.js'
@@ -30,26 +30,34 @@ it('the tsconfig.json of the guide compiles a fenced transaction on a typed view
 it.each(KINDS)('the tsconfig.json of the guide compiles every block of the first five pages, with typed views and %s', async kind => {
   const names = ['guide/quick-start.md', 'tutorial.md', 'guide/deploying.md', 'guide/monitoring.md', 'guide/backups.md']
   const pages = await Promise.all(names.map(async name => withKind(await readPage(name), kind)))
-  const [quickStart, tutorial, [app, ...more], [metrics, ...others], [joining, ...restores]] = pages.map(blocksOf)
+  const [quickStart, tutorial, [app, twoJoins, ...more], [metrics, ...others], [joining, ...restores]] = pages.map(blocksOf)
   // Each block stands where its page puts it, so none needs a declaration that the reader lacks.
+  const withJoin = (code: string): string => app.replace(/^const cluster = [^]*?^\}\)\n/m, code)
   const programs = [
-    quickStart.join(''), app, app.replace(/^const cluster = [^]*?^\}\)\n/m, joining).replace(/^try \{/m, `${metrics}$&`), ...more, ...others, ...restores
+    quickStart.join(''), app, withJoin(twoJoins), withJoin(joining).replace(/^try \{/m, `${metrics}$&`), ...more, ...others, ...restores
   ]
   expect([...programs, ...tutorial].flatMap(code => code.match(/\.json\(\)|(?:[:<]| as) ?any\b|@ts-/g) ?? [])).toEqual([])
   expect(await compile(directory, [...filesOf(pages[1]), ...programs.map((code, i): [string, string] => [`app-${i}.mts`, code])])).toBe('')
 })
 
-it.each([['1', /filled the stock/], ['', /bootstrap\.expect/]])('the program of the page on deploying with REPLICAS=%j prints %s', async (REPLICAS, text) => {
+it.each([
+  ['/raft/shop', '1', /filled the stock/],
+  ['/raft/mail,/raft/shop', '1', /filled the stock/],
+  ['/raft/shop', '', /Error: .*bootstrap\.expect/],
+  ['', '1', /it waits for other nodes to found a group/],
+  ['/raft/shopping', '1', /it waits for other nodes to found a group/]
+])('the program of the page on deploying with FOUND=%j and REPLICAS=%j prints %s', async (FOUND, REPLICAS, text) => {
   await writeTutorialFiles(directory, await readPage('tutorial.md'))
   await writeFile(join(directory, 'app.mjs'), firstProgram(await readPage('guide/deploying.md')).replaceAll(/listen\(Number\(\w+\)\)/g, "listen(0, '127.0.0.1')"))
-  for (const [name, value] of Object.entries({ REPLICAS, DATA_DIR: `laptop-data${REPLICAS}`, LISTEN: '127.0.0.1:0', KEY: generateEncryptionKey() })) vi.stubEnv(name, value)
-  expect((await start(directory, 'node app.mjs').until(new RegExp(`.*(filled the stock|Error: .*).*`)))[0]).toMatch(text)
+  const env = { FOUND, REPLICAS, DATA_DIR: await mkdtemp(join(directory, 'laptop-data-')), LISTEN: '127.0.0.1:0', KEY: generateEncryptionKey() }
+  for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value)
+  expect((await start(directory, 'node app.mjs').until(/.*(filled the stock|to found a group|Error: ).*/))[0]).toMatch(text)
 })
 
 it('the program of the page on deploying opens no directory of the project unless it is told to', async () => {
   const page = await readPage('guide/deploying.md')
   expect(firstProgram(page)).toMatch(/DATA_DIR = '\//)
-  expect(page).toMatch(/^REPLICAS=1 DATA_DIR=\.\//m)
+  expect(page).toMatch(/^FOUND=\/raft\/shop REPLICAS=1 DATA_DIR=\.\//m)
 })
 
 it.each(['secret', 'pass word', ['a'], {}])('the key %j is refused with the remedy', key => {

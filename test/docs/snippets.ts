@@ -16,7 +16,7 @@ declare global {
   const command: Uint8Array
   const bill: string
   const value: string
-  const KEY: string
+  const KEY: string, FOUND: string, REPLICAS: string
   // Functions of the reader's own program.
   const apply: Own, handle: Own, makeReport: Own, ship: Own, show: Own, startBackup: Own, stopWorking: Own
   type Own = (...given: unknown[]) => void

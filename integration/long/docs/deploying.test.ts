@@ -28,16 +28,16 @@ it('replaces the processes of the page on deploying by probes and SIGTERM alone,
   await using nodes = await LocalNodes.start([])
   const { directory } = nodes
   await writeShop(directory, (await readPage('tutorial.md')).replace(/^async function ship [^]*?^\}$/m, SHIP))
-  const code = firstProgram(await readPage('guide/deploying.md'))
+  const page = await readPage('guide/deploying.md')
+  const code = firstProgram(page)
     .replace('listen(Number(PORT))', "listen(0, '127.0.0.1', () => console.log('probes', probes.address().port))")
     .replace('listen(Number(SHOP_PORT))', "listen(0, '127.0.0.1', () => console.log('customers', server.address().port))")
   await writeFile(join(directory, 'app.mjs'), code)
   const first = await findFreePorts()
   const peers = [1, 2, 3].map(i => `127.0.0.1:${first + i}`)
   const encryptionKey = randomBytes(32).toString('base64')
-  let disks = 0
-  const run = async (listen: string): Promise<ReturnType<typeof start> & { probe: (path: string) => Promise<number> }> => {
-    const env = { DATA_DIR: `data-${disks++}`, LISTEN: listen, PEERS: peers.join(','), KEY: encryptionKey }
+  const run = async (listen: string, disk: number, FOUND = ''): Promise<ReturnType<typeof start> & { probe: (path: string) => Promise<number> }> => {
+    const env = { DATA_DIR: `data-${disk}`, LISTEN: listen, PEERS: peers.join(','), KEY: encryptionKey, FOUND }
     for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value)
     const program = start(directory, 'node app.mjs')
     const [, port] = await program.until(/probes (\d+)/)
@@ -50,12 +50,19 @@ it('replaces the processes of the page on deploying by probes and SIGTERM alone,
     expect(await app.exit).toEqual([0, null])
   }
 
-  const alone = await run(peers[0])
+  const alone = await run(peers[0], 0, '/raft/shop')
   await alone.until(/RAFTMESH_WAITING/)
   expect([await alone.probe('/ready'), await alone.probe('/health')]).toEqual([503, 200])
   await terminate(alone)
 
-  const apps = [await run(peers[0]), await run(peers[1]), await run(peers[2])]
+  // The first deploy lacks FOUND. The page quotes the warning, and says to restart with it.
+  const forgetful = [await run(peers[0], 1), await run(peers[1], 2), await run(peers[2], 3)]
+  const warnings = await Promise.all(forgetful.map(async ({ until }) => (await until(/.*RAFTMESH_WAITING.*/))[0]))
+  expect(warnings.join('\n')).toContain(/the warning says\s`(.+?)`/.exec(page)![1])
+  expect(await Promise.all(forgetful.map(async ({ probe }) => await probe('/ready')))).toEqual([503, 503, 503])
+  await Promise.all(forgetful.map(terminate))
+
+  const apps = [await run(peers[0], 1, '/raft/shop'), await run(peers[1], 2, '/raft/shop'), await run(peers[2], 3, '/raft/shop')]
   await Promise.all(apps.map(untilReady))
   const client = (await nodes.add('client', { dataDir: undefined, bootstrap: peers })).client('/raft/shop', { encryptionKey })
   const queue = client.json().queue('orders')
@@ -70,7 +77,7 @@ it('replaces the processes of the page on deploying by probes and SIGTERM alone,
   await vi.waitFor(async () => { expect(await apps[0].probe('/ready')).toBe(503) }, WAIT)
   await stopping
   await apps[0].until(new RegExp(`shipped ${taken[0]}`))
-  const fresh = await run(peers[0])
+  const fresh = await run(peers[0], 4)
   await untilReady(fresh)
   const [, last] = await fresh.until(/shipping (\d+)/)
   expect(new Set([...taken, last]).size).toBe(4)
@@ -79,7 +86,7 @@ it('replaces the processes of the page on deploying by probes and SIGTERM alone,
   await vi.waitFor(async () => { expect(await queue.length()).toMatchObject({ ready: 0, taken: 2 }) }, WAIT)
   await terminate(apps[2])
 
-  await rm(join(directory, `data-${disks - 1}`), { recursive: true })
+  await rm(join(directory, 'data-4'), { recursive: true })
   await fresh.until(/RAFTMESH_DATA_DIRECTORY/)
   const [, rescue] = await fresh.until(/Commands reach this node with --data (\S+)/)
   expect((await runCli(['status', '/raft/shop', '--data', rescue])).err).toMatch(/key/)
