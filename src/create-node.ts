@@ -44,6 +44,7 @@ import type { EntryPoint } from './formation/index.js'
 import type { Compacted, CompactOptions } from './api/disk.js'
 import type { Libp2pPatches } from './libp2p/patches.js'
 import type { Pool } from './pool/pool.js'
+import type { PoolPorts } from './pool/ports.js'
 import type { NodeStore } from './storage/index.js'
 import type { KadDHTComponents } from '@libp2p/kad-dht'
 import type { ComponentLogger, Libp2p, PeerId, PeerInfo, PrivateKey, ServiceMap } from '@libp2p/interface'
@@ -260,7 +261,6 @@ export class InProcessNode extends NodeBase implements RaftNode {
 
   get raft (): RaftService { return this.libp2p.services.raft }
   get relays (): RelayService { return this.libp2p.services.raftRelays }
-  get #pools (): Map<string, Pool | undefined> { return this.raft.pools.byName }
   get peerId (): PeerId { return this.libp2p.peerId }
   addresses (): Multiaddr[] { return this.libp2p.getMultiaddrs() }
   bootstrap (): BootstrapStatus[] { return this.#dialer.status() }
@@ -270,27 +270,20 @@ export class InProcessNode extends NodeBase implements RaftNode {
   client (namespace: string, options?: ClientOptions): Client { return this.raft.client(namespace, options) }
   async compact (options?: CompactOptions): Promise<Compacted> { return await this.raft.compact(options) }
 
-  async pool (name: string, options?: PoolOptions): Promise<PoolApi> {
-    if (this.#pools.has(name) && this.#pools.get(name)?.isClosed !== true) {
-      throw new InvalidArgumentError(`The pool ${name} is open on this node already: use the first one, or close it`)
-    }
+  async pool (name: string, options?: PoolOptions): Promise<PoolApi> { return await this.openPool(name, options, ports => ports) }
+
+  /** Does the work of `pool`. The child of `spawnNode` takes part in the pool through `adapt`. */
+  async openPool (name: string, options: PoolOptions | undefined, adapt: (ports: PoolPorts) => PoolPorts): Promise<Pool> {
     // A pool joins its first namespace with this option much later.
     const { backups } = options ?? {}
     if (backups !== undefined && this.store !== undefined) checkBackupTarget(resolveBackupOptions(backups), this.store.dataDir)
-    const closed = this.#pools.get(name)
-    this.raft.pools.begin(name, options?.optional === true)
-    try {
-      await closed?.close()
+    const pool = await this.raft.pools.open(name, options?.optional === true, async () => {
       const log = this.#logger.forComponent('raft:pool')
       const ports = poolPorts({ libp2p: this.libp2p, store: this.store?.store, nodeName: this.#logger.name, log }, name)
-      const pool = await createPool(ports, name, options)
-      this.#pools.set(name, pool)
-      if (this.isStopping) await pool.stop()
-      return pool
-    } catch (error) {
-      this.#pools.delete(name)
-      throw error
-    }
+      return await createPool(adapt(ports), name, options)
+    })
+    if (this.isStopping) await pool.stop()
+    return pool
   }
 
   pools (): PoolApi[] { return this.raft.pools.all() }
@@ -339,7 +332,7 @@ export class InProcessNode extends NodeBase implements RaftNode {
 
   async #stopParts (leave: boolean): Promise<void> {
     // First, or a pool would join the groups again that this node leaves.
-    await Promise.all([...this.#pools.values()].map(async pool => { await pool?.stop() }))
+    await Promise.all([...this.raft.pools.byName.values()].map(async pool => { await pool?.stop() }))
     const failure = leave ? await this.raft.leaveAll().then(() => undefined, (error: Error) => error) : undefined
     this.#dialer.stop()
     this.libp2p.removeEventListener('peer:discovery', this.onDiscovery)

@@ -1,4 +1,4 @@
-import { ClosedError, NamespaceDeletedError, NotFoundError } from '../errors.js'
+import { NamespaceDeletedError, NotFoundError } from '../errors.js'
 import { traceCalls } from '../base/caller-stack.js'
 import { checkBoolean, checkOptions } from '../base/arguments.js'
 import { FreshRuns } from '../base/async/fresh-runs.js'
@@ -17,8 +17,9 @@ import { checkSettings, refuseMachine, resolvePoolOptions } from './options.js'
 import { describeShortfalls, PoolReadiness } from './readiness.js'
 import { DirectoryMember } from './directory-member.js'
 import { waitUntil } from './wait.js'
-import { Workers } from './workers/workers.js'
+import { poolClosedError, Workers } from './workers/workers.js'
 import { printAs } from '../base/print-as.js'
+import type { Location } from './handles.js'
 import type { ResolvedPoolOptions } from './options.js'
 import type { PoolPorts } from './ports.js'
 import type { CheckOptions, Shortfall } from './readiness.js'
@@ -87,6 +88,7 @@ export class Pool implements PoolApi {
   readonly #admin: PoolAdmin
   readonly #handles: Handles
   readonly #workers: Workers
+  readonly #endWorkers: PoolPorts['endWorkers']
   readonly #restorer: PoolRestorer
   readonly #host: Host | undefined
   readonly #clock: Clock
@@ -118,6 +120,7 @@ export class Pool implements PoolApi {
     this.departures = new Departures({ ports, client, directory, admin, member })
     this.#handles = new Handles({ ports, directory, admin, options })
     this.#workers = new Workers({ ports, directory, handles: this.#handles })
+    this.#endWorkers = ports.endWorkers
     this.#host = member === undefined || memory === undefined ? undefined : new Host({ ports, memory, client, directory, member, options })
   }
 
@@ -168,6 +171,9 @@ export class Pool implements PoolApi {
   }
 
   get directoryClient (): Client { return this.#client }
+
+  /** Returns a new handle on a group, for a worker in another process. */
+  clientAt (name: string, location: Location): Client { return this.#handles.clientAt(name, location) }
 
   async find (name: string, options?: AbortOptions): Promise<PoolPlacement | undefined> { return await this.#open.find(name, options) }
   async list (options?: PoolListOptions): Promise<PoolPlacement[]> { return await this.#open.list(options) }
@@ -225,7 +231,7 @@ export class Pool implements PoolApi {
   /** Ends all work of the pool, and leaves its groups open. A node that stops closes them together with its others. */
   async stop (): Promise<void> {
     // The workers first, because their functions may use the handles and copies while they end.
-    this.#stopping ??= this.#workers.close().then(async () => {
+    this.#stopping ??= (this.#endWorkers?.(this.identity.failure ?? poolClosedError(this.name)) ?? this.#workers.close()).then(async () => {
       await Promise.all([this.#host?.stop(), this.member?.stop(), this.#handles.close()])
       await this.departures.stop()
       await this.identity.stop()
@@ -256,6 +262,6 @@ export class Pool implements PoolApi {
 
   #checkOpen (): void {
     if (this.identity.failure !== undefined) throw this.identity.failure
-    if (this.isClosed) throw new ClosedError(`The pool ${this.name} is closed on this node: call node.pool() again`)
+    if (this.isClosed) throw poolClosedError(this.name)
   }
 }

@@ -54,6 +54,8 @@ export interface PoolPorts {
   readonly isShortOfSpace: (peer: string) => boolean
   /** Aborts when the node's `drain` has ended its consumers and cron workers. */
   readonly shutdown?: AbortSignal | undefined
+  /** Ends the workers when the pool stops, if they run in another process. `reason` is the error of all later calls. */
+  readonly endWorkers?: ((reason: Error) => Promise<void>) | undefined
   /** Leaves the marker of a deleted group among the backups. Resolves once a restart would not lose it. Absent in simulations. */
   readonly markDeleted?: (target: { readonly to: string }, namespace: string, clusterId: string) => Promise<void>
   /** Returns the multiaddrs of this node. */

@@ -7,7 +7,7 @@
 import '../base/polyfill.js'
 
 export { spawnNode } from './spawn-node.js'
-export type { SpawnedJoinOptions, SpawnedNode, SpawnedRaft, SpawnNodeOptions } from './types.js'
+export type { SpawnedJoinOptions, SpawnedNode, SpawnedPoolOptions, SpawnedRaft, SpawnNodeOptions } from './types.js'
 export type * from '../handle-types.js'
 export { presets } from '../api/presets.js'
 export { generateEncryptionKey, KeyRing } from '../crypto/key-ring.js'

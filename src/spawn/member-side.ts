@@ -11,9 +11,10 @@ import { Reporter } from './reporter.js'
 import { Plain } from './values.js'
 import type { Message } from './calls.js'
 import type { Pipe } from './pipe.js'
-import type { ApplicationSide, ClientReport, ClusterReport, HandleReport, NodeReport } from './protocol.js'
+import type { ApplicationSide, ClientReport, ClusterFacts, ClusterReport, HandleReport, NodeReport, PoolReport } from './protocol.js'
 import type {
-  ClientOptions, ClusterEvents, CreateNodeOptions, HttpServer, HttpServerOptions, JoinOptions, Raft, RaftNodeEvents
+  ClientOptions, ClusterEvents, CreateNodeOptions, HttpServer, HttpServerOptions, JoinOptions, PoolClientOptions, PoolOpenOptions,
+  PoolOptions, PoolRestoreOptions, Pool as PoolApi, Raft, RaftNodeEvents, StopOptions
 } from '../api/api.js'
 import type { Logger } from '../api/logger.js'
 import type { AbortOptions } from '../base/async/signals.js'
@@ -35,6 +36,7 @@ const CLUSTER_EVENTS = Object.keys({
 } satisfies Record<keyof ClusterEvents, true>)
 
 type Handle = Cluster | Client
+type Pool = Awaited<ReturnType<InProcessNode['openPool']>>
 type Events = Pick<EventTarget, 'addEventListener'>
 
 /** Serves the calls of the application in the child. It has a node of `createNode`, and knows each handle by a number. */
@@ -42,12 +44,16 @@ export class MemberSide {
   readonly #reporter: Reporter
   readonly #calls: Calls<ApplicationSide>
   readonly #handles = new Map<number, Handle>()
+  /** Ends the listeners on each client, so that a client that is released can be collected. */
+  readonly #releases = new Map<number, () => void>()
+  readonly #pools = new Map<number, Pool>()
   readonly #servers = new Map<string, HttpServer>()
   /** The group in which each handle has served a call after it caught up. Until then, each result is preceded by a report. */
   readonly #usedGroups = new WeakMap<Handle, string>()
   #node!: InProcessNode
   #report: NodeReport | undefined
   #isStopping = false
+  #lastOwnId = 0
 
   constructor (pipe: Pipe<Message>) {
     this.#calls = new Calls(pipe, this)
@@ -78,29 +84,87 @@ export class MemberSide {
     if (cwd !== undefined && existsSync(cwd)) process.chdir(cwd)
   }
 
-  async join (id: number, namespace: string, options: JoinOptions | undefined): Promise<Pick<Cluster, 'isEncrypted' | 'limits'> & {
-    requestMs: number
-  }> {
+  async join (id: number, namespace: string, options: JoinOptions | undefined): Promise<ClusterFacts> {
     const cluster = await this.#node.join(namespace, options) as Cluster
-    this.#passEvents(id, cluster, CLUSTER_EVENTS)
-    // The event `deleted` follows the last change of the state.
-    cluster.addEventListener('state', ({ detail }) => { if (detail.state === 'closed') queueMicrotask(() => { this.#forget(id) }) })
-    this.#add(id, cluster, () => clusterReport(cluster))
+    this.#addCluster(id, cluster)
     this.#reporter.now(0)
-    return { isEncrypted: cluster.isEncrypted, limits: cluster.limits, requestMs: cluster[PIPE_END].requestMs }
+    return factsOf(cluster)
   }
 
   /** With `principal`, it is a client of `clientFor`. */
   client (id: number, namespace: string, options: ClientOptions | undefined, principal?: PeerId | string): void {
     const { raft } = this.#node
     const client = (principal === undefined ? raft.client(namespace, options) : raft.clientFor(principal, namespace)) as Client
-    this.#add(id, client, (): ClientReport => ({ ...handleReport(client), deleted: client.deleted, peers: client.peers() }))
-    whenAborted(client[PIPE_END].signal, () => { this.#forget(id) })
+    this.#addClient(id, client)
   }
 
-  /** Calls any method of a handle. The id 0 stands for the raft service. `seen` is the cluster id that the application knows. */
+  /** Forgets a client without closing it, because the application no longer refers to it. Any other id is ignored. */
+  release (id: number): void {
+    const end = this.#releases.get(id)
+    if (end === undefined) return
+    end()
+    this.#forget(id)
+  }
+
+  /** `directory` becomes the id of the pool's client of its directory. Returns which parts of the pool have a key. */
+  async pool (id: number, directory: number, name: string, options: PoolOptions | undefined): Promise<Record<'pool' | 'names', boolean>> {
+    const { raft } = this.#node
+    const pool = await this.#node.openPool(name, options, ports => ({
+      ...ports,
+      raft: {
+        join: async (...args) => this.#addHosted(await raft.join(...args) as Cluster),
+        client: (...args) => raft.client(...args),
+        joined: namespace => raft.joined(namespace),
+        get failure () { return raft.failure }
+      },
+      endWorkers: async reason => {
+        this.#calls.tell('closing', id, reason)
+        await this.#calls.call('endWorkers', [id])
+      }
+    }))
+    this.#pools.set(id, pool)
+    this.#reporter.add(id, (): PoolReport => ({ lacksDirectory: pool.lacksDirectory }))
+    this.#addClient(directory, pool.directoryClient as Client)
+    this.#reporter.now(0)
+    // All names have the same options.
+    return { pool: pool.isEncrypted(), names: pool.isEncrypted('any') }
+  }
+
+  /** Gives the handle of `open` the number `id`. Returns false instead if it is the handle `held`, which the application has already. */
+  async poolOpen (pool: number, id: number, name: string, options?: PoolOpenOptions, held?: number): Promise<boolean> {
+    const client = await this.#pool(pool).open(name, options) as Client
+    this.#reporter.now(pool)
+    if (held !== undefined && this.#handles.get(held) === client) return false
+    this.#addClient(id, client)
+    return true
+  }
+
+  async poolClient (pool: number, id: number, name: string, options: PoolClientOptions | undefined): Promise<void> {
+    this.#addClient(id, await this.#pool(pool).client(name, options) as Client)
+  }
+
+  poolClientAt (pool: number, id: number, ...where: Parameters<Pool['clientAt']>): void {
+    this.#addClient(id, this.#pool(pool).clientAt(...where) as Client)
+  }
+
+  /** Restores from a stream of the application. `read` resolves with its next piece, and with undefined at its end. */
+  async restoreStream (
+    pool: number, name: string, options: Omit<PoolRestoreOptions, 'from'>, read: () => Promise<Uint8Array | undefined>
+  ): ReturnType<PoolApi['restore']> {
+    const pieces = async function * (): AsyncGenerator<Uint8Array> {
+      for (let piece = await read(); piece !== undefined; piece = await read()) yield piece
+    }
+    return await this.#pool(pool).restore(name, Object.assign(options, { from: pieces() }))
+  }
+
+  async closePool (id: number): Promise<void> {
+    await this.#pool(id).close()
+    this.#forget(id)
+  }
+
+  /** Calls any method of a handle or a pool. The id 0 stands for the raft service. `seen` is the cluster id that the application knows. */
   async forward (id: number, method: string, args: unknown[], seen?: string): Promise<unknown> {
-    const target: Handle | Raft = id === 0 ? this.#node.raft : this.#handle(id)
+    const target: Handle | Pool | Raft = id === 0 ? this.#node.raft : this.#pools.get(id) ?? this.#handle(id)
     try {
       if (method === 'destroy' && seen !== undefined && seen !== this.#handle(id).clusterId) throw takenOverError()
       return await Reflect.apply(Reflect.get(target, method) as () => unknown, target, args)
@@ -154,9 +218,9 @@ export class MemberSide {
     this.#servers.delete(url)
   }
 
-  async stop (leave: boolean): Promise<void> {
+  async stop (leave: boolean, onProgress: StopOptions['onProgress']): Promise<void> {
     this.#isStopping = true
-    await this.#node.stop({ leave })
+    await this.#node.stop({ leave, onProgress })
   }
 
   async #serve<T> (id: number, call: (handle: Handle) => Promise<T>): Promise<Plain<T>> {
@@ -181,19 +245,50 @@ export class MemberSide {
     return handle
   }
 
-  #add (id: number, handle: Handle, read: () => HandleReport): void {
+  #pool (id: number): Pool {
+    const pool = this.#pools.get(id)
+    if (pool === undefined) throw new ClosedError('The pool is closed on this node: call node.pool() again')
+    return pool
+  }
+
+  /** Returns a function that ends the listener. */
+  #add (id: number, handle: Handle, read: () => HandleReport): () => void {
     const { signal } = handle[PIPE_END]
     this.#handles.set(id, handle)
     this.#reporter.add(id, read)
-    whenAborted(signal, () => {
+    return whenAborted(signal, () => {
       this.#reporter.now(id)
       this.#calls.tell('closing', id, signal.reason)
     })
   }
 
+  #addCluster (id: number, cluster: Cluster): void {
+    this.#passEvents(id, cluster, CLUSTER_EVENTS)
+    // The event `deleted` follows the last change of the state.
+    cluster.addEventListener('state', ({ detail }) => { if (detail.state === 'closed') queueMicrotask(() => { this.#forget(id) }) })
+    this.#add(id, cluster, () => clusterReport(cluster))
+  }
+
+  /** Shows the application a member that a pool has joined, so that its probes and its gateway see all namespaces of the node. */
+  #addHosted (cluster: Cluster): Cluster {
+    if (cluster.state() === 'closed') return cluster
+    const id = --this.#lastOwnId
+    this.#calls.tell('hosted', id, cluster.namespace, factsOf(cluster))
+    this.#addCluster(id, cluster)
+    return cluster
+  }
+
+  #addClient (id: number, client: Client): void {
+    const ends = [
+      this.#add(id, client, (): ClientReport => ({ ...handleReport(client), deleted: client.deleted, peers: client.peers() })),
+      whenAborted(client[PIPE_END].signal, () => { this.#forget(id) })
+    ]
+    if (!client.closed) this.#releases.set(id, () => { for (const end of ends) end() })
+  }
+
   #forget (id: number): void {
     this.#reporter.delete(id)
-    this.#handles.delete(id)
+    for (const known of [this.#handles, this.#releases, this.#pools]) known.delete(id)
     this.#calls.tell('closed', id)
   }
 
@@ -204,6 +299,10 @@ export class MemberSide {
       })
     }
   }
+}
+
+function factsOf (cluster: Cluster): ClusterFacts {
+  return { isEncrypted: cluster.isEncrypted, limits: cluster.limits, requestMs: cluster[PIPE_END].requestMs }
 }
 
 function handleReport (handle: Handle): HandleReport {

@@ -34,8 +34,8 @@ export interface PipedHandleInit extends Pick<HandleContext, 'self' | 'work' | '
   readonly isSilent: () => boolean
 }
 
-/** The application's state of one handle. It exists before the handle, because the child reports while `join` is still running. */
-export class HandleState<Report extends HandleReport> {
+/** The application's state of one handle or pool. It exists before the handle, because the child reports while `join` is still running. */
+export class HandleState<Report extends object> {
   readonly closing = new AbortController()
   readonly loans: Loans = []
   readonly counters: LoadCounters = { waitingCalls: 0, refusedCalls: 0 }

@@ -24,8 +24,15 @@ export interface HandleReport {
 export type ClusterReport = HandleReport & Results<Cluster, 'state' | 'leader' | 'members' | 'policy' | 'localQuota' | 'stats'> &
   Results<MemberInternals, 'rollout' | 'whyBehind'>
 export type ClientReport = HandleReport & Results<Client, 'deleted' | 'peers'>
+export interface PoolReport { readonly lacksDirectory: boolean }
 
-/** The methods of the application that the child calls. Handles have numbers, and 0 stands for the node. */
+/** The properties of a member's handle that never change. */
+export interface ClusterFacts extends Pick<Cluster, 'isEncrypted' | 'limits'> { readonly requestMs: number }
+
+/**
+ * The methods of the application that the child calls. Handles and pools have numbers, and 0 stands for the node. The application chooses
+ * the positive ones, and the child the negative ones.
+ */
 export interface ApplicationSide {
   /** Has the fields that have changed. */
   report: (handle: number, changes: object) => void
@@ -34,6 +41,10 @@ export interface ApplicationSide {
   closing: (handle: number, reason: unknown) => void
   /** The child has forgotten the handle. */
   closed: (handle: number) => void
+  /** A pool has joined its directory, or one of its namespaces. */
+  hosted: (handle: number, namespace: string, facts: ClusterFacts) => void
+  /** Resolves when the functions of a pool's workers have ended. */
+  endWorkers: (pool: number) => Promise<void>
   log: (level: keyof Logger, line: string) => void
   warning: (message: string, type: string, code: string | undefined) => void
 }

@@ -9,7 +9,7 @@ import { isTokenName } from '../access/policy.js'
 import { clientPollMs, MEMBER_POLL_MS, sessionAttemptMs } from '../handle/waits.js'
 import { HandleClosedError } from '../protocol/retry.js'
 import { INTERNALS } from '../node/context/internals.js'
-import { NodePools } from '../node/context/node-pools.js'
+import { KnownPools } from '../node/context/node-pools.js'
 import { checkDrain, endWork } from '../node/service/end-work.js'
 import { NodeBase } from '../node/service/node-base.js'
 import { NodeLogger } from '../node/service/node-logger.js'
@@ -20,22 +20,23 @@ import { notStarted } from './child-command.js'
 import { PipedClient } from './piped-client.js'
 import { PipedCluster } from './piped-cluster.js'
 import { HandleState } from './piped-handle.js'
+import { PipedPool } from './piped-pool.js'
 import { REPORT_MS } from './protocol.js'
 import { without } from './values.js'
 import { printAs, withSummary } from '../base/print-as.js'
 import type { Child } from './child.js'
 import type { MemberSide } from './member-side.js'
 import type { PipedHandleInit } from './piped-handle.js'
-import type { ApplicationSide, ClientReport, ClusterReport, HandleReport, NodeReport } from './protocol.js'
-import type { SpawnedJoinOptions, SpawnedNode as SpawnedNodeApi, SpawnedRaft, SpawnNodeOptions } from './types.js'
+import type { NewClient, PoolLinks } from './piped-pool.js'
+import type { ApplicationSide, ClientReport, ClusterFacts, ClusterReport, NodeReport } from './protocol.js'
+import type { SpawnedJoinOptions, SpawnedNode as SpawnedNodeApi, SpawnedPoolOptions, SpawnedRaft, SpawnNodeOptions } from './types.js'
 import type {
-  BootstrapStatus, Client, ClientOptions, Cluster, Drained, DrainOptions, HttpServer, HttpServerOptions, JoinOptions
+  BootstrapStatus, Client, ClientOptions, Cluster, Drained, DrainOptions, HttpServer, HttpServerOptions, JoinOptions, Pool, StopOptions
 } from '../api/api.js'
 import type { Expected, NodeInternals, Objection, Unreadiness, WithInternals } from '../node/context/internals.js'
 import type { ComponentLogger, PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
-const NO_POOLS = new NodePools()
 const SILENT = 'its process does not respond'
 /** A shutdown does not wait for a child that has been silent for this long. Killing it loses no acknowledged write. */
 const STOP_LIMIT = { limitMs: 10_000 }
@@ -45,8 +46,9 @@ const noLine = Object.assign(() => {}, { error: () => {}, trace: () => {}, enabl
 const NO_DEBUG = { forComponent: () => noLine } as unknown as ComponentLogger
 
 interface Entry {
-  readonly known: HandleState<HandleReport>
+  readonly known: HandleState<object>
   cluster?: PipedCluster
+  pool?: PipedPool
   /** The events from before the caller of `join` could add a listener. */
   early?: CustomEvent[] | undefined
 }
@@ -64,6 +66,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   readonly #joined = new Map<string, PipedCluster>()
   /** The namespaces of the calls of `join` that are under way, by the ids of their handles. */
   readonly #joining = new Map<number, { readonly namespace: string, readonly isOptional: boolean }>()
+  readonly #pools = new KnownPools<PipedPool>()
   readonly #deleted = new Set<string>()
   readonly #work = new RunningWork()
   #lastId = 0
@@ -113,7 +116,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   get isDraining (): boolean { return this.#work.stopping.aborted }
   get libp2p (): never { throw notAcross('node.libp2p') }
 
-  pool (): never { throw notAcross('A pool') }
+  pools (): Pool[] { return this.#pools.all() }
   addresses (): Multiaddr[] { return [...this.#report.addresses] }
   bootstrap (): BootstrapStatus[] { return [...this.#report.bootstrap] }
   stats (): NodeReport['stats'] { return copyData(this.#report.stats) }
@@ -127,24 +130,32 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     const entry: Entry = { known, early: [] }
     this.#entries.set(id, entry)
     this.#joining.set(id, { namespace, isOptional: options?.optional === true })
-    const followed = this.#calls.call('follow', [workingDirectory(), { ...process.env }])
+    const followed = this.#follow()
     const [facts] = await Promise.all([this.#calls.call('join', [id, namespace, options], known), followed]).catch((error: unknown) => {
       if (error instanceof NamespaceDeletedError) this.#deleted.add(namespace)
       this.#close(id, error)
       throw error
     })
     this.#joining.delete(id)
-    this.#deleted.delete(namespace)
-    const limits = { pollMs: MEMBER_POLL_MS, attemptMs: sessionAttemptMs(facts.requestMs) }
-    const init = { ...this.#handleInit(id, namespace, `raft:${namespace}`), ...facts, ...limits, nodeStats: () => this.#report.stats }
-    const cluster = entry.cluster = new PipedCluster(init, known)
-    if (!known.isClosed) this.#joined.set(namespace, cluster)
+    const cluster = entry.cluster = this.#makeCluster(id, namespace, facts, known)
     systemClock.setImmediate(() => {
       const { early = [] } = entry
       entry.early = undefined
       for (const event of early) cluster.dispatchEvent(event)
     })
     return cluster
+  }
+
+  async pool (name: string, options?: SpawnedPoolOptions): Promise<Pool> {
+    // The child needs the options of a name at once, also while the application is busy.
+    if (typeof options?.namespaces === 'function') throw notAcross('A function in the option namespaces')
+    return await this.#pools.open(name, options?.optional === true, async () => {
+      const [id, known] = [++this.#lastId, new HandleState({ lacksDirectory: false })]
+      const pool = new PipedPool(this.#poolLinks(), name, id, known)
+      this.#entries.set(id, { known, pool })
+      await pool.start(options)
+      return pool
+    })
   }
 
   client (namespace: string, options?: ClientOptions): Client { return this.#makeClient(namespace, options) }
@@ -182,14 +193,15 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     return await ended
   }
 
-  /** There is no progress to report, because that is for the copies of a pool. */
-  protected async stopOnce (leave: boolean): Promise<void> {
+  protected async stopOnce (leave: boolean, onProgress: StopOptions['onProgress']): Promise<void> {
     try {
-      await this.#calls.call('stop', [leave], STOP_LIMIT)
+      await this.#calls.call('stop', [leave, onProgress], STOP_LIMIT)
     } catch (error) {
       if (leave || !(this.#hasEnded || this.child.isSilent)) throw error
     } finally {
       await this.child.kill()
+      // A child that has died or hangs has not waited for them.
+      await Promise.all([...this.#pools.byName.values()].map(async pool => { await pool?.endWorkers() }))
     }
   }
 
@@ -203,7 +215,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     const facts = { isStopping: this.isStopping, opensGroups: this.#opensGroups, isDiskStalled: this.#report.stats.diskStalled === true }
     const reasons = [
       ...joining.map(({ namespace }) => ({ namespace, why: NOT_JOINED })),
-      ...whyNotReady({ ...facts, wasReady, expected, raft: this, pools: NO_POOLS })
+      ...whyNotReady({ ...facts, wasReady, expected, raft: this, pools: this.#pools })
     ]
     if (reasons.length === 0 && !wasReady) {
       this.#wasReady = true
@@ -234,25 +246,64 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
 
   #makeClient (namespace: string, options: ClientOptions | undefined, principal?: PeerId | string): Client {
     checkNamespace(namespace)
-    const { requestMs, attemptMs, clusterId } = resolveClientOptions(options)
+    const resolved = resolveClientOptions(options)
     if (this.isStopping || this.#hasEnded) throw this.failure ?? stopped()
+    const { id, known, make } = this.#newClient(resolved.clusterId)
+    this.#calls.call('client', [id, namespace, options, principal], known).catch((error: unknown) => { this.#close(id, error) })
+    return make(namespace, resolved)
+  }
+
+  #newClient (clusterId?: string): NewClient {
     const id = ++this.#lastId
     const known = new HandleState<ClientReport>({ clusterId, starting: undefined, whyUnserved: '', deleted: false, peers: [] })
     this.#entries.set(id, { known })
-    this.#calls.call('client', [id, namespace, options, principal], known).catch((error: unknown) => { this.#close(id, error) })
-    return new PipedClient({
+    const make: NewClient['make'] = (namespace, { requestMs, attemptMs }) => new PipedClient({
       ...this.#handleInit(id, namespace, `raft:client:${namespace}`), requestMs, attemptMs,
       pollMs: clientPollMs(attemptMs),
       checkPeer: peer => { checkPeerOrAddress(peer, 'peer') }
     }, known)
+    return { id, known, make }
   }
+
+  #makeCluster (id: number, namespace: string, facts: ClusterFacts, known: HandleState<ClusterReport>): PipedCluster {
+    const limits = { pollMs: MEMBER_POLL_MS, attemptMs: sessionAttemptMs(facts.requestMs) }
+    const init = { ...this.#handleInit(id, namespace, `raft:${namespace}`), ...facts, ...limits, nodeStats: () => this.#report.stats }
+    const cluster = new PipedCluster(init, known)
+    this.#deleted.delete(namespace)
+    if (!known.isClosed) this.#joined.set(namespace, cluster)
+    return cluster
+  }
+
+  #poolLinks (): PoolLinks {
+    const [self, log] = [this.peerId.toString(), this.logger.forComponent('raft:pool')]
+    return {
+      calls: this.#calls,
+      ports: { self, log, clock: systemClock, random: Math.random, shutdown: this.#work.overdue },
+      isSilent: () => this.child.isSilent,
+      follow: async () => { await this.#follow() },
+      newClient: clusterId => this.#newClient(clusterId),
+      close: (id, reason) => { this.#close(id, reason) }
+    }
+  }
+
+  async #follow (): Promise<void> { await this.#calls.call('follow', [workingDirectory(), { ...process.env }]) }
 
   #applicationSide (): ApplicationSide {
     return {
-      report: (id, changes) => { Object.assign(id === 0 ? this.#report : this.#entries.get(id)?.known.report ?? {}, changes) },
+      report: (id, changes) => {
+        const report = id === 0 ? this.#report : this.#entries.get(id)?.known.report
+        // A call that was given up while the child hung may still have opened a handle.
+        if (report === undefined) this.#calls.tell('release', id)
+        else Object.assign(report, changes)
+      },
       event: (id, type, detail) => { this.#emit(id, type, detail) },
       closing: (id, reason) => { this.#entries.get(id)?.known.closing.abort(reason) },
       closed: id => { this.#close(id, stopped()) },
+      hosted: (id, namespace, facts) => {
+        const known = new HandleState({} as ClusterReport)
+        this.#entries.set(id, { known, cluster: this.#makeCluster(id, namespace, facts, known) })
+      },
+      endWorkers: async id => { await this.#entries.get(id)?.pool?.endWorkers() },
       log: (level, line) => { this.logger.pass(level, line) },
       warning: (message, type, code) => { process.emitWarning(message, { type, code }) }
     }

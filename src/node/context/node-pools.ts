@@ -1,30 +1,53 @@
-import { MembershipError } from '../../errors.js'
+import { InvalidArgumentError, MembershipError } from '../../errors.js'
 import type { WhenReadyOptions } from '../../api/ready-options.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Pool } from '../../pool/pool.js'
 
+/** The parts of a pool that run in the application of `spawnNode`. */
+export { poolClosedError, Workers } from '../../pool/workers/workers.js'
+
+/** The part of a pool that both kinds of node know. */
+export type KnownPool = Pick<Pool, 'name' | 'isClosed' | 'lacksDirectory' | 'close'>
+
 /** The pools of a node by their names, with those that are being opened or are closed. */
-export class NodePools {
+export class KnownPools<P extends KnownPool = KnownPool> {
   /** Undefined while a pool is being opened. */
-  readonly byName = new Map<string, Pool | undefined>()
+  readonly byName = new Map<string, P | undefined>()
   readonly #optional = new Set<string>()
 
-  /** Records that a pool is being opened. */
-  begin (name: string, isOptional: boolean): void {
+  /**
+   * Opens a pool with `create`, after an earlier one of this name has closed.
+   *
+   * @throws InvalidArgumentError if the pool is open, or is being opened
+   */
+  async open (name: string, isOptional: boolean, create: () => Promise<P>): Promise<P> {
+    const earlier = this.byName.get(name)
+    if (this.byName.has(name) && earlier?.isClosed !== true) {
+      throw new InvalidArgumentError(`The pool ${name} is open on this node already: use the first one, or close it`)
+    }
     this.byName.set(name, undefined)
     if (isOptional) this.#optional.add(name)
     else this.#optional.delete(name)
+    try {
+      if (earlier !== undefined) await earlier.close()
+      const pool = await create()
+      this.byName.set(name, pool)
+      return pool
+    } catch (error) {
+      this.byName.delete(name)
+      throw error
+    }
   }
 
   isOptional (name: string): boolean { return this.#optional.has(name) }
 
   /** Returns the pools that are open. */
-  all (): Pool[] { return [...this.byName.values()].filter((pool): pool is Pool => pool?.isClosed === false) }
+  all (): P[] { return [...this.byName.values()].filter((pool): pool is P => pool?.isClosed === false) }
 
   /** Returns the names of the pools that are being opened. */
   opening (): string[] { return [...this.byName].flatMap(([name, pool]) => pool === undefined ? [name] : []) }
 
-  find (name: string): Pool | undefined { return this.all().find(pool => pool.name === name) }
+  find (name: string): P | undefined { return this.all().find(pool => pool.name === name) }
 
   /** Returns whether a namespace is the directory of one of the pools, or one of its namespaces. */
   contains (namespace: string): boolean { return this.byName.has(namespace) || this.byName.has(parentOf(namespace)) }
@@ -36,7 +59,10 @@ export class NodePools {
   poolOf (namespace: string): string | undefined {
     return [namespace, parentOf(namespace)].find(name => this.byName.has(name) && this.byName.get(name)?.isClosed !== true)
   }
+}
 
+/** The pools that run in this process. */
+export class NodePools extends KnownPools<Pool> {
   /** Returns the peer ids of the nodes of these pools. Undefined if one of them is not open. */
   async peersOf (names: readonly string[], options: AbortOptions): Promise<string[] | undefined> {
     const pools = names.flatMap(name => this.find(name) ?? [])

@@ -4,7 +4,7 @@ import { INTERNALS } from '../context/internals.js'
 import { nodeFailure } from './node-failure.js'
 import type { Cluster, Raft } from '../../api/api.js'
 import type { Expected, MemberInternals, Unreadiness, WithInternals } from '../context/internals.js'
-import type { NodePools } from '../context/node-pools.js'
+import type { KnownPools } from '../context/node-pools.js'
 
 export const SHUTTING_DOWN = 'it is shutting down'
 export const NOT_JOINED = 'this node has not joined it yet'
@@ -52,7 +52,7 @@ export function withFaults (why: string, cluster: Cluster | undefined): string {
 
 export interface ReadinessFacts {
   readonly raft: Raft
-  readonly pools: NodePools
+  readonly pools: KnownPools
   readonly isStopping: boolean
   /** Whether the node is expected to open a namespace or pool. */
   readonly opensGroups: boolean

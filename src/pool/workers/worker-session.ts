@@ -23,7 +23,7 @@ const WRITES = 64
 interface Holder { readonly peer: string, readonly lease: number }
 
 export interface WorkerSessionInit extends RunInit {
-  readonly ports: PoolPorts
+  readonly ports: Pick<PoolPorts, 'clock' | 'random' | 'log' | 'self' | 'shutdown'>
   readonly directory: Pick<Directory, 'kv' | 'pool'>
   readonly handles: Pick<Handles, 'clientAt'>
   /** Name of the work. */

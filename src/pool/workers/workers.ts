@@ -16,6 +16,8 @@ const GRACE_MS = 10_000
 
 export type WorkersInit = Pick<WorkerSessionInit, 'ports' | 'directory' | 'handles'>
 
+export const poolClosedError = (pool: string): Error => new ClosedError(`The pool ${pool} is closed on this node: call node.pool() again`)
+
 /** The workers of a pool on this node, by the names of their work. */
 export class Workers {
   readonly #open = new Map<string, Worker>()
