@@ -5,7 +5,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { Nodes, WAIT } from './kinds.js'
 import type { AnyNode } from './kinds.js'
-import type { Cluster, JoinOptions } from '../../src/index.js'
+import type { Cluster, JoinOptions, Pool } from '../../src/index.js'
 import type { Kind } from '../../test/docs/either-kind.js'
 
 const [SHOP, MAIL, TENANTS] = ['/raft/shop', '/raft/mail', '/raft/tenants']
@@ -145,12 +145,12 @@ describe.each(KINDS)('replicas of %s', kind => {
   })
 })
 
-it('adds an optional pool, drops it, and adds it again', async () => {
-  const pools = new Map<AnyNode, Awaited<ReturnType<Extract<AnyNode, { libp2p: object }>['pool']>>>()
+it.each(KINDS)('%s adds an optional pool, drops it, and adds it again', async kind => {
+  const pools = new Map<AnyNode, Pool>()
   const withPool: Version = async node => {
-    pools.set(node, await (node as Extract<AnyNode, { libp2p: object }>).pool(TENANTS, { encryptionKey, optional: true, directory: { bootstrap: THREE.bootstrap } }))
+    pools.set(node, await node.pool(TENANTS, { encryptionKey, optional: true, directory: { bootstrap: THREE.bootstrap } }))
   }
-  await using replicas = await Replicas.start('createNode', PLAIN)
+  await using replicas = await Replicas.start(kind, PLAIN)
   await replicas.roll(withPool)
   await pools.get(replicas.all[0])!.ready()
   await (await pools.get(replicas.all[0])!.open('acme')).set('plan', 'gold')

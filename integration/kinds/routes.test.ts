@@ -150,7 +150,7 @@ async function administer (tour: Tour, self: string, stranger: string): Promise<
   await tour.call(200, 'GET /v1/quota')
   await tour.call(200, 'DELETE /v1/quota')
 
-  // Only createNode has pools. Without one, both kinds say the same.
+  // This node has no pool. pools.test.ts uses one.
   for (const { method, path } of endpoints.filter(({ path }) => path.startsWith('/v1/pool'))) {
     await tour.call(404, `${method} ${path.replace(/\{\w+\}/, 'anna')}`, path.endsWith('recover') ? { missingStayOff: true } : undefined)
   }

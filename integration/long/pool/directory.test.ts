@@ -5,6 +5,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { createNode, ForeignClusterError, MembershipError, NamespaceDeletedError } from '../../../src/index.js'
 import { dropStoredData } from '../../../src/offline/drop-data.js'
 import { POOL, PoolNodes } from '../../../test/support/pool-nodes.js'
+import { IS_SPAWNED } from '../../support/node-kind.js'
 import type { Pool, PoolOptions, RaftNode } from '../../../src/index.js'
 
 const PATIENT = { timeout: 60_000, interval: 50 }
@@ -59,7 +60,7 @@ describe('the directory of a pool', () => {
     await vi.waitFor(() => { expect(newcomer.raft.joined(POOL)?.clusterId).toBe(id) }, PATIENT)
   })
 
-  it('is replaced only by the choice of an operator, which then lasts', async () => {
+  it.skipIf(IS_SPAWNED)('is replaced only by the choice of an operator, which then lasts', async () => {
     await stoppedPool()
     const other = await start('other')
     await (await open(other, { directory: FORCE })).open('berta')

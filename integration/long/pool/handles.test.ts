@@ -3,6 +3,7 @@ import { ClosedError, InvalidArgumentError } from '../../../src/index.js'
 import { REST_AFTER } from '../../../src/api/options.js'
 import { collectGarbage } from '../../../test/support/collect-garbage.js'
 import { PoolNodes } from '../../../test/support/pool-nodes.js'
+import { IS_SPAWNED } from '../../support/node-kind.js'
 import type { RaftNode } from '../../../src/index.js'
 
 const TIMEOUT = 180_000
@@ -20,7 +21,7 @@ async function untilCollected (reference: WeakRef<object>): Promise<void> {
   }, { timeout: 30_000, interval: 300 })
 }
 
-it('frees the handles that the program has dropped, and keeps all others working, also after a move', async () => {
+it.skipIf(IS_SPAWNED)('frees the handles that the program has dropped, and keeps all others working, also after a move', async () => {
   await using nodes = await PoolNodes.start(['a'], { replicas: 1, directory: {} })
   const { pool, node } = await nodes.add('user', { hosts: false })
   restSoon(node)
@@ -71,7 +72,8 @@ it('says that a pool has no state machines of the program', async () => {
     await expect(node.pool('/raft/other', options)).rejects.toThrow(refusal)
   }
   await expect(pool.open('anna', given)).rejects.toThrow(refusal)
-  await expect((await node.pool('/raft/other', { hosts: false, namespaces: () => given })).open('anna')).rejects.toThrow(refusal)
+  const opening = node.pool('/raft/other', { hosts: false, namespaces: () => given }).then(async other => await other.open('anna'))
+  await expect(opening).rejects.toThrow(IS_SPAWNED ? /cannot cross/ : refusal)
   const applying = (await pool.open('anna')).apply(Uint8Array.of(200, 1))
   await expect(applying).rejects.toThrow(InvalidArgumentError)
   await expect(applying).rejects.toThrow(/has the built-in KV: use set/)

@@ -1,6 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { expect, it, vi } from 'vitest'
 import { runCli } from '../../support/cli-process.js'
+import { IS_SPAWNED } from '../../support/node-kind.js'
 import { serveHttp } from '../../../src/gateway/index.js'
 import { generateEncryptionKey } from '../../../src/index.js'
 import { POOL, PoolNodes } from '../../../test/support/pool-nodes.js'
@@ -39,7 +40,7 @@ async function moveWithoutA (nodes: PoolNodes): Promise<void> {
   await vi.waitFor(() => { expect(['d', 'e'].map(name => copyOn(nodes.get(name)).stats().quiesced)).toEqual([true, true]) }, WAIT)
 }
 
-it.each([['with', generateEncryptionKey()], ['without', undefined]])(
+it.skipIf(IS_SPAWNED).each([['with', generateEncryptionKey()], ['without', undefined]])(
   'a copy follows a quiet leader that it does not know and whose greeting it has missed, %s a key', async (_, encryptionKey) => {
     await using nodes = await PoolNodes.start(['a', 'b', 'c'], { encryptionKey, repairAfter: '1h' })
     await moveWithoutA(nodes)
@@ -59,7 +60,7 @@ it.each([['with', generateEncryptionKey()], ['without', undefined]])(
     await nodes.until(({ lackingCount, alarms }) => lackingCount + alarms.length === 0)
   }, TIMEOUT)
 
-it('every signal says so while a copy does not follow the leader that it reaches', async () => {
+it.skipIf(IS_SPAWNED)('every signal says so while a copy does not follow the leader that it reaches', async () => {
   await using nodes = await PoolNodes.start(['a', 'b', 'c'], { repairAfter: '1h' })
   await (await nodes.get('a').pool.open('idle')).set('plan', 'free')
   await nodes.settled()

@@ -10,12 +10,25 @@ import { PoolNodes } from '../../../test/support/pool-nodes.js'
 import { programPath } from '../../../test/support/program.js'
 import { tenantWork } from './support/tenant-work.js'
 import type { WorkerMethods } from './support/worker-process.js'
-import type { Client, PoolWorker, PoolWorkFunction } from '../../../src/index.js'
+import type { Client, PoolWorker, PoolWorkFunction, RaftNode } from '../../../src/index.js'
+import type { SpawnedNode } from '../../../src/spawn/index.js'
 
 const TIMEOUT = 240_000
 const SINGLE = { replicas: 1, directory: {} }
 const tenants = (count: number): string[] => Array.from({ length: count }, (_, i) => `t${String(i).padStart(2, '0')}`)
 const eventually = async (check: () => unknown): Promise<void> => { await vi.waitFor(check, { timeout: 60_000, interval: 100 }) }
+
+/** Cuts a node off, or freezes its child. Returns a function that ends this. */
+function cut (node: RaftNode | SpawnedNode): () => void {
+  if ('pid' in node) {
+    process.kill(node.pid, 'SIGSTOP')
+    return () => { process.kill(node.pid, 'SIGCONT') }
+  }
+  const abort = (): void => { for (const connection of node.libp2p.getConnections()) connection.abort(new Error('cut off')) }
+  node.libp2p.addEventListener('connection:open', abort)
+  abort()
+  return () => { node.libp2p.removeEventListener('connection:open', abort) }
+}
 
 interface Call { readonly node: string, readonly name: string, readonly tenant: Client, readonly signal: AbortSignal }
 
@@ -133,14 +146,12 @@ it('hands names over without overlap, takes over from a node that is cut off, an
   expect(lastIndexes()).toEqual(idle)
 
   const cutOff = calls.running.get(worker.names()[0]) as Call
-  const cut = (): void => { for (const connection of web.node.libp2p.getConnections()) connection.abort(new Error('cut off')) }
-  web.node.libp2p.addEventListener('connection:open', cut)
   let wasEndedFirst = false
   cutOff.signal.addEventListener('abort', () => {
     queueMicrotask(() => { wasEndedFirst = cutOff.tenant.closed && calls.all.findLast(({ name }) => name === cutOff.name) === cutOff })
   })
   expect(calls.overlaps).toEqual([])
-  cut()
+  const reconnect = cut(web.node)
   await eventually(() => { expect(calls.all.filter(({ node, signal }) => node === 'a' && !signal.aborted)).toHaveLength(names.length) })
   expect(wasEndedFirst).toBe(true)
   expect(cutOff.signal.reason).toBeInstanceOf(LeaseLostError)
@@ -149,7 +160,7 @@ it('hands names over without overlap, takes over from a node that is cut off, an
   // The functions go on for a moment after their signal, which may overlap if the lease is lost.
   calls.overlaps.length = 0
   calls.running.clear()
-  web.node.libp2p.removeEventListener('connection:open', cut)
+  reconnect()
   await eventually(() => { expect(calls.namesOn('web')).toContain(cutOff.name) })
   await web.node.shutdown()
   await eventually(() => { expect(calls.running.get(cutOff.name)?.node).toBe('a') })
