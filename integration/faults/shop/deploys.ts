@@ -1,7 +1,8 @@
 /** Deploys, by the probe alone, and the ones that go wrong. */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
-import { SERVICE_MS } from './world.js'
+import { PLAIN } from './replica.js'
+import { FOUNDING, SERVICE_MS } from './world.js'
 import type { ShopFault } from './plan.js'
 import type { Release } from './releases.js'
 import type { Replica } from './replica.js'
@@ -12,10 +13,11 @@ const TRIAL_MS = 25_000
 /** A group protects the majority of the voters that have run for a minute. */
 const OLD_MS = 65_000
 
-async function restart (world: ShopWorld, replica: Replica, release: Release): Promise<void> {
+export async function restart (world: ShopWorld, replica: Replica, release: Release, version = PLAIN): Promise<void> {
   const { platform } = world
   await platform.stop([replica])
   replica.release = release
+  replica.version = version
   replica.mayFail = release !== world.release
   await platform.deploy([replica])
 }
@@ -47,9 +49,14 @@ export async function rolling (world: ShopWorld, { random }: ShopFault): Promise
   }
 }
 
-export async function blueGreen ({ platform, release }: ShopWorld): Promise<void> {
-  const blue = [...platform.replicas]
-  await platform.deploy(await platform.create(3, release))
+/** Some owners never remove the setting of the first deploy. The new replicas must still join the old group. */
+export async function blueGreen ({ platform, release, timeline }: ShopWorld, { random }: ShopFault): Promise<void> {
+  const [blue, green] = [[...platform.replicas], await platform.create(3, release)]
+  if (random.chance(0.5)) {
+    timeline.journal.say('  with the right to found the shop')
+    for (const replica of green) replica.version = FOUNDING
+  }
+  await platform.deploy(green)
   await platform.remove(blue)
 }
 
@@ -74,11 +81,14 @@ export async function scale ({ platform, release, timeline }: ShopWorld, { rando
   await platform.deploy(await platform.create(3 - fewest, release))
 }
 
-/** The new replicas must not get ready, or the platform would stop the old ones. */
+/** The new replicas must not get ready, or the platform would stop the old ones. They may found the shop, which is the harder case. */
 export async function wrongKey (world: ShopWorld): Promise<void> {
   const { platform, release, timeline } = world
   const green = await platform.create(3, release, randomBytes(32).toString('base64'))
-  for (const replica of green) replica.mayFail = true
+  for (const replica of green) {
+    replica.mayFail = true
+    replica.version = FOUNDING
+  }
   platform.start(green)
   await Promise.all(green.map(async replica => { await untilStarted(world, replica) }))
   const endsAt = performance.now() + TRIAL_MS

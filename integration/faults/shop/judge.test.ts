@@ -3,7 +3,7 @@ import { Random } from '../../../test/simulation/random.js'
 import { parseMetrics } from '../../support/promql.js'
 import { parseOptions, UsageError } from '../options.js'
 import { Alerts } from './alerts.js'
-import { judgeFences, judgeJobs, judgeLevels, judgeLosses, judgeOrders, judgeTicks, levelsOf } from './judge.js'
+import { judgeFences, judgeJobs, judgeLevels, judgeLosses, judgeOrders, judgeReviews, judgeTicks, levelsOf } from './judge.js'
 import { DEPLOYS, FAILURES, SHOP_KINDS, shopEpisodes } from './plan.js'
 import { runShop } from './run.js'
 import type { ShopOptions } from '../options.js'
@@ -15,6 +15,11 @@ const books = (some: Partial<Books>): Books => ({ orders: [], invoices: [], stoc
 const lost = { from: 100, to: 200 }
 
 describe('the owner of the shop', () => {
+  it('misses an acknowledged review, and accepts one whose outcome was unknown', () => {
+    expect(judgeReviews(['1', '2'], ['1'])).toEqual([])
+    expect(judgeReviews(['2'], ['1', '2'])).toEqual(['acknowledged reviews are lost (1): 1'])
+  })
+
   it('misses an order, unless it came after the last backup and before the loss', () => {
     const receipts = [50, 150, 250].map(at => ({ id: `anna/${at}`, at, sequence: at }))
     expect(judgeOrders(['anna/50', 'anna/250'], receipts, lost)).toEqual([])
@@ -92,7 +97,7 @@ it('a seed fixes the episodes, which have every kind and at most one failure bes
   }
   expect(draw(1)).toEqual(draw(1))
   expect(draw(1)).not.toEqual(draw(2))
-  expect(new Set(draw(1).slice(0, 16).map(([first]) => first)).size).toBe(SHOP_KINDS.length - 2)
+  expect(new Set(draw(1).slice(0, SHOP_KINDS.length - 2).map(([first]) => first)).size).toBe(SHOP_KINDS.length - 2)
   const count = (kinds: readonly ShopKind[], among: readonly ShopKind[]): number => kinds.filter(kind => among.includes(kind)).length
   expect(Math.max(...draw(1).filter(kinds => count(kinds, DEPLOYS) > 0).map(kinds => count(kinds, FAILURES)))).toBe(1)
 })

@@ -29,6 +29,11 @@ export function judgeOrders (orders: readonly string[], receipts: readonly Recei
   return report('acknowledged orders are lost', receipts.filter(survives(lost)).map(({ id }) => id).filter(id => !stored.has(id)))
 }
 
+export function judgeReviews (reviews: readonly string[], acknowledged: readonly string[]): string[] {
+  const stored = new Set(reviews)
+  return report('acknowledged reviews are lost', acknowledged.filter(id => !stored.has(id)))
+}
+
 /** The queues must be empty. */
 export function judgeJobs ({ orders, invoices }: Books, entries: readonly Entry[]): string[] {
   const invoiced = new Set(invoices.map(({ order }) => order))

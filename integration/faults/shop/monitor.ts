@@ -12,7 +12,7 @@ import type { Scrape } from '../../support/promql.js'
 const SCRAPE_MS = 2_500
 /** Time for an alert to notice its cause, or the end of it. */
 const NOTICE_MS = 45_000
-const GAUGES = ['raft_is_leader', 'raft_voters', 'raft_fault_tolerance', 'raft_backup_failing']
+const GAUGES = ['raft_is_leader', 'raft_has_leader', 'raft_voters', 'raft_fault_tolerance', 'raft_backup_failing']
 
 /** Scrapes all replicas. An alert is a violation, unless a fault needs a person. */
 export class Monitor implements AsyncDisposable {
@@ -23,13 +23,14 @@ export class Monitor implements AsyncDisposable {
   #isRunning = true
   readonly #running: Promise<void>
 
-  constructor (private readonly platform: Platform, private readonly timeline: Timeline, private readonly ledger: Ledger) {
+  constructor (private readonly platform: Platform, private readonly timeline: Timeline, private readonly ledger: Ledger, private readonly namespace: string) {
     this.#running = this.#run()
   }
 
+  /** The leader of the shop's own namespace. */
   get leader (): Replica | undefined {
     return this.platform.replicas.find(({ name }) => this.#scrape.some(({ labels, value }) => {
-      return labels['__name__'] === 'raft_is_leader' && labels['instance'] === name && value === 1
+      return labels['__name__'] === 'raft_is_leader' && labels['namespace'] === this.namespace && labels['instance'] === name && value === 1
     }))
   }
 

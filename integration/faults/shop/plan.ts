@@ -5,7 +5,7 @@ export const LOADS = ['block', 'threads', 'flood', 'waiters', 'busy'] as const
 /** Failures that end by themselves. */
 export const FAILURES = ['kill', 'partition'] as const
 /** Deploys that must succeed, also beside the failure of one replica. */
-export const DEPLOYS = ['rolling', 'blue-green', 'rollback', 'scaling'] as const
+export const DEPLOYS = ['rolling', 'blue-green', 'rollback', 'new-namespace', 'scaling'] as const
 /** Events that only load accompanies, because a further failure would exceed what three replicas can stand. */
 export const INCIDENTS = ['wrong-key', 'crash-loop', 'outage', 'disk', 'drill'] as const
 

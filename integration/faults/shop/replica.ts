@@ -8,7 +8,7 @@ import { soon } from '../../../test/support/checks.js'
 import { Child } from '../../../test/support/child.js'
 import { RemoteError } from '../../../test/support/rpc.js'
 import type { ShopMethods } from './app/routes.js'
-import type { Settings } from './app/types.js'
+import type { Settings, Version } from './app/types.js'
 import type { Machine } from './machine.js'
 import type { Release } from './releases.js'
 import type { Timeline } from './timeline.js'
@@ -30,11 +30,16 @@ export interface ReplicaInit {
   readonly onReady?: (replica: Replica, startedAt: number) => void
 }
 
+/** The usual version: it has only the shop's namespace, and founds nothing. */
+export const PLAIN: Version = { found: [] }
+
 export const namesOf = (replicas: readonly Replica[]): string => replicas.map(({ name }) => name).join(', ')
 
 /** One copy of the shop under a supervisor, which probes it and starts it again when it has ended. */
 export class Replica {
   release: Release
+  /** The version of its next start. */
+  version = PLAIN
   /** The result of the last probe. */
   isReady = false
   /** Whether its process may end by itself, because it has wrong settings, or a release that is not judged. */
@@ -125,7 +130,10 @@ export class Replica {
     // A killed process leaves its sockets.
     for (const path of [socket, probeSocket, place.socket]) if (path !== undefined) rmSync(path, { force: true })
     const log = join(timeline.journal.directory, `${name}.log`)
-    const settings: Settings = { ...this.init.settings(), name, isSpawned: release.hasSpawnNode, dataDir, listen: place.listen, announce: place.announce, socket, probeSocket, log }
+    const settings: Settings = {
+      ...this.init.settings(), ...this.version, name, isSpawned: release.hasSpawnNode, hasOptional: release.hasOptional,
+      dataDir, listen: place.listen, announce: place.announce, socket, probeSocket, log
+    }
     const child = this.#child = new Child({ name, script: release.program, execPath: place.execPath, env: { SHOP: JSON.stringify(settings) } })
     this.#isEndExpected = false
     timeline.journal.note('platform', `${name} starts with ${release.name}, pid ${child.pid}`)

@@ -11,12 +11,13 @@ import { audit } from './audit.js'
 import { blueGreen, crashLoop, rollback, rolling, scale, upgrade, wrongKey } from './deploys.js'
 import { fillDisk, kill, outage, partition } from './failures.js'
 import { block, busyLoops, fillThreadPool, flood, waiters } from './loads.js'
+import { newNamespace } from './new-namespace.js'
 import { drawPage } from './page.js'
 import { LOADS, shopEpisodes } from './plan.js'
 import { install } from './releases.js'
 import { drill, totalLoss } from './restores.js'
 import { Timeline } from './timeline.js'
-import { ShopWorld } from './world.js'
+import { FOUNDING, ShopWorld } from './world.js'
 import type { ShopFault, ShopKind } from './plan.js'
 import type { Release } from './releases.js'
 import type { FaultSpan } from './timeline.js'
@@ -24,7 +25,7 @@ import type { ShopOptions } from '../options.js'
 
 const FAULTS: Readonly<Record<ShopKind, (world: ShopWorld, fault: ShopFault) => Promise<void>>> = {
   upgrade, block, threads: fillThreadPool, flood, waiters, busy: busyLoops, kill, partition, rolling, 'blue-green': blueGreen, rollback,
-  scaling: scale, 'wrong-key': wrongKey, 'crash-loop': crashLoop, outage, disk: fillDisk, drill, 'total-loss': totalLoss
+  scaling: scale, 'new-namespace': newNamespace, 'wrong-key': wrongKey, 'crash-loop': crashLoop, outage, disk: fillDisk, drill, 'total-loss': totalLoss
 }
 const FAILING: readonly ShopKind[] = ['kill', 'partition', 'crash-loop', 'outage', 'disk', 'total-loss']
 const KEEPING_LEADER: readonly ShopKind[] = [...LOADS, 'wrong-key', 'drill']
@@ -81,7 +82,10 @@ async function live (world: ShopWorld, old: Release | undefined, { kinds, ms, or
   const alone = (kind: ShopKind, own: Random): ShopFault[] => [{ kind, afterMs: 0, mayTakeMajority: true, random: own }]
   const [first, last] = [alone('upgrade', random.fork()), alone('total-loss', random.fork())]
   const replicas = await platform.create(3, old ?? world.release)
-  for (const replica of replicas) replica.mayFail = old !== undefined
+  for (const replica of replicas) {
+    replica.mayFail = old !== undefined
+    replica.version = FOUNDING
+  }
   await platform.deploy(replicas)
   await world.untilServing()
   customers.start()

@@ -5,6 +5,7 @@ import { Ledger } from './ledger.js'
 import { Machine } from './machine.js'
 import { Monitor } from './monitor.js'
 import { Platform } from './platform.js'
+import type { Version } from './app/types.js'
 import type { Receipt } from './customers.js'
 import type { Lost } from './judge.js'
 import type { Release } from './releases.js'
@@ -14,6 +15,8 @@ import type { Network } from '../network.js'
 import type { Random } from '../../../test/simulation/random.js'
 
 export const NAMESPACE = '/raft/shop'
+/** The version of the first deploy. */
+export const FOUNDING: Version = { found: [NAMESPACE] }
 export const BACKUP_EVERY_MS = 20_000
 
 /** Limit from the end of a fault until the whole shop serves. A dead holder keeps its lock for up to two ttls, and a replica must start. */
@@ -56,7 +59,7 @@ export class ShopWorld implements AsyncDisposable {
       onReady: (replica, startedAt) => { void this.#checkCaughtUp(replica, startedAt) }
     })
     this.customers = new Customers(this.platform, timeline, random)
-    this.monitor = new Monitor(this.platform, timeline, this.ledger)
+    this.monitor = new Monitor(this.platform, timeline, this.ledger, NAMESPACE)
   }
 
   static async create (init: WorldInit): Promise<ShopWorld> {

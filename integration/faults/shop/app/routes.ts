@@ -4,6 +4,9 @@ import { askToBlock, hashPasswords, importPrices, waitForSale } from './loads.js
 import type { Books, Order, Outcomes } from './types.js'
 import type { Shop } from './work.js'
 import type { RequestListener } from 'node:http'
+import type { Cluster } from 'raftmesh'
+
+type Reviews = Pick<Cluster, 'set' | 'keys'>
 
 export interface ShopMethods {
   /** Stores an order and queues its job, both or neither. It is safe to repeat, and then returns no sequence. */
@@ -15,18 +18,26 @@ export interface ShopMethods {
   /** Returns the number of jobs that have not ended. */
   backlog: (args: object) => Promise<number>
   books: (args: object) => Promise<Books>
+  /** Stores a review in the namespace of reviews. It fails after a few seconds, because that namespace may have no group. */
+  review: (args: { id: string }) => Promise<void>
+  /** Returns the ids of all reviews. */
+  reviews: (args: object) => Promise<string[]>
   block: (args: { ms: number }) => Promise<void>
   hash: (args: { ms: number }) => Promise<void>
   flood: (args: { count: number, ms: number }) => Promise<Outcomes>
   wait: (args: { count: number, ms: number }) => Promise<Outcomes>
 }
 
-function methodsOf (shop: Shop, closing: AbortSignal): ShopMethods {
+function methodsOf (shop: Shop, reviews: Reviews | undefined, closing: AbortSignal): ShopMethods {
   const values = shop.json()
   const rowsOf = async (prefix: string): Promise<Array<{ name: string, value: number, revision: number }>> => {
     const rows = []
     for await (const { key, value, modRevision } of values.rows({ prefix })) rows.push({ name: key.slice(prefix.length), value: Number(value), revision: modRevision })
     return rows
+  }
+  const joinedReviews = (): Reviews => {
+    if (reviews === undefined) throw new Error('this version has no reviews')
+    return reviews
   }
   return {
     order: async order => {
@@ -52,6 +63,8 @@ function methodsOf (shop: Shop, closing: AbortSignal): ShopMethods {
       invoices: (await rowsOf('invoices/')).map(({ name, value, revision }) => ({ order: name, times: value, revision })),
       stock: (await rowsOf('stock/')).map(({ value, revision }) => ({ token: value, revision }))
     }),
+    review: async ({ id }) => { await joinedReviews().set(id, 'five stars', { signal: AbortSignal.timeout(3_000) }) },
+    reviews: async () => await joinedReviews().keys(),
     block: async ({ ms }) => { askToBlock(ms) },
     hash: async ({ ms }) => { await hashPasswords(ms, closing) },
     flood: async ({ count, ms }) => await importPrices(shop, count, ms, closing),
@@ -64,8 +77,8 @@ async function unfinished (shop: Shop, queue: string): Promise<number> {
   return ready + delayed + taken + dead
 }
 
-export function routes (shop: Shop, closing: AbortSignal): RequestListener {
-  const methods = methodsOf(shop, closing)
+export function routes (shop: Shop, reviews: Reviews | undefined, closing: AbortSignal): RequestListener {
+  const methods = methodsOf(shop, reviews, closing)
   return (request, response) => {
     const method = methods[request.url?.slice(1) as keyof ShopMethods]
     void json(request).then(async args => await method(args as never)).then(

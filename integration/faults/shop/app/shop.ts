@@ -3,22 +3,27 @@ import { createServer } from 'node:http'
 import { logger, note, noteStalls } from './notes.js'
 import { routes } from './routes.js'
 import { work } from './work.js'
-import type { RaftNode } from 'raftmesh'
+import type { JoinOptions, RaftNode } from 'raftmesh'
 import type { SpawnedNode } from 'raftmesh/spawn'
 import type { Settings } from './types.js'
 
 const settings = JSON.parse(process.env.SHOP ?? '') as Settings
-const { name, dataDir, listen, announce, peers, namespace, key, backups } = settings
+const { name, dataDir, listen, announce, peers, namespace, key, backups, found, reviews } = settings
+const namespaces = reviews === undefined ? [namespace] : [namespace, reviews]
 
 /** Releases without `spawnNode` embed the node, as their own guide says. */
 async function start (): Promise<{ node: RaftNode | SpawnedNode, url: string }> {
   const options = { name, dataDir, listen: [listen], announce: [announce], bootstrap: [...peers], logger }
   if (settings.isSpawned) {
     const node = await (await import('raftmesh/spawn')).spawnNode(options)
-    return { node, url: (await node.serveHttp({ namespaces: [namespace] })).url }
+    return { node, url: (await node.serveHttp({ namespaces })).url }
   }
   const node = await (await import('raftmesh')).createNode(options)
-  return { node, url: (await (await import('raftmesh/gateway')).serveHttp(node, { namespaces: [namespace] })).url }
+  return { node, url: (await (await import('raftmesh/gateway')).serveHttp(node, { namespaces })).url }
+}
+
+function optionsOf (joined: string): Pick<JoinOptions, 'encryptionKey' | 'bootstrap'> {
+  return { encryptionKey: key, bootstrap: found.includes(joined) ? { mode: 'expect', expect: 3 } : { mode: 'join' } }
 }
 
 process.on('disconnect', () => process.exit(1)) // The run has ended.
@@ -33,9 +38,12 @@ const probes = createServer((request, response) => {
   else void fetch(`${url}/metrics`).then(async metrics => await metrics.text()).then(text => response.end(text), () => response.writeHead(502).end())
 }).listen(settings.probeSocket)
 
-const cluster = await node.join(namespace, { encryptionKey: key, bootstrap: { mode: 'expect', expect: 3 }, backups })
+const [cluster, reviewsCluster] = await Promise.all([
+  node.join(namespace, { ...optionsOf(namespace), backups }),
+  reviews === undefined ? undefined : node.join(reviews, { ...optionsOf(reviews), ...settings.hasOptional ? { optional: true } : {} })
+])
 
-const server = createServer(routes(cluster, closing.signal)).listen(settings.socket)
+const server = createServer(routes(cluster, reviewsCluster, closing.signal)).listen(settings.socket)
 
 async function shutDown (): Promise<void> {
   note({ type: 'closing' })

@@ -1,8 +1,18 @@
 /** Settings, notes and responses that pass between the shop and the run. */
 
-export interface Settings {
+/** The settings that a deploy changes. */
+export interface Version {
+  /** The namespaces that this deploy may found, as `FOUND` in the guide. */
+  readonly found: readonly string[]
+  /** The namespace of reviews, if this version has them. */
+  readonly reviews?: string
+}
+
+export interface Settings extends Version {
   readonly name: string
   readonly isSpawned: boolean
+  /** Whether this release of raftmesh has the option `optional`. */
+  readonly hasOptional: boolean
   readonly dataDir: string
   readonly listen: string
   readonly announce: string
