@@ -3020,11 +3020,15 @@ declare module 'raftmesh/spawn' {
   export { SnapshotOptions };
   export type SpawnNodeOptions = Omit<CreateNodeOptions, 'libp2p'>;
   export type SpawnedJoinOptions = Omit<JoinOptions, 'machine'>;
-  export interface SpawnedNode extends Pick<RaftNode, 'peerId' | 'addresses' | 'bootstrap' | 'client' | 'compact' | 'stop' | 'safeToStop' | 'shutdown' | 'isReady'>, AsyncDisposable, TypedEventTarget<RaftNodeEvents> {
+  export interface SpawnedNode extends Pick<RaftNode, 'peerId' | 'addresses' | 'bootstrap' | 'client' | 'compact' | 'pools' | 'stop' | 'safeToStop' | 'shutdown' | 'isReady'>, AsyncDisposable, TypedEventTarget<RaftNodeEvents> {
     readonly raft: SpawnedRaft;
     readonly pid: number;
     join: (namespace: string, options?: SpawnedJoinOptions) => Promise<Cluster>;
+    pool: (name: string, options?: SpawnedPoolOptions) => Promise<Pool>;
     serveHttp: (options?: HttpServerOptions) => Promise<HttpServer>;
+  }
+  export interface SpawnedPoolOptions extends Omit<PoolOptions, 'namespaces'> {
+    namespaces?: PoolNamespaceOptions | undefined;
   }
   export interface SpawnedRaft extends Omit<Raft, 'join' | 'failure'> {
     readonly failure: Error | undefined;

@@ -61,7 +61,7 @@ export const layers = {
   'index.ts': {
     uses: ['crypto', 'storage', 'machine', 'formation', 'backup', 'recipes', 'api', 'net', 'node', 'create-node.ts', 'offline', 'handle-types.ts', 'deprecated.ts']
   },
-  'spawn': { uses: ['crypto', 'recipes', 'api', 'protocol', 'access', 'handle', 'kv-service', 'client', 'node', 'create-node.ts', 'handle-types.ts'] },
+  'spawn': { uses: ['crypto', 'recipes', 'api', 'protocol', 'pool', 'access', 'handle', 'kv-service', 'client', 'node', 'create-node.ts', 'handle-types.ts'] },
   'keyv': { uses: ['recipes'] },
   'nestjs': { uses: ['recipes', 'node', 'create-node.ts', 'index.ts', 'spawn'] },
   'node-cron': { uses: ['recipes'] },

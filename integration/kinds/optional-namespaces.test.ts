@@ -63,7 +63,7 @@ class Replicas implements AsyncDisposable {
 }
 
 describe.each(KINDS)('replicas of %s', kind => {
-  it('add an optional namespace, roll back, try again, and drop it, without losing its data', async () => {
+  it('add an optional namespace, roll back, and try again', async () => {
     await using replicas = await Replicas.start(kind, PLAIN)
     await replicas.roll(OPTIONAL, [2, 1])
     await replicas.roll(PLAIN, [2, 1])
@@ -71,7 +71,12 @@ describe.each(KINDS)('replicas of %s', kind => {
     const written = replicas.cluster(2).set('first', 'mail')
     await replicas.roll(OPTIONAL, [1, 0])
     await written
+    expect(await replicas.cluster(0).getText('first')).toBe('mail')
+  })
 
+  it('drop an optional namespace, and get its data back with the next version', async () => {
+    await using replicas = await Replicas.start(kind, OPTIONAL)
+    await replicas.cluster(0).set('first', 'mail')
     await replicas.roll(PLAIN, [2, 1])
     // The last replica that has it is ready without a leader, also after a crash.
     await vi.waitFor(() => { expect(replicas.cluster(0).leader()).toBeUndefined() }, WAIT)
@@ -87,7 +92,7 @@ describe.each(KINDS)('replicas of %s', kind => {
 
   it('are not ready without the option, and say which nodes run without the namespace', async () => {
     await using replicas = await Replicas.start(kind, PLAIN)
-    const advice = /web-\d .* and web-\d .* run without \/raft\/mail.*open \/raft\/mail with optional: true/
+    const advice = /Nodes .*12D3.* and .*12D3.* run without \/raft\/mail.*open \/raft\/mail with optional: true/
     await replicas.all[2].shutdown()
     await replicas.start(2, withMail(THREE))
     await vi.waitFor(() => { expect(replicas.warnings.join('\n')).toMatch(advice) }, WAIT)
@@ -110,7 +115,8 @@ describe.each(KINDS)('replicas of %s', kind => {
     await replicas.cluster(0).set('first', 'mail')
     await replicas.roll(PLAIN)
     await replicas.start(3, OPTIONAL)
-    await vi.waitFor(() => { expect(replicas.warnings.join('\n')).toMatch(/web-\d .* have the data of \/raft\/mail, but run without it/) }, WAIT)
+    const holder = replicas.all[0].peerId.toString()
+    await vi.waitFor(() => { expect(replicas.warnings.join('\n')).toMatch(new RegExp(`${holder}.* have the data of ${MAIL}, but run without it`)) }, WAIT)
     await replicas.cluster(3, SHOP).ready()
     expect(replicas.all[3].isReady()).toBe(false)
 

@@ -57,3 +57,14 @@ it('nothing outlasts the shutdown of a NestJS application', async () => {
     return { handle: app.get<Client>(RAFTMESH_HANDLE), stop: async () => { await app.close() } }
   })
 })
+
+it.each(KINDS)('a drained node of %s still serves the locks and items of outside callers', async kind => {
+  await using nodes = await Nodes.create()
+  const node = await nodes.add(kind, 'a')
+  await (await node.join(NS, ALONE)).queue('jobs').push('first')
+  await node.raft.drain({ grace: 0 })
+  await using caller = node.raft.clientFor(node.peerId, NS)
+  await using lock = await caller.lock('report')
+  expect(lock.signal.aborted).toBe(false)
+  expect(await caller.queue('jobs').pop()).toHaveLength(1)
+})

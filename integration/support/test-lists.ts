@@ -73,6 +73,7 @@ export const SLOW = [
   'integration/kinds/catch-up-progress.test.ts',
   'integration/kinds/dead-letters.test.ts',
   'integration/kinds/optional-namespaces.test.ts',
+  'integration/kinds/pools.test.ts',
   'integration/kinds/probes.test.ts',
   'integration/kinds/routes.test.ts',
   'integration/kinds/shutdown.test.ts',
@@ -133,5 +134,8 @@ export const SPAWNED = [
   ...[
     'cron', 'queue', 'queue-keys', 'queue-results', 'queue-workers', 'sessions', 'several-namespaces', 'shutdown', 'watchers'
   ].map(name => `long/api/${name}`),
+  ...['allow-list', 'directory', 'handles', 'leaving', 'moves', 'restore', 'returning', 'workers'].map(name => `long/pool/${name}`),
+  'api/pool',
+  'long/gateway/gateway-pool',
   'storage/scheduled-backups'
 ].map(name => `integration/${name}.test.ts`)

@@ -248,17 +248,19 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     checkNamespace(namespace)
     const resolved = resolveClientOptions(options)
     if (this.isStopping || this.#hasEnded) throw this.failure ?? stopped()
-    const { id, known, make } = this.#newClient(resolved.clusterId)
+    const { id, known, make } = this.#newClient(resolved.clusterId, principal !== undefined)
     this.#calls.call('client', [id, namespace, options, principal], known).catch((error: unknown) => { this.#close(id, error) })
     return make(namespace, resolved)
   }
 
-  #newClient (clusterId?: string): NewClient {
+  /** `isForOthers`: the client serves outside callers, whose locks and items are no work of this process. */
+  #newClient (clusterId?: string, isForOthers = false): NewClient {
     const id = ++this.#lastId
     const known = new HandleState<ClientReport>({ clusterId, starting: undefined, whyUnserved: '', deleted: false, peers: [] })
     this.#entries.set(id, { known })
     const make: NewClient['make'] = (namespace, { requestMs, attemptMs }) => new PipedClient({
       ...this.#handleInit(id, namespace, `raft:client:${namespace}`), requestMs, attemptMs,
+      work: isForOthers ? undefined : this.#work,
       pollMs: clientPollMs(attemptMs),
       checkPeer: peer => { checkPeerOrAddress(peer, 'peer') }
     }, known)

@@ -3,9 +3,6 @@ import type { WhenReadyOptions } from '../../api/ready-options.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Pool } from '../../pool/pool.js'
 
-/** The parts of a pool that run in the application of `spawnNode`. */
-export { poolClosedError, Workers } from '../../pool/workers/workers.js'
-
 /** The part of a pool that both kinds of node know. */
 export type KnownPool = Pick<Pool, 'name' | 'isClosed' | 'lacksDirectory' | 'close'>
 
