@@ -1,5 +1,6 @@
-# Three nodes with a disk each. Before: raftmesh keygen --out orders.key
-#                                      kubectl create secret generic orders-key --from-file=orders.key
+# Three standalone nodes with a disk each. docs/guide/kubernetes.md explains the settings.
+# Before: raftmesh keygen --out orders.key
+#         kubectl create secret generic orders-key --from-file=orders.key
 # Build the image from the Containerfile, push it to your registry, and put that registry before both image names below.
 apiVersion: v1
 kind: Service
@@ -9,6 +10,16 @@ spec:
   clusterIP: None
   # Nodes must find each other before they are ready.
   publishNotReadyAddresses: true
+  selector: { app: raftmesh }
+  ports: [{ name: raft, port: 4001 }]
+---
+# For the preStop hook. This name lists the pods that are ready and do not terminate.
+apiVersion: v1
+kind: Service
+metadata:
+  name: raftmesh-ready
+spec:
+  clusterIP: None
   selector: { app: raftmesh }
   ports: [{ name: raft, port: 4001 }]
 ---
@@ -30,13 +41,16 @@ spec:
   replicas: 3
   # No pod can be ready alone, so all must start together: the first time, and after all of them were down.
   podManagementPolicy: Parallel
-  # With Parallel, a RollingUpdate can delete a pod while another one is down. Replace the pods with the script in docs/operations.md.
-  updateStrategy: { type: OnDelete }
+  # A version that crashes within this time reaches only one pod.
+  minReadySeconds: 30
+  # The strict choice: Kubernetes then replaces no pod by itself, and you run the script in docs/guide/kubernetes.md.
+  # updateStrategy: { type: OnDelete, rollingUpdate: null }
   selector: { matchLabels: { app: raftmesh } }
   template:
     metadata: { labels: { app: raftmesh } }
     spec:
-      terminationGracePeriodSeconds: 30
+      # 240 s for the preStop hook, and the rest for the stop of the node.
+      terminationGracePeriodSeconds: 300
       # A machine with two pods would take the majority with it. Remove this to try the group on fewer than three machines.
       affinity:
         podAntiAffinity:
@@ -56,9 +70,16 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
       initContainers:
         # Kubernetes lets the group read secrets. The node accepts only a key that nobody else can read.
+        # The random secret closes the HTTP API to sidecars and forwarded ports.
         - name: key
           image: raftmesh:0.5.0
-          command: ["install", "-m", "600", "/secret/orders.key", "/run/raftmesh/orders.key"]
+          command:
+            - sh
+            - -ec
+            - |
+              umask 077
+              cat /secret/orders.key > /run/raftmesh/orders.key
+              head -c 32 /dev/urandom | base64 > /run/raftmesh/http.secret
           volumeMounts:
             - { name: secret, mountPath: /secret }
             - { name: key, mountPath: /run/raftmesh }
@@ -73,13 +94,41 @@ spec:
               value: /dns4/raftmesh-0.raftmesh/tcp/4001,/dns4/raftmesh-1.raftmesh/tcp/4001,/dns4/raftmesh-2.raftmesh/tcp/4001
             - { name: RAFTMESH_EXPECT, value: "3" }
             - { name: RAFTMESH_KEY_FILE, value: /run/raftmesh/orders.key }
+            # For the probes and the preStop hook. They run inside the pod, because HTTP on its own address would need TLS.
+            - { name: RAFTMESH_HTTP, value: "127.0.0.1:8080" }
+            - { name: RAFTMESH_HTTP_NAMESPACE, value: /raft/orders }
+            - { name: RAFTMESH_SECRET_FILE, value: /run/raftmesh/http.secret }
           ports: [{ name: raft, containerPort: 4001 }]
-          # Evictions and the update script wait until the group can lose a pod again. So if one pod is missing, none is ready. A Service
-          # for your own programs needs publishNotReadyAddresses, too, or it would then have no pods.
-          readinessProbe:
-            exec: { command: ["raftmesh", "ready", "/raft/orders", "--timeout", "5000"] }
-            periodSeconds: 10
+          # No limit for the CPU, because a throttled node misses its heartbeats.
+          resources:
+            requests: { cpu: 500m, memory: 1Gi }
+            limits: { memory: 1Gi }
+          # A node checks its data before it serves the probes.
+          startupProbe:
+            exec:
+              command: ["node", "-e", "http.get('http://127.0.0.1:8080/health', r => process.exit(r.statusCode === 200 ? 0 : 1))"]
+            periodSeconds: 3
+            timeoutSeconds: 5
+            failureThreshold: 200
+          livenessProbe:
+            exec:
+              command: ["node", "-e", "http.get('http://127.0.0.1:8080/health', r => process.exit(r.statusCode === 200 ? 0 : 1))"]
+            periodSeconds: 20
             timeoutSeconds: 10
+            failureThreshold: 3
+            terminationGracePeriodSeconds: 60
+          # Three failures take longer than an election.
+          readinessProbe:
+            exec:
+              command: ["node", "-e", "http.get('http://127.0.0.1:8080/ready', r => process.exit(r.statusCode === 200 ? 0 : 1))"]
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 3
+          # An update deletes a pod even while another one is down. The hook keeps this pod running until that one is back.
+          lifecycle:
+            preStop:
+              exec:
+                command: ["node", "/raftmesh/pre-stop.mjs", "http://127.0.0.1:8080", "/v1/kv/pre-stop?ns=/raft/orders&ttl=15s", "raftmesh-ready", "240"]
           volumeMounts:
             - { name: data, mountPath: /var/lib/raftmesh }
             - { name: key, mountPath: /run/raftmesh }

@@ -1,4 +1,5 @@
-import { readdir, readFile } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
+import { posix } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { commands, parseCommand } from '../../src/cli/args.js'
 import { joinOptions } from '../../src/cli/commands/start.js'
@@ -7,12 +8,12 @@ import { root } from './program.js'
 import type { Parsed } from '../../src/cli/command.js'
 
 const known = new Set<string>(Object.values(commands.start.options).map(option => 'env' in option ? option.env : ''))
+const read = async (name: string): Promise<string> => await readFile(`${root}examples/deploy/${name}`, 'utf8')
+const STANDALONE = ['Containerfile', 'compose.yaml', 'kubernetes.yaml']
 
 describe('the files for deployments', () => {
   it('set only variables that exist', async () => {
-    const files = (await readdir(`${root}examples/deploy`)).map(name => `examples/deploy/${name}`)
-    expect(files).toHaveLength(3)
-    for (const file of [...files, 'docs/operations.md']) {
+    for (const file of [...STANDALONE.map(name => `examples/deploy/${name}`), 'docs/operations.md', 'docs/guide/kubernetes.md']) {
       const names = [...(await readFile(root + file, 'utf8')).matchAll(/RAFTMESH_[A-Z_]+/g)].map(([name]) => name)
       expect(names.length).toBeGreaterThan(0)
       expect(names.filter(name => !known.has(name)), file).toEqual([])
@@ -20,36 +21,25 @@ describe('the files for deployments', () => {
   })
 
   it('run only commands that exist', async () => {
-    const texts = await Promise.all(['compose.yaml', 'kubernetes.yaml'].map(async name => await readFile(`${root}examples/deploy/${name}`, 'utf8')))
-    const lists = [...texts.join('').matchAll(/\[("[^\]]*")\]/g)].map(([list]) => JSON.parse(list) as string[])
+    const lists = [...(await read('compose.yaml')).matchAll(/\[("[^\]]*")\]/g)].map(([list]) => JSON.parse(list) as string[])
     const inShell = lists.flatMap(list => list[0] === 'sh' ? [...(list[2] ?? '').matchAll(/raftmesh ([^|&;]+)/g)].map(([, args = '']) => args.trim().split(' ')) : [])
     const direct = lists.filter(list => list.includes('raftmesh')).map(list => list.slice(list.indexOf('raftmesh') + 1))
     const found = [...direct, ...inShell].map(argv => parseCommand(argv, {}) as Parsed)
-    expect(found.map(({ command }) => command).sort()).toEqual(['keygen', 'ready', 'ready'])
+    expect(found.map(({ command }) => command).sort()).toEqual(['keygen', 'ready'])
     for (const parsed of found) parsed.number('timeout')
   })
 
   it('tag the image with the version of the package', async () => {
     const { version } = JSON.parse(await readFile(`${root}package.json`, 'utf8')) as { version: string }
-    for (const name of await readdir(`${root}examples/deploy`)) {
-      const images = [...(await readFile(`${root}examples/deploy/${name}`, 'utf8')).matchAll(/(?:image:| -t) (\S+)/g)].map(([, image]) => image)
+    for (const name of STANDALONE) {
+      const images = [...(await read(name)).matchAll(/(?:image:| -t) (\S+)/g)].map(([, image]) => image)
       expect(new Set(images), name).toEqual(new Set([`raftmesh:${version}`]))
     }
-  })
-
-  it('let Kubernetes start all pods together, and replace none by itself', async () => {
-    const manifest = await readFile(`${root}examples/deploy/kubernetes.yaml`, 'utf8')
-    expect(manifest).toMatch(/^ {2}podManagementPolicy: Parallel$/m)
-    expect(manifest).toMatch(/^ {2}publishNotReadyAddresses: true$/m)
-    expect(manifest).toMatch(/^ {2}updateStrategy: \{ type: OnDelete \}$/m)
-  })
-
-  it('keep the pods on different machines', async () => {
-    expect(await readFile(`${root}examples/deploy/kubernetes.yaml`, 'utf8')).toMatch(/podAntiAffinity:\s+required\w+:\s+- topologyKey: kubernetes.io\/hostname/)
+    expect(new Set((await read('app/Containerfile')).match(/raftmesh-\S+\.tgz/g))).toEqual(new Set([`raftmesh-${version}.tgz`]))
   })
 
   it('let only one service of Compose build the image', async () => {
-    expect((await readFile(`${root}examples/deploy/compose.yaml`, 'utf8')).match(/^ +build:/gm)).toEqual(['    build:'])
+    expect((await read('compose.yaml')).match(/^ +build:/gm)).toEqual(['    build:'])
   })
 
   it('have settings that a node accepts', async () => {
@@ -59,5 +49,32 @@ describe('the files for deployments', () => {
     expect(parsed.list('namespace')).toEqual(['/raft/orders'])
     expect(parsed.list('join')).toHaveLength(3)
     expect(resolveJoinOptions(joinOptions(parsed)).bootstrap).toMatchObject({ mode: 'expect', expect: 3 })
+  })
+})
+
+describe.each(['kubernetes.yaml', 'app/kubernetes.yaml'])('the manifest %s', name => {
+  it('starts all pods together', async () => {
+    const manifest = await read(name)
+    expect(manifest).toMatch(/^ {2}podManagementPolicy: Parallel$/m)
+    expect(manifest).toMatch(/^ {2}publishNotReadyAddresses: true$/m)
+  })
+
+  it('keeps the pods on different machines', async () => {
+    expect(await read(name)).toMatch(/podAntiAffinity:\s+required\w+:\s+- topologyKey: kubernetes.io\/hostname/)
+  })
+
+  it('has a hook that is in the image, and that leaves a minute for the shutdown', async () => {
+    const manifest = await read(name)
+    const [, script, , , , seconds] = JSON.parse(/preStop:\s+exec:\s+command: (.*)/.exec(manifest)?.[1] ?? '') as string[]
+    expect(Number(/^ {6}terminationGracePeriodSeconds: (\d+)$/m.exec(manifest)?.[1]) - Number(seconds)).toBe(60)
+    const containerfile = await read(name.replace('kubernetes.yaml', 'Containerfile'))
+    const target = /^COPY .*examples\/deploy\/pre-stop\.mjs (\S+)$/m.exec(containerfile)?.[1] ?? ''
+    expect(posix.resolve(/^WORKDIR (.*)$/m.exec(containerfile)?.[1] ?? '', target, 'pre-stop.mjs')).toBe(script)
+  })
+
+  it('has the times that the manual names', async () => {
+    const [manifest, page] = [await read(name), await readFile(`${root}docs/guide/kubernetes.md`, 'utf8')]
+    expect(page).toContain(`\`${/minReadySeconds: \d+/.exec(manifest)?.[0]}\``)
+    expect(page).toContain(`| ${/-ready", "(\d+)"/.exec(manifest)?.[1]} s have passed |`)
   })
 })

@@ -1,9 +1,11 @@
 import { execFile, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { chmod, chown, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { multiaddr } from '@multiformats/multiaddr'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -12,10 +14,11 @@ import { LocalNode } from '../../../src/cli/local-node.js'
 import { createNode, generateEncryptionKey } from '../../../src/index.js'
 import type { WorkerReport } from './cluster-workers-process.js'
 import type { ChildProcessByStdio, SpawnOptions } from 'node:child_process'
+import type { AddressInfo } from 'node:net'
 import type { Readable, Writable } from 'node:stream'
 
-const page = await readFile(new URL('../../../docs/operations.md', import.meta.url), 'utf8')
-const block = (start: string): string => page.slice(page.indexOf(start)).split('```')[0]
+const pages = (await Promise.all(['operations.md', 'guide/kubernetes.md'].map(async name => await readFile(new URL(`../../../docs/${name}`, import.meta.url), 'utf8')))).join('')
+const block = (start: string): string => pages.slice(pages.indexOf(start)).split('```')[0]
 const CLI = programPath('src/cli/main.js')
 const NOBODY = 65_534
 
@@ -128,4 +131,41 @@ describe('the update script for Kubernetes', () => {
   it('deletes no pod while the group cannot lose one', () => { expect(deletedPods('raftmesh ready')).toEqual([]) })
   it('deletes no pod of a group that has shrunk to two voters', () => { expect(deletedPods('safe-to-stop')).toEqual([]) })
   it('stops at a pod that does not become ready', () => { expect(deletedPods('condition=Ready')).toEqual(['2']) })
+})
+
+describe('the preStop hook for Kubernetes', () => {
+  const HOOK = fileURLToPath(new URL('../../../examples/deploy/pre-stop.mjs', import.meta.url))
+
+  /** Runs the hook beside a node that answers with these statuses in turn, and then with 503. Some pod always stays. */
+  async function runHook (statuses: Record<string, number[]>, seconds = '240'): Promise<{ code: unknown, stderr: string, asked: string[] }> {
+    const asked: string[] = []
+    await using server = createServer(({ url = '' }, response) => {
+      asked.push(url)
+      response.writeHead(statuses[url]?.shift() ?? 503, { connection: 'close' }).end()
+    }).listen(0, '127.0.0.1')
+    await once(server, 'listening')
+    const args = [HOOK, `http://127.0.0.1:${(server.address() as AddressInfo).port}`, '/turn', 'localhost', seconds]
+    return await new Promise(resolve => execFile(process.execPath, args, (error, _, stderr) => { resolve({ code: error?.code ?? 0, stderr, asked }) }))
+  }
+
+  it('waits through an election, and then for its turn', async () => {
+    expect(await runHook({ '/ready': [503, 200], '/safe-to-stop': [503, 200, 200, 200], '/turn': [412, 200] })).toEqual({
+      code: 0, stderr: '', asked: ['/safe-to-stop', '/ready', '/safe-to-stop', '/turn', '/ready', '/safe-to-stop', '/turn', '/safe-to-stop']
+    })
+  })
+
+  it('goes on waiting if another pod has stopped before it got the turn', async () => {
+    const { asked } = await runHook({ '/ready': [200], '/safe-to-stop': [200, 503, 200, 200], '/turn': [200, 200] })
+    expect(asked.filter(path => path === '/turn')).toHaveLength(2)
+  })
+
+  it('does not wait for a node that stays unready', async () => { expect(await runHook({})).toMatchObject({ code: 0, stderr: '' }) })
+
+  it.each([
+    ['at its limit', { '/ready': [200, 200] }, '2', 'a group may lose its majority'],
+    ['for a missing route', { '/safe-to-stop': [200], '/turn': [404] }, '240', '/turn has answered with the status 404'],
+    ['for a limit that is no number', {}, '4m', 'Usage']
+  ])('fails %s, and says why', async (_, statuses, seconds, message) => {
+    expect(await runHook(statuses, seconds)).toMatchObject({ code: 1, stderr: expect.stringContaining(message) as string })
+  })
 })
