@@ -24,7 +24,8 @@ jobs:
           cache: npm
       - name: Install the tools that the runner lacks
         run: |
-          "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/servers" --override-channels --channel conda-forge seaweedfs=4.18 redis-server
+          "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/servers" --override-channels --channel conda-forge seaweedfs=4.18 redis-server \
+            etcd kubernetes-server=1.34 kubernetes-client=1.34
           echo "$RUNNER_TEMP/servers/bin" >> "$GITHUB_PATH"
           npm install --global bun@1.5 deno@2.9
           sudo apt-get update && sudo apt-get install --yes nftables strace wrk

@@ -1,0 +1,13 @@
+/** Runs one story as process 1 of new namespaces, and prints its outcome as JSON. All other processes there end with it. */
+import { Deployment } from './deployment.js'
+import { STORIES } from './stories.js'
+import type { SetName } from './deployment.js'
+import type { StoryName } from './stories.js'
+
+const [story, name, root, directory] = process.argv.slice(2)
+// The test has gone.
+process.stdin.on('end', () => process.exit(1)).resume()
+
+const set = await Deployment.start(name as SetName, root, directory)
+const facts = await STORIES[story as StoryName](set)
+process.stdout.write(JSON.stringify({ ...await set.finish(), facts }), () => process.exit(0))
