@@ -308,6 +308,7 @@ declare module 'raftmesh' {
     readonly late?: Lateness | undefined;
     readonly unreachable?: readonly string[] | undefined;
     readonly unreachableSince?: Readonly<Record<string, number>> | undefined;
+    readonly optional?: boolean | undefined;
     readonly missingPath?: string | undefined;
     readonly needsDecision?: string | undefined;
     readonly damage?: string | undefined;

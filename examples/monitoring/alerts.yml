@@ -6,12 +6,21 @@ groups:
   - name: raftmesh
     rules:
       - alert: RaftNoLeader
-        expr: max by (namespace, exported_namespace) (raft_has_leader) == 0
+        expr: max by (namespace, exported_namespace) (raft_has_leader) == 0 unless max by (namespace, exported_namespace) (raft_optional)
         for: 30s
         labels: { severity: critical }
         annotations:
           summary: '{{ or $labels.exported_namespace $labels.namespace }} has no leader'
           description: Nothing can be written. A majority of the voters is down, or cannot reach each other.
+
+      - alert: RaftOptionalNoLeader
+        expr: max by (namespace, exported_namespace) (raft_has_leader) == 0 and max by (namespace, exported_namespace) (raft_optional)
+        # Longer than a rolling update that adds or drops the namespace.
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: The optional namespace {{ or $labels.exported_namespace $labels.namespace }} has no leader
+          description: Its calls wait. A rolling update that adds or drops it has not ended, or a majority of its voters is down.
 
       - alert: RaftNoFaultTolerance
         expr: min by (namespace, exported_namespace) (raft_fault_tolerance >= 0) == 0 and max by (namespace, exported_namespace) (max_over_time(raft_voters[10080m])) > 2

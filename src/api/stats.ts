@@ -106,6 +106,8 @@ export interface ClusterStats {
    * 1970 by its clock. Absent if there are none.
    */
   readonly unreachableSince?: Readonly<Record<string, number>> | undefined
+  /** True if this node has opened the namespace or its pool with `optional`. Absent otherwise. */
+  readonly optional?: boolean | undefined
   /** Names running nodes that this one cannot reach while it has no leader, with their addresses and what helps. Absent otherwise. */
   readonly missingPath?: string | undefined
   /** Why this member cannot get back to its group by itself, and what a person must do. Absent otherwise. */

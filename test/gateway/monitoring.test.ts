@@ -88,6 +88,7 @@ describe.each([['outside of Kubernetes', {}], ['in Kubernetes', { namespace: 'pr
 
   it.each([
     ['RaftNoLeader /raft/240', leaderless],
+    ['RaftOptionalNoLeader /raft/240', { ...leaderless, optional: true }],
     ['RaftNoFaultTolerance /raft/240', { faultTolerance: 0 }],
     ['RaftTwoGroups /raft/240', { otherGroups: [{}] }],
     ['RaftCronJobAhead /raft/240 node0', { cronJobsAhead: 1 }],

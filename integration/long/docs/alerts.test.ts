@@ -263,6 +263,12 @@ const situations: Record<string, () => Promise<void>> = {
     expect(await alerts()).toEqual(['RaftNoLeader /raft/left'])
   },
 
+  RaftOptionalNoLeader: async () => {
+    const [, ...others] = await form('/raft/dropped', () => ({ optional: true }))
+    await Promise.all(others.map(async cluster => { await cluster.close() }))
+    await expect.poll(alerts, wait).toEqual(['RaftOptionalNoLeader /raft/dropped'])
+  },
+
   RaftBackupOverdue: async () => {
     const to = join(directory, 'backups')
     const [first] = await form('/raft/saved', () => ({ backups: { to, every: '1s' } }))

@@ -36,7 +36,8 @@ export class KnownPools<P extends KnownPool = KnownPool> {
     }
   }
 
-  isOptional (name: string): boolean { return this.#optional.has(name) }
+  /** Returns whether a namespace is the directory of an optional pool that is open or being opened, or one of its namespaces. */
+  hasOptional (namespace: string): boolean { return this.#optional.size > 0 && this.#optional.has(this.poolOf(namespace) ?? '') }
 
   /** Returns the pools that are open. */
   all (): P[] { return [...this.byName.values()].filter((pool): pool is P => pool?.isClosed === false) }

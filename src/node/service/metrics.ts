@@ -18,6 +18,7 @@ function backupIs ({ backups }: ClusterStats, state: 'failing' | 'overdue'): num
 /** Metrics of each namespace: the Prometheus name, what it means, and where the value comes from. */
 const ofNamespace: Readonly<Record<string, readonly [help: string, read: Read]>> = {
   raft_has_leader: ['1 if this node knows a leader of the group, otherwise 0', ({ leader }) => leader === undefined ? 0 : 1],
+  raft_optional: ['1 if the namespace or its pool is optional. Absent otherwise', ({ optional }) => optional === true ? 1 : undefined],
   raft_failed: ['1 if the group has stopped on this node after an error, otherwise 0', ({ state }) => state === 'failed' ? 1 : 0],
   raft_damaged: [
     '1 if the data of the group on this node is damaged, or if the members differ without a majority, otherwise 0',

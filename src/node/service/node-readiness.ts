@@ -90,9 +90,9 @@ function whyGroupsNotReady ({ raft, pools }: ReadinessFacts): Array<Required<Pic
 
 /** An optional namespace or pool may delay the first readiness, but never ends it: all replicas would turn unready together. */
 function isSpared ({ raft, pools, wasReady }: ReadinessFacts, namespace: string): boolean {
-  const [pool, cluster] = [pools.poolOf(namespace), raft.joined(namespace)]
+  const cluster = raft.joined(namespace)
   const { isOptional = false, isExcused = false } = cluster === undefined ? {} : memberInternals(cluster).rollout()
-  return (pool === undefined ? isOptional : pools.isOptional(pool)) && (wasReady || isExcused)
+  return (isOptional || pools.hasOptional(namespace)) && (wasReady || isExcused)
 }
 
 function whyNodeNotReady ({ raft, isStopping, isDiskStalled }: ReadinessFacts): string | undefined {

@@ -37,7 +37,7 @@ export async function findSkipped (
     .filter(({ cluster }) => (cluster.stats().faultTolerance ?? 0) < 1)
     .map(async host => await judge([host], async peer => await host.peers.request(peer, { members: {} }, undefined, ASK_MS)))
   // The question is about the pool, because a node that has just started has yet to open its copies.
-  const ofPools = pools.all().filter(({ name }) => pools.isOptional(name)).map(async ({ name }) => {
+  const ofPools = pools.all().filter(({ name }) => pools.hasOptional(name)).map(async ({ name }) => {
     const groups = withGroup.filter(({ namespace }) => pools.poolOf(namespace) === name)
     const question = nodeRequest(ASK_MS, { poolQuestion: { pool: name, probe: true } })
     const isIncomplete = await judge(groups, async peer => await port.request(peerIdOf(peer), question, { timeoutMs: ASK_MS }))
