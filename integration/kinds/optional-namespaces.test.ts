@@ -2,8 +2,9 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
+import { EncryptionKeyError } from '../../src/index.js'
 import { KINDS } from '../../test/docs/either-kind.js'
-import { Nodes, WAIT } from './kinds.js'
+import { ALONE, Nodes, WAIT } from './kinds.js'
 import type { AnyNode } from './kinds.js'
 import type { Cluster, JoinOptions, Pool } from '../../src/index.js'
 import type { Kind } from '../../test/docs/either-kind.js'
@@ -134,6 +135,17 @@ describe.each(KINDS)('replicas of %s', kind => {
     expect((await replicas.all[0].safeToStop()).reasons).toHaveProperty([MAIL])
     await replicas.start(2, PLAIN)
     await replicas.whenSafe(0)
+  })
+
+  it('do not get ready after their peers have refused an optional namespace, until it is joined', async () => {
+    await using nodes = await Nodes.create()
+    await (await nodes.add('createNode', 'old')).join(MAIL, { encryptionKey, ...ALONE })
+    const node = await nodes.add(kind, 'new')
+    await (await node.join(SHOP, ALONE)).set('a', '1')
+    await expect(node.join(MAIL, { ...JOIN, encryptionKey: randomBytes(32), optional: true })).rejects.toThrow(EncryptionKeyError)
+    expect(node.isReady()).toBe(false)
+    await node.join(MAIL, { ...JOIN, optional: true })
+    await vi.waitFor(() => { expect(node.isReady()).toBe(true) }, WAIT)
   })
 
   it('are not excused before a majority of their bootstrap addresses has answered', async () => {

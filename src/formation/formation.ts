@@ -12,6 +12,7 @@ import { FormationCore } from './pure/core.js'
 import { timingsOf } from './pure/timings.js'
 import { AUTO, FORCE, isFixed, JOIN } from './pure/view.js'
 import { elapsed, names } from './pure/wording.js'
+import { isRefusal } from './refusal.js'
 import { LazyMap } from '../base/memory/lazy-collections.js'
 import type { CoreOutcome, Effects, Survey } from './pure/core-types.js'
 import type { FormationRecord } from './pure/proposal.js'
@@ -429,14 +430,6 @@ export class Formation implements AsyncDisposable {
     const genesis = genesisEntry(founders, provisional ? this.options.provisionalPolicy : undefined, outcome.commandSet)
     return { kind: 'founded', clusterId, incarnation, founders, provisional, genesis }
   }
-}
-
-/**
- * Returns whether the error means that this node and the peer cannot form a group with their present settings. Unreachable peers are normal
- * and don't count.
- */
-function isRefusal (error: unknown): error is Error {
-  return error instanceof FormationError || error instanceof ProtocolVersionError || error instanceof EncryptionKeyError
 }
 
 /** A peer refuses another policy only while it has no group. Any other refusal is a sign of a group, unless it says that there is none. */

@@ -10,6 +10,7 @@ import { clientPollMs, MEMBER_POLL_MS, sessionAttemptMs } from '../handle/waits.
 import { HandleClosedError } from '../protocol/retry.js'
 import { INTERNALS } from '../node/context/internals.js'
 import { KnownPools } from '../node/context/node-pools.js'
+import { RefusedOpens } from '../node/context/refused-opens.js'
 import { checkDrain, endWork } from '../node/service/end-work.js'
 import { NodeBase } from '../node/service/node-base.js'
 import { NodeLogger } from '../node/service/node-logger.js'
@@ -67,6 +68,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   /** The namespaces of the calls of `join` that are under way, by the ids of their handles. */
   readonly #joining = new Map<number, { readonly namespace: string, readonly isOptional: boolean }>()
   readonly #pools = new KnownPools<PipedPool>()
+  readonly #refused = new RefusedOpens()
   readonly #deleted = new Set<string>()
   readonly #work = new RunningWork()
   #lastId = 0
@@ -129,10 +131,13 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     const [id, known] = [++this.#lastId, new HandleState({} as ClusterReport)]
     const entry: Entry = { known, early: [] }
     this.#entries.set(id, entry)
-    this.#joining.set(id, { namespace, isOptional: options?.optional === true })
+    const isOptional = options?.optional === true
+    this.#joining.set(id, { namespace, isOptional })
+    this.#refused.forget(namespace)
     const followed = this.#follow()
     const [facts] = await Promise.all([this.#calls.call('join', [id, namespace, options], known), followed]).catch((error: unknown) => {
       if (error instanceof NamespaceDeletedError) this.#deleted.add(namespace)
+      this.#refused.note(namespace, isOptional, error)
       this.#close(id, error)
       throw error
     })
@@ -215,7 +220,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     const facts = { isStopping: this.isStopping, opensGroups: this.#opensGroups, isDiskStalled: this.#report.stats.diskStalled === true }
     const reasons = [
       ...joining.map(({ namespace }) => ({ namespace, why: NOT_JOINED })),
-      ...whyNotReady({ ...facts, wasReady, expected, raft: this, pools: this.#pools })
+      ...whyNotReady({ ...facts, wasReady, expected, refused: this.#refused.names, raft: this, pools: this.#pools })
     ]
     if (reasons.length === 0 && !wasReady) {
       this.#wasReady = true

@@ -52,6 +52,7 @@ describe('resolveJoinOptions', () => {
     expect(resolveJoinOptions()).toEqual({
       bootstrap: { mode: 'auto', timeout: 10_000, threshold: 0.8 },
       timings: { heartbeatMs: 150, electionMs: 1_500, leaseMs: 1_350 },
+      isOptional: false,
       requestMs: 10_000,
       snapshots: { intervalMs: 120_000, threshold: 8_192, trailing: 10_240, retain: 3 },
       limits: { key: 4_096, value: 1 << 20, command: 4 << 20, batch: 10_000, uncommitted: 64 << 20, append: 1 << 20 },

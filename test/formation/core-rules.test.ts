@@ -290,6 +290,33 @@ describe('before it founds a group, a node', () => {
     expect(node.outcome).toMatchObject({ kind: 'founded', founders: ['B.b'] })
   })
 
+  describe('that only joins, and whose entry peer X knows no group', () => {
+    /** Returns the time from which its survey finds no group, in whole seconds. All other peers fail. */
+    function surveyedAfter (more: EntryPoint[], named: string[] = []): number {
+      const node = core({ policy: 'join', expect: undefined, entries: () => [entry('X'), ...more] })
+      for (; now < 120_000; now += 100) {
+        for (const peer of node.tick(now).send) {
+          if (peer === 'X') node.absent(now, peer, node.question, { dormant: false, peers: named })
+          else node.failed(now, peer)
+        }
+        if (node.survey(now)?.findsNoGroup === true) return Math.floor(now / 1_000)
+      }
+      return Infinity
+    }
+
+    it('does not wait for an entry address that is down', () => {
+      expect(surveyedAfter([{ address: '/dns4/P/tcp/4001', tried: true }])).toBe(0)
+    })
+
+    it('waits for an entry address that accepts connections and is silent, because a blocked node may have a group', () => {
+      expect(surveyedAfter([{ address: '/dns4/P/tcp/4001', tried: true, isSilent: true }])).toBe(60)
+    })
+
+    it('waits for a silent peer that X has named', () => {
+      expect(surveyedAfter([], ['P'])).toBe(60)
+    })
+  })
+
   describe('that has tried the peer P in vain for other namespaces', () => {
     const NEVER = { ofPeer: () => 0, ofAddress: () => 0, isReplaced: () => false }
     const LONG = { ...NEVER, ofPeer: () => 60_000 }

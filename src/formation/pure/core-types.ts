@@ -65,7 +65,7 @@ export type Gap =
 
 /** The answers of the peers to a node that is still forming. */
 export interface Survey {
-  /** A majority of the entry peers has answered, all known peers were asked, and none of them knows a group. */
+  /** A majority of the entry peers has answered, blocked peers have had their time, and no peer knows a group. */
   readonly findsNoGroup: boolean
   /** Peers that run without the namespace. */
   readonly absent: readonly string[]

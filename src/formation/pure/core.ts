@@ -130,7 +130,7 @@ export class FormationCore {
       contacts.alive(at).some(({ view }) => view.clusterId !== undefined || view.knowsGroup === true) ||
       this.#witnesses.unreached(at, 0).some(({ clusterId }) => clusterId !== undefined)
     const hasAsked = contacts.allTried && this.options.entries().every(({ tried }) => tried) &&
-      this.#entryQuorum(peer => contacts.isInTouch(peer)).reached
+      this.#entryQuorum(peer => contacts.isInTouch(peer)).reached && !this.#rollCall.awaitsBlocked(at)
     return { findsNoGroup: hasAsked && !mayHaveGroup, absent: contacts.absentees(), dormant }
   }
 

@@ -99,6 +99,17 @@ export class RollCall {
 
   hasAnswered (peer: string): boolean { return this.#call !== undefined && this.contacts.hasAnswered(peer, this.#call.question) }
 
+  /**
+   * Returns whether a node that may be blocked has yet to answer for the first time, within `patience`. That is a silent entry address,
+   * or a peer that others have named. An entry peer that is simply down does not count.
+   */
+  awaitsBlocked (at: number): boolean {
+    const { entries, patience, silences } = this.options
+    const isGone = (peer: string): boolean => silences !== undefined && (silences.ofPeer(peer) >= patience || silences.isReplaced(peer))
+    const named = this.contacts.awaited(at, 1, Infinity).filter(peer => !entries().some(entry => entry.peer === peer))
+    return this.#awaitedAddresses(at).length > 0 || !named.every(isGone)
+  }
+
   /** Leaves out the peers that the node has found to be gone, whichever namespace has asked. */
   #withoutGone (at: number, peers: readonly string[]): string[] {
     const { patience, silences } = this.options

@@ -1,4 +1,5 @@
 import { InvalidArgumentError, MembershipError } from '../../errors.js'
+import { RefusedOpens } from './refused-opens.js'
 import type { WhenReadyOptions } from '../../api/ready-options.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Pool } from '../../pool/pool.js'
@@ -10,6 +11,7 @@ export type KnownPool = Pick<Pool, 'name' | 'isClosed' | 'lacksDirectory' | 'clo
 export class KnownPools<P extends KnownPool = KnownPool> {
   /** Undefined while a pool is being opened. */
   readonly byName = new Map<string, P | undefined>()
+  readonly refused = new RefusedOpens()
   readonly #optional = new Set<string>()
 
   /**
@@ -23,6 +25,7 @@ export class KnownPools<P extends KnownPool = KnownPool> {
       throw new InvalidArgumentError(`The pool ${name} is open on this node already: use the first one, or close it`)
     }
     this.byName.set(name, undefined)
+    this.refused.forget(name)
     if (isOptional) this.#optional.add(name)
     else this.#optional.delete(name)
     try {
@@ -32,6 +35,7 @@ export class KnownPools<P extends KnownPool = KnownPool> {
       return pool
     } catch (error) {
       this.byName.delete(name)
+      this.refused.note(name, isOptional, error)
       throw error
     }
   }

@@ -60,17 +60,20 @@ export interface ReadinessFacts {
   /** Whether the node has been ready since its start. */
   readonly wasReady: boolean
   readonly expected?: Expected | undefined
+  /** See `RefusedOpens`. */
+  readonly refused?: readonly string[] | undefined
 }
 
 /** Returns the reasons why a node should get no requests. */
 export function whyNotReady (facts: ReadinessFacts): Unreadiness[] {
-  const { raft, pools, opensGroups, expected = {} } = facts
+  const { raft, pools, opensGroups, wasReady, expected = {}, refused = [] } = facts
   const ofNode = whyNodeNotReady(facts)
   const isUnused = opensGroups && raft.namespaces().length + pools.all().length + pools.opening().length === 0
   return [
     ...ofNode !== undefined ? [{ why: ofNode }] : isUnused ? [{ why: 'it has joined no namespace', isUnused }] : [],
     ...(expected.namespaces ?? []).map(namespace => ({ namespace, why: NOT_JOINED })),
     ...(expected.pools ?? []).map(namespace => ({ namespace, why: POOL_NOT_OPEN })),
+    ...wasReady ? [] : [...refused, ...pools.refused.names].map(namespace => ({ namespace, why: 'its peers have refused this node' })),
     ...whyGroupsNotReady(facts).filter(({ namespace }) => !isSpared(facts, namespace))
   ]
 }

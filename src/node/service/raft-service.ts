@@ -38,6 +38,7 @@ import { NodeLogger, withLogger } from './node-logger.js'
 import { GuardedEmitter } from '../../base/guarded-emitter.js'
 import { registerMetrics } from './metrics.js'
 import { NodePools } from '../context/node-pools.js'
+import { RefusedOpens } from '../context/refused-opens.js'
 import { INTERNALS } from '../context/internals.js'
 import { whyNotReady } from './node-readiness.js'
 import { objectionsToStop } from './safe-to-stop.js'
@@ -107,6 +108,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
   readonly #isLoading = new Map<string, boolean>()
   /** The error of each namespace whose last `join` has failed, for the command line. */
   readonly #failedJoins = new Map<string, string>()
+  readonly #refused = new RefusedOpens()
   #isDirectoryMoved = false
   readonly pools = new NodePools()
   readonly #clientLoad: LoadCounters = { waitingCalls: 0, refusedCalls: 0 }
@@ -166,7 +168,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     whyNotReady: expected => {
       const reasons = whyNotReady({
         raft: this, pools: this.pools, isStopping: !this.#started || this.#isStopAnnounced, opensGroups: this.opensGroups,
-        isDiskStalled: this.isDiskStalled, wasReady: this.wasReady, expected
+        isDiskStalled: this.isDiskStalled, wasReady: this.wasReady, refused: this.#refused.names, expected
       })
       this.wasReady ||= reasons.length === 0
       return reasons
@@ -371,6 +373,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     this.#hosts.set(namespace, host)
     this.#isLoading.set(namespace, true)
     this.#failedJoins.delete(namespace)
+    this.#refused.forget(namespace)
     this.relays?.onKeys()
     this.#deleted.delete(namespace)
     this.#openWarning.check(namespace, resolved, this.components.addressManager.getListenAddrs())
@@ -382,6 +385,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       const isGivenUp = options?.signal?.aborted === true || error instanceof ClosedError || this.pools.contains(namespace)
       if (error instanceof NamespaceDeletedError) this.#deleted.add(namespace)
       else if (!isGivenUp) this.#failedJoins.set(namespace, messageOf(error))
+      if (!isGivenUp) this.#refused.note(namespace, resolved.isOptional, error)
       await host.close()
       throw error
     } finally {

@@ -1,0 +1,19 @@
+import { isRefusal } from '../../formation/refusal.js'
+
+/**
+ * The optional namespaces or pools whose peers have refused this node. Those peers may have the only copies, so the node does not get ready
+ * even if its program catches the error.
+ */
+export class RefusedOpens {
+  readonly #names = new Set<string>()
+
+  get names (): string[] { return [...this.#names] }
+
+  /** Call it when the program opens this name again. */
+  forget (name: string): void { this.#names.delete(name) }
+
+  /** Call it with the error of each open that has failed. */
+  note (name: string, isOptional: boolean, error: unknown): void {
+    if (isOptional && isRefusal(error)) this.#names.add(name)
+  }
+}
