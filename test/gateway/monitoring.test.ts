@@ -18,7 +18,7 @@ const backups = { state: 'current', lagMs: 0 } as const
 async function metrics (namespaces: readonly string[], isOpen: (namespace: string) => boolean = () => true, failed?: string): Promise<string> {
   const all = namespaces.map(namespace => {
     const quota = { limits: { bytes: 100, keys: 10 }, usage: { bytes: namespace === '/raft/full' ? 95 : 0, keys: 1 }, counting: false }
-    return { ...emptyStats(namespace, namespace === failed ? 'failed' : 'leader'), leader: 'a', faultTolerance: 1, quota, backups }
+    return { ...emptyStats(namespace, namespace === failed ? 'failed' : 'leader'), leader: 'a', faultTolerance: 1, quota, backups, optional: true }
   })
   return await metricsOf(all, isOpen, [poolReading, { pool: '/raft/silent', status: undefined }])
 }
@@ -50,7 +50,7 @@ describe('the examples for monitoring', () => {
     const grafana = JSON.parse(readFileSync(`${folder}grafana.json`, 'utf8')) as { panels: Array<{ targets: Array<{ expr: string }> }> }
     const alerts = [...readFileSync(`${folder}alerts.yml`, 'utf8').matchAll(/^ +expr: (.*)$/mg)].map(([, expression = '']) => expression)
     const panels = grafana.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr))
-    expect([alerts.length, panels.length]).toEqual([24, 13])
+    expect([alerts.length, panels.length]).toEqual([25, 13])
     const used = usedBy([...alerts, ...panels])
     expect(used.length).toBeGreaterThan(15)
     expect(used.filter(([name, labels]) => !exported.has(name) || labels.some(label => exported.get(name)?.has(label) !== true))).toEqual([])
