@@ -142,7 +142,7 @@ describe.each(KINDS)('replicas of %s', kind => {
     await (await nodes.add('createNode', 'old')).join(MAIL, { encryptionKey, ...ALONE })
     const node = await nodes.add(kind, 'new')
     await (await node.join(SHOP, ALONE)).set('a', '1')
-    await expect(node.join(MAIL, { ...JOIN, encryptionKey: randomBytes(32), optional: true })).rejects.toThrow(EncryptionKeyError)
+    await expect(node.join(MAIL, { ...JOIN, encryptionKey: undefined, optional: true })).rejects.toThrow(EncryptionKeyError)
     expect(node.isReady()).toBe(false)
     await node.join(MAIL, { ...JOIN, optional: true })
     await vi.waitFor(() => { expect(node.isReady()).toBe(true) }, WAIT)

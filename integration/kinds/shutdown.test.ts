@@ -28,16 +28,20 @@ async function expectNothingLeft (open: (nodes: Nodes, bootstrap: Multiaddr[]) =
   await handle.barrier()
 
   proxy.roundTripMs = 200
+  const popped = handle.queue('q').pop({ visibility: LONG.ttl })
   const calls = Promise.allSettled([
-    handle.lock('lock', LONG), handle.tryLock('tried', LONG), handle.semaphore('permit', 1).acquire(LONG),
+    popped, handle.lock('lock', LONG), handle.tryLock('tried', LONG), handle.semaphore('permit', 1).acquire(LONG),
     handle.election('boss').campaign('me', LONG), handle.doubleBarrier('round', 2).enter(LONG),
-    handle.queue('q').pop({ visibility: LONG.ttl }), handle.cron.run('job', () => {}, LONG)
+    handle.cron.run('job', () => {}, LONG)
   ])
   await stop()
-  await calls
+  const [pop] = await calls
+  // On a busy machine, the response can arrive before the shutdown refuses it. The item then belongs to the program.
+  const wasHandedOut = pop.status === 'fulfilled' && pop.value.length > 0
   const { rows } = await other.scan({ prefix: '\0' })
-  expect(rows.filter(({ lease }) => lease > 0).map(({ key }) => Buffer.from(key).toString())).toEqual([])
-  expect(await other.queue('q').pop()).toMatchObject([{ attempts: 1 }])
+  const leased = rows.filter(({ lease }) => lease > 0).map(({ key }) => Buffer.from(key).toString())
+  expect(leased.filter(key => !(wasHandedOut && key.includes('queue/q/')))).toEqual([])
+  expect(await other.queue('q').pop()).toMatchObject(wasHandedOut ? [] : [{ attempts: 1 }])
 }
 
 describe.each(KINDS)('nothing outlasts the shutdown of %s', kind => {

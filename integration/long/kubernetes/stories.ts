@@ -125,8 +125,10 @@ export const STORIES = {
   async autoNamespace (set: Deployment) {
     const expectLine = '{ name: RAFTMESH_EXPECT, value: "3" }'
     const both = edit(hurried(set.manifest), 'RAFTMESH_NAMESPACE, value: /raft/orders', 'RAFTMESH_NAMESPACE, value: "/raft/orders,/raft/mail"')
-    const required = edit(both, expectLine, '{ name: RAFTMESH_BOOTSTRAP_MODE, value: auto }')
-    const optional = edit(both, expectLine, '{ name: RAFTMESH_OPTIONAL, value: /raft/mail }')
+    // Empty, and not left out: `kubectl apply` would keep a variable that `rollout undo` has brought back.
+    const noExpect = '{ name: RAFTMESH_EXPECT, value: "" }'
+    const required = edit(both, expectLine, noExpect)
+    const optional = edit(both, expectLine, `${noExpect}\n            - { name: RAFTMESH_OPTIONAL, value: /raft/mail }`)
     await rollOut(set, 'add an optional namespace in the mode auto', optional)
     // A group with fewer voters would not need the pods that are updated last.
     await promisify(execFile)(join(set.directory, 'raftmesh-0.exec'), ['raftmesh', 'ready', '/raft/mail'])
