@@ -21,3 +21,16 @@ it('refuses an --optional that names nothing of the node', async () => {
   expect(err).toContain('--optional /raft/male names nothing that this node opens')
   expect(code).toBe(2)
 })
+
+it('names the flag if another replica runs without a namespace', async () => {
+  const [directory, shop] = [await temporaryDirectory(), ['--namespace', '/raft/shop', '--expect', '2']]
+  const old = new CliNode(join(directory, 'old'), shop)
+  let updated: CliNode | undefined
+  try {
+    updated = new CliNode(join(directory, 'new'), [...shop, '--namespace', '/raft/mail', '--join', (await old.addresses())[0]])
+    const { detail } = await updated.until(({ detail }) => String(detail).includes('runs without /raft/mail'))
+    expect(detail).toContain('start it with --optional /raft/mail')
+  } finally {
+    await Promise.all([old.kill(), updated?.kill()])
+  }
+})

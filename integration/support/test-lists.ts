@@ -65,6 +65,7 @@ export const SLOW = [
   'integration/api/ttl.test.ts',
   'integration/cli/checks.test.ts',
   'integration/cli/questions.test.ts',
+  'integration/cli/start-optional.test.ts',
   'integration/faults/full-disk.test.ts',
   'integration/gateway/gateway-rfc.test.ts',
   'integration/gateway/gateway-security.test.ts',

@@ -204,7 +204,10 @@ export class NamespaceFormation {
     if (formingNotice.hasNamed('rollout')) return
     const { obstacle } = this.rollout
     this.#obstructedAt = obstacle === undefined ? undefined : this.#obstructedAt ?? clock.now()
-    if (obstacle !== undefined && clock.now() - (this.#obstructedAt ?? 0) >= ROLLOUT_NOTICE_MS) formingNotice.lasts('rollout', obstacle)
+    if (obstacle === undefined || clock.now() - (this.#obstructedAt ?? 0) < ROLLOUT_NOTICE_MS) return
+    formingNotice.lasts('rollout', obstacle)
+    // The command line prints these events in place of the warning.
+    this.report('waiting', obstacle)
   }
 
   /** Call it when this node founds a group. Warns of peers that may have one, and could not prevent that. */
