@@ -39,7 +39,7 @@ export interface PoolLinks {
 const TIMEOUTS = resolveClientOptions()
 /** A call fails if the child is silent for as long as a request to the directory may take. */
 const LIMIT = { limitMs: TIMEOUTS.requestMs }
-/** Nobody sees this error, because nobody has the handle. */
+/** Reason for closing a handle that the program does not hold. No caller receives it, so one instance is enough. */
 const RELEASED = new ClosedError('The handle is no longer used')
 
 /** A pool that the child hosts. Its workers run here, with their leases, so an application that hangs loses its names to other nodes. */

@@ -44,11 +44,11 @@ export interface NodeInternals {
   beginDrain: (ms: number) => RunningWork
 }
 
-/** How a namespace on this node stands towards a rolling update that adds or drops it. */
+/** The state of a namespace on this node during a rolling update that adds or drops it. */
 export interface Rollout {
   /** The program has joined it with `optional`. */
   readonly isOptional: boolean
-  /** Too few nodes run the namespace, and no data depends on this node's wait for them. */
+  /** Too few nodes run the namespace, and this node has its data or knows of no group. It may get ready if the namespace is optional. */
   readonly isExcused: boolean
   /** Says which nodes run without the namespace, and what helps. It names nodes, so it is only for those who may know them. */
   readonly obstacle?: string | undefined

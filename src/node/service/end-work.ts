@@ -56,7 +56,7 @@ export async function endWork (work: RunningWork, graceMs: number): Promise<Drai
   // A handler that ignores its signal may still work under any of the locks. They end after their ttl, as after a crash.
   const abandoned = work.handlers
   const givingUp = abandoned === 0 ? work.positions.map(async held => { await held.giveUp() }) : []
-  // No handler can work under something whose response is still on its way, or that was given up. So this wait holds in both cases.
+  // Also wait if handlers still run: they cannot hold a lock whose request or release is still in flight.
   if (work.requests > 0) await windDown(work, () => work.requests === 0)
   await Promise.all(givingUp)
   return { finished, abandoned }
