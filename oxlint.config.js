@@ -121,6 +121,14 @@ export default defineConfig({
       files: ['src/**/*.ts'],
       rules: { 'eslint-js/max-len': ['error', { code: 140, ignoreUrls: true }], 'eslint-js/no-restricted-syntax': ['error', privateNames, timeoutSignal, ...anyRealm] }
     },
+    {
+      files: ['test/**', 'integration/*/*.test.ts'],
+      rules: {
+        'no-restricted-properties': ['error', ...['mock', 'doMock'].map(property => ({
+          object: 'vi', property, message: 'These test files share their modules, so a mocked module would stay for other files. Use vi.spyOn.'
+        }))]
+      }
+    },
     { files: ['src/**'], rules: { 'raftmesh/one-way-imports': 'error' } },
     { files: ['src/raft/**/*.ts', 'src/formation/pure/**/*.ts', 'src/pool/planne*.ts', 'src/machine/kv/{rules,commands,definitions}/*.ts'], rules: pure }
   ]

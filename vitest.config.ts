@@ -37,9 +37,8 @@ export default defineConfig(({ mode }) => ({
         }
       },
       {
-        // zlib must be replaced before any source file is loaded, whichever test file a worker runs first.
         test: {
-          name: 'simulation', experimental, ...filesOf(mode, 'test/simulation'), setupFiles: ['test/simulation/nodes/zlib-at-once.ts', CAPTURE_WARNINGS],
+          name: 'simulation', experimental, ...filesOf(mode, 'test/simulation'), setupFiles: CAPTURE_WARNINGS,
           isolate: false, pool: 'threads', maxWorkers: 2, testTimeout: 300_000
         }
       },

@@ -1,15 +1,10 @@
-import { describe, expect, it, vi } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
+import { useZlibAtOnce } from '../support/zlib-at-once.js'
 import { Journal } from './support/machine.js'
 import { command, noSnapshots, seeded, World } from './support/world.js'
 import type { Member, Node } from './support/world.js'
-import type * as Zlib from 'node:zlib'
 
-vi.mock('node:zlib', async load => {
-  const zlib = await load<typeof Zlib>()
-  type Done = (error: Error | null, result?: Buffer) => void
-  const now = (work: (data: Uint8Array, options: object) => Buffer) => (data: Uint8Array, options: object, done: Done): void => { done(null, work(data, options)) }
-  return { ...zlib, deflateRaw: now(zlib.deflateRawSync), inflateRaw: now(zlib.inflateRawSync) }
-})
+beforeAll(useZlibAtOnce)
 
 const peers = ['a', 'b', 'c']
 const namespaces = ['/raft/a', '/raft/b']

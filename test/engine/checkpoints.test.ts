@@ -1,12 +1,13 @@
-import { describe, expect, it, vi } from 'vitest'
+import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { encodeKvCommand, KvMachine } from '../../src/machine/index.js'
 import { openGroupStorage } from '../../src/storage/index.js'
 import { memberId } from '../../src/wire/link/member-id.js'
 import { keysIn } from '../machine/support.js'
+import { useZlibAtOnce } from '../support/zlib-at-once.js'
 import { command, incarnation, World } from './support/world.js'
 import type { Member, Node } from './support/world.js'
 
-vi.mock('node:zlib', async load => (await import('./support/zlib-at-once.js')).zlibAtOnce(await load()))
+beforeAll(useZlibAtOnce)
 
 const NAMESPACE = '/raft/a'
 const snapshots = { intervalMs: 1_000, threshold: 5, trailing: 0, retain: 2 }

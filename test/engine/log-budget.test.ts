@@ -1,10 +1,11 @@
-import { describe, expect, it, vi } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
 import { encodeKvCommand, KvMachine } from '../../src/machine/index.js'
+import { useZlibAtOnce } from '../support/zlib-at-once.js'
 import { command, noSnapshots, World } from './support/world.js'
 import type { MemoryOrderedStore } from '../../src/storage/index.js'
 import type { Node } from './support/world.js'
 
-vi.mock('node:zlib', async load => (await import('./support/zlib-at-once.js')).zlibAtOnce(await load()))
+beforeAll(useZlibAtOnce)
 
 const PEERS = ['a', 'b', 'c']
 const NAMESPACES = ['/raft/1', '/raft/2', '/raft/3', '/raft/4']

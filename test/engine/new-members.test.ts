@@ -1,13 +1,14 @@
 /** The choice between the log and a snapshot, for members of the built-in KV. */
 import { randomBytes } from 'node:crypto'
-import { describe, expect, it, vi } from 'vitest'
+import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { defer } from '../../src/base/async/deferred.js'
 import { encodeKvCommand, KvMachine } from '../../src/machine/index.js'
 import { openGroupStorage } from '../../src/storage/index.js'
+import { useZlibAtOnce } from '../support/zlib-at-once.js'
 import { command, World } from './support/world.js'
 import type { Member, Node } from './support/world.js'
 
-vi.mock('node:zlib', async load => (await import('./support/zlib-at-once.js')).zlibAtOnce(await load()))
+beforeAll(useZlibAtOnce)
 
 const NAMESPACE = '/raft/a'
 /** Number of commands whose log is more work than a snapshot of a few keys. */

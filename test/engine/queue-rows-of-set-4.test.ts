@@ -1,4 +1,4 @@
-import { describe, expect, it, vi } from 'vitest'
+import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { NEEDED_SETS } from '../../src/base/command-set.js'
 import { decodeKvResult, encodeKvCommand, KvMachine } from '../../src/machine/index.js'
 import { encodeExtras, encodeLimits, encodeNotes, NO_NOTES } from '../../src/machine/kv/rules/queue-extras.js'
@@ -6,11 +6,12 @@ import { QUEUE_LIMITS, QUEUE_SETTINGS } from '../../src/machine/kv/commands/queu
 import { queueKeys } from '../../src/machine/kv/rules/queue-rows.js'
 import { openGroupStorage } from '../../src/storage/index.js'
 import { stateOf } from '../machine/support.js'
+import { useZlibAtOnce } from '../support/zlib-at-once.js'
 import { command, World } from './support/world.js'
 import type { KvCommand, KvResult } from '../../src/machine/index.js'
 import type { Member, Node } from './support/world.js'
 
-vi.mock('node:zlib', async load => (await import('./support/zlib-at-once.js')).zlibAtOnce(await load()))
+beforeAll(useZlibAtOnce)
 
 const NAMESPACE = '/raft/a'
 const snapshots = { intervalMs: 1_000, threshold: 1, trailing: 0, retain: 2 }

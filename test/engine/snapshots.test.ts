@@ -1,12 +1,13 @@
-import { describe, expect, it, vi } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
 import { defer } from '../../src/base/async/deferred.js'
 import { encodeKvCommand, KvMachine, MachineAdapter } from '../../src/machine/index.js'
 import { keysIn } from '../machine/support.js'
+import { useZlibAtOnce } from '../support/zlib-at-once.js'
 import { Journal } from './support/machine.js'
 import { command, noSnapshots, timings, World } from './support/world.js'
 import type { Member } from './support/world.js'
 
-vi.mock('node:zlib', async load => (await import('./support/zlib-at-once.js')).zlibAtOnce(await load()))
+beforeAll(useZlibAtOnce)
 
 const three = ['a', 'b', 'c']
 const tight = { ...noSnapshots, trailing: 0, retain: 2 }

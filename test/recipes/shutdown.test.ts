@@ -1,4 +1,6 @@
 /** A shutdown that begins at any moment of a call that acquires something. */
+import { syncBuiltinESMExports } from 'node:module'
+import timers from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { defer } from '../../src/base/async/deferred.js'
 import { endBackgroundWork, endWork } from '../../src/node/service/end-work.js'
@@ -12,10 +14,6 @@ let world: World
 let work: RunningWork
 let own: SimClient
 let other: SimClient
-
-vi.mock('node:timers/promises', () => ({
-  setTimeout: async (ms: number) => { await new Promise<void>(resolve => { world.clock.setTimer(ms, resolve) }) }
-}))
 
 /** Longest delay of a message in ms. A round trip takes several polls of the shutdown. */
 const SLOWNESS = 100
@@ -31,11 +29,14 @@ function begin (): void {
 
 beforeEach(() => {
   vi.spyOn(performance, 'now').mockImplementation(() => world.clock.now())
+  vi.spyOn(timers, 'setTimeout').mockImplementation(async (ms = 0) => { await new Promise<void>(resolve => { world.clock.setTimer(ms, resolve) }) })
+  syncBuiltinESMExports()
   begin()
 })
 afterEach(() => {
   world.close()
   vi.restoreAllMocks()
+  syncBuiltinESMExports()
 })
 
 /** Ends the work and closes the handle. Then lets the group apply the requests that were sent. */

@@ -34,9 +34,6 @@ const BOUND = { maxOutputLength: CHUNK_BYTES }
 /** zlib returns to the event loop whenever its output buffer is full, which is slow in a busy process. */
 const ONE_TRIP = { chunkSize: MAX_STORED_CHUNK }
 
-const deflate = promisify(deflateRaw)
-const inflate = promisify(inflateRaw)
-
 export const sha256 = (bytes: Uint8Array): Uint8Array => new Uint8Array(createHash('sha256').update(bytes).digest())
 
 /**
@@ -44,7 +41,7 @@ export const sha256 = (bytes: Uint8Array): Uint8Array => new Uint8Array(createHa
  */
 export async function compress (raw: Uint8Array): Promise<Uint8Array> {
   if (raw.length <= SMALL_BYTES) return deflateRawSync(raw, LEVEL)
-  return await deflate(raw, { ...isCompressible(raw) ? LEVEL : STORED, ...ONE_TRIP })
+  return await promisify(deflateRaw)(raw, { ...isCompressible(raw) ? LEVEL : STORED, ...ONE_TRIP })
 }
 
 /**
@@ -54,7 +51,7 @@ export async function compress (raw: Uint8Array): Promise<Uint8Array> {
  */
 export async function decompress (data: Uint8Array): Promise<Uint8Array> {
   try {
-    return asPlainBytes(data.length <= SMALL_BYTES ? inflateRawSync(data, BOUND) : await inflate(data, { ...BOUND, ...ONE_TRIP }))
+    return asPlainBytes(data.length <= SMALL_BYTES ? inflateRawSync(data, BOUND) : await promisify(inflateRaw)(data, { ...BOUND, ...ONE_TRIP }))
   } catch (error) {
     throw new CodecError(`a chunk cannot be decompressed (${(error as Error).message})`)
   }

@@ -1,5 +1,7 @@
-import './zlib-at-once.js'
 import { setFlagsFromString } from 'node:v8'
+import { useZlibAtOnce } from '../../support/zlib-at-once.js'
+
+useZlibAtOnce()
 
 /**
  * Runs all promise reactions that are ready, immediately. A simulation that returned to Node's event loop after each event would be about a
