@@ -137,12 +137,14 @@ describe.each(KINDS)('replicas of %s', kind => {
     await replicas.whenSafe(0)
   })
 
-  it('do not get ready after their peers have refused an optional namespace, until it is joined', async () => {
+  it.each([
+    ['no key', undefined], ['a wrong key', randomBytes(32)], ['a malformed key', 'short']
+  ])('do not get ready after a join of an optional namespace with %s, until it is joined', async (_, wrongKey) => {
     await using nodes = await Nodes.create()
     await (await nodes.add('createNode', 'old')).join(MAIL, { encryptionKey, ...ALONE })
     const node = await nodes.add(kind, 'new')
     await (await node.join(SHOP, ALONE)).set('a', '1')
-    await expect(node.join(MAIL, { ...JOIN, encryptionKey: undefined, optional: true })).rejects.toThrow(EncryptionKeyError)
+    await expect(node.join(MAIL, { ...JOIN, encryptionKey: wrongKey, optional: true })).rejects.toThrow(EncryptionKeyError)
     expect(node.isReady()).toBe(false)
     await node.join(MAIL, { ...JOIN, optional: true })
     await vi.waitFor(() => { expect(node.isReady()).toBe(true) }, WAIT)
@@ -176,6 +178,8 @@ it.each(KINDS)('%s adds an optional pool, drops it, and adds it again', async ki
   await replicas.roll(PLAIN)
   await replicas.roll(withPool, [2])
   const opened = pools.get(replicas.all[2])!.open('acme', { create: false })
+  const listed = pools.get(replicas.all[2])!.list()
   await replicas.roll(withPool, [1, 0])
+  expect(await listed).toMatchObject([{ name: 'acme' }])
   expect(await (await opened).getText('plan')).toBe('gold')
 })

@@ -441,7 +441,7 @@ function describeGoal ({ mode, timeout, expect, founders = [] }: FormationOption
     case 'auto': return `it looks for other nodes of the namespace for up to ${elapsed(timeout)} (bootstrap.timeout), then founds a group`
     case 'expect': return `it waits until ${expect} nodes of the namespace have found each other (bootstrap.expect)`
     case 'founders': return `it waits for the founders ${names(founders)} (bootstrap.founders)`
-    case 'join': return 'it waits for other nodes to found a group'
+    case 'join': return 'it waits for other nodes to found a group (bootstrap.mode is join, or this node is a learner)'
     case 'force': return 'it founds a group alone'
   }
 }

@@ -143,7 +143,7 @@ export class Pool implements PoolApi {
     this.#directory.namespaceOf(name)
     options.signal?.throwIfAborted()
     const settings = checkBoolean(options.create, true, 'create') ? checkSettings(options) : undefined
-    if (this.options.directory.optional === true) await this.member?.whenStarted(options)
+    await this.#whenServing(options)
     if (settings === undefined) return await this.#handles.open(name, undefined, options)
     const { quota, preset } = settings
     const common = this.options.optionsOf(name)
@@ -154,7 +154,7 @@ export class Pool implements PoolApi {
     checkOptions(options, ['preset', 'timeouts', 'accessToken', 'signal'], 'the options of client')
     this.#checkOpen()
     this.#directory.namespaceOf(name)
-    if (this.options.directory.optional === true) await this.member?.whenStarted(options)
+    await this.#whenServing(options)
     return await this.#handles.client(name, options)
   }
 
@@ -175,8 +175,16 @@ export class Pool implements PoolApi {
   /** Returns a new handle on a group, for a worker in another process. */
   clientAt (name: string, location: Location): Client { return this.#handles.clientAt(name, location) }
 
-  async find (name: string, options?: AbortOptions): Promise<PoolPlacement | undefined> { return await this.#open.find(name, options) }
-  async list (options?: PoolListOptions): Promise<PoolPlacement[]> { return await this.#open.list(options) }
+  async find (name: string, options?: AbortOptions): Promise<PoolPlacement | undefined> {
+    await this.#whenServing(options)
+    return await this.#open.find(name, options)
+  }
+
+  async list (options?: PoolListOptions): Promise<PoolPlacement[]> {
+    await this.#whenServing(options)
+    return await this.#open.list(options)
+  }
+
   async drain (node: PeerId | string, options?: PoolDrainOptions): Promise<void> { await this.#open.drain(node, options) }
   async backup (options?: PoolBackupOptions): Promise<PoolBackupProgress> { return await this.#open.backup(options) }
   async status (options?: AbortOptions): Promise<PoolStatus> { return await this.#open.status(options) }
@@ -218,6 +226,7 @@ export class Pool implements PoolApi {
   }
 
   async delete (name: string, options?: PoolDeleteOptions): Promise<boolean> {
+    await this.#whenServing(options)
     const existed = await this.#open.delete(name, options)
     await this.#handles.forget(name)
     return existed
@@ -258,6 +267,12 @@ export class Pool implements PoolApi {
   get #restores (): PoolRestorer {
     this.#checkOpen()
     return this.#restorer
+  }
+
+  /** Lets a program's calls on an optional pool wait for its directory. Those of an operator, such as `status`, time out. */
+  async #whenServing (options: AbortOptions | undefined): Promise<void> {
+    this.#checkOpen()
+    if (this.options.directory.optional === true) await this.member?.whenStarted({ signal: options?.signal })
   }
 
   #checkOpen (): void {

@@ -179,6 +179,13 @@ describe('encryption at rest', () => {
     expect(await held(on, ring(OLD))).toMatchObject({ applied: 9 })
   })
 
+  it.each([['another key', ring(NEW)], ['no key', undefined]])('opens with %s if the first key has encrypted nothing', async (_, key) => {
+    const on = new MemoryOrderedStore()
+    await (await open(on, ring(OLD))).group.close()
+    await populate(on, key)
+    expect(await held(on, key)).toMatchObject({ applied: 9 })
+  })
+
   it('stays secure if a copy of a running virtual machine uses the same random bytes', async () => {
     const on = new MemoryOrderedStore()
     await populate(on, ring(OLD))

@@ -2,6 +2,9 @@ import { isLoopback } from './addresses.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
+/** Maximum number of nodes that a message names. */
+const MAX_NAMED = 4
+
 interface NamedNode { readonly peer: PeerId | string, readonly name?: string | undefined, readonly addresses: readonly Multiaddr[] }
 
 /** Returns the address of a node that tells people most, without the peer id at its end. */
@@ -16,4 +19,10 @@ export function describeNode (node: NamedNode): string {
   if (node.name === undefined) return peer
   const address = mainAddress(node)
   return `${node.name} (${address === undefined ? peer : `${address}/p2p/${peer}`})`
+}
+
+/** Returns the first few of these peers for a message, and the number of the others. */
+export function listNodes (peers: readonly string[], describe: (peer: string) => string): string {
+  const named = peers.slice(0, MAX_NAMED).map(peer => describe(peer)).join(' and ')
+  return peers.length > MAX_NAMED ? `${named} and ${peers.length - MAX_NAMED} more` : named
 }

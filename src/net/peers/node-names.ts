@@ -38,7 +38,7 @@ export interface NodeNamesInit {
     readonly connectionManager: Pick<ConnectionManager, 'getConnections'>
     readonly addressManager: Pick<AddressManager, 'getAddresses'>
   }
-  readonly addressBook: Pick<AddressBook, 'addressesOf'> | undefined
+  readonly addressBook: Pick<AddressBook, 'addressesOf' | 'nameOf'> | undefined
   readonly clock: Clock
   readonly log: Log
   /** Called when a member's name is new, or has changed. */
@@ -74,6 +74,9 @@ export class NodeNames {
 
   /** Returns undefined if the name is not known, or if the node has none. */
   nameOf (peer: string): string | undefined { return this.#isSelf(peer) ? this.init.name : this.#known.get(peer)?.name }
+
+  /** Also returns a name from before this node's start, for a message about a peer that does not answer. */
+  lastNameOf (peer: string): string | undefined { return this.nameOf(peer) ?? this.init.addressBook?.nameOf(peer) }
 
   /** Returns a peer for the log: its name, address and id, or only its id. */
   readonly describe = (peer: string): string => {

@@ -1,7 +1,7 @@
 import { isRefusal } from '../../formation/refusal.js'
 
 /**
- * The optional namespaces or pools whose peers have refused this node. Those peers may have the only copies, so the node does not get ready
+ * The optional namespaces or pools whose key or settings were refused. Other nodes may have the only copies, so this one does not get ready
  * even if its program catches the error.
  */
 export class RefusedOpens {

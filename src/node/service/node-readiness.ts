@@ -73,7 +73,7 @@ export function whyNotReady (facts: ReadinessFacts): Unreadiness[] {
     ...ofNode !== undefined ? [{ why: ofNode }] : isUnused ? [{ why: 'it has joined no namespace', isUnused }] : [],
     ...(expected.namespaces ?? []).map(namespace => ({ namespace, why: NOT_JOINED })),
     ...(expected.pools ?? []).map(namespace => ({ namespace, why: POOL_NOT_OPEN })),
-    ...wasReady ? [] : [...refused, ...pools.refused.names].map(namespace => ({ namespace, why: 'its peers have refused this node' })),
+    ...wasReady ? [] : [...refused, ...pools.refused.names].map(namespace => ({ namespace, why: 'its key or its settings were refused' })),
     ...whyGroupsNotReady(facts).filter(({ namespace }) => !isSpared(facts, namespace))
   ]
 }

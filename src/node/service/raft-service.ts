@@ -350,7 +350,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
 
   async join (namespace: string, options?: JoinOptions): Promise<Cluster> {
     checkNamespace(namespace)
-    const resolved = resolveJoinOptions(options)
+    const resolved = this.#resolveJoin(namespace, options)
     options?.signal?.throwIfAborted()
     const { node, network: { advertised }, store } = this.#open()
     if (store === undefined) {
@@ -395,6 +395,15 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     }
     host.formation.openEvents()
     return host.cluster
+  }
+
+  #resolveJoin (namespace: string, options: JoinOptions | undefined): ReturnType<typeof resolveJoinOptions> {
+    try {
+      return resolveJoinOptions(options)
+    } catch (error) {
+      this.#refused.note(namespace, options?.optional === true, error)
+      throw error
+    }
   }
 
   async drain (options: DrainOptions = {}): Promise<Drained> {

@@ -292,7 +292,15 @@ async function recordOf (store: OrderedStore, namespace: string, keys: KeyLayout
   if (stored === undefined && identity !== undefined && isSealed(identity)) {
     throw corruptError(namespace, 'it is encrypted, but the record that its keys are derived from is missing')
   }
-  return stored
+  if (stored === undefined || identity !== undefined || await hasOtherRecords(store, keys)) return stored
+  // A first join with a wrong key leaves only this record. It protects nothing, and must not refuse the right key.
+  await store.batch([{ type: 'del', key: keys.epochs }], { sync: true })
+  return undefined
+}
+
+async function hasOtherRecords (store: OrderedStore, keys: KeyLayout): Promise<boolean> {
+  const ends = await Promise.all([false, true].map(async reverse => await firstKey(store, { ...keys.all, reverse })))
+  return ends.some(key => key === undefined || !equalBytes(key, keys.epochs))
 }
 
 function openEpochs (init: SealedVaultOptions, stored: Uint8Array): { epochs: Epoch[], plain: boolean } {

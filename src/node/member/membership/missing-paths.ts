@@ -1,5 +1,6 @@
 import { backoffMs } from '../../../base/async/backoff.js'
 import { equalBytes } from '../../../base/bytes.js'
+import { listNodes } from '../../../net/peers/describe-node.js'
 import { peerIdOf } from '../../../wire/index.js'
 import type { NamespacePeers } from './namespace-peers.js'
 import type { NodeContext } from '../../context/node-context.js'
@@ -12,8 +13,6 @@ const LOOKS = { minMs: 3_000, maxMs: 15_000 }
 /** Pause before the look that confirms a finding, in ms. A peer that has just started may be about to connect. */
 const CONFIRM_MS = 1_000
 const TIMEOUT_MS = 5_000
-/** Maximum number of peers that a message names. */
-const MAX_NAMED = 4
 const REMEDY = 'Start a node that all can reach with relay: true, or forward a port to each node, ' +
   'or set announce to an address that the others can dial. If a relay runs, each node needs its key, and a version that knows relays'
 
@@ -130,14 +129,10 @@ export class MissingPaths {
     return failure !== undefined && failure.addresses.length > 0 ? failure.reason : undefined
   }
 
-  #list (peers: readonly string[]): string {
-    const named = peers.slice(0, MAX_NAMED).map(peer => this.#describe(peer)).join(' and ')
-    return peers.length > MAX_NAMED ? `${named} and ${peers.length - MAX_NAMED} more` : named
-  }
+  #list (peers: readonly string[]): string { return listNodes(peers, peer => this.#describe(peer)) }
 
   #describe (peer: string): string {
-    const { names, addressBook } = this.init.node
-    const name = names?.nameOf(peer) ?? addressBook?.nameOf(peer)
+    const name = this.init.node.names?.lastNameOf(peer)
     const signed = this.#addressesOf(peer).map(address => address.replace(`/p2p/${peer}`, ''))
     const where = this.#whyDialFailed(peer) ?? (signed.length === 0 ? 'no address is known' : `at ${signed.join(', ')}`)
     return `${name === undefined ? '' : `${name} `}${peer} (${where})`

@@ -1,4 +1,5 @@
 import { Formation } from '../../../formation/index.js'
+import { isRefusal } from '../../../formation/refusal.js'
 import { MissingPaths } from './missing-paths.js'
 import { rolloutOf } from './rollout.js'
 import { encodePolicy, provisionalPolicy } from '../../../access/policy.js'
@@ -49,6 +50,9 @@ export class NamespaceFormation {
   /** Cluster id of the group that this node is in, or was in last. Peers get it from a node that was just removed, too. */
   #clusterId: Uint8Array | undefined
   #storage!: FormationStorage
+  /** `new`: this handle has made the stored record, which has only an incarnation. `used`: it may have more, or is older. */
+  #record: 'none' | 'new' | 'used' = 'none'
+  #isRefused = false
   #startedAt: number | undefined
   #phase = 'discovering'
   /** Events before `join` resolves are kept until its caller can add a listener. */
@@ -77,10 +81,12 @@ export class NamespaceFormation {
     this.endWait()
     // Made here if there is none, so that a later message finds a closed one.
     if (this.isStarted) await this.#started.close()
+    // The record may be encrypted with a wrong key, and would then refuse the right one.
+    if (this.#isRefused && this.#record === 'new' && this.#clusterId === undefined) await this.#save(undefined)
   }
 
   /** Resolves once this node has looked for peers for the first time. Rejects if every host that it reached refuses it. */
-  get greeted (): Promise<void> { return this.#started.greeted }
+  get greeted (): Promise<void> { return this.#notingRefusal(this.#started.greeted) }
 
   /** Says, for errors, why there is no group yet: the phase of formation, and what it waits for. */
   get notFormed (): string {
@@ -116,7 +122,7 @@ export class NamespaceFormation {
     const mayHurry = options.machine === undefined && options.hasBootstrapTimeout !== true && node.isUnknown !== undefined
     const isUnknown = mayHurry && await node.isUnknown()
     const waiting = node.formingNotice.begin(() => this.notFormed)
-    const outcome = await this.#started.run({ signal, isUnknown }).finally(() => { waiting?.cancel() })
+    const outcome = await this.#notingRefusal(this.#started.run({ signal, isUnknown })).finally(() => { waiting?.cancel() })
     if (outcome.kind === 'founded') {
       this.foundedAt = node.clock.now()
       this.#warnOfUnseenGroups()
@@ -254,7 +260,7 @@ export class NamespaceFormation {
       entryPoints: () => options.bootstrap.waitForAddresses === false ? [] : node.entryPoints?.() ?? [],
       slots: node.forming,
       silences: node.silences,
-      promises: { load: async () => await this.#storage.getStable(FORMATION_RECORD), save: async record => { await this.#save(record) } },
+      promises: { load: async () => await this.#load(), save: async record => { await this.#save(record) } },
       discovery: peers.candidates,
       onProgress: (phase, detail) => { this.report(phase, detail) }
     }, { ...formationOptions(options), commandSet: node.commandSet, known: options.binding })
@@ -262,7 +268,23 @@ export class NamespaceFormation {
     return formation
   }
 
+  async #notingRefusal<T> (step: Promise<T>): Promise<T> {
+    try {
+      return await step
+    } catch (error) {
+      this.#isRefused ||= isRefusal(error)
+      throw error
+    }
+  }
+
+  async #load (): Promise<Uint8Array | undefined> {
+    const record = await this.#storage.getStable(FORMATION_RECORD)
+    if (record !== undefined) this.#record = 'used'
+    return record
+  }
+
   async #save (record: Uint8Array | undefined): Promise<void> {
+    this.#record = this.#record === 'none' ? 'new' : 'used'
     const ops: StoreOp[] = []
     this.#storage.putStable(ops, FORMATION_RECORD, record)
     await (this.init.node.store as OrderedStore).batch(ops, { sync: true })

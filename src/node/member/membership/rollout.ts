@@ -1,10 +1,8 @@
+import { describeNode, listNodes } from '../../../net/peers/describe-node.js'
 import { isOfPool } from './chosen-group.js'
 import type { NamespaceFormationInit } from './namespace-formation.js'
 import type { Rollout } from '../../context/internals.js'
 import type { Survey } from '../../../formation/index.js'
-
-/** Maximum number of nodes that a message names. */
-const MAX_NAMED = 4
 
 type Parts = Pick<NamespaceFormationInit, 'member' | 'node' | 'options'>
 
@@ -45,11 +43,7 @@ function describeDormant (parts: Parts, peers: readonly string[]): string {
     'start the version that has the namespace on those nodes first, or delete their data of it with "raftmesh drop-data"'
 }
 
-function list ({ node: { names, addressBook } }: Parts, peers: readonly string[]): string {
-  const named = peers.slice(0, MAX_NAMED).map(peer => {
-    const name = names.nameOf(peer) ?? addressBook?.nameOf(peer)
-    return name === undefined ? peer : `${name} (${peer})`
-  })
-  const rest = peers.length > MAX_NAMED ? [`${peers.length - MAX_NAMED} more`] : []
-  return `${peers.length === 1 ? 'Node' : 'Nodes'} ${[...named, ...rest].join(' and ')}`
+function list ({ node: { names } }: Parts, peers: readonly string[]): string {
+  const nodes = listNodes(peers, peer => describeNode({ peer, name: names.lastNameOf(peer), addresses: [] }))
+  return `${peers.length === 1 ? 'Node' : 'Nodes'} ${nodes}`
 }

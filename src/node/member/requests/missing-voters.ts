@@ -69,10 +69,7 @@ export function explainVoters (facts: VoterFacts): string {
 /** Calls {@link explainVoters} with what a member knows now. `origin`: the peer that gets the text. Default: this node's own program. */
 export function whyUnserved (parts: MemberParts, origin?: string): string {
   const { access, formation, member, membership, node, options, peers } = parts
-  const describe = (peer: string): string => {
-    const name = node.names.nameOf(peer) ?? node.addressBook?.nameOf(peer)
-    return describeNode({ peer, name, addresses: peers.addressesOf(peer) })
-  }
+  const describe = (peer: string): string => describeNode({ peer, name: node.names.lastNameOf(peer), addresses: peers.addressesOf(peer) })
   const { missingPath, runningPeersApart } = formation
   return explainVoters({
     configuration: member.group?.status().configuration ?? { voters: [], outgoing: [] },
