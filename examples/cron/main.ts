@@ -42,6 +42,7 @@ async function run (): Promise<void> {
     delivery: 'at-least-once',
     overlap: 'queue',
     retries: { max: 3, backoff: 200 },
+    maxExpiries: 3, // a run that kills its worker is not repeated for ever
     data: 'the report'
   })
   console.log('added, first due at', job.next?.toISOString())

@@ -147,6 +147,14 @@ groups:
           summary: A run of the cron job {{ $labels.cron_job }} of {{ or $labels.exported_namespace $labels.namespace }} has not ended in 30 minutes
           description: Its handler hangs or keeps failing. The dashboard shows the run.
 
+      - alert: RaftCronRunLosesWorkers
+        expr: max by (namespace, exported_namespace, cron_job) (max_over_time(raft_cron_expiries[10m])) >= 2
+        # Only the leader has the metric, and it may be among the lost workers. So the rule looks back, and does not wait.
+        labels: { severity: warning }
+        annotations:
+          summary: The cron job {{ $labels.cron_job }} of {{ or $labels.exported_namespace $labels.namespace }} has lost {{ $value }} workers in a row
+          description: Its handler ends or blocks its process. Pause the job, and give it maxExpiries.
+
       - alert: RaftQueueItemStuck
         expr: max by (namespace, exported_namespace, queue) (raft_queue_oldest_taken_seconds) > 1800
         # Raise the limit if healthy work takes longer.

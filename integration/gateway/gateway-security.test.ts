@@ -231,6 +231,12 @@ describe('a server on an address that others can reach', () => {
     response.destroy()
   })
 
+  it('names all options of serveHttp, and says what tlsFiles needs', async () => {
+    await expect(serveHttp(node, { hostname: 'localhost' } as object)).rejects.toThrow(/Known options: host, port, tls, tlsFiles, secret/)
+    await expect(serveHttp(node, { tlsFiles: { cert: '-----BEGIN secret', key: '' } })).rejects.toThrow(/^tlsFiles.cert must be the path of a file/)
+    await expect(serveHttp(node, { tlsFiles: { cert: join(directory, 'none'), key: '' } })).rejects.toThrow(/^Cannot read tlsFiles.cert: ENOENT/)
+  })
+
   it('behind a proxy accepts only what the proxy got over HTTPS', async () => {
     await using proxied = await serveHttp(node, { secret: SECRET, proxies: ['127.0.0.1'] })
     const through = async (proto: string): Promise<number> => {

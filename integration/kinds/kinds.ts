@@ -6,7 +6,7 @@ import { createNode } from '../../src/index.js'
 import { spawnNode } from '../../src/spawn/index.js'
 import { HttpCaller } from '../support/http-caller.js'
 import { listen } from '../support/mounted-gateway.js'
-import type { GatewayOptions, RaftNode } from '../../src/index.js'
+import type { GatewayOptions, Logger, RaftNode } from '../../src/index.js'
 import type { SpawnedNode, SpawnNodeOptions } from '../../src/spawn/index.js'
 import type { Kind } from '../../test/docs/either-kind.js'
 
@@ -15,6 +15,12 @@ export type AnyNode = RaftNode | SpawnedNode
 export const SECRET = 'the secret of the gateway in this test'
 export const ALONE = { bootstrap: { mode: 'force' } } as const
 export const WAIT = { timeout: 60_000 }
+
+/** Returns a logger that adds its warnings and errors to `lines`. */
+export function keepingWarnings (lines: string[]): Logger {
+  const keep = (line: string): void => { lines.push(line) }
+  return { debug: () => {}, info: () => {}, warn: keep, error: keep }
+}
 
 /** Nodes of either kind that know each other, and their gateways. Disposing stops them and deletes their data. */
 export class Nodes implements AsyncDisposable {

@@ -30,6 +30,7 @@ export class FollowedWork implements Work {
       return `${version} ${value}`
     }, { concurrency: 4, signal: this.stop.signal }))
     await this.hold(version, client)
+    await this.shareJob(version, client)
     this.clients.set(version, client)
   }
 
@@ -56,6 +57,21 @@ export class FollowedWork implements Work {
   async [Symbol.asyncDispose] (): Promise<void> {
     this.stop.abort()
     await Promise.all(this.running)
+  }
+
+  /** Lets a worker of each version run a job with `maxExpiries`. The old client does not know that option, and pauses the job. */
+  private async shareJob (version: string, client: Client): Promise<void> {
+    let runs = 0
+    await client.cron.run('limited', () => { runs++ }, { signal: this.stop.signal })
+    const old = this.clients.get('old')
+    if (old === undefined) return
+    await client.cron.add({ name: 'limited', schedule: { every: '1s' }, delivery: 'at-least-once', maxExpiries: 3 })
+    await old.cron.pause('limited')
+    await old.cron.resume('limited')
+    this.finalChecks.push(async () => {
+      expect(await client.cron.get('limited')).toMatchObject({ maxExpiries: 3 })
+      await expect.poll(() => runs, { timeout: 60_000, message: `runs of the ${version} worker` }).toBeGreaterThan(0)
+    })
   }
 
   private async hold (version: string, client: Client): Promise<void> {

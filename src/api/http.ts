@@ -59,6 +59,11 @@ export interface HttpServerOptions extends GatewayOptions {
   port?: number | undefined
   /** Certificate and private key in PEM format, to serve HTTPS. */
   tls?: { readonly cert: string | Uint8Array, readonly key: string | Uint8Array } | undefined
+  /**
+   * Paths of those two files, in place of `tls`. New connections get a renewed certificate within a few seconds. If the new files cannot be
+   * used, the server keeps the old certificate, and warns with `RAFTMESH_CERTIFICATE`.
+   */
+  tlsFiles?: { readonly cert: string, readonly key: string } | undefined
 }
 
 /** A running HTTP server of a node. */

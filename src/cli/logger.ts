@@ -10,7 +10,9 @@ class CommandWarnings extends ProcessWarnings {
 }
 
 /** Returns the logger for the node of a command. It leaves out the warnings whose cause the commands print in their own form. */
-export function commandLogger (): ProcessWarnings { return new CommandWarnings(['group', 'handler', 'repair', 'split', 'waiting']) }
+export function commandLogger (...omitted: WarningKind[]): ProcessWarnings {
+  return new CommandWarnings(['group', 'handler', 'repair', 'split', 'waiting', ...omitted])
+}
 
 /** Returns the log for a client that has no node of its own. It gives the same warnings as {@link commandLogger}. */
 export function commandLog (): Log {

@@ -1,9 +1,10 @@
 import { randomBytes } from 'node:crypto'
 import { systemClock } from '../base/async/clock.js'
+import { OutageNotice } from '../base/outage-notice.js'
 import { InvalidArgumentError } from '../errors.js'
 import { resolveClientOptions } from '../api/options.js'
 import { Client } from '../client/client.js'
-import { commandLog } from './logger.js'
+import { commandLog, commandLogger } from './logger.js'
 import type { ClientInit, OneNode } from './reached-node.js'
 
 /** Returns a client that sends all its requests to one node. */
@@ -20,6 +21,7 @@ export function oneNodeClient (
     random: Math.random,
     newId: () => randomBytes(8).toString('hex'),
     log: commandLog(),
+    outages: new OutageNotice(systemClock, message => { commandLogger().emit('outage', message) }),
     finder: routing => ({
       search: () => { routing.hosts(peerId) },
       report: () => `${label} does not respond`,

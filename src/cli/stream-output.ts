@@ -11,7 +11,8 @@ export interface Streams { readonly stdout: Writable & { readonly isTTY?: boolea
  * text came from a user or a peer. `onLost` is called if data cannot be written, for example to a full disk.
  */
 export function streamOutput ({ stdout, stderr }: Streams, onLost: (error: Error) => void): Required<Output> {
-  // A console ignores errors of its streams, so a node keeps running when the reader of its log ends.
+  // A node must keep running when the reader of its log ends, or the log's disk is full. A console ignores only some of these errors.
+  for (const stream of [stdout, stderr]) stream.on('error', () => {})
   const lines = new Console({ stdout, stderr })
   // A reader such as `head` may close the pipe when it has enough.
   const onError = (error: NodeJS.ErrnoException): void => { if (error.code !== 'EPIPE') onLost(error) }

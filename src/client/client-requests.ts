@@ -4,6 +4,7 @@ import {
   asError, BusyError, EncryptionKeyError, ForeignClusterError, NamespaceDeletedError, NoLeaderError, NotLeaderError, RaftMeshError,
   StoreCorruptError, StoreIOError, UnavailableError, UnknownNamespaceError
 } from '../errors.js'
+import { OutageWatch } from './outage-watch.js'
 import { SearchSteps } from './search-steps.js'
 import { peerIdOrNone, peerOfAddress } from '../net/peers/addresses.js'
 import { limited, pause } from '../base/async/signals.js'
@@ -13,7 +14,7 @@ import { ClientGroup, NotFormedError, trustedPeers } from './client-group.js'
 import { ClientRouting } from './client-routing.js'
 import { deletedError } from '../protocol/deletion.js'
 import { peerTimeout, requireField } from '../protocol/requests.js'
-import { checkSameGroup, HandleClosedError, NoPeerError, RANK, rankOf, retryRequest } from '../protocol/retry.js'
+import { causeIn, checkSameGroup, HandleClosedError, NoPeerError, RANK, rankOf, retryRequest } from '../protocol/retry.js'
 import { Witnesses } from '../protocol/witnesses.js'
 import { RequestLostError, UnreachableError } from '../wire/index.js'
 import type { ResolvedClientOptions } from '../api/options.js'
@@ -26,6 +27,7 @@ import type { Clock } from '../base/async/clock.js'
 import type { Join, RequestBody, Response } from '../wire/index.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { LoadCounters } from '../base/load/work-queue.js'
+import type { OutageNotice } from '../base/outage-notice.js'
 import type { Log } from '../base/log.js'
 import type { PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -80,6 +82,8 @@ export interface ClientInit {
   readonly onClose?: () => void
   /** Makes requests wait for a group that is still forming, and reports that wait. Default: the wait counts towards their timeout. */
   readonly formingNotice?: FormingNotice | undefined
+  /** Reports a group that stays out of service. */
+  readonly outages?: OutageNotice | undefined
 }
 
 /** Pause before a peer whose group is forming is asked again, in ms. */
@@ -134,6 +138,7 @@ export class ClientRequests {
   #lookups: SearchSteps | undefined
   /** The leader that the client is connecting to. It tries no more often than every {@link FOLLOW_AGAIN_MS}. */
   #following: { name: string, until: number } | undefined
+  readonly #outage: OutageWatch | undefined
   #mustCheckMembers: boolean
   /** Number of requests that wait for a group of which a peer has said that it is forming. */
   #awaitingGroup = 0
@@ -146,6 +151,7 @@ export class ClientRequests {
     const clusterId = init.clusterId ?? (options.clusterId === undefined ? undefined : fromString(options.clusterId, 'base16'))
     // Each watch and lease of the program adds a listener.
     setMaxListeners(0, this.#closing.signal)
+    this.#outage = init.outages && new OutageWatch({ namespace, clock, log: init.log, notice: init.outages })
     this.routing = new ClientRouting(clock, random, peer => this.#group.trusts(peer))
     this.#group = new ClientGroup({
       namespace, port, clusterId, trusts, binding: options.binding, claims: this.#makeClaimCheck(),
@@ -193,12 +199,22 @@ export class ClientRequests {
     }
     const timeoutMs = (options.timeoutMs ?? requestMs) + waitMs
     if (this.#mustCheckMembers && action !== STATE) await this.#checkMembersKnowTokens(what, { signal, at })
-    const attempt: Attempt<T> = remainingMs => this.#attempt(action, read, remainingMs, options).catch((error: unknown) => {
-      const failure = at === undefined ? this.#forGroup(error, write) : error
-      options.onFailedAttempt?.(failure as Error)
-      throw failure
-    })
+    const attempt: Attempt<T> = remainingMs => {
+      const startedAt = this.init.clock.now()
+      return this.#attempt(action, read, remainingMs, options).catch((error: unknown) => {
+        const failure = at === undefined ? this.#forGroup(error, write) : error
+        this.#noteFailure(failure, startedAt, options)
+        options.onFailedAttempt?.(failure as Error)
+        throw failure
+      })
+    }
     return await this.#retry(what, attempt, timeoutMs, options)
+  }
+
+  #noteFailure (error: unknown, startedAt: number, { at, signal, anyone = false }: ClientRequestOptions): void {
+    if (at !== undefined || signal?.aborted === true || this.signal.aborted || !(error instanceof RaftMeshError)) return
+    if (!isFailure(error) && !(error instanceof NotLeaderError) && !(error instanceof UnknownNamespaceError)) return
+    this.#outage?.failed(startedAt, anyone === false, () => causeIn(error.message))
   }
 
   /**
@@ -291,6 +307,7 @@ export class ClientRequests {
       const response = await (overdueMs === undefined ? sent : this.#avoidIfOverdue(peer, sent, Math.min(overdueMs, attemptMs)))
       const answer = read(response, peer)
       this.routing.served(peer, anyone !== false)
+      if (at === undefined) this.#outage?.served(anyone === false)
       if (body.clusterId === this.#group.id) this.init.options.binding?.served(peer)
       // While the client uses one member, all others that it knows could be replaced one by one.
       if (this.#group.isPinned) this.#finder.refresh(peer)
@@ -426,6 +443,7 @@ export class ClientRequests {
       if (left <= 0) {
         throw this.#nobodyFound(at === undefined ? undefined : peerOfAddress(at))
       }
+      if (at === undefined) this.#outage?.failed(clock.now(), false, () => this.#nobodyFound(undefined).message)
       this.#finder.search(at)
       this.#askProgram()
       // The wait ends as soon as the search finds a peer. Failed steps of the search are repeated after it.

@@ -34,6 +34,7 @@ import { openSession } from '../handle/session.js'
 import { checkExpectedIndex } from '../api/validate.js'
 import { mayBeStale, queryNames, withoutStaleness } from '../protocol/queries.js'
 import { copyResponseBytes, freeWhenWritten } from '../wire/index.js'
+import { causeIn } from '../protocol/retry.js'
 import { checkSignal, warnOfIgnored } from '../base/arguments.js'
 import { printAs } from '../base/print-as.js'
 import type {
@@ -387,8 +388,9 @@ export class Client extends AdminHandle implements ClientApi {
         if (!(error instanceof UnavailableError || error instanceof NoLeaderError)) throw error
         if (left > ms) continue
         // The last attempts are too short for an answer, so their errors would blame a member that runs, even as a cause.
-        if (latest === undefined || clock.now() - latest.at > READY_MS) throw error
-        throw new UnavailableError(`${namespace} is not ready after ${Math.round(timeoutMs)} ms: ${latest.missing}`)
+        const failure = `${namespace} is not ready after ${Math.round(timeoutMs)} ms`
+        if (latest !== undefined && clock.now() - latest.at <= READY_MS) throw new UnavailableError(`${failure}: ${latest.missing}`)
+        throw new (error instanceof NoLeaderError ? NoLeaderError : UnavailableError)(`${failure}: ${causeIn(error.message)}`)
       }
     }
   }

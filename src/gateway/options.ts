@@ -23,10 +23,11 @@ export interface ResolvedGatewayOptions {
 }
 
 const MIN_SECRET = 32
+export const GATEWAY_OPTIONS = ['secret', 'namespaces', 'pools', 'admin', 'proxies', 'dashboard', 'limits']
 
 /** @throws InvalidArgumentError */
 export function resolveGatewayOptions (options: GatewayOptions = {}): ResolvedGatewayOptions {
-  checkOptions(options, ['secret', 'namespaces', 'pools', 'admin', 'proxies', 'dashboard', 'limits'], 'the options of gateway')
+  checkOptions(options, GATEWAY_OPTIONS, 'the options of gateway')
   const { secret, namespaces, pools, limits } = options
   if (secret !== undefined && (typeof secret !== 'string' || secret.length < MIN_SECRET)) {
     throw new InvalidArgumentError(`The secret of the gateway must have at least ${MIN_SECRET} characters: ` +

@@ -1,13 +1,15 @@
 import { createServer } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
-import { createSecureContext } from 'node:tls'
 import { withSummary } from '../base/print-as.js'
-import { describe } from '../base/arguments.js'
+import { checkOptions, describe } from '../base/arguments.js'
+import { systemClock } from '../base/async/clock.js'
 import { warnOnce } from '../base/warn.js'
-import { InvalidArgumentError, isError, messageOf } from '../errors.js'
+import { InvalidArgumentError, isError } from '../errors.js'
+import { CertificateFiles, checkPair } from './certificates.js'
 import { isLoopbackAddress } from './connection.js'
 import { gateway } from './gateway.js'
 import { handleClientErrors } from './client-errors.js'
+import { GATEWAY_OPTIONS } from './options.js'
 import type { GatewayNode } from './options.js'
 import type { GatewayOptions, HttpServer, HttpServerOptions } from '../api/api.js'
 import type { AddressInfo } from 'node:net'
@@ -33,17 +35,19 @@ const MAX_CONNECTIONS = 8_000
  */
 export async function serveHttp (node: GatewayNode, given: HttpServerOptions = {}): Promise<HttpServer> {
   checkIsObject(given)
-  const { host = '127.0.0.1', port = 0, tls, ...options } = given
-  checkExposure(host, tls !== undefined, options)
-  if (tls !== undefined) checkTls(tls)
+  checkOptions({ ...given }, ['host', 'port', 'tls', 'tlsFiles', ...GATEWAY_OPTIONS], 'the options of serveHttp')
+  const { host = '127.0.0.1', port = 0, tls: content, tlsFiles, ...options } = given
+  if (content !== undefined && tlsFiles !== undefined) throw new InvalidArgumentError('serveHttp has both tls and tlsFiles: leave one out')
+  checkExposure(host, (content ?? tlsFiles) !== undefined, options)
+  const files = tlsFiles === undefined ? undefined : await CertificateFiles.open(tlsFiles)
+  const tls = content === undefined ? files?.first : checkPair(content)
   const web = gateway(node, options)
   const settings = {
     headersTimeout: HEADERS_MS, requestTimeout: REQUEST_MS, keepAliveTimeout: IDLE_MS, connectionsCheckingInterval: 1_000,
     maxHeaderSize: MAX_HEADER_BYTES
   }
-  const server = tls === undefined
-    ? createServer(settings, web.listener)
-    : createTlsServer({ ...settings, cert: toPem(tls.cert), key: toPem(tls.key) }, web.listener)
+  const secure = tls === undefined ? undefined : createTlsServer({ ...settings, ...tls }, web.listener)
+  const server = secure ?? createServer(settings, web.listener)
   server.maxConnections = MAX_CONNECTIONS
   server.timeout = STALLED_MS
   handleClientErrors(server)
@@ -65,11 +69,12 @@ export async function serveHttp (node: GatewayNode, given: HttpServerOptions = {
     if (isError(cause)) cause.stack = `${cause.name}: ${cause.message}`
     throw new InvalidArgumentError(`Cannot serve HTTP on ${host}, port ${port}: ${(cause as Error).message}`, { cause })
   }
+  const renewals = files?.follow(systemClock, pair => { secure?.setSecureContext(pair) })
   const close = async (): Promise<void> => {
     web.close()
     const closed = new Promise<void>(resolve => { server.close(() => { resolve() }) })
     server.closeAllConnections()
-    await closed
+    await Promise.all([closed, renewals?.stop()])
   }
   const { address, family, port: actual } = server.address() as AddressInfo
   const name = family === 'IPv6' ? `[${address}]` : address
@@ -86,24 +91,6 @@ function checkIsObject (given: unknown): void {
   }
 }
 
-/** The errors quote neither value, because the key is a secret. */
-function checkTls (tls: NonNullable<HttpServerOptions['tls']>): void {
-  for (const name of ['cert', 'key'] as const) {
-    const text = Buffer.from(tls[name] ?? '').toString()
-    if (text.trim() === '') {
-      throw new InvalidArgumentError('The certificate or the key in the option tls is empty: give both in PEM format, or leave out tls')
-    }
-    if (text.includes('-----BEGIN')) continue
-    throw new InvalidArgumentError(`tls.${name} is not in PEM format: give the content of a PEM file, and not its name`)
-  }
-  try {
-    createSecureContext({ cert: toPem(tls.cert), key: toPem(tls.key) })
-  } catch (cause) {
-    throw new InvalidArgumentError(`The certificate and the key in the option tls cannot be used (${messageOf(cause)}): check that ` +
-      'they belong together, are not swapped, and that the key has no passphrase', { cause })
-  }
-}
-
 /** A name other than localhost may mean any address, so it counts as one that others can reach. */
 function checkExposure (host: string, hasTls: boolean, { secret, proxies = [] }: GatewayOptions): void {
   if (host === 'localhost' || isLoopbackAddress(host)) return
@@ -114,5 +101,3 @@ function checkExposure (host: string, hasTls: boolean, { secret, proxies = [] }:
       'set a TLS certificate, or name the reverse proxy that speaks TLS')
   }
 }
-
-const toPem = (pem: string | Uint8Array): string | Buffer => typeof pem === 'string' ? pem : Buffer.from(pem)

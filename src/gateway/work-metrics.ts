@@ -39,6 +39,7 @@ const ofJob: ReadonlyArray<Definition<JobReading>> = [
   ['raft_cron_workers', 'Number of workers of the job', job => job.workers],
   ['raft_cron_overdue_seconds', 'How long a job without a worker has been due', job => job.overdueMs / 1_000],
   ['raft_cron_oldest_run_seconds', 'Time since the first attempt of the oldest unfinished run', job => job.oldestRunMs / 1_000],
+  ['raft_cron_expiries', 'Number of workers that the unfinished and the latest runs have lost', job => job.expiries],
   ['raft_cron_runs_total', 'Number of runs that have ended', job => job.outcomes, 'outcome'],
   ['raft_cron_last_run_seconds', 'Duration of the last run', job => job.lastRunMs === undefined ? undefined : job.lastRunMs / 1_000]
 ]
@@ -54,7 +55,7 @@ export async function addWorkMetrics (registry: Registry, clusters: readonly Clu
     queue => queue.oldestReadyMs > SLOW_MS && !queue.isPaused
   ])
   // Prometheus has a label `job` of its own.
-  const jobs = new Selection<JobReading>('cron_job', [job => job.overdueMs > 0, job => job.oldestRunMs > SLOW_MS])
+  const jobs = new Selection<JobReading>('cron_job', [job => job.overdueMs > 0, job => job.oldestRunMs > SLOW_MS, job => job.expiries > 0])
   const locks: Array<Labelled<LockReading>> = []
   const oldestLock = new Gauge({
     name: 'raft_lock_oldest_held_seconds', help: 'How long the oldest lock has been held', labelNames: ['namespace'], registers: []

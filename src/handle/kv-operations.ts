@@ -314,6 +314,9 @@ function compares (comparison: Comparison, what: string): Compare[] {
 }
 
 function conditions (condition: Condition, what: string): Array<['=' | '!=' | '>' | '<', number]> {
+  if (typeof condition !== 'number' && typeof condition !== 'object') {
+    throw new InvalidArgumentError(`${what} must be a number, or limits such as { above: 0 }, got ${describe(condition)}`)
+  }
   const bounds = typeof condition === 'number' ? { is: condition } : condition
   checkOptions(bounds, Object.keys(relations), what)
   return Object.entries(bounds).map(([name, operand]) => [relations[name as keyof typeof relations], index(operand, what)])

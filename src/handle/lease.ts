@@ -3,7 +3,7 @@ import { checkOptions, checkSignal } from '../base/arguments.js'
 import { LazyAbortController } from '../base/async/lazy-abort-controller.js'
 import { whenAborted } from '../base/async/signals.js'
 import { isWorthRepeating, repeatCleanUp } from '../recipes/shared/clean-up.js'
-import { giveUpInGroup, hasMoved } from '../recipes/shared/granting-group.js'
+import { giveUpInGroup, hasMoved, holderNameOf } from '../recipes/shared/granting-group.js'
 import { startOfLease } from '../recipes/shared/late-grant.js'
 import { resolveTtl } from '../recipes/shared/lease-ttl.js'
 import { printAs } from '../base/print-as.js'
@@ -100,7 +100,8 @@ export class HeldLease implements GrantedLease {
         this.#until = Math.max(this.#until, from + ttl)
       },
       onEnded: error => { this.#lose(error.message, error) },
-      onFailure: error => { this.#failure = error }
+      onFailure: error => { this.#failure = error },
+      holder: () => ({ name: holderNameOf(this), option: 'ttl' })
     })
     this.#stopListening = whenAborted(context.signal, this.#onClosed)
     this.#watch()

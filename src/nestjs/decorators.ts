@@ -39,7 +39,7 @@ export type Declaration = Work & { readonly name: string, readonly method: strin
 const declared = new WeakMap<object, Declaration[]>()
 
 const CRON_OPTIONS = [
-  'schedule', 'timeZone', 'delivery', 'missed', 'grace', 'overlap', 'retries', 'history', 'timeout', 'concurrency', 'ttl'
+  'schedule', 'timeZone', 'delivery', 'missed', 'grace', 'overlap', 'retries', 'maxExpiries', 'history', 'timeout', 'concurrency', 'ttl'
 ]
 
 /**

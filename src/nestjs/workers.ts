@@ -141,7 +141,7 @@ function wholeJob (name: string, options: CronHandlerOptions): RemovableOptions<
   const { schedule, delivery, timeZone = null, missed = null, grace = null, overlap = null, history = null, timeout = null } = options
   const given = options.retries ?? {}
   const retries = typeof given === 'object' ? { max: null, backoff: null, maxBackoff: null, ...given } : given
-  return { name, schedule, delivery, timeZone, missed, grace, overlap, history, timeout, retries }
+  return { name, schedule, delivery, timeZone, missed, grace, overlap, history, timeout, retries, maxExpiries: options.maxExpiries ?? null }
 }
 
 function findHandlers (modules: ModulesContainer): Handler[] {

@@ -1,3 +1,4 @@
+import { raceSignal } from 'race-signal'
 import { ClosedError } from '../errors.js'
 import { LinkedSignal, whenAborted } from '../base/async/signals.js'
 import { neverFree, onAnswered, RequestLostError } from '../wire/index.js'
@@ -19,7 +20,9 @@ export class CommandStreams implements CommandPort {
     /** Serves requests to this node itself. A node cannot dial itself, but its program may have a client for a namespace that it hosts. */
     private readonly serve: (body: RequestBody) => Promise<Omit<Response, 'id'>>,
     /** Returns the keys of a namespace that this node hosts. */
-    private readonly hostedKeys: (namespace: string) => KeyRing | undefined = () => undefined
+    private readonly hostedKeys: (namespace: string) => KeyRing | undefined = () => undefined,
+    /** See `IdleConnections.checkSilent`. */
+    private readonly checkSilent: (peer: PeerId) => Promise<unknown> | undefined = () => undefined
   ) {
     this.#windows = new WriteWindows(deadlines)
   }
@@ -43,9 +46,11 @@ export class CommandStreams implements CommandPort {
     const { timeoutMs, connectMs = timeoutMs, signal, keys = this.hostedKeys(body.namespace) } = options
     const key = peer.toString()
     if (key === this.self.toString()) return await (signal === undefined ? this.#serveSelf(body) : this.#serveSelfUntil(body, signal))
+    const checking = this.checkSilent(peer)
     // Hot path: with an open stream, there is no need for a signal.
-    const sent = this.connections.opened(key)?.request(body, { signal, keys, timeout: { deadlines: this.deadlines, ms: timeoutMs } })
-    const response = await (sent ?? this.#connectAndSend(key, body, { timeoutMs, connectMs, signal, keys }))
+    const connection = checking === undefined ? this.connections.opened(key) : undefined
+    const sent = connection?.request(body, { signal, keys, timeout: { deadlines: this.deadlines, ms: timeoutMs } })
+    const response = await (sent ?? this.#connectAndSend(key, body, { timeoutMs, connectMs, signal, keys }, checking))
     if (body.propose !== undefined) onAnswered(body.propose.command, response)
     return response
   }
@@ -71,17 +76,20 @@ export class CommandStreams implements CommandPort {
     })
   }
 
-  async #connectAndSend (peer: string, body: RequestBody, options: SendOptions & { connectMs: number }): Promise<Response> {
+  async #connectAndSend (
+    peer: string, body: RequestBody, options: SendOptions & { connectMs: number }, checking: Promise<unknown> | undefined
+  ): Promise<Response> {
     const { timeoutMs, connectMs, signal, keys } = options
     const limit = this.deadlines.signal(timeoutMs)
     using both = new LinkedSignal(signal === undefined ? [limit] : [limit, signal])
-    const connection = await this.#connect(peer, both.signal, connectMs)
+    const connection = await this.#connect(peer, both.signal, connectMs, checking)
     return await connection.request(body, { signal: both.signal, keys })
   }
 
-  async #connect (peer: string, signal: AbortSignal, connectMs: number): Promise<CommandConnection> {
+  async #connect (peer: string, signal: AbortSignal, connectMs: number, checking?: Promise<unknown>): Promise<CommandConnection> {
     using connecting = new LinkedSignal([signal, this.deadlines.signal(connectMs)])
     try {
+      if (checking !== undefined) await raceSignal(checking, connecting.signal)
       return await this.connections.get(peer, { signal: connecting.signal })
     } catch (cause) {
       // `false`: nothing was sent, because the timeout or the caller's signal came before there was a stream.

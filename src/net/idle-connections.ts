@@ -1,6 +1,6 @@
 import { byteStream } from '@libp2p/utils'
 import { backoffMs } from '../base/async/backoff.js'
-import { limited, pause } from '../base/async/signals.js'
+import { limited, LinkedSignal, pause } from '../base/async/signals.js'
 import { asError, ClosedError } from '../errors.js'
 import { bytesReceived } from '../libp2p/bytes-received.js'
 import { COMMAND_PROTOCOL, unhandle } from '../wire/index.js'
@@ -28,6 +28,10 @@ const NEGOTIATION_MS = 50
 /** Number of looks without received data after which a connection is probed, and after which it is closed. libp2p pings every 10 s. */
 const PROBE_LOOKS = 3
 const SILENT_LOOKS = 9
+/** Time without received data after which a connection must answer a probe before it gets a request, in ms: three looks and a bit. */
+const DOUBTED_MS = 35_000
+/** Time for that probe, in ms. */
+const CHECK_MS = 2_000
 
 export interface IdleConnectionsInit {
   readonly components: Pick<RaftComponents, 'connectionManager' | 'registrar'>
@@ -46,6 +50,10 @@ interface Use {
   requests: number
   bytes: number | undefined
   silentLooks: number
+  /** Time of day after which data has certainly arrived. The monotonic clock may stand still while the machine sleeps. */
+  heardAfter: number
+  /** The probe that requests wait for. */
+  check?: Promise<void> | undefined
   refusals: number
   askAt: number
   /** The time until which a close of the connection is expected. */
@@ -65,6 +73,8 @@ export class IdleConnections {
   readonly #uses = new WeakMap<Connection, Use>()
   readonly #stopping = new AbortController()
   #timer: Timer | undefined
+  /** Time of day of the last look. */
+  #lookedAt = -Infinity
   #restore: (() => void) | undefined
 
   constructor (private readonly init: IdleConnectionsInit) {}
@@ -97,9 +107,37 @@ export class IdleConnections {
   /** Returns whether both ends have just agreed to close a connection. */
   isReleased (connection: Connection): boolean { return this.init.clock.now() < this.#useOf(connection).releasedUntil }
 
+  /**
+   * Probes the connections to a peer that have long been silent, and ends those that do not answer. They may have died while this process
+   * was frozen or idle, and a write that is sent into them has an unknown outcome. Returns undefined if there is nothing to wait for.
+   */
+  checkSilent (peer: PeerId): Promise<unknown> | undefined {
+    const { clock, components: { connectionManager } } = this.init
+    let checks: Array<Promise<void>> | undefined
+    for (const connection of connectionManager.getConnections(peer)) {
+      const use = this.#useOf(connection)
+      if (clock.wall() - use.heardAfter < DOUBTED_MS || bytesReceived(connection) === undefined) continue
+      use.check ??= this.#check(connection, use).finally(() => { use.check = undefined })
+      checks = [...checks ?? [], use.check]
+    }
+    return checks && Promise.all(checks)
+  }
+
+  async #check (connection: Connection, use: Use): Promise<void> {
+    const { clock } = this.init
+    using limit = new LinkedSignal([this.#stopping.signal])
+    limit.limit(clock, CHECK_MS, () => new Error('the probe has got no answer'))
+    // The program's own streams must survive a peer that is only slow.
+    if (await probe(connection, limit.signal) || servesProgram(connection, clock)) use.heardAfter = clock.wall()
+    else connection.abort(new Error('the connection has gone silent'))
+  }
+
   #useOf (connection: Connection): Use {
-    const use = this.#uses.get(connection) ?? {
-      usedAt: this.init.clock.now(), requests: 0, bytes: undefined, silentLooks: 0, refusals: 0, askAt: 0, releasedUntil: 0, isKept: false
+    let use = this.#uses.get(connection)
+    if (use !== undefined) return use
+    use = {
+      usedAt: this.init.clock.now(), requests: 0, bytes: undefined, silentLooks: 0, refusals: 0, askAt: 0, releasedUntil: 0, isKept: false,
+      heardAfter: connection.timeline.open
     }
     this.#uses.set(connection, use)
     return use
@@ -108,14 +146,19 @@ export class IdleConnections {
   #lookLater (): void {
     this.#timer = this.init.clock.setTimer(LOOK_MS, () => {
       for (const connection of this.init.components.connectionManager.getConnections()) this.#look(connection)
+      this.#lookedAt = this.init.clock.wall()
       this.#lookLater()
     })
   }
 
   #look (connection: Connection): void {
     const use = this.#useOf(connection)
+    const bytes = bytesReceived(connection)
+    const hasReceived = bytes !== use.bytes
+    use.bytes = bytes
+    if (hasReceived) use.heardAfter = Math.max(use.heardAfter, this.#lookedAt)
     if (connection.status !== 'open' || use.isKept) return
-    this.#watchSilence(connection, use)
+    this.#watchSilence(connection, use, hasReceived)
     this.#noteUse(connection, use)
     if (connection.direction !== 'outbound' || this.init.clock.now() < use.askAt || !this.#isIdle(connection)) return
     use.askAt = this.init.clock.now() + backoffMs(use.refusals++, ASK_AGAIN)
@@ -126,10 +169,8 @@ export class IdleConnections {
   }
 
   /** Counts looks and not time, so that a pause of this process is no silence. Links and the program's streams have their own limits. */
-  #watchSilence (connection: Connection, use: Use): void {
-    const bytes = bytesReceived(connection)
-    use.silentLooks = bytes === use.bytes && !hasOwnStream(connection) ? use.silentLooks + 1 : 0
-    use.bytes = bytes
+  #watchSilence (connection: Connection, use: Use, hasReceived: boolean): void {
+    use.silentLooks = !hasReceived && !hasOwnStream(connection) ? use.silentLooks + 1 : 0
     if (use.silentLooks >= SILENT_LOOKS && !servesProgram(connection, this.init.clock)) {
       connection.abort(new Error('the connection has gone silent'))
     } else if (use.silentLooks % PROBE_LOOKS === PROBE_LOOKS - 1) {

@@ -153,10 +153,13 @@ export class NotMemberError extends NoLeaderError { static override readonly nam
  */
 export class HandleClosedError extends ClosedError { static override readonly name: string = 'ClosedError' }
 
+/** Returns a message without the request and the timeout that {@link outOfTime} has put before its cause. */
+export const causeIn = (message: string): string => message.replace(/^.{1,400}? gave up after \d+ ms(, nothing was written)?: /, '')
+
 function outOfTime (last: RaftMeshError, { what, timeoutMs, write, report }: RetryOptions): RaftMeshError {
   const peers = report?.(last.message) ?? ''
   const outcome = write ? ', nothing was written' : ''
-  const message = `${what} gave up after ${Math.round(timeoutMs)} ms${outcome}: ${last.message}${peers === '' ? '' : ` (tried ${peers})`}`
+  const message = `${what} gave up after ${Math.round(timeoutMs)} ms${outcome}: ${causeIn(last.message)}${peers === '' ? '' : ` (tried ${peers})`}`
   if (last instanceof EncryptionKeyError) return new EncryptionKeyError(message, { cause: last })
   if (last instanceof ForeignClusterError) return new ForeignClusterError(message, { cause: last })
   if (last instanceof NotLeaderError || last instanceof NoLeaderError) return new NoLeaderError(message, { cause: last })

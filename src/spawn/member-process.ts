@@ -11,6 +11,9 @@ markOwnProcess()
 // Supervisors and file watchers signal all processes of a service, and the shutdown of the application still needs this one.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR2']) process.on(signal, () => {})
 
+// The reader of the application's log may end.
+for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {})
+
 const socket = new Socket({ fd: PIPE_FD })
 const pipe = new Pipe<Message>(socket, true)
 // `process.exit` would wait for the threads of a disk that hangs.

@@ -47,6 +47,7 @@ const queueCommand: fc.Arbitrary<QueueCommand> = fc.oneof(
   }),
   fc.record({ type: fc.constantFrom('queue-ack', 'queue-release'), queue, lease: count, items }),
   fc.record({ type: type('queue-release'), queue, lease: count, items, untried: fc.constant(true) }),
+  fc.record({ type: type('queue-release'), queue, lease: count, items, untried: fc.boolean(), delay: count }),
   fc.record({ type: type('queue-ack'), queue, lease: count, items, result }),
   fc.record({ type: type('queue-keep'), queue, count, age: count }, { requiredKeys: ['type', 'queue'] }),
   fc.record({ type: type('queue-progress'), queue, lease: count, sequence: count, value }),

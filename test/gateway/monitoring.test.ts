@@ -50,7 +50,7 @@ describe('the examples for monitoring', () => {
     const grafana = JSON.parse(readFileSync(`${folder}grafana.json`, 'utf8')) as { panels: Array<{ targets: Array<{ expr: string }> }> }
     const alerts = [...readFileSync(`${folder}alerts.yml`, 'utf8').matchAll(/^ +expr: (.*)$/mg)].map(([, expression = '']) => expression)
     const panels = grafana.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr))
-    expect([alerts.length, panels.length]).toEqual([25, 13])
+    expect([alerts.length, panels.length]).toEqual([26, 13])
     const used = usedBy([...alerts, ...panels])
     expect(used.length).toBeGreaterThan(15)
     expect(used.filter(([name, labels]) => !exported.has(name) || labels.some(label => exported.get(name)?.has(label) !== true))).toEqual([])
@@ -140,6 +140,14 @@ describe('the metrics', () => {
     expect([text.match(/^raft_queue_paused/mg)?.length, text.match(/^raft_cron_workers/mg)?.length]).toEqual([102, 101])
     expect(firingAlerts([parseMetrics(text, { namespace: 'production' })]))
       .toEqual(['RaftCronJobOverdue /raft/a late', 'RaftQueueUnattended /raft/a left', 'RaftQueueDeadLetters /raft/a bad'])
+  })
+
+  it('show a run that loses its workers, also if each loss changes the leader', async () => {
+    const scrape = async (instance: string, expiries: number): Promise<ReturnType<typeof parseMetrics>> =>
+      parseMetrics(await workMetrics({ queues: [], jobs: [{ ...someWork.jobs[0], expiries }] }), { instance })
+    const first = [await scrape('a', 0), [], await scrape('b', 1), []]
+    expect(firingAlerts(first)).toEqual([])
+    expect(firingAlerts([...first, await scrape('c', 2), []])).toEqual(['RaftCronRunLosesWorkers /raft/a j'])
   })
 
   it('show stuck work, and that a namespace has too many queues', async () => {

@@ -180,6 +180,13 @@ const situations: Record<string, () => Promise<void>> = {
     expect(await alertsInAnHour()).toContain('RaftCronRunStuck /raft/failing job')
   },
 
+  RaftCronRunLosesWorkers: async () => {
+    const [, cluster] = await form('/raft/deadly')
+    await cluster.cron.add({ name: 'job', schedule: { at: Date.now() - 1_000 }, missed: 'once', delivery: 'at-least-once', maxExpiries: 2 })
+    await cluster.cron.run('job', async () => { await cluster.leases.revoke((await cluster.cron.history('job'))[0].worker!) })
+    await expect.poll(alerts, wait).toContain('RaftCronRunLosesWorkers /raft/deadly job')
+  },
+
   RaftQueueItemStuck: async () => {
     const queue = (await form('/raft/hung'))[1].queue('mail')
     await queue.push('slow')

@@ -14,6 +14,10 @@ export interface Clock {
   setTimer: (ms: number, fire: () => void) => Timer
   /** Calls `fire` after the I/O events of this turn of the event loop. */
   setImmediate: (fire: () => void) => Timer
+  /** Calls `fire` when no promise reaction is left to run. Absent from simulated clocks, which stand still while code runs. */
+  afterReactions?: (fire: () => void) => void
+  /** Returns the total time for which the event loop has run code, in ms. Absent from simulated clocks. */
+  busyMs?: () => number
 }
 
 /** Longest time that Node's timers can wait. With a longer one, they fire after 1 ms. */
@@ -64,7 +68,12 @@ class SystemTimer implements Timer {
   }
 }
 
+const { nextTick } = process
+
 export const systemClock: Clock = {
+  // A tick comes after the reactions only if one of them has asked for it.
+  afterReactions: fire => { void Promise.resolve().then(() => { nextTick(fire) }) },
+  busyMs: () => performance.eventLoopUtilization().active,
   now: () => timers.performance.now(),
   wall: () => Date.now(),
   setTimer: (ms, fire) => new SystemTimer(ms, fire),

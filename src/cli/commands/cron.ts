@@ -1,4 +1,4 @@
-import { NotAuthorizedError, NotFoundError } from '../../errors.js'
+import { LeaseNotFoundError, NotAuthorizedError, NotFoundError } from '../../errors.js'
 import { UsageError } from '../usage-error.js'
 import { runCommand } from '../child.js'
 import { printLines, table, textField, toJson } from '../output.js'
@@ -56,6 +56,7 @@ function optionsOf (parsed: Parsed, unset: readonly string[] = []): Changes<Remo
     grace: number('grace'),
     overlap: text('overlap') as Overlap | null | undefined,
     retries: { max: number('retries'), backoff: number('backoff'), maxBackoff: number('max-backoff') },
+    maxExpiries: number('max-expiries'),
     timeout: number('timeout-run'),
     history: number('history'),
     data: text('input')
@@ -102,7 +103,7 @@ export async function jobHistory (client: Recipes & KeyValue, parsed: Parsed, { 
   if (json || job === undefined) return 0
   // An unfinished run may be older than those that are shown.
   const all = runs.length < (limit ?? DEFAULT_RUNS) ? runs : await client.cron.history(name, { limit: MAX_RUNS, signal })
-  const reasons = [...await obstacles(client, namespace, job, signal), ...unfinishedRun(job, all)]
+  const reasons = [...await obstacles(client, namespace, job, signal), ...await unfinishedRun(client, job, all, signal)]
   if (runs.length === 0 && !job.paused) {
     if (!await isDue(job)) reasons.push(job.next === undefined ? 'has no tick left' : `is not due until ${time(job.next)}`)
     else if (reasons.length === 0) reasons.push('is due, and waits for its run to begin')
@@ -123,16 +124,31 @@ async function isDue ({ schedule, timeZone, next, decidedUpTo, overdueBy }: Job)
 }
 
 /** Describes the oldest run that a worker has not finished. It continues the sentence "The job NAME …". */
-function unfinishedRun ({ overlap, timeout = Infinity }: Job, runs: readonly Run[]): string[] {
+async function unfinishedRun (client: KeyValue, job: Job, runs: readonly Run[], signal: AbortSignal): Promise<string[]> {
+  const { overlap, timeout = Infinity } = job
   const run = runs.filter(({ state }) => state === 'claimed' || state === 'running')
     .sort((a, b) => a.tick.getTime() - b.tick.getTime()).at(0)
   if (run === undefined) return []
   const ms = Math.max(0, Date.now() - (run.startedAt ?? run.claimedAt ?? run.tick).getTime())
   const effect = overlap === 'allow' ? '' : `, so later ticks ${overlap === 'queue' ? 'wait' : 'are skipped'}`
   const isLate = run.state === 'running' && ms > timeout
-  const late = isLate ? 'The run is past its timeout: restart a worker whose handler ignores its signal. ' : ''
-  return [`has had the run of ${time(run.tick)} ${run.state} for ${Math.round(ms / 1_000)} s${effect}. ` +
-    `${late}A worker that has died keeps the run until its lease ${run.worker} ends`]
+  const late = isLate ? '. The run is past its timeout: restart a worker whose handler ignores its signal' : ''
+  const silent = await isSilent(client, run.worker, signal)
+    ? `. Its worker has missed a renewal. If it has died, it keeps the run until its lease ${run.worker} ends`
+    : ''
+  return [`has had the run of ${time(run.tick)} ${run.state} for ${Math.round(ms / 1_000)} s${effect}${late}${silent}`]
+}
+
+/** Returns whether a worker has not renewed its lease in time. A healthy one does so after a third of the ttl. */
+async function isSilent (client: KeyValue, lease: number | undefined, signal: AbortSignal): Promise<boolean> {
+  try {
+    const status = lease === undefined ? undefined : await client.leases.timeToLive(lease, { signal })
+    return status !== undefined && status.remaining < status.ttl / 2
+  } catch (error) {
+    // The run has just ended or is being handed on, or the right to read a job does not cover its workers.
+    if (error instanceof LeaseNotFoundError || error instanceof NotAuthorizedError) return false
+    throw error
+  }
 }
 
 /** Returns the reasons why a job does not run. Each one continues the sentence "The job NAME …". */
@@ -288,6 +304,7 @@ const cronOptions = {
   retries: { type: 'string', value: 'N', help: 'number of retries of an at-least-once job (default 5)' },
   backoff: { type: 'string', value: 'MS', help: 'pause before the first retry, doubled for each further one (default 1000)' },
   'max-backoff': { type: 'string', value: 'MS', help: 'longest pause before a retry (default 60000)' },
+  'max-expiries': { type: 'string', value: 'N', help: 'end a run as lost when it has lost its worker N times (default 0: no limit)' },
   'timeout-run': { type: 'string', value: 'MS', help: 'abort a run that takes longer; it has then failed' },
   history: { type: 'string', value: 'N', help: 'number of finished runs to keep (default 20)' },
   input: { type: 'string', value: 'TEXT', help: 'standard input for the command' }

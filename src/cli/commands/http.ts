@@ -1,3 +1,4 @@
+import { stat } from 'node:fs/promises'
 import { InvalidArgumentError } from '../../errors.js'
 import { openToOthers } from '../../base/owner-only.js'
 import { tryDecodeText } from '../../base/text-file.js'
@@ -16,7 +17,7 @@ export async function httpServerOptions (parsed: Parsed, namespaces: readonly st
   return {
     ...parseAddress(at),
     secret: await secretOf(parsed),
-    tls: await tlsOf(parsed),
+    ...await tlsOf(parsed),
     proxies: parsed.list('http-proxy'),
     namespaces: served.filter(name => name !== pool),
     pools: served.filter(name => name === pool),
@@ -61,15 +62,17 @@ async function secretOf (parsed: Parsed): Promise<string | undefined> {
   return secret
 }
 
-async function tlsOf (parsed: Parsed): Promise<HttpServerOptions['tls']> {
+async function tlsOf (parsed: Parsed): Promise<Pick<HttpServerOptions, 'tls' | 'tlsFiles'>> {
   const [cert, key] = [parsed.text('http-cert'), parsed.text('http-key')]
   if ((cert === undefined) !== (key === undefined)) throw new UsageError('--http-cert and --http-key belong together', 'start')
-  if (cert === undefined || key === undefined) return undefined
+  if (cert === undefined || key === undefined) return {}
   refuseSecretAsPath(cert, '--http-cert or RAFTMESH_HTTP_CERT')
   refuseSecretAsPath(key, '--http-key or RAFTMESH_HTTP_KEY')
   const tls = { cert: await readPem(cert, 'certificate'), key: await readPem(key, 'private key') }
   await warnIfOpen(key, 'private key')
-  return tls
+  // A pipe can be read only once.
+  const areFiles = (await Promise.all([stat(cert), stat(key)])).every(file => file.isFile())
+  return areFiles ? { tlsFiles: { cert, key } } : { tls }
 }
 
 async function readPem (path: string, what: string): Promise<string | Buffer> {
@@ -95,7 +98,7 @@ export const httpOptions = {
     help: 'serve the HTTP API and the dashboard there, such as 127.0.0.1:8080 (other addresses need a secret and TLS)'
   },
   'secret-file': { type: 'string', value: 'FILE', help: 'file with the secret that HTTP clients need (or set RAFTMESH_SECRET)' },
-  'http-cert': { type: 'string', value: 'FILE', help: 'serve HTTPS with this certificate (PEM)' },
+  'http-cert': { type: 'string', value: 'FILE', help: 'serve HTTPS with this certificate (PEM); a renewed one is used without a restart' },
   'http-key': { type: 'string', value: 'FILE', help: 'private key of the certificate (PEM)' },
   'http-proxy': {
     type: 'string', multiple: true, value: 'ADDRESS',

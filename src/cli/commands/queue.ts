@@ -211,6 +211,9 @@ export const discardItem: RecipeHandler = async (client, { positionals: [, name 
   return removed === 1 ? 0 : 1
 }
 
+/** Default of `--later`, in ms. */
+const LATER_MS = 60_000
+
 /**
  * Runs a command for each item, with its value as standard input. The item is acknowledged if the command ends with 0. After a stop signal,
  * no more items are taken, and current commands continue to their end.
@@ -222,6 +225,8 @@ export async function runWorker (
   // Loaded here, because it needs the storage packages, and the help must start without them.
   const { FinalError } = await import('../../recipes/queue/queue-failures.js')
   const [delay, maxDelay, finalCode] = [parsed.number('retry'), parsed.number('max-retry'), parsed.number('final-code')]
+  const [laterCode, later = LATER_MS] = [parsed.number('later-code'), parsed.number('later')]
+  if (laterCode === undefined && parsed.text('later') !== undefined) throw new UsageError('--later needs --later-code', parsed.command)
   const wantsResult = parsed.flag('result')
   if (wantsResult && (await client.queue(name).settings({ signal })).keep === undefined) {
     throw new InvalidArgumentError(`Queue ${name} keeps no results, so --result would lose the output: run "raftmesh queue keep" first`)
@@ -234,6 +239,7 @@ export async function runWorker (
     const result = wantsResult ? new CommandResult() : undefined
     const code = await runFor(name, item, { command: rest, output, onMissing: () => { there = false }, onOutput: result?.add })
     if (code === 0) return result?.bytes
+    if (there && code === laterCode && !item.signal.aborted) return await item.release({ untried: true, delay: later })
     // A missing command is not the item's fault. Continuing would turn all items into dead letters.
     if (!there) {
       missing.abort()
@@ -302,6 +308,8 @@ export const queueCommands = {
       retry: { type: 'string', value: 'MS', help: 'instead of --backoff: a failed item waits this long in the group, not in the worker' },
       'max-retry': { type: 'string', value: 'MS', help: 'the wait of --retry doubles for each attempt, up to this (default 3600000)' },
       'final-code': { type: 'string', value: 'N', least: 1, help: 'this exit code makes the item a dead letter at once' },
+      'later-code': { type: 'string', value: 'N', least: 1, help: 'this exit code puts the item back, and uses no attempt' },
+      later: { type: 'string', value: 'MS', least: 1, help: 'time for which an item waits after --later-code (default 60000)' },
       result: { type: 'boolean', help: 'store the standard output of the command as the result of its item (see queue keep)' },
       worker: { type: 'string', value: 'NAME', help: 'name of this worker as the holder of items and in errors (default: a peer id)' },
       ...reach

@@ -62,7 +62,7 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   const names = await import('../../net/peers/describe-node.js')
   const { createNode } = await import('../../create-node.js')
   await using node = await createNode({
-    logger: commandLogger(),
+    logger: commandLogger('outage'),
     dataDir,
     diskReserve: sizeOf(parsed, 'disk-reserve'),
     name: parsed.text('name'),

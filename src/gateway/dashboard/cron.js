@@ -42,7 +42,8 @@ function drawJob (app, job) {
   const path = `cron/${inPath(job.name)}`
   const isAhead = job.aheadBy !== undefined
   const isOverdue = job.overdueBy !== undefined
-  const last = job.runs.find(({ endedAt }) => endedAt !== undefined)
+  const ended = job.runs.filter(({ endedAt }) => endedAt !== undefined)
+  const [last] = ended
   return el('section', { class: 'card job', 'data-key': job.name },
     el('h2', null, job.name, job.paused && el('span', { class: 'pill warn' }, 'paused'), isAhead && el('span', { class: 'pill warn' }, 'ahead'),
       isOverdue && el('span', { class: 'pill bad' }, 'overdue')),
@@ -53,7 +54,7 @@ function drawJob (app, job) {
       el('dt', null, 'Next'), el('dd', null, isOverdue ? 'when it has a worker' : job.next === undefined ? '–' : sinceText(Date.parse(job.next), now)),
       el('dt', null, 'Last'), el('dd', null, last === undefined ? 'no run yet' : `${last.state}, ${sinceText(Date.parse(last.endedAt), now)}`),
       job.skipped > 0 && [el('dt', null, 'Skipped'), el('dd', null, String(job.skipped))]),
-    job.runs.length > 0 && el('p', { class: 'note' }, `${job.runs.filter(({ state }) => state === 'done').length} of the last ${plural(job.runs.length, 'run')} succeeded`),
+    ended.length > 0 && el('p', { class: 'note' }, `${ended.filter(({ state }) => state === 'done').length} of the last ${plural(ended.length, 'run')} succeeded`),
     job.runs.length > 0 && el('ol', { class: 'runs', 'aria-label': 'Latest runs, newest last' }, [...job.runs].reverse().map(drawRun)),
     app.mayChange && el('menu', null,
       !job.paused && el('button', { type: 'button', onclick: send('POST', `${path}/trigger`, `${job.name} runs as soon as a worker is free`) }, 'Run now'),

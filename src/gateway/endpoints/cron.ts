@@ -29,6 +29,7 @@ const settings = z.strictObject({
   grace: durationSchema().optional(),
   overlap: z.enum(['skip', 'queue', 'allow']).optional(),
   retries: retries.optional(),
+  maxExpiries: z.int().optional().describe('A run ends as lost when it has lost its worker this many times. Default 0: no limit'),
   timeout: durationSchema().optional().describe('Longest duration of a run in ms'),
   history: z.int().optional().describe('Number of finished runs to keep'),
   paused: z.boolean().optional(),

@@ -328,11 +328,14 @@ export const queueEndpoints: readonly Endpoint[] = [
     tag,
     summary: 'Return items to their places in the queue',
     headers: namesGroup,
-    body: held.extend({ untried: z.boolean().default(false).describe('This attempt does not count') }),
+    body: held.extend({
+      untried: z.boolean().default(false).describe('This attempt does not count'),
+      delay: durationSchema().optional().describe('Time in ms until the items can be taken again')
+    }),
     answers: settled,
     handle: async call => {
-      const { body: { token, items, untried }, signal } = call
-      return { items: await (await takenBy(call)).release(token, items, { untried, signal }) }
+      const { body: { token, items, ...options }, signal } = call
+      return { items: await (await takenBy(call)).release(token, items, { ...options, signal }) }
     }
   }),
   namespaceEndpoint({

@@ -3,6 +3,7 @@ import type { AddressBook } from '../../net/peers/address-book.js'
 import type { AddressKeeper } from '../../net/peers/address-keeper.js'
 import type { ClientOptions } from '../../api/api.js'
 import type { Deadlines } from '../../base/async/signals.js'
+import type { OutageNotice } from '../../base/outage-notice.js'
 import type { FormingNotice } from '../../net/peers/forming-notice.js'
 import type { Introductions } from '../../net/peers/introductions.js'
 import type { JoinLimit } from './join-limit.js'
@@ -101,6 +102,7 @@ export interface NodeContext {
   readonly isUnknown: (() => Promise<boolean>) | undefined
   /** Reports a long wait for a group. */
   readonly formingNotice: FormingNotice
+  readonly outages: OutageNotice
   /** Limits the memory of the key-value machines of all namespaces together. */
   readonly kvBudgets: KvBudgets
   /** Lets this node load a few namespaces at a time. The first ones then work while the others are still loading. */

@@ -1,4 +1,5 @@
 import { logInfo } from '../../base/log.js'
+import { OUTAGE_NOTICE_MS } from '../../base/outage-notice.js'
 import { KvMachine, MachineAdapter } from '../../machine/index.js'
 import { isUpkeep } from '../../machine/kv/definitions/kv-command.js'
 import { closesLog, isDeleted } from '../../access/policy.js'
@@ -70,6 +71,8 @@ export class OpenGroup {
   /** Whether the log was closed at the last change of leader or configuration. */
   #wasLogClosed = false
   #isRecordingKind = false
+  /** Exists while this member has no leader. */
+  #outage: (() => void) | undefined
 
   private constructor (
     private readonly host: GroupHost, readonly group: GroupHandle, readonly machine: KvMachine | MachineAdapter,
@@ -261,6 +264,7 @@ export class OpenGroup {
 
   #onLeader ({ leader, role, term }: LeaderChange): void {
     const { group, host, host: { member, kv, log } } = this
+    this.#watchOutage(leader !== undefined)
     if (leader !== undefined) logInfo(log, 'the leader is %s, in term %d', peerPart(leader), term)
     else if (member.leader !== undefined) logInfo(log, 'there is no leader, in term %d', term)
     member.follow(leader === undefined ? undefined : peerPart(leader), role === 'leader')
@@ -277,6 +281,25 @@ export class OpenGroup {
     if (host.operations.diskFault !== undefined) kv.wakeWatches()
     host.emit('leader', { leader: member.leader, term })
     member.wake()
+  }
+
+  /** Warns once of a lasting loss of the leader, because consumers, cron workers and watches wait for the next one without an error. */
+  #watchOutage (hasLeader: boolean): void {
+    const { formation, member, route, options, node: { deadlines, outages } } = this.host
+    if (hasLeader) {
+      this.#stops.drop(this.#outage)
+      this.#outage = undefined
+    }
+    if (hasLeader || this.#outage !== undefined) return
+    const timer = deadlines.add(OUTAGE_NOTICE_MS, () => {
+      // An optional namespace may wait for a rollout.
+      if (route.servedThrough !== undefined || member.state === 'removed' || (options.isOptional && member.isResuming)) return
+      const message = (): string => `Consumers, cron workers and watches wait, and ${OUTAGE_NOTICE_MS / 1_000} s have passed. ` +
+        member.leaderless().message
+      // The command line prints these events in place of the warning. For a member, it names the missing voters by itself.
+      if (outages?.give(message) && member.isGuest) formation.report('waiting', member.leaderless().message)
+    })
+    this.#stops.add(this.#outage = () => { timer.cancel() })
   }
 
   #onConfiguration (index: number): void {

@@ -11,6 +11,7 @@ import { BackupTargets } from '../backups/backup-targets.js'
 import { NodeHealth } from '../health/node-health.js'
 import { LeaderBalancer } from '../leader/leader-balancer.js'
 import { AddressBook } from '../../net/peers/address-book.js'
+import { OutageNotice } from '../../base/outage-notice.js'
 import { FormingNotice } from '../../net/peers/forming-notice.js'
 import { JoinLimit } from '../context/join-limit.js'
 import { NodeNames } from '../../net/peers/node-names.js'
@@ -131,6 +132,7 @@ export class AssembledNode {
     const silences = stops.of(new Silences({ components, entryPoints: init.entryPoints, dialer, port, clock, log }))
     const rendezvous = stops.of(new Rendezvous({ routing, silence: silences.dht, clock, deadlines, random, log }))
     const openings = new TaskLimit(inner.openings)
+    const outages = new OutageNotice(clock, message => { warn(message, 'outage') })
     this.#rendezvous = rendezvous
     this.#balancer = engine === undefined || !init.balanceLeaders ? undefined : this.#makeBalancer(engine, openings)
     this.context = {
@@ -138,7 +140,11 @@ export class AssembledNode {
       store, engine, deletions, backups, addressBook, names, health, exchange, silences, rendezvous, openings,
       space: engine && storage && this.#makeSpace(engine, storage.disk, names),
       balancer: this.#balancer,
-      formingNotice: new FormingNotice(deadlines, message => { warn(message, 'waiting') }),
+      outages,
+      formingNotice: new FormingNotice(deadlines, message => {
+        outages.noteWarning()
+        warn(message, 'waiting')
+      }),
       kvBudgets: new KvBudgets(inner.kv),
       backupReceivers: new Map(),
       forming: new FormingSlots(clock, rendezvous),

@@ -82,7 +82,8 @@ export class Libp2pNetwork implements NodeNetwork {
     const requests = { clock, maxFrameBytes: limits.frameBytes, maxInflight: limits.requests, maxInflightBytes: limits.requestBytes }
     const connections = this.#connections = new CommandConnections(dialling, { ...requests, dialTimeoutMs })
     const self = { peer: peerId.toString() }
-    const port = this.port = new CommandStreams(connections, deadlines, peerId, async body => await serve(body, self), init.hostedKeys)
+    const port = this.port = new CommandStreams(
+      connections, deadlines, peerId, async body => await serve(body, self), init.hostedKeys, peer => this.idle?.checkSilent(peer))
     const addresses = this.addresses = new AddressKeeper(components, clock, log)
     const bootstrapPeers = (): string[] => init.entryPoints?.().flatMap(({ peer }) => peer ?? []) ?? []
     this.introductions = dialer.introducer = new Introductions({

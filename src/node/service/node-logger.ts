@@ -13,6 +13,8 @@ import type { Failure, Log, WriteLine } from '../../base/log.js'
 import type { ComponentLogger, Logger as Libp2pLogger } from '@libp2p/interface'
 
 const LEVELS = ['debug', 'info', 'warn', 'error'] as const
+/** Kinds of failures that hit every item of a queue alike. */
+const LIMITED: ReadonlyArray<Failure['kind']> = ['room', 'ack', 'blocked', 'repetition']
 /** Maximum number of causes that are printed with an error. */
 const MAX_CAUSES = 4
 /** A peer id that is not part of an address or of a member id. */
@@ -27,7 +29,6 @@ export class NodeLogger implements ComponentLogger {
   /** Returns the text that stands for a peer id in a line. */
   describePeer = (peer: string): string => peer
   readonly #logger: Logger
-  /** A lack of room or an outage hits every item of a queue alike. */
   readonly #itemLimit = new LogLimit(systemClock)
   #hasLoggerFailed = false
 
@@ -74,7 +75,7 @@ export class NodeLogger implements ComponentLogger {
   #fail (namespace: string | undefined, { kind, source, message, error }: Failure): void {
     const text = (note: string): string => this.#line(namespace, `${escapeLine(message)}${note}: ${errorText(error)}`)
     if (this.#logger instanceof ProcessWarnings) this.#logger.emitLimited(kind, `${namespace} ${source}`, text)
-    else if (kind !== 'room' && kind !== 'ack') this.#write(kind === 'clock' ? 'warn' : 'error', text(''))
+    else if (!LIMITED.includes(kind)) this.#write(kind === 'clock' ? 'warn' : 'error', text(''))
     else if (this.#itemLimit.pass(`${kind} ${namespace} ${source}`) !== undefined) this.#write('warn', text(''))
   }
 

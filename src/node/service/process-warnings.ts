@@ -11,6 +11,8 @@ const CODES = {
   group: 'RAFTMESH_GROUP_FAILED',
   clock: 'RAFTMESH_CRON_AHEAD',
   room: 'RAFTMESH_NO_ROOM',
+  blocked: 'RAFTMESH_BLOCKED',
+  repetition: 'RAFTMESH_WORKER_LOST',
   damage: 'RAFTMESH_DAMAGE',
   repair: 'RAFTMESH_DAMAGE',
   stall: 'RAFTMESH_DISK_STALLED',
@@ -27,6 +29,7 @@ const CODES = {
   founders: 'RAFTMESH_FEW_FOUNDERS',
   skipped: 'RAFTMESH_COMMANDS_SKIPPED',
   waiting: 'RAFTMESH_WAITING',
+  outage: 'RAFTMESH_WAITING',
   chosenGroup: 'RAFTMESH_WAITING'
 } as const
 

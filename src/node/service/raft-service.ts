@@ -463,6 +463,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       options: resolved,
       // A timeout that the program has chosen also limits the wait for the group.
       formingNotice: options?.timeouts?.request === undefined ? node.formingNotice : undefined,
+      outages: guest === undefined ? node.outages : undefined,
       port: node.port,
       self: node.self.toString(),
       clock: node.clock,

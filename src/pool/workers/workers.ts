@@ -4,6 +4,7 @@ import { checkDuration, checkOptions, describe } from '../../base/arguments.js'
 import { whenAborted } from '../../base/async/signals.js'
 import { logFailure } from '../../base/log.js'
 import { revokeSoon } from '../../recipes/lock/ticket.js'
+import { nameHolder } from '../../recipes/shared/granting-group.js'
 import { resolveTtl } from '../../recipes/shared/lease-ttl.js'
 import { checkName } from '../../recipes/shared/names.js'
 import { loop } from '../loop.js'
@@ -87,6 +88,7 @@ class Worker implements PoolWorker {
   async #runSession (signal: AbortSignal): Promise<number> {
     const { ports, directory, work } = this.init
     const lease = await directory.kv.lease({ ttl: this.ttl, signal })
+    nameHolder(lease, `the work "${work}" of ${directory.pool}`)
     try {
       this.#session = new WorkerSession(this.init, lease)
       await this.#session.run(signal)

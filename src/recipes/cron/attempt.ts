@@ -4,9 +4,11 @@ import { logFailure } from '../../base/log.js'
 import { revokeSoon } from '../lock/ticket.js'
 import { keyInGroup } from '../shared/granting-group.js'
 import { retryForRoom, retryTransient } from '../shared/waiting.js'
+import { callHandler } from './handler-scope.js'
 import { fromBase64 } from './job.js'
-import { attemptsOf, encodeRecord, jobKey, runKey, seen, workerKey } from './rows.js'
+import { attemptsOf, encodeRecord, isRepeated, jobKey, runKey, seen, workerKey } from './rows.js'
 import { LinkedSignal } from '../../base/async/signals.js'
+import { turnToStart } from '../shared/handler-starts.js'
 import { counted } from '../shared/running-work.js'
 import type { RunRecord, Seen } from './rows.js'
 import type { Definition, RunHandler } from './types.js'
@@ -18,6 +20,8 @@ export interface AttemptInit {
   readonly context: RecipeContext
   readonly job: string
   readonly handler: RunHandler
+  /** The subscription that the handler belongs to. */
+  readonly worker: object
   readonly lease: GrantedLease
   readonly tick: number
   readonly claim: Seen<RunRecord>
@@ -39,6 +43,8 @@ export class Attempt {
   /** Set if the same tick was assigned to the same worker again before this attempt has ended here. */
   next: Seen<RunRecord> | undefined
   readonly #over = new AbortController()
+  /** Whether the handler has thrown after its run was ended from outside. */
+  #isInterrupted = false
 
   constructor (private readonly init: AttemptInit) {
     this.revision = init.claim.revision
@@ -51,6 +57,7 @@ export class Attempt {
     const { lease } = this.init
     const begun = await this.#begin(lease.signal)
     if (begun === undefined) return
+    await turnToStart(this.init.context.clock)
     const error = await this.#call(begun)
     await this.#end(begun, error, lease.signal)
   }
@@ -108,7 +115,7 @@ export class Attempt {
     }
     try {
       limited.signal.throwIfAborted()
-      await counted(context.work, 'handlers', () => handler({
+      await counted(context.work, 'handlers', async () => await callHandler(this.init.worker, handler, {
         job,
         tick: new Date(tick),
         attempt: attemptsOf(run.record),
@@ -120,7 +127,8 @@ export class Attempt {
       return late
     } catch (error) {
       // A handler that gives up because its run was ended from outside has done what it should.
-      if (late !== undefined || !limited.signal.aborted) this.#logFailure(run, late ?? error)
+      this.#isInterrupted = late === undefined && limited.signal.aborted
+      if (!this.#isInterrupted) this.#logFailure(run, late ?? error)
       return late ?? failureText(error).slice(0, MAX_ERROR)
     }
   }
@@ -135,7 +143,8 @@ export class Attempt {
   async #end ({ run, definition }: Begun, error: string | undefined, signal: AbortSignal): Promise<void> {
     const { context, job, lease, tick, closing } = this.init
     const key = keyInGroup(runKey(job, tick), lease)
-    const value = encodeRecord(outcome(run.record, definition, error, context.clock.wall()))
+    const isLoss = this.#isInterrupted && definition.delivery === 'at-least-once' && definition.maxExpiries !== undefined
+    const value = encodeRecord((isLoss ? loss : outcome)(run.record, definition, error, context.clock.wall()))
     const write = async (): Promise<unknown> => await retryTransient(context, signal, async () => await context.kv.txn({
       compare: [{ key, modRevision: run.revision }],
       then: [{ type: 'set', key, value }]
@@ -151,6 +160,12 @@ function outcome (run: RunRecord, { delivery, retries }: Definition, error: stri
   const failures = run.failures + 1
   if (delivery === 'at-most-once' || failures > retries.max) return { ...run, state: 'failed', failures, endedAt, error }
   return { state: 'waiting', failures, losses: run.losses, error }
+}
+
+function loss (run: RunRecord, definition: Definition, error: string | undefined, endedAt: number): RunRecord {
+  const losses = run.losses + 1
+  if (isRepeated(definition, losses)) return { state: 'waiting', failures: run.failures, losses, error }
+  return { ...run, state: 'lost', losses, endedAt, error }
 }
 
 function rowOf (result: TxnOperationResult): Array<(TxnOperationResult & { type: 'get' })['row']> {

@@ -5,7 +5,7 @@ import { TaskLimit } from '../../base/async/task-limit.js'
 import { NEEDED_SETS } from '../../base/command-set.js'
 import { checkName } from '../shared/names.js'
 import { checkExtraRun, extraTick, withExtraRun } from './extra-run.js'
-import { BEGINNING, changedDefinition, newDefinition, sameSchedule, viewJob } from './job.js'
+import { BEGINNING, changedDefinition, newDefinition, sameSchedule, viewJob, withLimit } from './job.js'
 import { overdueBy } from './overdue.js'
 import {
   encodeRecord, jobKey, jobsPrefix, parseKey, progressKey, progressPrefix, runKey, runsPrefix, seen, viewRun, workersPrefix
@@ -78,7 +78,7 @@ export class Cron implements CronApi {
       then: [
         { type: 'deleteRange', prefix: runsPrefix(name) },
         { type: 'set', key: jobKey(name), value: encodeRecord(definition) },
-        { type: 'set', key: progressKey(name), value: encodeRecord(BEGINNING) }
+        { type: 'set', key: progressKey(name), value: encodeRecord({ ...BEGINNING, maxExpiries: definition.maxExpiries }) }
       ]
     }, { signal })
     return succeeded ? viewJob(name, definition, 1, BEGINNING, now) : undefined
@@ -147,7 +147,7 @@ export class Cron implements CronApi {
     for await (const row of this.context.kv.rows({ prefix: jobsPrefix, signal })) {
       const name = nameOf(row)
       const [job, its] = [seen('job', row), progress.get(name)]
-      if (job !== undefined && its !== undefined) jobs.set(name, { job, progress: its })
+      if (job !== undefined && its !== undefined) jobs.set(name, knownOf(job, its))
       // A job without progress was added just now. One that is not readable must not hide the others.
       else this.context.log('cron: the job "%s" is left out of the list: its data is incomplete or not readable', name)
     }
@@ -232,7 +232,8 @@ export class Cron implements CronApi {
       // Many processes may declare the same job at once. Nothing is written, so they do not get in each other's way.
       const isSame = encodeRecord(definition) === encodeRecord(job.record) && unpaused === progress.record.unpaused
       if (isSame) return this.#view(name, found)
-      const moved: JobProgress = { ...progress.record, unpaused, restart: restartAfter(job.record, definition, progress.record) }
+      const restart = restartAfter(job.record, definition, progress.record)
+      const moved: JobProgress = { ...progress.record, unpaused, restart, maxExpiries: definition.maxExpiries }
       const { succeeded } = await this.context.kv.txn({
         compare: [{ key: jobKey(name), modRevision: job.revision }, { key: progressKey(name), modRevision: progress.revision }],
         then: [
@@ -251,7 +252,7 @@ export class Cron implements CronApi {
       this.context.kv.read(progressKey(name), { signal })
     ])
     const [job, progress] = [seen('job', first), seen('progress', second)]
-    return job === undefined || progress === undefined ? undefined : { job, progress }
+    return job === undefined || progress === undefined ? undefined : knownOf(job, progress)
   }
 
   /** Iterates over the runs of a job with their ticks, newest first. */
@@ -282,6 +283,10 @@ export class Cron implements CronApi {
   #view (name: string, { job, progress }: Known): Job {
     return viewJob(name, job.record, job.version, progress.record, this.context.clock.wall())
   }
+}
+
+function knownOf (job: Seen<Definition>, progress: Seen<JobProgress>): Known {
+  return { job: { ...job, record: withLimit(job.record, progress.record) }, progress }
 }
 
 /** With a new schedule or after a pause, ticks count from now on. Otherwise they continue from where they were. */

@@ -1,5 +1,5 @@
 import { overdueBy } from './overdue.js'
-import { isHeldBack, parseKey, seen } from './rows.js'
+import { isHeldBack, isOver, parseKey, seen } from './rows.js'
 import { ticksOutside } from './rewind.js'
 import { ticksOf } from './schedule.js'
 import type { Definition, JobProgress } from './types.js'
@@ -15,6 +15,8 @@ export interface JobReading {
   readonly overdueMs: number
   /** Time since the first attempt of the oldest run that has not ended. */
   readonly oldestRunMs: number
+  /** Number of workers that unfinished runs have lost, and the runs since the last one that was done or has failed. */
+  readonly expiries: number
   readonly outcomes: Readonly<Record<'done' | 'failed' | 'lost', number>>
   readonly lastRunMs: number | undefined
 }
@@ -70,7 +72,18 @@ export class JobState {
       if (run !== undefined && isHeldBack(job.record, progress.record, tick, run.record)) continue
       oldestRunMs = Math.max(oldestRunMs, wall - startedAt)
     }
-    return { name, workers, overdueMs: overdue ?? 0, oldestRunMs, outcomes: this.#outcomes, lastRunMs: this.#lastRunMs }
+    const lastRunMs = this.#lastRunMs
+    return { name, workers, overdueMs: overdue ?? 0, oldestRunMs, expiries: this.#expiries, outcomes: this.#outcomes, lastRunMs }
+  }
+
+  /** Counted from the rows, because the loss of a worker may also be that of the leader with its counters. */
+  get #expiries (): number {
+    let [count, isRecent] = [0, true]
+    for (const [, { record }] of [...this.runs].sort(([a], [b]) => b - a)) {
+      isRecent &&= record.state !== 'done' && record.state !== 'failed'
+      if (isRecent || !isOver(record)) count += record.losses
+    }
+    return count
   }
 
   putRun (tick: number, run: SeenRun | undefined): void {

@@ -16,7 +16,9 @@ import type { Duration } from '../../base/values.js'
 /** Progress of a new job. */
 export const BEGINNING: JobProgress = { cursor: 0, skipped: 0, restart: 'schedule' }
 
-const OPTIONS = ['schedule', 'timeZone', 'delivery', 'missed', 'grace', 'overlap', 'retries', 'data', 'history', 'paused', 'timeout']
+const OPTIONS = [
+  'schedule', 'timeZone', 'delivery', 'missed', 'grace', 'overlap', 'retries', 'maxExpiries', 'data', 'history', 'paused', 'timeout'
+]
 export const MAX_DATA = 65_536
 const MAX_HISTORY = 1_000
 const MAX_RETRIES = 1_000_000
@@ -71,6 +73,11 @@ export function sameSchedule (a: StoredSchedule, b: StoredSchedule): boolean {
   return 'at' in a && 'at' in b && a.at === b.at
 }
 
+/** Returns a job with the limit that an older client may have dropped from its row. */
+export function withLimit (definition: Definition, { maxExpiries }: JobProgress): Definition {
+  return maxExpiries === undefined || definition.maxExpiries !== undefined ? definition : { ...definition, maxExpiries }
+}
+
 /** Converts a stored job to what users see. */
 export function viewJob (name: string, definition: Definition, version: number, progress: JobProgress, now: number): Job {
   const { schedule, data, ...rest } = definition
@@ -112,9 +119,10 @@ export function readDefinition (found: object): Definition | undefined {
 
 export function isProgress (found: object): found is JobProgress {
   const { cursor, skipped, skips = [], from = 0, restart, gaps = [], spent = [], unpaused = [] } = found as Partial<JobProgress>
+  const { maxExpiries = 1 } = found as Partial<JobProgress>
   return isTime(cursor) && Number.isFinite(skipped) && isTime(from) && [undefined, 'schedule', 'pause'].includes(restart) &&
     Array.isArray(skips) && skips.every(isSkip) && [gaps, spent].every(spans => Array.isArray(spans) && spans.every(isSpan)) &&
-    Array.isArray(unpaused)
+    Array.isArray(unpaused) && Number.isInteger(maxExpiries) && maxExpiries > 0 && maxExpiries <= MAX_RETRIES
 }
 
 function isSpan (found: unknown): boolean { return Array.isArray(found) && found.length === 2 && found.every(isTime) }
@@ -134,10 +142,11 @@ export function settled (definition: Definition, progress: JobProgress, now: num
 function restarted ({ schedule }: Definition, progress: JobProgress, now: number): JobProgress {
   const { from, restart, ...rest } = progress
   if (restart === undefined) return progress
-  const { cursor, skipped, skips, unpaused } = rest
+  const { cursor, skipped, skips, unpaused, maxExpiries } = rest
   // A single time that has just passed must still be run.
   if (restart === 'schedule' && 'at' in schedule) {
-    return { cursor: Math.min(now, schedule.at - 1), skipped, ...(skips === undefined ? {} : { skips }), ...unpaused && { unpaused } }
+    const kept = { ...skips && { skips }, ...unpaused && { unpaused }, ...maxExpiries === undefined ? {} : { maxExpiries } }
+    return { cursor: Math.min(now, schedule.at - 1), skipped, ...kept }
   }
   const start = 'every' in schedule ? { from: restart === 'schedule' ? now : from } : {}
   return { ...(now > cursor ? advanced(rest, now, now) : rest), ...start }
@@ -150,6 +159,7 @@ function complete (options: Omit<JobOptions, 'schedule' | 'timeZone'>, schedule:
   if (bytes.byteLength > MAX_DATA) {
     throw new TooLargeError(`The data of a job has ${bytes.byteLength} bytes, at most ${MAX_DATA} are allowed`)
   }
+  const maxExpiries = checkInteger(options.maxExpiries ?? 0, 0, MAX_RETRIES, 'maxExpiries')
   return {
     schedule,
     delivery: checkOneOf(options.delivery, ['at-most-once', 'at-least-once'], undefined, 'delivery'),
@@ -164,7 +174,8 @@ function complete (options: Omit<JobOptions, 'schedule' | 'timeZone'>, schedule:
     data: Buffer.from(bytes).toString('base64'),
     history: checkInteger(options.history ?? 20, 0, MAX_HISTORY, 'history'),
     paused: checkBoolean(options.paused, false, 'paused'),
-    ...(options.timeout === undefined ? {} : { timeout: checkSpan(options.timeout, 'timeout') })
+    ...(options.timeout === undefined ? {} : { timeout: checkSpan(options.timeout, 'timeout') }),
+    ...(maxExpiries === 0 ? {} : { maxExpiries })
   }
 }
 

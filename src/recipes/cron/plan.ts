@@ -1,7 +1,7 @@
 import { backoffMs } from '../../base/async/backoff.js'
-import { settled } from './job.js'
+import { settled, withLimit } from './job.js'
 import { advanced } from './rewind.js'
-import { attemptsOf, isHeldBack, isOver } from './rows.js'
+import { attemptsOf, isHeldBack, isOver, isRepeated } from './rows.js'
 import { lastTicks } from './schedule.js'
 import { MAX_CATCH_UP, MAX_SKIPS, MAX_WAITING } from './types.js'
 import type { RunRecord, Seen, WorkerRecord } from './rows.js'
@@ -106,7 +106,7 @@ class Draft {
     if (run.state === 'claimed') return { ...rest, state: 'waiting' }
     const losses = run.losses + 1
     const error = 'its worker was lost during the run'
-    if (this.#definition.delivery === 'at-least-once') return { ...rest, state: 'waiting', losses, error }
+    if (isRepeated(withLimit(this.#definition, this.#progress), losses)) return { ...rest, state: 'waiting', losses, error }
     return { ...rest, worker, startedAt, claimedAt, state: 'lost', losses, error, endedAt: this.moment.wall }
   }
 

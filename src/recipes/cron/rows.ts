@@ -118,6 +118,10 @@ export function attemptsOf ({ state, failures, losses }: RunRecord): number {
   return failures + losses + (state === 'running' || state === 'done' ? 1 : 0)
 }
 
+/** Returns whether a run that has lost its worker for this many times is repeated. */
+export const isRepeated = ({ delivery, maxExpiries = Infinity }: Definition, losses: number): boolean =>
+  delivery === 'at-least-once' && losses < maxExpiries
+
 export const isOver = ({ state }: RunRecord): boolean => state === 'done' || state === 'failed' || state === 'lost'
 
 /** Returns whether a pause of its job keeps a run from starting. */

@@ -10,6 +10,7 @@ import { nextTurn } from '../../base/async/clock.js'
 import { LinkedSignal, pause } from '../../base/async/signals.js'
 import type { JobReading, JobState } from './job-states.js'
 import type { JobView, Plan } from './plan.js'
+import type { RunRecord } from './rows.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { Comparison, Txn, TxnOperation } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -206,10 +207,14 @@ export class CronScheduler {
 
   async #write (state: JobState, view: JobView, next: Plan, stepState: StepState, signal: AbortSignal): Promise<void> {
     const { changeCount } = state
+    // Read before the write, because the watch changes the view.
+    const lost = [...next.runs].flatMap(([tick, run]) =>
+      run !== undefined && run.losses > (view.runs.get(tick)?.record.losses ?? 0) ? [{ tick, run }] : [])
     stepState.busy = true
     let wait = 0
     try {
       const { succeeded, revision } = await this.context.kv.txn(stepOf(state.name, view, next), { signal, forward: false })
+      if (succeeded) this.#warnOfLosses(state.name, lost)
       // A failed transaction means that there was a change. It is reported soon, or already was during the transaction. Its revision is
       // unknown, so count changes instead.
       stepState.waitsFor = succeeded ? { revision, changes: 0 } : { revision: 0, changes: changeCount + 1 }
@@ -223,6 +228,18 @@ export class CronScheduler {
     }
     if (wait === 0) this.#step(state, signal)
     else this.#stepLater(wait, state, stepState, signal)
+  }
+
+  #warnOfLosses (name: string, lost: ReadonlyArray<{ tick: number, run: RunRecord }>): void {
+    for (const { tick, run: { state, losses } } of lost) {
+      logFailure(this.context.log, {
+        kind: 'repetition',
+        source: `job ${name}`,
+        message: `the run of cron job ${name} at ${new Date(tick).toISOString()} has lost ${losses} worker${losses === 1 ? '' : 's'}, ` +
+          `and ${state === 'lost' ? 'ends as lost' : 'is repeated until it ends or reaches the maxExpiries of its job'}`,
+        error: 'the process has died, was cut off, or has blocked its event loop for longer than the ttl of its worker'
+      })
+    }
   }
 
   #stepLater (ms: number, state: JobState, stepState: StepState, signal: AbortSignal): void {

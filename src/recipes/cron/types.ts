@@ -55,6 +55,11 @@ export interface JobOptions {
   readonly overlap?: Overlap | undefined
   /** For `at-least-once` jobs. Default `{ max: 5, backoff: 1_000, maxBackoff: 60_000 }`. */
   readonly retries?: Retries | undefined
+  /**
+   * For `at-least-once` jobs: a run ends as `lost` when it has lost its worker this many times. A handler that throws after a shutdown has
+   * aborted its signal then counts as such a loss, and not as a failure. Default 0: the run is repeated without a limit.
+   */
+  readonly maxExpiries?: number | undefined
   /** Data for the handler, at most 65,536 bytes. Default: empty. */
   readonly data?: Value | undefined
   /** Number of finished runs to keep. Default 20, at most 1,000. */
@@ -77,7 +82,7 @@ export type RemovableOptions<T> = {
     : undefined extends T[K] ? T[K] | null : T[K]
 }
 
-export interface Job extends Complete<Omit<JobOptions, 'schedule' | 'grace' | 'retries' | 'data' | 'timeout'>> {
+export interface Job extends Complete<Omit<JobOptions, 'schedule' | 'grace' | 'retries' | 'data' | 'timeout' | 'maxExpiries'>> {
   readonly name: string
   readonly schedule: string | { readonly every: number } | { readonly at: Date }
   /** Time in ms after which a tick counts as missed. */
@@ -85,6 +90,7 @@ export interface Job extends Complete<Omit<JobOptions, 'schedule' | 'grace' | 'r
   readonly retries: { readonly max: number, readonly backoff: number, readonly maxBackoff: number }
   readonly data: Uint8Array
   readonly timeout?: number | undefined
+  readonly maxExpiries?: number | undefined
   /** Number of changes to the job, from 1. Pass it to `update` or `remove` to change only this version. */
   readonly version: number
   /** All ticks up to this time are decided: they were run, will be run, or are skipped. */
@@ -129,7 +135,7 @@ export interface Skip {
  * - `waiting`: until a worker is free, or for a retry.
  * - `claimed`: assigned to a worker, which has not called the handler yet.
  * - `running`: committed before the handler is called.
- * - `done`, `failed` (no retries are left) and `lost` (see {@link Delivery}) are final.
+ * - `done`, `failed` (no retries are left) and `lost` (see {@link Delivery} and {@link JobOptions.maxExpiries}) are final.
  */
 export type RunState = 'waiting' | 'claimed' | 'running' | 'done' | 'failed' | 'lost'
 
@@ -180,7 +186,7 @@ export interface RunOptions extends LeaseOptions {
 
 /** A worker that runs a job. */
 export interface Subscription extends AsyncDisposable {
-  /** Accepts no more runs. Resolves when the current ones have finished. */
+  /** Accepts no more runs. Resolves when the current ones have finished, or at once if one of their handlers calls it. */
   close: () => Promise<void>
   /** Resolves when the subscription has ended, by `close`, its `signal` or the end of the handle. Rejects if it cannot continue. */
   readonly closed: Promise<void>
@@ -268,6 +274,8 @@ export interface Definition {
   readonly history: number
   readonly paused: boolean
   readonly timeout?: number
+  /** Absent for no limit. See {@link JobProgress.maxExpiries}. */
+  readonly maxExpiries?: number
 }
 
 /** How far the schedule of a job is processed. The scheduler writes it in every transaction, so that concurrent schedulers conflict. */
@@ -288,6 +296,8 @@ export interface JobProgress {
   readonly rewind?: true
   /** Ticks of the runs that were triggered during the pause, and may start in it. The next `pause` or `resume` clears them. */
   readonly unpaused?: readonly number[]
+  /** A copy of the job's limit. Clients up to 0.4.0 drop what they do not know from the job when they change it, but not from this row. */
+  readonly maxExpiries?: number | undefined
   /** Some spans before the cursor in which no tick has had a run, oldest first. */
   readonly gaps?: readonly Span[]
   /** Spans after the cursor whose ticks may have had a run before a rewind. Undefined if there was no rewind. */

@@ -2,10 +2,11 @@ import { setMaxListeners } from 'node:events'
 import { ClosedError, ConflictError, LeaseLostError, LeaseNotFoundError } from '../../errors.js'
 import { revokeSoon } from '../lock/ticket.js'
 import { isWorthRepeating, repeatCleanUp } from '../shared/clean-up.js'
-import { keyInGroup } from '../shared/granting-group.js'
+import { keyInGroup, nameHolder } from '../shared/granting-group.js'
 import { retryForRoom, retryTransient } from '../shared/waiting.js'
 import { followRows } from '../shared/follow-rows.js'
 import { Attempt } from './attempt.js'
+import { isInHandlerOf } from './handler-scope.js'
 import { encodeRecord, parseKey, runsPrefix, seen, workerKey } from './rows.js'
 import { LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
 import { counted } from '../shared/running-work.js'
@@ -70,8 +71,9 @@ export class Worker implements Subscription {
   }
 
   async close (): Promise<void> {
+    const isOwnHandler = isInHandlerOf(this)
     this.#closing.abort()
-    await this.closed
+    if (!isOwnHandler) await this.closed
   }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
@@ -178,6 +180,7 @@ export class Worker implements Subscription {
     if (this.#closing.signal.aborted || lease.signal.aborted || this.#aborting.signal.aborted) return
     const attempt: Attempt = new Attempt({
       ...this.init,
+      worker: this,
       lease,
       tick,
       claim,
@@ -196,6 +199,7 @@ export class Worker implements Subscription {
 async function register ({ context, job, concurrency, ttl }: WorkerInit, signal: AbortSignal | undefined): Promise<Lease> {
   using until = new LinkedSignal([signal, context.signal])
   const lease: GrantedLease = await retryTransient(context, until.signal, async () => await context.kv.lease({ ttl, signal: until.signal }))
+  nameHolder(lease, `the worker of cron job ${job}`)
   try {
     const key = keyInGroup(workerKey(job, lease.id), lease)
     await retryTransient(context, until.signal, async () => await context.kv.txn({

@@ -4,7 +4,7 @@ import { copyOf } from '../../base/bytes.js'
 import { untilSettled } from '../../base/async/signals.js'
 import { printAs } from '../../base/print-as.js'
 import { countCleanUps, noteCleanUp } from '../shared/clean-up.js'
-import { hasMoved, keyInGroup } from '../shared/granting-group.js'
+import { hasMoved, keyInGroup, nameHolder } from '../shared/granting-group.js'
 import type { GrantedLease } from '../shared/granting-group.js'
 import type { Comparison, Lease, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -48,6 +48,7 @@ export class Ticket implements HeldPosition {
     private readonly context: RecipeContext, readonly what: string, readonly lease: GrantedLease, readonly key: Uint8Array,
     readonly token: number, readonly isRole: boolean
   ) {
+    nameHolder(lease, what)
     context.work?.add(this)
   }
 

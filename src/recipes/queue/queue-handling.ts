@@ -8,6 +8,7 @@ import { ConsumerRounds } from './queue-rounds.js'
 import { logFailure } from '../../base/log.js'
 import { isTransient, retryTransient } from '../shared/waiting.js'
 import { LinkedSignal, pause, untilSettled } from '../../base/async/signals.js'
+import { turnToStart } from '../shared/handler-starts.js'
 import { counted } from '../shared/running-work.js'
 import type { ItemResult } from '../../machine/kv/commands/kv-types.js'
 import type { QueueItem } from './queue-item.js'
@@ -56,19 +57,20 @@ export class ConsumerHandling {
    * succeeded and the acknowledgement is on its way.
    */
   async handle (item: TakenItem, onDone: () => void): Promise<void> {
-    const { context, ending, giveBack, validate } = this.init
+    const { context, validate } = this.init
     const invalid = validate === undefined ? undefined : await this.#check(item, validate(item))
-    // If the process was paused after it had taken the item, another consumer may be handling it. But the group may also still hold it for
-    // this one, and later items would overtake it.
-    if (TakenItem.isUnwanted(item) || ending.aborted) {
-      context.log('%s is given back before it was handled', this.#nameOf(item))
-      await giveBack([item])
-      return
-    }
-    if (invalid !== undefined) return await this.#refuse(item, invalid)
+    if (invalid !== undefined) return await (this.#isUnwanted(item) ? this.#giveBack(item) : this.#refuse(item, invalid))
     const stopExtending = TakenItem.keepExtending(item)
     try {
       this.#rounds.handlerStarted()
+      this.#warnOfExpiries(item)
+      const turn = turnToStart(context.clock)
+      if (turn !== undefined) await turn
+      if (this.#isUnwanted(item)) {
+        this.#rounds.handlerEnded()
+        stopExtending()
+        return await this.#giveBack(item)
+      }
       const outcome = await this.#call(item)
       const result = 'result' in outcome ? outcome.result : undefined
       const offering = result === undefined ? undefined : TakenItem.offerResult(item, () => this.#encode(item, result))
@@ -83,6 +85,27 @@ export class ConsumerHandling {
       // In any case: an item that is extended without a handler would never be handled again.
       stopExtending()
     }
+  }
+
+  /** If the process was paused or blocked after it had taken the item, another consumer may be handling it. */
+  #isUnwanted (item: TakenItem): boolean { return TakenItem.isUnwanted(item) || this.init.ending.aborted }
+
+  /** Also for an item that seems lost: the group may still hold it for this consumer, and later items would overtake it. */
+  async #giveBack (item: TakenItem): Promise<void> {
+    this.init.context.log('%s is given back before it was handled', this.#nameOf(item))
+    await this.init.giveBack([item])
+  }
+
+  /** One expiry says nothing about an item, because every item of a killed consumer has one. */
+  #warnOfExpiries (item: TakenItem): void {
+    if (item.errors.length < 2 || !item.errors.slice(-2).every(({ expired }) => expired)) return
+    const { context, queue } = this.init
+    logFailure(context.log, {
+      kind: 'repetition',
+      source: `queue ${queue}`,
+      message: `${this.#nameOf(item)} has lost its consumer at least twice in a row, and begins attempt ${item.attempts}`,
+      error: 'its handler may end or block the process. The setting maxExpiries of the queue makes such an item a dead letter'
+    })
   }
 
   /** Holds an item during its validation, which has a timeout like a handler. Returns the error of an item that has not passed. */

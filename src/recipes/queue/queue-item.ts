@@ -4,6 +4,7 @@ import { LeaseNotFoundError, LockLostError, RaftMeshError, UnknownOutcomeError }
 import { checkDuration, checkOptions } from '../../base/arguments.js'
 import { forCaller } from '../../base/caller-stack.js'
 import { FAIL_OPTIONS, toFailure } from './queue-failures.js'
+import { checkReleaseDelay } from './queue-operations.js'
 import { ProgressWriter } from './queue-progress.js'
 import { attemptMsAfter, sendFailure } from './queue-requests.js'
 import { mayKeepResults, runAck, toAckResult } from './queue-results.js'
@@ -14,7 +15,8 @@ import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { abortReason, LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
 import { MAX_LEASE_TTL, MIN_LEASE_TTL } from '../../machine/kv/commands/kv-types.js'
 import type { Timer } from '../../base/async/clock.js'
-import type { ItemResult } from '../../machine/kv/commands/kv-types.js'
+import type { Duration } from '../../base/values.js'
+import type { CommandOf, ItemResult } from '../../machine/kv/commands/kv-types.js'
 import type { FailOptions, QueueFailure } from './queue-failures.js'
 import type { Take } from './queue-requests.js'
 import type { Value } from '../key-value.js'
@@ -25,6 +27,11 @@ import type { AbortOptions } from '../../base/async/signals.js'
 export interface ReleaseOptions extends AbortOptions {
   /** The item was not tried, so this attempt does not count. */
   untried?: boolean | undefined
+  /**
+   * Time in ms for which the item waits in the group before anybody can take it again. Later items of its `key` wait too. Default 0.
+   * A delay is refused with MembershipError until the group has command set 13.
+   */
+  delay?: Duration | undefined
 }
 
 export interface AckOptions<Result = Value> extends AbortOptions {
@@ -186,7 +193,8 @@ export class VisibilityLease {
         clusterId: this.clusterId,
         deadline: () => this.#deadline,
         onRenewed: sent => { this.#renewed(sent) },
-        onEnded: error => { this.lose(error) }
+        onEnded: error => { this.lose(error) },
+        holder: () => ({ name: `a consumer of queue ${this.queue}`, option: 'visibility' })
       })
     }
     return () => { this.#stopKeeping(sequence) }
@@ -360,17 +368,17 @@ export class TakenItem implements QueueItem {
   }
 
   async release (options: ReleaseOptions = {}): Promise<void> {
-    checkOptions(options, ['untried', 'signal'], 'the options of release')
-    await this.#release(options.untried, { signal: options.signal })
+    checkOptions(options, ['untried', 'delay', 'signal'], 'the options of release')
+    await this.#release({ untried: options.untried, delay: checkReleaseDelay(options.delay) }, { signal: options.signal })
   }
 
   /** Releases an item untried, with the options of a command. */
   static async giveBack (item: QueueItem, options: CommandOptions): Promise<void> {
-    await (item instanceof TakenItem ? item.#release(true, options) : item.release({ untried: true, signal: options.signal }))
+    await (item instanceof TakenItem ? item.#release({ untried: true }, options) : item.release({ untried: true, signal: options.signal }))
   }
 
-  async #release (untried: boolean | undefined, options: CommandOptions): Promise<void> {
-    const command = { type: 'queue-release' as const, queue: this.queue, lease: this.token, items: [this.sequence], untried }
+  async #release (how: Pick<CommandOf<'queue-release'>, 'untried' | 'delay'>, options: CommandOptions): Promise<void> {
+    const command = { type: 'queue-release' as const, queue: this.queue, lease: this.token, items: [this.sequence], ...how }
     await this.#giveUp(async own => await this.#context.run(command, { ...options, ...own }), options.signal)
   }
 

@@ -17,7 +17,7 @@ import { consume } from './queue-consumer.js'
 import { checkWorker, FAIL_OPTIONS, toFailure } from './queue-failures.js'
 import { listFinished } from './queue-finished-listing.js'
 import { deadBatches, listDetails, listEntries, searchId } from './queue-listing.js'
-import { checkItemOptions, checkSequence, checkToken, ITEM_OPTIONS, keyOfName } from './queue-operations.js'
+import { checkItemOptions, checkReleaseDelay, checkSequence, checkToken, ITEM_OPTIONS, keyOfName } from './queue-operations.js'
 import { checkVisibility } from './queue-item.js'
 import { Lookup } from './queue-lookup.js'
 import { endReports, reportByToken } from './queue-progress.js'
@@ -130,8 +130,8 @@ export interface TakenItems {
    * without a write, and the newest such value is written when its turn has come.
    */
   progress: (token: number, sequence: number, progress: unknown, options?: WriteOptions) => Promise<void>
-  /** Returns the items to their positions in the queue. `untried`: this attempt does not count. */
-  release: (token: number, sequences: readonly number[], options?: { untried?: boolean | undefined } & WriteOptions) => Promise<number>
+  /** Returns the items to their positions in the queue. */
+  release: (token: number, sequences: readonly number[], options?: ReleaseOptions & WriteOptions) => Promise<number>
   /** Like `release` for one item, and the item keeps the error. */
   fail: (token: number, sequence: number, error: unknown, options?: FailOptions & WriteOptions) => Promise<void>
 }
@@ -190,9 +190,11 @@ export class Queue {
         const item = { queue: name, lease: checkToken(token), sequence: checkSequence(sequence) }
         await reportByToken(context, item, toProgress(progress), options).catch(rethrowFor(options))
       },
-      release: async (token, sequences, { untried, ...options } = {}) => {
-        checkOptions(options, WRITE, 'the options of release')
-        const release = { type: 'queue-release' as const, queue: name, untried, ...checkTaken(token, sequences) }
+      release: async (token, sequences, given = {}) => {
+        checkOptions(given, ['untried', 'delay', ...WRITE], 'the options of release')
+        const { untried, delay, ...options } = given
+        const taken = checkTaken(token, sequences)
+        const release = { type: 'queue-release' as const, queue: name, untried, delay: checkReleaseDelay(delay), ...taken }
         endReports(context, release)
         return (await this.#run('counted', release, options)).count
       },

@@ -13,6 +13,13 @@ export interface OfGroup {
 
 export type GrantedLease = Lease & OfGroup
 
+const holderNames = new WeakMap<Lease, string>()
+
+/** Names the holder of a lease for warnings. */
+export function nameHolder (lease: Lease, name: string): void { holderNames.set(lease, name) }
+
+export const holderNameOf = (lease: Lease): string => holderNames.get(lease) ?? `the holder of lease ${lease.id}`
+
 /** Returns whether the handle now uses the group `present`, which is not the one of this lease. */
 export function hasMoved ({ clusterId }: OfGroup, present: string | undefined): boolean {
   return clusterId !== undefined && present !== undefined && clusterId !== present

@@ -1,4 +1,5 @@
 import { LeaseNotFoundError, messageOf, NamespaceDeletedError, NotAuthorizedError, TooLargeError } from '../../errors.js'
+import { logFailure } from '../../base/log.js'
 import { hasMoved } from './granting-group.js'
 import type { OfGroup } from './granting-group.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
@@ -21,6 +22,9 @@ const MAX_REQUEST_LEASES = 32
 /** Time between two checks of the handle's cluster id while it has leases, in ms. A check sends no request. */
 const GROUP_LOOK_MS = 1_000
 
+/** The holder of a lease in a message, such as "the worker of cron job backup", and the option that sets its ttl. */
+export interface Holder { readonly name: string, readonly option: 'ttl' | 'visibility' }
+
 /** A lease, as its holder sees it. The holder notices by itself when the deadline has passed, and stops the renewals. */
 export interface RenewedLease extends OfGroup {
   readonly id: number
@@ -32,6 +36,7 @@ export interface RenewedLease extends OfGroup {
   /** The group does not have the lease any more. */
   readonly onEnded: (error: Error) => void
   readonly onFailure?: (error: unknown) => void
+  readonly holder?: () => Holder
 }
 
 export interface RenewalLimits {
@@ -58,6 +63,10 @@ interface Kept {
   readonly requests: Request[]
   /** It was in a request that was refused as a whole, so it shares no more requests. */
   isAlone: boolean
+  /** The longest delay of a timer since the last confirmed renewal, in ms. */
+  lateMs: number
+  /** `Clock.busyMs` at that renewal. */
+  busyMs: number
 }
 
 /** The leases of one ttl that are due at the same time. */
@@ -87,10 +96,11 @@ export class Renewals {
 
   /** Renews a lease until the returned function is called. */
   keep (lease: RenewedLease): () => void {
-    const kept: Kept = { lease, slot: undefined, requests: [], isAlone: false }
+    const kept: Kept = { lease, slot: undefined, requests: [], isAlone: false, lateMs: 0, busyMs: this.#busyMs }
     this.#plan(kept, nextRenewal(lease))
     this.#groupLook ??= this.#watchGroup(lease.clusterId)
     return () => {
+      this.#warnIfBlocked(kept)
       this.#unplan(kept)
       if (this.#slots.size === 0) {
         this.#groupLook?.cancel()
@@ -98,6 +108,27 @@ export class Renewals {
       }
       for (const { leases, unwanted } of kept.requests) if (leases.every(isStopped)) unwanted.abort()
     }
+  }
+
+  get #busyMs (): number { return this.init.clock.busyMs?.() ?? 0 }
+
+  #noteDelay (kept: Kept, now: number): void { kept.lateMs = Math.max(kept.lateMs, now - (kept.slot?.at ?? now)) }
+
+  /** Warns if a lease has run out because this process did not get to its renewals. */
+  #warnIfBlocked (kept: Kept): void {
+    const [{ lease }, now] = [kept, this.init.clock.now()]
+    if (isStopped(kept) || now < lease.deadline()) return
+    this.#noteDelay(kept, now)
+    if (kept.lateMs < lease.ttl / RENEWALS) return
+    // A timer shows only the part of a block that follows its due time.
+    const blockedMs = Math.round(Math.max(kept.lateMs, this.#busyMs - kept.busyMs))
+    const { name, option } = lease.holder?.() ?? { name: 'this process', option: 'ttl' }
+    logFailure(this.init.log, {
+      kind: 'blocked',
+      source: name,
+      message: `${name} has lost its lease, because the event loop was blocked or paused for about ${blockedMs} ms`,
+      error: `its ${option} is ${lease.ttl} ms, and the work may run a second time. Raise ${option}, or do not block the event loop`
+    })
   }
 
   /** Ends the leases of the former group when the handle moves. The new group may grant their locks to others at once. */
@@ -143,7 +174,10 @@ export class Renewals {
 
   #renewAll (due: readonly Kept[], ttl: number): void {
     const now = this.init.clock.now()
-    for (const kept of due) this.#plan(kept, now + partOf(ttl, OVERDUE))
+    for (const kept of due) {
+      this.#noteDelay(kept, now)
+      this.#plan(kept, now + partOf(ttl, OVERDUE))
+    }
     // After a pause of the process, this timer may fire before those of the holders.
     const lasting = due.filter(kept => kept.lease.deadline() > now && !this.#endIfMoved(kept))
     const sharing = lasting.filter(({ isAlone }) => !isAlone)
@@ -175,6 +209,7 @@ export class Renewals {
     if (isStopped(kept)) return
     if (end !== undefined) kept.lease.onEnded(end)
     else if (!this.#endIfMoved(kept)) kept.lease.onRenewed(sentAt)
+    if (this.init.clock.now() < kept.lease.deadline()) Object.assign(kept, { lateMs: 0, busyMs: this.#busyMs })
     const next = nextRenewal(kept.lease)
     if (kept.slot !== undefined && kept.slot.at < next) this.#plan(kept, next)
   }

@@ -6,7 +6,8 @@ import type { SimClient } from '../support/client.js'
 const required = { schedule: '0 3 * * *', delivery: 'at-least-once' } as const
 /** The compiler reports an option that is missing here. */
 const optional: Required<Omit<JobOptions, keyof typeof required>> = {
-  timeZone: 'Europe/Berlin', missed: 'all', grace: 5, overlap: 'queue', retries: { max: 1, backoff: 2, maxBackoff: 3 }, data: 'x', history: 3, paused: true, timeout: 9
+  timeZone: 'Europe/Berlin', missed: 'all', grace: 5, overlap: 'queue', retries: { max: 1, backoff: 2, maxBackoff: 3 }, data: 'x', history: 3, paused: true, timeout: 9,
+  maxExpiries: 2
 }
 
 let world: World

@@ -230,6 +230,8 @@ export type QueueCommand =
   | {
     readonly type: 'queue-release', readonly queue: string, readonly lease: number, readonly items: readonly number[],
     readonly untried?: boolean
+    /** Time in ms for which the items wait. Undefined: none. */
+    readonly delay?: number | undefined
   }
   /** Returns up to `limit` dead items to their positions in the queue, the first ones first. Returns at least one if there is any. */
   | { readonly type: 'queue-redrive', readonly queue: string, readonly limit: number }

@@ -55,6 +55,10 @@ function readAck (input: Input): CommandOf<'queue-ack'> {
   return { type: 'queue-ack', queue: readName(input), lease: input.number(), items: input.numbers() }
 }
 
+function readRelease (input: Input): CommandOf<'queue-release'> {
+  return { type: 'queue-release', queue: readName(input), lease: input.number(), items: input.numbers() }
+}
+
 function readFail (input: Input): CommandOf<'queue-fail'> {
   return {
     type: 'queue-fail', queue: readName(input), lease: input.number(), sequence: input.number(), final: input.flag(),
@@ -111,7 +115,7 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
     },
     read: { 19: readAck, 32: input => ({ ...readAck(input), result: readResult(input) }) },
     isValid: ({ items, result }) => result === undefined ? items.length <= MAX_QUEUE_ITEMS : items.length === 1,
-    run: (queue, { lease, items, result }) => queue.settle(lease, items, 'done', result)
+    run: (queue, { lease, items, result }) => queue.settle(lease, items, 'done', { result })
   }),
   'queue-keep': ofQueue({
     set: NEEDED_SETS.followedJobs, needsTime: false, takesSpace: false, obeysQuota: isNewQueue, grantsLease: false,
@@ -163,14 +167,19 @@ export const QUEUE_COMMANDS: { readonly [T in QueueCommand['type']]: CommandDefi
     run: (queue, { sequence }) => queue.finished.erase(sequence)
   }),
   'queue-release': ofQueue({
-    ...TIDIES, set: 1, load: ({ items }) => endingLoad(items.length),
-    write: (out, { queue, lease, items, untried }) => out.byte(untried === true ? 24 : 20).text(queue).number(lease).numbers(items),
-    read: {
-      20: input => ({ type: 'queue-release', queue: readName(input), lease: input.number(), items: input.numbers() }),
-      24: input => ({ type: 'queue-release', queue: readName(input), lease: input.number(), items: input.numbers(), untried: true })
+    ...TIDIES, set: ({ delay }) => delay === undefined ? 1 : NEEDED_SETS.delayedReleases, feature: 'The delay of a release',
+    needsTime: ({ delay = 0 }) => delay > 0, load: ({ items }) => endingLoad(items.length),
+    write: (out, { queue, lease, items, untried, delay }) => {
+      out.byte(delay !== undefined ? 106 : untried === true ? 24 : 20).text(queue).number(lease).numbers(items)
+      return delay === undefined ? out : out.flag(untried === true).number(delay)
     },
-    isValid: ({ items }) => items.length <= MAX_QUEUE_ITEMS,
-    run: (queue, { lease, items, untried }) => queue.settle(lease, items, untried === true ? 'not tried' : 'not done')
+    read: {
+      20: readRelease,
+      24: input => ({ ...readRelease(input), untried: true }),
+      106: input => ({ ...readRelease(input), untried: input.flag(), delay: input.number() })
+    },
+    isValid: ({ items, delay = 0 }) => items.length <= MAX_QUEUE_ITEMS && delay <= MAX_QUEUE_DELAY,
+    run: (queue, { lease, items, untried, delay }) => queue.settle(lease, items, untried === true ? 'not tried' : 'not done', { delay })
   }),
   'queue-redrive': ofQueue({
     ...TIDIES, set: 1, load: loadOfLimit,

@@ -80,7 +80,7 @@ export class QueueOperations {
   ack ({ queue: name, lease, sequence, result }: OpOf<'ack'>): OutcomeOf<'ack'> {
     const queue = this.#open(name)
     if (queue.finished.areKept) this.#keptBytes += this.view.valueBytes(queue.keys.item('taken', sequence)) ?? 0
-    if (!queue.settle(lease, [sequence], 'done', result).ok) return 'not-held'
+    if (!queue.settle(lease, [sequence], 'done', { result }).ok) return 'not-held'
     this.#keptBytes += queue.finished.timelineBytes
     return this.#keptBytes > MAX_TXN_KEPT ? 'too-large' : { type: 'ack' }
   }
@@ -216,7 +216,8 @@ export class Queue extends QueueState {
 
   /** Ends the lease's hold on its items: those in `items`, or all if it is empty. If the lease then holds nothing else, it ends, too. */
   settle (
-    lease: number, items: readonly number[], why: 'done' | 'not done' | 'not tried' | CommandOf<'queue-fail'>, result?: ItemResult
+    lease: number, items: readonly number[], why: 'done' | 'not done' | 'not tried' | CommandOf<'queue-fail'>,
+    { result, delay }: { result?: ItemResult | undefined, delay?: number | undefined } = {}
   ): KvResult {
     const taken = this.#takenBy(lease, items)
     if (taken.length === 0) return { ok: false, reason: 'not-held' }
@@ -232,7 +233,7 @@ export class Queue extends QueueState {
       saveTimeline(this, sequence, { table: 'taken', row, takenAt }, typeof why === 'object' ? why.stack ?? '' : undefined)
       this.remove('taken', sequence)
       if (typeof why === 'object') this.#fail(sequence, item, why)
-      else this.#returnItem(sequence, why === 'not tried' ? { ...item, attempts: Math.max(0, item.attempts - 1) } : item)
+      else this.#returnItem(sequence, why === 'not tried' ? { ...item, attempts: Math.max(0, item.attempts - 1) } : item, delay)
     }
     if (why === 'not tried') refundRate(this, lease, taken.length)
     endTakeIfEmpty(this, lease)

@@ -23,6 +23,8 @@ export interface VoterFacts {
   readonly stranded: string | undefined
   /** Peers that are known to run although this member does not reach them, and the text that says so. */
   readonly apart?: { readonly peers: readonly string[], readonly description: string } | undefined
+  /** Returns who listens at all addresses of a missing voter now, such as "this node". Undefined if nobody is known to. */
+  readonly successorOf?: (voter: string) => string | undefined
   /** Returns a peer's name and address. Undefined if the caller may not know the members. */
   readonly describe: ((peer: string) => string) | undefined
 }
@@ -35,6 +37,9 @@ const RECOVER = 'If the voters are gone for good, use "raftmesh recover"'
 /** A recovery from this node's old data would found a second group beside the one that runs. */
 const REJOIN_OR_RECOVER = 'If the group runs on other nodes now, run "raftmesh leave --force" on this node and restart it, ' +
   'so that it joins as a new member. Use "raftmesh recover" only if the group runs nowhere, and its voters are gone for good'
+
+const RESTORE_VOTER = 'It listens at the address of a voter, and without that voter the group has no majority. ' +
+  'Put its data directory back, or recover the group on a node that has its data: see docs/operations.md#recovery'
 
 /** Says why a group does not serve a call, and what to do. It blames the majority only if that is missing. */
 export function explainVoters (facts: VoterFacts): string {
@@ -56,6 +61,8 @@ export function explainVoters (facts: VoterFacts): string {
   // Voters that are known to run need no start, and a recovery would split the group.
   const mayRun = (peer: string): boolean => !missing.includes(peer) || apart?.peers.includes(peer) === true
   if (apart !== undefined && halves.every(half => faultTolerance(half, mayRun) >= 0)) return apart.description
+  const emptied = isLost ? missing.find(peer => facts.successorOf?.(peer) !== undefined) : undefined
+  if (emptied !== undefined) return `the data of ${facts.successorOf?.(emptied)} is gone. ${RESTORE_VOTER}`
   if (isLost) {
     return `a majority of its voters is out of reach. Missing are ${missing.length} of ${voters.length}: ` +
       `${missing.map(describe).join(', ')}.${outdated} Start the missing voters. ` +
@@ -81,6 +88,20 @@ export function whyUnserved (parts: MemberParts, origin?: string): string {
     applyLagMs: member.group?.applyLagMs,
     stranded: membership?.stranded,
     apart: missingPath === undefined ? undefined : { peers: runningPeersApart, description: missingPath },
+    successorOf: voter => {
+      const candidates = origin === undefined ? peers.candidates.candidates() : [origin, ...peers.candidates.candidates()]
+      const peer = candidates.find(other => other !== voter && holdsAddressesOf(parts, other, voter))
+      return peer === undefined ? undefined : peer === origin ? 'this node' : `node ${describe(peer)}`
+    },
     describe: origin === undefined || access.mayRead(origin) ? describe : undefined
   })
+}
+
+/** All addresses must match, because those of loopback and of private networks repeat. */
+function holdsAddressesOf ({ node: { addresses, exchange }, peers }: MemberParts, peer: string, voter: string): boolean {
+  if (!exchange.isConnected(peer)) return false
+  const bare = (address: string): string => address.replace(/\/p2p\/\w+$/, '')
+  const held = (exchange.addressesOf(peer) ?? addresses.signedBy(peer) ?? []).map(bare)
+  const former = peers.addressesOf(voter).map(String).filter(address => !address.includes('/p2p-circuit')).map(bare)
+  return former.length > 0 && former.every(address => held.includes(address))
 }

@@ -5,6 +5,7 @@ import { LinkedSignal, pause } from '../../../base/async/signals.js'
 import { availabilityOf } from './availability.js'
 import { peerOf } from '../../../wire/index.js'
 import { isMember } from '../../../protocol/group-view.js'
+import { causeIn } from '../../../protocol/retry.js'
 import { splitWarning } from '../membership/split-warning.js'
 import { NOT_ADMITTED } from '../member-state.js'
 import type { WhenReadyOptions } from '../../../api/ready-options.js'
@@ -45,7 +46,7 @@ export async function whenReady (parts: MemberParts, options: WhenReadyOptions &
       signal?.throwIfAborted()
       if (error instanceof ClosedError || error instanceof InvalidArgumentError || error instanceof NotAuthorizedError) throw error
       // The leader waits for a silent voter before it answers. If the end of this wait cuts that short, the error blames the wrong nodes.
-      const { message } = error as Error
+      const message = causeIn((error as Error).message)
       const shortfall = knownShortfall(parts)
       if (parts.membership?.stranded !== undefined) why = parts.membership.stranded
       else if (limitMs < requestMs) why = parts.formation.missingPath ?? shortfall ?? reported ?? unreachedVoters(parts) ?? message

@@ -1,4 +1,5 @@
 import { byteString, prefixEnd } from '../../../../src/base/bytes.js'
+import { decodeDeadRules } from '../../../../src/machine/kv/rules/queue-dead-rows.js'
 import { decodeExtras, decodeLimits, decodeNotes } from '../../../../src/machine/kv/rules/queue-extras.js'
 import { decodeLink } from '../../../../src/machine/kv/rules/queue-link-rows.js'
 import { decodeCounters, queueKeys, sequenceOf } from '../../../../src/machine/kv/rules/queue-rows.js'
@@ -41,9 +42,13 @@ export class QueueOrder extends NodeOracle {
     this.known.set(replay, after)
     const at = `in queue ${this.queue} at revision ${revision} (${command.type})`
     this.count(replay, after, at)
+    // Dead letters beyond the setting `keepDead` may go, as long as that many stay.
+    const { count: keptDead } = decodeDeadRules(replay.state.row(this.keys.deadRules)?.value)
+    const mayPrune = keptDead > 0 && [...after.values()].filter(({ table }) => table === 'dead').length >= keptDead
     for (const [sequence, item] of before) {
       const now = after.get(sequence)
-      if (now === undefined && !mayDelete(command, sequence, item)) this.fail(`item ${sequence}, which was ${item.table} under lease ${item.lease}, is gone ${at}`)
+      const isPruned = mayPrune && (item.table === 'dead' || (item.table === 'taken' && command.type !== 'queue-ack'))
+      if (now === undefined && !isPruned && !mayDelete(command, sequence, item)) this.fail(`item ${sequence}, which was ${item.table} under lease ${item.lease}, is gone ${at}`)
       if (now !== undefined && now.priority !== item.priority) this.fail(`the priority of item ${sequence} changes from ${item.priority} to ${now.priority} ${at}`)
     }
     for (const [sequence, { table, lease }] of after) {

@@ -22,6 +22,8 @@ class Ledger {
   readonly takes: Take[] = []
   /** The token under which a consumer was told that it has finished a job, by value. */
   readonly finished = new Map<string, number>()
+  /** The sequences whose waits an operator may have ended. */
+  readonly promoted = new Set<number>()
   /** Since when the rate limit certainly holds. */
   limitedSince = Infinity
 
@@ -32,6 +34,7 @@ export const JOBS = 'jobs'
 const keys = queueKeys(JOBS)
 const VISIBILITIES = [120, 400]
 const DELAYS = [30, 150, 600]
+const KEPT_DEAD = 2
 const PATIENCE_MS = 2_000
 /** Clocks are rounded to whole ms. */
 const ROUNDING_MS = 2
@@ -102,6 +105,7 @@ export class Dispatchers extends Program {
       }
     }
     for (const { value, token, until } of ledger.waits) {
+      if ([...stored.get(value) ?? []].some(sequence => ledger.promoted.has(Number(sequence)))) continue
       const early = ledger.takes.find(take => take.value === value && take.token > token && take.received < until)
       if (early !== undefined) fail(`${value} was taken under token ${early.token} at ${early.received}, and had to wait until ${until}`)
     }
@@ -208,11 +212,13 @@ export class Dispatchers extends Program {
       const dice = random.next()
       if (dice < 0.6) await this.finish(kv, ledger, item)
       else if (dice < 0.7) await item.fail(new Error('final'), { final: true })
-      else if (dice < 0.9 && item.attempts < 3) {
+      else if (dice < 0.93 && item.attempts < 3) {
         // Only for early attempts: after its last one, the item is dead, and a retry by hand does not wait.
         const delay = random.pick(DELAYS)
         const until = this.now + this.atLeast(delay)
-        await kv.queue(JOBS).taken.fail(item.token, item.sequence, new Error('later'), { delay })
+        const { taken } = kv.queue(JOBS)
+        if (dice < 0.82) await taken.fail(item.token, item.sequence, new Error('later'), { delay })
+        else await taken.release(item.token, [item.sequence], { delay, untried: dice < 0.9 })
         ledger.waits.push({ value: text.decode(item.value), token: item.token, until })
       }
     }
@@ -227,6 +233,7 @@ export class Dispatchers extends Program {
       this.note(ledger, item, now)
       await life.sleep(random.exponential(20))
       const dice = random.next()
+      item.signal.throwIfAborted()
       if (dice < 0.3) throw dice < 0.05 ? new FinalError('final') : new Error('later')
       if (dice < 0.8) await this.finish(kv, ledger, item)
     }, { concurrency: random.pick([1, 3]), visibility: random.pick(VISIBILITIES), retry: { delay: 40 }, signal: stop.signal })
@@ -253,8 +260,14 @@ export class Dispatchers extends Program {
     if (dice < 0.2) {
       await queue.pause()
       await life.sleep(random.exponential(100))
-    } else if (dice < 0.5) await queue.setLimits({ concurrency: random.pick([0, 1, 2, 4]) })
-    else if (dice < 0.7) await queue.remove(`j${random.int(0, this.values)}`)
+    } else if (dice < 0.35) await queue.setLimits({ concurrency: random.pick([0, 1, 2, 4]) })
+    else if (dice < 0.42) await queue.configure({ maxExpiries: 2, keepDead: { count: KEPT_DEAD } })
+    else if (dice < 0.55) {
+      for (const { sequence } of await queue.list('delayed', { limit: 1 })) {
+        ledger.promoted.add(sequence)
+        await queue.promote(sequence)
+      }
+    } else if (dice < 0.7) await queue.remove(`j${random.int(0, this.values)}`)
     else if (dice < 0.75) await queue.purge({ states: [random.pick(['ready', 'delayed', 'taken', 'dead'] as const)] })
     else await queue.deadLetters.retry((await queue.list('dead', { limit: 2 })).map(({ sequence }) => sequence))
     await queue.resume()

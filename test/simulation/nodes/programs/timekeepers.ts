@@ -42,6 +42,7 @@ export class Timekeepers extends Program {
       missed: random.pick(missed),
       overlap: random.pick(['skip', 'queue', 'allow']),
       history: 1_000,
+      maxExpiries: random.pick([0, 1, 2]),
       retries: { max: 1_000, backoff: 20, maxBackoff: 100 }
     }
     this.namespace = random.pick(world.plan.namespaces)
@@ -54,6 +55,7 @@ export class Timekeepers extends Program {
       await life.sleep(SECOND)
     })
     for (let i = 0; i < 2; i++) this.run(this.somewhere(namespace), namespace, async place => { await this.serve(place) })
+    this.run(this.somewhere(namespace), namespace, async place => { await this.runPaused(place) })
     void this.hurry()
   }
 
@@ -73,7 +75,7 @@ export class Timekeepers extends Program {
 
   override judge (replay: LogReplay, { group }: NamespacePlan): void {
     if (group !== this.namespace.group) return
-    const { name, delivery } = this.job
+    const { name, delivery, maxExpiries = 0 } = this.job
     const { runs } = new JobLog(replay, name, detail => { this.fail(`in ${group}, ${detail}`) })
     const begun = new Map<string, Called>()
     for (const called of this.called) {
@@ -84,9 +86,11 @@ export class Timekeepers extends Program {
       begun.set(id, called)
       this.checkBegun(replay, called)
     }
-    for (const [tick, { state }] of runs) {
+    for (const [tick, { state, losses }] of runs) {
+      if (maxExpiries > 0 && losses > maxExpiries) this.fail(`the tick ${tick} of ${group} has lost ${losses} workers, and ${maxExpiries} may be lost`)
+      const isSpent = state === 'lost' && losses === maxExpiries
       if (state === 'done' && !this.called.some(called => called.tick === tick)) this.fail(`the tick ${tick} of ${group} is done, and nobody was called for it`)
-      if (delivery === 'at-least-once' && state !== 'done') this.fail(`the tick ${tick} of ${group} is ${state} in the end`)
+      if (delivery === 'at-least-once' && state !== 'done' && !isSpent) this.fail(`the tick ${tick} of ${group} is ${state} in the end`)
     }
   }
 
@@ -103,6 +107,18 @@ export class Timekeepers extends Program {
     } catch (error) {
       if (!(error instanceof ConflictError)) throw error
     }
+  }
+
+  /** Runs a paused job by hand. No tick of its schedule may run. */
+  private async runPaused ({ kv: { cron }, life }: Place): Promise<void> {
+    await life.sleep(this.random.exponential(SECOND / 2))
+    await cron.add({ ...this.job, name: 'paused', overlap: 'queue', paused: true }, { ifExists: 'keep' })
+    await cron.trigger('paused', { whilePaused: true })
+    const subscription = await cron.run('paused', ({ tick }) => {
+      if (tick.getTime() % SECOND === 0) this.fail(`the tick ${tick.getTime()} of a paused job is run`)
+    }, { ttl: TTLS[1] })
+    await life.sleep(4 * LOOK_MS)
+    await subscription.close()
   }
 
   private async serve (place: Place): Promise<void> {
