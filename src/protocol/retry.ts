@@ -159,7 +159,8 @@ export const causeIn = (message: string): string => message.replace(/^.{1,400}? 
 function outOfTime (last: RaftMeshError, { what, timeoutMs, write, report }: RetryOptions): RaftMeshError {
   const peers = report?.(last.message) ?? ''
   const outcome = write ? ', nothing was written' : ''
-  const message = `${what} gave up after ${Math.round(timeoutMs)} ms${outcome}: ${causeIn(last.message)}${peers === '' ? '' : ` (tried ${peers})`}`
+  const tried = peers === '' ? '' : ` (tried ${peers})`
+  const message = `${what} gave up after ${Math.round(timeoutMs)} ms${outcome}: ${causeIn(last.message)}${tried}`
   if (last instanceof EncryptionKeyError) return new EncryptionKeyError(message, { cause: last })
   if (last instanceof ForeignClusterError) return new ForeignClusterError(message, { cause: last })
   if (last instanceof NotLeaderError || last instanceof NoLeaderError) return new NoLeaderError(message, { cause: last })

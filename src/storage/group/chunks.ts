@@ -51,7 +51,8 @@ export async function compress (raw: Uint8Array): Promise<Uint8Array> {
  */
 export async function decompress (data: Uint8Array): Promise<Uint8Array> {
   try {
-    return asPlainBytes(data.length <= SMALL_BYTES ? inflateRawSync(data, BOUND) : await promisify(inflateRaw)(data, { ...BOUND, ...ONE_TRIP }))
+    if (data.length <= SMALL_BYTES) return asPlainBytes(inflateRawSync(data, BOUND))
+    return asPlainBytes(await promisify(inflateRaw)(data, { ...BOUND, ...ONE_TRIP }))
   } catch (error) {
     throw new CodecError(`a chunk cannot be decompressed (${(error as Error).message})`)
   }
