@@ -226,6 +226,8 @@ declare module 'raftmesh' {
     wall: () => number;
     setTimer: (ms: number, fire: () => void) => Timer;
     setImmediate: (fire: () => void) => Timer;
+    afterReactions?: (fire: () => void) => void;
+    busyMs?: () => number;
   }
   export class ClosedError extends RaftMeshError {
     static readonly name: string;
@@ -737,6 +739,10 @@ declare module 'raftmesh' {
       readonly cert: string | Uint8Array;
       readonly key: string | Uint8Array;
     } | undefined;
+    tlsFiles?: {
+      readonly cert: string;
+      readonly key: string;
+    } | undefined;
   }
   export interface ImportOptions extends AbortOptions {
     readonly ignoreTtl?: boolean | undefined;
@@ -777,7 +783,7 @@ declare module 'raftmesh' {
     delay?: Duration | undefined;
     at?: Date | number | undefined;
   }
-  export interface Job extends Complete<Omit<JobOptions, 'schedule' | 'grace' | 'retries' | 'data' | 'timeout'>> {
+  export interface Job extends Complete<Omit<JobOptions, 'schedule' | 'grace' | 'retries' | 'data' | 'timeout' | 'maxExpiries'>> {
     readonly name: string;
     readonly schedule: string | {
       readonly every: number;
@@ -792,6 +798,7 @@ declare module 'raftmesh' {
     };
     readonly data: Uint8Array;
     readonly timeout?: number | undefined;
+    readonly maxExpiries?: number | undefined;
     readonly version: number;
     readonly decidedUpTo: Date;
     readonly aheadBy?: number | undefined;
@@ -808,6 +815,7 @@ declare module 'raftmesh' {
     readonly grace?: Duration | undefined;
     readonly overlap?: Overlap | undefined;
     readonly retries?: Retries | undefined;
+    readonly maxExpiries?: number | undefined;
     readonly data?: Value | undefined;
     readonly history?: number | undefined;
     readonly paused?: boolean | undefined;
@@ -1885,6 +1893,7 @@ declare module 'raftmesh' {
   }
   export interface ReleaseOptions extends AbortOptions {
     untried?: boolean | undefined;
+    delay?: Duration | undefined;
   }
   export interface RemoteMembers {
     readonly clusterId: string;
@@ -2118,9 +2127,7 @@ declare module 'raftmesh' {
   export interface TakenItems {
     ack: (token: number, sequences: readonly number[], options?: AckOptions & WriteOptions) => Promise<number>;
     progress: (token: number, sequence: number, progress: unknown, options?: WriteOptions) => Promise<void>;
-    release: (token: number, sequences: readonly number[], options?: {
-      untried?: boolean | undefined;
-    } & WriteOptions) => Promise<number>;
+    release: (token: number, sequences: readonly number[], options?: ReleaseOptions & WriteOptions) => Promise<number>;
     fail: (token: number, sequence: number, error: unknown, options?: FailOptions & WriteOptions) => Promise<void>;
   }
   export interface TimeoutOptions {

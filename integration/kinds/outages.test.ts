@@ -13,7 +13,7 @@ const waits = (lines: readonly string[]): string[] => lines.filter(line => line.
 const addressOf = (node: AnyNode): string => node.addresses()[0].toString().replace(/\/p2p\/.*/, '')
 const closed = (error: Error): void => { if (error.name !== 'ClosedError') throw error }
 
-describe.concurrent.for(KINDS)('with %s', kind => {
+describe.concurrent.each(KINDS)('with %s', kind => {
   it('clients of namespaces that do not exist give one warning', async ({ expect }) => {
     await using nodes = await Nodes.create()
     await (await nodes.add('createNode', 'member')).join(SHOP, ALONE)
