@@ -17,6 +17,8 @@ beforeAll(async () => {
   nodes = await LocalNodes.start(['a', 'b', 'c', 'outsider'])
   clusters = await Promise.all(nodes.all.slice(0, 3).map(async node =>
     await node.join(NS, { preset: 'local', timeouts: { election: 2_000 }, bootstrap: { mode: 'expect', expect: 3 } })))
+  // With this election timeout, two split votes take longer than a write waits.
+  await clusters[0].waitForLeader({ signal: AbortSignal.timeout(50_000) })
   await clusters[0].set('key', '"value"')
   followers = [0, 1, 2].filter(i => !clusters[i].isLeader())
   guest = await createNode({ bootstrap: nodes.all[0].addresses() })

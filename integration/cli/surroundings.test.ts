@@ -1,5 +1,5 @@
 /** A node of `raftmesh start` and what changes around it. */
-import { execFile } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { copyFile, readFile, rm, writeFile } from 'node:fs/promises'
@@ -84,4 +84,15 @@ it('lets a program put its item back for later, also over HTTP, and explains mis
     worker.kill('SIGKILL')
     await node.kill()
   }
+})
+
+it('lets a program go on that gets warnings after the reader of its standard error has ended', async () => {
+  const program = `
+    const { emitWarning } = await import(${JSON.stringify(new URL('../../dist/src/base/warn.js', import.meta.url).href)})
+    for await (const _ of process.stdin);
+    for (let n = 0; n < 5; n++) await new Promise(resolve => setTimeout(resolve, 10, emitWarning('trouble', 'RAFTMESH_WAITING')))`
+  const child = spawn(process.execPath, ['--input-type=module', '-e', program])
+  await once(child.stderr.destroy(), 'close')
+  child.stdin.end()
+  expect(await once(child, 'exit')).toEqual([0, null])
 })

@@ -11,12 +11,16 @@ export class OutageNotice {
 
   constructor (private readonly clock: Pick<Clock, 'now'>, private readonly warn: (message: string) => void) {}
 
-  /** Warns, unless the node has just done so. Returns whether it did. */
-  give (message: () => string): boolean {
-    if (this.clock.now() - this.#warnedAt < SPACING_MS) return false
+  /**
+   * Warns of an outage that has begun at `since`, unless the node has warned since then. `later`: it has just warned of an earlier one, and
+   * the caller tries again if this one lasts.
+   */
+  give (since: number, message: () => string): 'reported' | 'covered' | 'later' {
+    if (this.#warnedAt >= since) return 'covered'
+    if (this.clock.now() - this.#warnedAt < SPACING_MS) return 'later'
     this.noteWarning()
     this.warn(message())
-    return true
+    return 'reported'
   }
 
   /** Call it when the node has said in another way what it waits for. */

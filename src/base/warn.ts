@@ -10,7 +10,18 @@ export function warnOnce (code: string, message: string): void {
   const given = givenByCode.get(code) ?? new Set()
   if (given.has(message) || given.size >= MAX_WARNINGS) return
   givenByCode.set(code, given.add(message))
-  process.emitWarning(escapeLine(message), { type: 'RaftMeshWarning', code })
+  emitWarning(escapeLine(message), code)
+}
+
+/** Emits a warning of the process. Node prints it, and would end the process if the reader of its standard error has gone. */
+export function emitWarning (message: string, code: string | undefined, type = 'RaftMeshWarning'): void {
+  if (!process.stderr.listeners('error').includes(ignoreLostReader)) process.stderr.on('error', ignoreLostReader)
+  process.emitWarning(message, { type, code })
+}
+
+/** Leaves other errors as they would be without this listener. */
+function ignoreLostReader (error: NodeJS.ErrnoException): void {
+  if (error.code !== 'EPIPE' && process.stderr.listenerCount('error') === 1) throw error
 }
 
 /** Warns of a secret that is long enough, but has only white space. `what` names it, such as "The secret of the gateway". */

@@ -39,7 +39,8 @@ export class OutageWatch {
     if (outage.state !== 'young' || now - outage.since < OUTAGE_NOTICE_MS) return
     const message = (): string => `A client of ${namespace} has waited for ${this.#secondsOf(outage)} s, and its consumers, cron workers ` +
       `and watches go on waiting. ${cause()}`
-    outage.state = notice.give(message) ? 'reported' : 'covered'
+    const state = notice.give(outage.since, message)
+    if (state !== 'later') outage.state = state
   }
 
   served (byLeader: boolean): void {

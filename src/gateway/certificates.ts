@@ -2,6 +2,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFile, stat } from 'node:fs/promises'
 import { createSecureContext } from 'node:tls'
 import { checkOptions } from '../base/arguments.js'
+import { emitWarning } from '../base/warn.js'
 import { Repeater } from '../base/async/repeater.js'
 import { escapeLine } from '../base/escape-line.js'
 import { tryDecodeText } from '../base/text-file.js'
@@ -47,6 +48,8 @@ export class CertificateFiles {
   /** What the last read has found, and what was last used or refused. */
   #seen: string
   #judged: string
+  /** The last pair that was not valid yet. */
+  #early: string | undefined
 
   private constructor (private readonly files: Files, readonly first: Pair) { this.#seen = this.#judged = textOf(first) }
 
@@ -76,14 +79,19 @@ export class CertificateFiles {
     this.#judged = this.#seen
     if (typeof found === 'string') throw new InvalidArgumentError(found)
     const pair = checkPair(found, 'tlsFiles')
-    const { validTo } = new X509Certificate(pair.cert)
+    const { validFrom, validTo } = new X509Certificate(pair.cert)
     if (Date.parse(validTo) < clock.wall()) throw new InvalidArgumentError(`The new one has expired on ${validTo}`)
-    use(pair)
+    const wasEarly = this.#early === this.#seen
+    if (Date.parse(validFrom) <= clock.wall()) return use(pair)
+    // The next look judges it again.
+    this.#early = this.#seen
+    this.#judged = ''
+    if (!wasEarly) throw new InvalidArgumentError(`The new one is valid only from ${validFrom}, and is used from then on`)
   }
 
   #warn (error: unknown): void {
     const message = `The gateway keeps its old certificate, and does not use the one in ${this.files.cert}. ${messageOf(error)}`
-    process.emitWarning(escapeLine(message), { type: 'RaftMeshWarning', code: 'RAFTMESH_CERTIFICATE' })
+    emitWarning(escapeLine(message), 'RAFTMESH_CERTIFICATE')
   }
 }
 

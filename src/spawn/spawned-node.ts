@@ -1,3 +1,4 @@
+import { emitWarning } from '../base/warn.js'
 import { checkPeer, checkPeerOrAddress, resolveClientOptions } from '../api/options.js'
 import { checkNamespace } from '../api/validate.js'
 import { systemClock } from '../base/async/clock.js'
@@ -312,7 +313,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
       },
       endWorkers: async id => { await this.#entries.get(id)?.pool?.endWorkers() },
       log: (level, line) => { this.logger.pass(level, line) },
-      warning: (message, type, code) => { process.emitWarning(message, { type, code }) }
+      warning: (message, type, code) => { emitWarning(message, code, type) }
     }
   }
 

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,6 +11,7 @@ import { keyRing } from '../../src/cli/key-file.js'
 import { runTxn } from '../../src/cli/commands/kv.js'
 import { readToken } from '../../src/cli/token.js'
 import { generateEncryptionKey, KeyRing } from '../../src/crypto/index.js'
+import { CertificateFiles } from '../../src/gateway/certificates.js'
 import { MAX_VALUE_BYTES } from '../../src/base/size-limits.js'
 import type { Parsed } from '../../src/cli/command.js'
 import type { Txn } from '../../src/recipes/key-value.js'
@@ -22,8 +24,8 @@ afterEach(async () => {
   await rm(directory, { recursive: true, force: true })
 })
 
-async function file (content: string | Buffer): Promise<string> {
-  const path = join(directory, 'file')
+async function file (content: string | Buffer, name = 'file'): Promise<string> {
+  const path = join(directory, name)
   await writeFile(path, content, { mode: 0o600 })
   return path
 }
@@ -54,7 +56,10 @@ describe.each<[string, (text: string) => Buffer]>([
     expect((await ringOf(save(key)))?.ids).toBe(new KeyRing(key).ids)
     expect(await tokenOf(save(key))).toBe(key)
     const path = await file(save(key))
-    expect(await httpOf('--secret-file', path, '--http-cert', path, '--http-key', path)).toMatchObject({ secret: key, tls: { cert: `${key}\r\n` } })
+    const pem = (name: string): string => readFileSync(new URL(`../fixtures/certificates/${name}`, import.meta.url), 'utf8').trim()
+    const [cert, certKey] = [await file(save(pem('node.crt')), 'cert'), await file(save(pem('node.key')), 'key')]
+    expect(await httpOf('--secret-file', path, '--http-cert', cert, '--http-key', certKey)).toMatchObject({ secret: key, tlsFiles: { cert } })
+    expect((await CertificateFiles.open({ cert, key: certKey })).first.cert).toContain('-----BEGIN CERTIFICATE')
   })
 
   it('gives the same transaction, also on standard input', async () => {

@@ -25,6 +25,15 @@ it('warns once for a thousand clients, reports the end, and warns of a later out
   expect(lines).toHaveLength(3)
 })
 
+it('warns of an outage that begins soon after the warning of another one, if it lasts', () => {
+  const { lines, client, each } = node()
+  const watch = client('/raft/a')
+  each(15, now => { watch.failed(now, true, () => 'the first cause') })
+  watch.served(true)
+  each(200, now => { watch.failed(now, true, () => 'the second cause') })
+  expect(lines.slice(2)).toEqual([expect.stringContaining('the second cause')])
+})
+
 it('does not warn of calls that fail by themselves, or of failures between successes', () => {
   const { lines, client, each } = node()
   const watch = client('/raft/a')

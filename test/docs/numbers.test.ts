@@ -113,7 +113,7 @@ describe('the numbers in the manual are those of the code', () => {
   it('for the options of a cron job', () => {
     const { grace, retries, history } = newDefinition({ name: 'job', schedule: '@daily', delivery: 'at-least-once' }, 0)
     expect(defaultsIn(page('reference/options.md'), 'option of a job')).toEqual({
-      grace: [grace], retries: [retries.max, retries.backoff, retries.maxBackoff], history: [history]
+      grace: [grace], maxExpiries: [0], retries: [retries.max, retries.backoff, retries.maxBackoff], history: [history]
     })
   })
 

@@ -272,7 +272,7 @@ export const recipes = [
     {
       name: 'transaction-loses-result',
       bug: 'An acknowledgement in a transaction finishes its item without the result',
-      find: "queue.settle(lease, [sequence], 'done', result).ok",
+      find: "queue.settle(lease, [sequence], 'done', { result }).ok",
       replace: "queue.settle(lease, [sequence], 'done').ok",
       caughtBy: 'results',
       seeds: 20
@@ -311,7 +311,8 @@ export const recipes = [
     {
       name: 'called-before-it-is-written',
       bug: 'A cron handler is called before its start is committed',
-      find: 'const begun = await this.#begin(lease.signal)\n    if (begun === undefined) return\n    const error = await this.#call(begun)\n',
+      find: 'const begun = await this.#begin(lease.signal)\n    if (begun === undefined) return\n' +
+        '    await turnToStart(this.init.context.clock, { isUrgent: true })\n    const error = await this.#call(begun)\n',
       replace: "const beginning = this.#begin(lease.signal)\n    const error = await this.#call({ run: this.init.claim, definition: { data: '' } as Definition })\n" +
         '    const begun = await beginning\n    if (begun === undefined) return\n',
       caughtBy: 'nodes',

@@ -15,9 +15,9 @@ export interface Clock {
   /** Calls `fire` after the I/O events of this turn of the event loop. */
   setImmediate: (fire: () => void) => Timer
   /** Calls `fire` when no promise reaction is left to run. Absent from simulated clocks, which stand still while code runs. */
-  afterReactions?: (fire: () => void) => void
+  afterReactions?: ((fire: () => void) => void) | undefined
   /** Returns the total time for which the event loop has run code, in ms. Absent from simulated clocks. */
-  busyMs?: () => number
+  busyMs?: (() => number) | undefined
 }
 
 /** Longest time that Node's timers can wait. With a longer one, they fire after 1 ms. */

@@ -285,20 +285,23 @@ export class OpenGroup {
 
   /** Warns once of a lasting loss of the leader, because consumers, cron workers and watches wait for the next one without an error. */
   #watchOutage (hasLeader: boolean): void {
-    const { formation, member, route, options, node: { deadlines, outages } } = this.host
+    const { formation, member, route, options, node: { clock, deadlines, outages } } = this.host
     if (hasLeader) {
       this.#stops.drop(this.#outage)
       this.#outage = undefined
     }
     if (hasLeader || this.#outage !== undefined) return
-    const timer = deadlines.add(OUTAGE_NOTICE_MS, () => {
+    const since = clock.now()
+    const warn = (): void => {
       // An optional namespace may wait for a rollout.
       if (route.servedThrough !== undefined || member.state === 'removed' || (options.isOptional && member.isResuming)) return
-      const message = (): string => `Consumers, cron workers and watches wait, and ${OUTAGE_NOTICE_MS / 1_000} s have passed. ` +
-        member.leaderless().message
+      const state = outages?.give(since, () => 'Consumers, cron workers and watches wait, and ' +
+        `${Math.round((clock.now() - since) / 1_000)} s have passed. ${member.leaderless().message}`)
+      if (state === 'later') timer = deadlines.add(OUTAGE_NOTICE_MS, warn)
       // The command line prints these events in place of the warning. For a member, it names the missing voters by itself.
-      if (outages?.give(message) && member.isGuest) formation.report('waiting', member.leaderless().message)
-    })
+      if (state === 'reported' && member.isGuest) formation.report('waiting', member.leaderless().message)
+    }
+    let timer = deadlines.add(OUTAGE_NOTICE_MS, warn)
     this.#stops.add(this.#outage = () => { timer.cancel() })
   }
 

@@ -1,3 +1,4 @@
+import { emitWarning } from '../../base/warn.js'
 import { isLoopback } from '../../net/peers/addresses.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -19,4 +20,4 @@ export class OpenWarning {
   }
 }
 
-function emit (message: string): void { process.emitWarning(message, { type: 'SecurityWarning', code: 'RAFTMESH_OPEN' }) }
+function emit (message: string): void { emitWarning(message, 'RAFTMESH_OPEN', 'SecurityWarning') }

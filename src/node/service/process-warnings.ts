@@ -1,3 +1,4 @@
+import { emitWarning } from '../../base/warn.js'
 import { systemClock } from '../../base/async/clock.js'
 import { LogLimit } from '../../wire/stream/log-limit.js'
 import type { Logger } from '../../api/logger.js'
@@ -58,7 +59,7 @@ export class ProcessWarnings implements Logger {
   error (): void {}
 
   emit (kind: WarningKind, message: string): void {
-    if (!this.omitted.includes(kind)) process.emitWarning(message, { type: 'RaftMeshWarning', code: CODES[kind] })
+    if (!this.omitted.includes(kind)) emitWarning(message, CODES[kind])
   }
 
   /** Emits at most one warning for each source in a period. `text` gets a note on those that were left out. */

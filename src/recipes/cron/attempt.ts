@@ -4,12 +4,15 @@ import { logFailure } from '../../base/log.js'
 import { revokeSoon } from '../lock/ticket.js'
 import { keyInGroup } from '../shared/granting-group.js'
 import { retryForRoom, retryTransient } from '../shared/waiting.js'
-import { callHandler } from './handler-scope.js'
+import { callCronHandler } from './handler-scope.js'
 import { fromBase64 } from './job.js'
-import { attemptsOf, encodeRecord, isRepeated, jobKey, runKey, seen, workerKey } from './rows.js'
+import { attemptsOf, encodeRecord, jobKey, runKey, seen, workerKey } from './rows.js'
 import { LinkedSignal } from '../../base/async/signals.js'
+import { TaskLimit } from '../../base/async/task-limit.js'
 import { turnToStart } from '../shared/handler-starts.js'
 import { counted } from '../shared/running-work.js'
+import type { HandlerScope } from './handler-scope.js'
+import type { Clock } from '../../base/async/clock.js'
 import type { RunRecord, Seen } from './rows.js'
 import type { Definition, RunHandler } from './types.js'
 import type { GrantedLease } from '../shared/granting-group.js'
@@ -20,8 +23,6 @@ export interface AttemptInit {
   readonly context: RecipeContext
   readonly job: string
   readonly handler: RunHandler
-  /** The subscription that the handler belongs to. */
-  readonly worker: object
   readonly lease: GrantedLease
   readonly tick: number
   readonly claim: Seen<RunRecord>
@@ -31,6 +32,14 @@ export interface AttemptInit {
 }
 
 const MAX_ERROR = 1_000
+/**
+ * A process runs only one run at a time that has lost this many workers. So one that kills its process does not use up the `maxExpiries` of
+ * its neighbours. One loss proves little, because every run of a killed process has one.
+ */
+const SUSPECT_LOSSES = 2
+
+/** All workers of a process share its clock. */
+const suspectsByClock = new WeakMap<Clock, TaskLimit>()
 
 /** A run whose state `running` is committed, and the job at that time. */
 interface Begun { readonly run: Seen<RunRecord>, readonly definition: Definition }
@@ -42,22 +51,34 @@ export class Attempt {
   revision: number
   /** Set if the same tick was assigned to the same worker again before this attempt has ended here. */
   next: Seen<RunRecord> | undefined
+  readonly scope: HandlerScope = {}
   readonly #over = new AbortController()
-  /** Whether the handler has thrown after its run was ended from outside. */
-  #isInterrupted = false
 
   constructor (private readonly init: AttemptInit) {
     this.revision = init.claim.revision
-    this.ended = this.#run().catch(async (error: unknown) => { await this.#fail(error) }).finally(init.ended)
+    this.ended = (init.claim.record.losses < SUSPECT_LOSSES ? this.#run() : this.#runAsSuspect())
+      .catch(async (error: unknown) => { await this.#fail(error) }).finally(init.ended)
   }
 
   abort (reason: unknown): void { this.#over.abort(reason) }
+
+  async #runAsSuspect (): Promise<void> {
+    const { context: { clock }, lease, closing } = this.init
+    const suspects = suspectsByClock.get(clock) ?? new TaskLimit(1)
+    suspectsByClock.set(clock, suspects)
+    using waiting = new LinkedSignal([this.#over.signal, lease.signal, closing])
+    let hasBegun = false
+    await suspects.run(async () => {
+      hasBegun = true
+      await this.#run()
+    }, waiting.signal).catch((error: unknown) => { if (hasBegun) throw error })
+  }
 
   async #run (): Promise<void> {
     const { lease } = this.init
     const begun = await this.#begin(lease.signal)
     if (begun === undefined) return
-    await turnToStart(this.init.context.clock)
+    await turnToStart(this.init.context.clock, { isUrgent: true })
     const error = await this.#call(begun)
     await this.#end(begun, error, lease.signal)
   }
@@ -115,7 +136,7 @@ export class Attempt {
     }
     try {
       limited.signal.throwIfAborted()
-      await counted(context.work, 'handlers', async () => await callHandler(this.init.worker, handler, {
+      await counted(context.work, 'handlers', async () => await callCronHandler(this.scope, handler, {
         job,
         tick: new Date(tick),
         attempt: attemptsOf(run.record),
@@ -127,8 +148,7 @@ export class Attempt {
       return late
     } catch (error) {
       // A handler that gives up because its run was ended from outside has done what it should.
-      this.#isInterrupted = late === undefined && limited.signal.aborted
-      if (!this.#isInterrupted) this.#logFailure(run, late ?? error)
+      if (late !== undefined || !limited.signal.aborted) this.#logFailure(run, late ?? error)
       return late ?? failureText(error).slice(0, MAX_ERROR)
     }
   }
@@ -143,8 +163,7 @@ export class Attempt {
   async #end ({ run, definition }: Begun, error: string | undefined, signal: AbortSignal): Promise<void> {
     const { context, job, lease, tick, closing } = this.init
     const key = keyInGroup(runKey(job, tick), lease)
-    const isLoss = this.#isInterrupted && definition.delivery === 'at-least-once' && definition.maxExpiries !== undefined
-    const value = encodeRecord((isLoss ? loss : outcome)(run.record, definition, error, context.clock.wall()))
+    const value = encodeRecord(outcome(run.record, definition, error, context.clock.wall()))
     const write = async (): Promise<unknown> => await retryTransient(context, signal, async () => await context.kv.txn({
       compare: [{ key, modRevision: run.revision }],
       then: [{ type: 'set', key, value }]
@@ -160,12 +179,6 @@ function outcome (run: RunRecord, { delivery, retries }: Definition, error: stri
   const failures = run.failures + 1
   if (delivery === 'at-most-once' || failures > retries.max) return { ...run, state: 'failed', failures, endedAt, error }
   return { state: 'waiting', failures, losses: run.losses, error }
-}
-
-function loss (run: RunRecord, definition: Definition, error: string | undefined, endedAt: number): RunRecord {
-  const losses = run.losses + 1
-  if (isRepeated(definition, losses)) return { state: 'waiting', failures: run.failures, losses, error }
-  return { ...run, state: 'lost', losses, endedAt, error }
 }
 
 function rowOf (result: TxnOperationResult): Array<(TxnOperationResult & { type: 'get' })['row']> {

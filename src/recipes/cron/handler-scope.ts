@@ -1,21 +1,43 @@
-/** Tells whether a call comes from a running handler of a worker, so that the handler does not wait for itself. */
+/** Tells whether a running handler waits for a call, so that it does not wait for itself. */
 import { AsyncLocalStorage } from 'node:async_hooks'
+import { nextTurn } from '../../base/async/clock.js'
 import type { RunContext, RunHandler } from './types.js'
+import type { Clock } from '../../base/async/clock.js'
 
-const scopes = new AsyncLocalStorage<{ worker: object | undefined }>()
+/** A running handler. */
+export interface HandlerScope {
+  /** Whether it has waited for a worker to close. */
+  isClosing?: boolean
+}
+
+/** Number of frames that may lie between a handler and the call that it waits for. */
+const FRAMES = 100
+
+const scopes = new AsyncLocalStorage<HandlerScope>()
 let running = 0
 
-export async function callHandler (worker: object, handler: RunHandler, run: RunContext): Promise<void> {
-  const scope: { worker: object | undefined } = { worker }
+export async function callCronHandler (scope: HandlerScope, handler: RunHandler, run: RunContext): Promise<void> {
   running++
   try {
     await scopes.run(scope, handler, run)
   } finally {
-    // Timers and sockets that the handler has made keep its scope.
-    scope.worker = undefined
     // Before Node 24, an enabled storage slows all promises of the process down.
     if (--running === 0) scopes.disable()
   }
 }
 
-export const isInHandlerOf = (worker: object): boolean => scopes.getStore()?.worker === worker
+/**
+ * Resolves with the handler that waits for the caller, if one does. The scope is not enough, because work that a handler has only started
+ * has it too. But V8's stack has a frame for each function that awaits the present one.
+ */
+export async function waitingHandler (clock: Clock): Promise<HandlerScope | undefined> {
+  const scope = scopes.getStore()
+  if (scope === undefined) return undefined
+  await nextTurn(clock)
+  const { stackTraceLimit } = Error
+  // Not an assignment, which throws if the intrinsics are frozen.
+  Reflect.set(Error, 'stackTraceLimit', FRAMES)
+  const { stack } = new Error()
+  Reflect.set(Error, 'stackTraceLimit', stackTraceLimit)
+  return String(stack).includes(`${callCronHandler.name} (`) ? scope : undefined
+}

@@ -56,8 +56,8 @@ export interface JobOptions {
   /** For `at-least-once` jobs. Default `{ max: 5, backoff: 1_000, maxBackoff: 60_000 }`. */
   readonly retries?: Retries | undefined
   /**
-   * For `at-least-once` jobs: a run ends as `lost` when it has lost its worker this many times. A handler that throws after a shutdown has
-   * aborted its signal then counts as such a loss, and not as a failure. Default 0: the run is repeated without a limit.
+   * For `at-least-once` jobs: a run ends as `lost` when it has lost its worker this many times. A shutdown is no such loss. Default 0: the
+   * run is repeated without a limit.
    */
   readonly maxExpiries?: number | undefined
   /** Data for the handler, at most 65,536 bytes. Default: empty. */

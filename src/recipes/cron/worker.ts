@@ -6,7 +6,7 @@ import { keyInGroup, nameHolder } from '../shared/granting-group.js'
 import { retryForRoom, retryTransient } from '../shared/waiting.js'
 import { followRows } from '../shared/follow-rows.js'
 import { Attempt } from './attempt.js'
-import { isInHandlerOf } from './handler-scope.js'
+import { waitingHandler } from './handler-scope.js'
 import { encodeRecord, parseKey, runsPrefix, seen, workerKey } from './rows.js'
 import { LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
 import { counted } from '../shared/running-work.js'
@@ -71,9 +71,11 @@ export class Worker implements Subscription {
   }
 
   async close (): Promise<void> {
-    const isOwnHandler = isInHandlerOf(this)
     this.#closing.abort()
-    if (!isOwnHandler) await this.closed
+    const handler = await waitingHandler(this.init.context.clock)
+    if (handler !== undefined) handler.isClosing = true
+    // That handler may be this worker's own, or one of this worker's may wait for it.
+    if (handler === undefined || ![...this.#attempts.values()].some(({ scope }) => scope.isClosing)) await this.closed
   }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
@@ -180,7 +182,6 @@ export class Worker implements Subscription {
     if (this.#closing.signal.aborted || lease.signal.aborted || this.#aborting.signal.aborted) return
     const attempt: Attempt = new Attempt({
       ...this.init,
-      worker: this,
       lease,
       tick,
       claim,

@@ -1,6 +1,6 @@
 import { raceSignal } from 'race-signal'
 import { setMaxListeners } from 'node:events'
-import { LeaseNotFoundError, LockLostError, RaftMeshError, UnknownOutcomeError } from '../../errors.js'
+import { LeaseNotFoundError, LockLostError, MembershipError, RaftMeshError, UnknownOutcomeError } from '../../errors.js'
 import { checkDuration, checkOptions } from '../../base/arguments.js'
 import { forCaller } from '../../base/caller-stack.js'
 import { FAIL_OPTIONS, toFailure } from './queue-failures.js'
@@ -29,7 +29,7 @@ export interface ReleaseOptions extends AbortOptions {
   untried?: boolean | undefined
   /**
    * Time in ms for which the item waits in the group before anybody can take it again. Later items of its `key` wait too. Default 0.
-   * A delay is refused with MembershipError until the group has command set 13.
+   * Until the group has command set 13, this call waits in its place, for at most a minute, and then releases the item.
    */
   delay?: Duration | undefined
 }
@@ -103,6 +103,9 @@ export function lossOf ({ signal }: QueueItem): AbortSignal { return leasesBySig
 type End = 'acked' | 'released' | 'lost'
 
 /** Sends the request that gives up an item. */
+/** Longest time for which a holder keeps an item in place of a delay in the group, in ms. */
+const MAX_HELD_MS = 60_000
+
 type Settle = (options: Pick<CommandOptions, 'signal' | 'clusterId'>) => Promise<unknown>
 
 /**
@@ -369,7 +372,22 @@ export class TakenItem implements QueueItem {
 
   async release (options: ReleaseOptions = {}): Promise<void> {
     checkOptions(options, ['untried', 'delay', 'signal'], 'the options of release')
-    await this.#release({ untried: options.untried, delay: checkReleaseDelay(options.delay) }, { signal: options.signal })
+    const [{ untried, signal }, delay] = [options, checkReleaseDelay(options.delay)]
+    try {
+      await this.#release({ untried, delay }, { signal })
+    } catch (error) {
+      if (!(error instanceof MembershipError) || delay === undefined || delay === 0) throw error
+      // A refusal would fail the handler, and use up the attempts of the item during a rolling update.
+      await this.#hold(Math.min(delay, MAX_HELD_MS), signal)
+      await this.#release({ untried }, { signal })
+    }
+  }
+
+  /** Keeps the item for `ms`, or until it is lost or the node stops. */
+  async #hold (ms: number, signal: AbortSignal | undefined): Promise<void> {
+    using until = new LinkedSignal([signal, this.signal, this.#context.work?.stopping])
+    const stopKeeping = this.#visibility.keep(this.sequence)
+    await pause(this.#context.clock, ms, until.signal).catch(() => { signal?.throwIfAborted() }).finally(stopKeeping)
   }
 
   /** Releases an item untried, with the options of a command. */

@@ -9,22 +9,25 @@ const REST = { part: 1 / 20, maxMs: 250 }
 /** Starts handlers one after the other. After those that have blocked the event loop, it lets renewals and acknowledgements out. */
 class HandlerStarts {
   readonly #waiting = new Fifo<() => void>()
+  /** Those that go first. */
+  readonly #urgent = new Fifo<() => void>()
   #isStarting = false
   /** The time at which the first handler of this turn of the event loop has started. */
   #turnBeganAt: number | undefined
 
   constructor (private readonly clock: Clock) {}
 
-  wait (): Promise<void> {
+  wait (isUrgent: boolean): Promise<void> {
+    const waiting = isUrgent ? this.#urgent : this.#waiting
     return new Promise(resolve => {
-      this.#waiting.push(resolve)
+      waiting.push(resolve)
       if (!this.#isStarting) this.#startNext()
     })
   }
 
   readonly #startNext = (): void => {
     const { clock } = this
-    this.#isStarting = this.#waiting.length > 0
+    this.#isStarting = this.#waiting.length + this.#urgent.length > 0
     if (!this.#isStarting) return
     if (this.#turnBeganAt === undefined) {
       this.#turnBeganAt = clock.now()
@@ -38,7 +41,8 @@ class HandlerStarts {
       })
       return
     }
-    this.#waiting.shift()?.()
+    const start = this.#urgent.shift() ?? this.#waiting.shift()
+    start?.()
     clock.afterReactions?.(this.#startNext)
   }
 
@@ -48,10 +52,13 @@ class HandlerStarts {
 /** All consumers and cron workers of a process share its event loop, and so its clock. */
 const startsByClock = new WeakMap<Clock, HandlerStarts>()
 
-/** Resolves when the caller may start its handler. Returns undefined for a clock that no code can block. */
-export function turnToStart (clock: Clock): Promise<void> | undefined {
+/**
+ * Resolves when the caller may start its handler. Returns undefined for a clock that no code can block. `isUrgent`: it is due at a time,
+ * and does not wait behind a backlog.
+ */
+export function turnToStart (clock: Clock, { isUrgent = false } = {}): Promise<void> | undefined {
   if (clock.afterReactions === undefined) return undefined
   let starts = startsByClock.get(clock)
   if (starts === undefined) startsByClock.set(clock, starts = new HandlerStarts(clock))
-  return starts.wait()
+  return starts.wait(isUrgent)
 }

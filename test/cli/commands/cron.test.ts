@@ -157,5 +157,5 @@ it('cron history names a run that does not end, also if the limit hides it', asy
   await world.run(client.set(runKey('j', startedAt), encodeRecord({ state: 'running', failures: 0, losses: 0, worker: 7, startedAt })))
   await world.run(client.set(runKey('j', startedAt + 1_000), encodeRecord({ state: 'waiting', failures: 0, losses: 0 })))
   await world.advance(5_000)
-  expect(await whyNot(' --limit 1')).toMatch(/running for \d+ s, so later ticks wait\. The run is past its timeout.*its lease \d+ ends/)
+  expect(await whyNot(' --limit 1')).toMatch(/running for \d+ s, so later ticks wait\. The run is past its timeout: restart a worker/)
 })

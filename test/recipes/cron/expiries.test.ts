@@ -6,7 +6,7 @@ import { RunningWork } from '../../../src/recipes/shared/running-work.js'
 import { CronWorld, job, takes } from './support.js'
 import type { Failure } from '../../../src/base/log.js'
 import type { CronScheduler } from '../../../src/recipes/cron/scheduler.js'
-import type { NewJob, Run } from '../../../src/recipes/cron/types.js'
+import type { NewJob, Run, Subscription } from '../../../src/recipes/cron/types.js'
 import type { SimClient } from '../support/client.js'
 
 let world: CronWorld
@@ -92,8 +92,8 @@ it.each([
   expect(await world.run(leader.cron.get('j'))).not.toHaveProperty('maxExpiries')
 })
 
-it.each([[2, 'waiting|claimed'], [1, 'lost'], [0, 'failed']])('with maxExpiries %d, a handler that gives up at a shutdown leaves its run %s', async (maxExpiries, state) => {
-  await add({ maxExpiries, retries: { max: 0 } })
+it('does not count a shutdown as a lost worker', async () => {
+  await add({ maxExpiries: 1 })
   const work = new RunningWork()
   const client = world.client(work)
   const { closed } = await world.run(world.work(client, 'j', async ({ signal }) => { await takes(client, 60_000, signal) }))
@@ -101,7 +101,7 @@ it.each([[2, 'waiting|claimed'], [1, 'lost'], [0, 'failed']])('with maxExpiries 
   work.stopTaking()
   work.abortHandlers(new Error('the grace time is over'))
   await world.run(closed)
-  expect(await firstRun()).toMatchObject({ state: expect.stringMatching(state), attempt: 1 })
+  expect(await firstRun()).toMatchObject({ state: expect.stringMatching(/waiting|claimed/), attempt: 1 })
 })
 
 it.each([-1, 1.5, '3'])('refuses the limit %j', async maxExpiries => {
@@ -123,4 +123,58 @@ it('lets a handler close its own subscription, while other callers still wait fo
   await world.run(subscription.close())
   expect(steps).toEqual(['closed by the handler', 'ended'])
   expect(await firstRun()).toMatchObject({ state: 'done' })
+})
+
+it('lets a stop routine wait for the handler that has only started it', async () => {
+  await add({})
+  const client = world.client()
+  const steps: string[] = []
+  const stop = async (): Promise<void> => {
+    await subscription.close()
+    steps.push('closed')
+  }
+  const subscription = await world.run(world.work(client, 'j', async () => {
+    await takes(client, 100)
+    void stop()
+    await takes(client, 1_000)
+    steps.push('ended')
+  }))
+  await world.until(() => steps.length === 2)
+  expect(steps).toEqual(['ended', 'closed'])
+})
+
+it('lets two handlers close all subscriptions at the same time', async () => {
+  await add({})
+  await add({ name: 'k' })
+  const client = world.client()
+  let ended = 0
+  const subscriptions: Subscription[] = await world.run(Promise.all(['j', 'k'].map(async name => await world.work(client, name, async () => {
+    await takes(client, 500)
+    await Promise.all(subscriptions.map(async subscription => { await subscription.close() }))
+    ended++
+  }))))
+  await world.run(Promise.all(subscriptions.map(async ({ closed }) => { await closed })))
+  expect(ended).toBe(2)
+})
+
+it('does not end the run of a healthy job that shares its process with one that kills it', async () => {
+  for (const name of ['j', 'bad']) await add({ name, maxExpiries: 3 })
+  const isOver = async (name: string): Promise<boolean> => /done|lost/.test((await world.run(leader.cron.history(name))).at(-1)?.state ?? '')
+  while (!await isOver('j') || !await isOver('bad')) {
+    const client = world.client()
+    let isDead = false
+    await world.run(Promise.all([
+      world.work(client, 'j', async () => { await takes(client, 5_000) }, { ttl: 1_000 }),
+      world.work(client, 'bad', async ({ tick }) => {
+        if (tick.getTime() !== world.ticks()[0]) return
+        await takes(client, 500)
+        client.process.kill()
+        isDead = true
+        await new Promise(() => {})
+      }, { ttl: 1_000 })
+    ]))
+    for (let n = 0; n < 100 && !isDead; n++) await world.advance(1_000)
+    await world.advance(5_000)
+  }
+  expect(await firstRun()).toMatchObject({ state: 'done', attempt: 3 })
 })

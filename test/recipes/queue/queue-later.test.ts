@@ -26,6 +26,18 @@ it('an item that is put back with a delay keeps its attempts and its place in it
   expect(await world.run(queue.counts())).toMatchObject({ ready: 0, delayed: 0, taken: 0, dead: 0 })
 })
 
+it('a holder keeps the item for the delay while the group is too old for it, and uses no attempt', async () => {
+  const client = world.client()
+  client.groupCommandSet = 12
+  const queue = client.queue('q')
+  await world.run(queue.push('a'))
+  const [item] = await world.run(queue.pop({ visibility: 5_000 }))
+  const from = world.clock.now()
+  await world.run(item.release({ untried: true, delay: '20s' }))
+  expect(world.clock.now() - from).toBeGreaterThanOrEqual(20_000)
+  expect(await world.run(queue.pop())).toMatchObject([{ attempts: 1 }])
+})
+
 it('a delayed release by the token counts as an attempt unless it is untried', async () => {
   const queue = world.client().queue('q')
   await world.run(queue.pushMany([{ value: 'a' }, { value: 'b' }]))

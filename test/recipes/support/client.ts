@@ -100,7 +100,7 @@ export class SimClient extends KvHandle {
     const fate = this.fate(what, command)
     await this.travel()
     if (what === 'line-join' && !this.joinsLines) throw await this.told(new MembershipError(`${what}: a member is too old`))
-    if (what === 'line-join' && neededSet(decodeKvCommand(command)) > this.groupCommandSet) throw await this.told(new MembershipError('a member is too old'))
+    if ((what === 'line-join' || what === 'queue-release') && neededSet(decodeKvCommand(command)) > this.groupCommandSet) throw await this.told(new MembershipError('a member is too old'))
     if (fate === 'refused') throw await this.told(new NoLeaderError(`${what}: there is no leader`))
     if (fate === 'late') clock.setTimer(LATE_MS, () => { group.apply(command) })
     const answer = fate === 'done' || fate === 'unanswered' ? group.apply(command) : undefined
