@@ -58,6 +58,7 @@ declare module 'raftmesh' {
     readonly revision?: number | undefined;
     readonly createdAt: string;
     readonly poolSettings?: object | undefined;
+    readonly disputed?: boolean | undefined;
     readonly setAside?: {
       readonly incarnation: string;
       readonly index: number;
@@ -226,8 +227,8 @@ declare module 'raftmesh' {
     wall: () => number;
     setTimer: (ms: number, fire: () => void) => Timer;
     setImmediate: (fire: () => void) => Timer;
-    afterReactions?: (fire: () => void) => void;
-    busyMs?: () => number;
+    afterReactions?: ((fire: () => void) => void) | undefined;
+    busyMs?: (() => number) | undefined;
   }
   export class ClosedError extends RaftMeshError {
     static readonly name: string;
@@ -315,6 +316,7 @@ declare module 'raftmesh' {
     readonly needsDecision?: string | undefined;
     readonly damage?: string | undefined;
     readonly dispute?: string | undefined;
+    readonly comparedAt?: number | undefined;
     readonly repairs?: number | undefined;
     readonly commandSet?: number | undefined;
     readonly outdated?: readonly string[] | undefined;
@@ -1359,7 +1361,8 @@ declare module 'raftmesh' {
     readonly level: RootLevel;
     readonly datastore: OrderedDatastore;
     readonly store: JournaledStore;
-    static open(dataDir: string, options?: NodeStoreOptions, { keepFormat }?: {
+    static open(dataDir: string, options?: NodeStoreOptions, { keepFormat, isForNode }?: {
+      isForNode?: boolean | undefined;
       keepFormat?: boolean | undefined;
     }): Promise<NodeStore>;
     peerId(): Promise<string | undefined>;

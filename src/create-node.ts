@@ -9,6 +9,8 @@ import { checkBoolean, checkOptions } from './base/arguments.js'
 import { checkBackupTarget, resolveBackupOptions } from './api/backup-options.js'
 import { checkAddresses } from './api/address.js'
 import { loadNodeKey, openNodeStore } from './storage/index.js'
+import { ON_CHECKED } from './storage/node/node-store.js'
+import { checkProgress } from './node/service/check-progress.js'
 import { signedAddressesFirst } from './libp2p/address-order.js'
 import { withModuleChecks } from './libp2p/major-version.js'
 import { libp2pPatches } from './libp2p/patches.js'
@@ -104,7 +106,8 @@ export async function startNode (options: CreateNodeOptions): Promise<InProcessN
   // Created late, because libp2p makes the logger that it wraps.
   const loggerOf = (base: ComponentLogger): NodeLogger => logger ??= new NodeLogger(base, options)
   const { dataDir, waitForDataDir, signal } = options
-  const store = dataDir === undefined ? undefined : await openNodeStore(dataDir, { waitForDataDir, signal })
+  const opening = { waitForDataDir, signal, [ON_CHECKED]: checkProgress(options) }
+  const store = dataDir === undefined ? undefined : await openNodeStore(dataDir, opening)
   let libp2p: Libp2p<Services> | undefined
   try {
     const privateKey = options.privateKey ?? (store === undefined ? undefined : await loadNodeKey(store))

@@ -183,7 +183,7 @@ export class DiskFullError extends RaftMeshError { static override readonly name
 export class TooManyOpenFilesError extends RaftMeshError { static override readonly name: string = 'TooManyOpenFilesError' }
 /** This user may not read or write the data directory, or its file system is read-only. The data is not damaged. */
 export class StorePermissionError extends InvalidArgumentError { static override readonly name: string = 'StorePermissionError' }
-/** The operating system could not read or write a file of the data directory for another reason. No damage was found. */
+/** The operating system could not read or write a file of the data directory for another reason. The cause may pass. */
 export class StoreIOError extends RaftMeshError { static override readonly name: string = 'StoreIOError' }
 /** A write or sync failed. The store is never used again. Restart the process when the cause is fixed. */
 export class StorePoisonedError extends RaftMeshError {

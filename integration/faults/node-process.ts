@@ -12,6 +12,9 @@ import type { FaultNodeMethods } from './node-api.js'
 import type { Cluster, KeyValue, RaftNode } from '../../src/index.js'
 import type { SpawnedNode } from '../../src/spawn/index.js'
 
+// No fault of these runs changes a row, so members that differ have a bug. The end of this process fails the run.
+process.on('warning', warning => { if (warning.message.includes('applied a command differently')) throw warning })
+
 let node: RaftNode | SpawnedNode | undefined
 let joined: Cluster | undefined
 let visited: (KeyValue & { readonly namespace: string }) | undefined

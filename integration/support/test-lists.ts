@@ -37,6 +37,7 @@ export const SLOW = [
   'test/simulation/nodes/cut-off.test.ts',
   'test/simulation/nodes/everyday/everyday.test.ts',
   'test/simulation/nodes/everyday/patience.test.ts',
+  'test/simulation/nodes/fingerprints.test.ts',
   'test/simulation/nodes/homes/homes.test.ts',
   'test/simulation/nodes/merge.test.ts',
   'test/simulation/nodes/nodes.test.ts',
@@ -105,7 +106,8 @@ export const SLOW = [
   'integration/support/harness.test.ts',
   'integration/wire/wire-commands.test.ts',
   'integration/wire/wire-sealed.test.ts',
-  'integration/wire/wire-snapshots.test.ts'
+  'integration/wire/wire-snapshots.test.ts',
+  'integration/storage/wrong-member.test.ts'
 ]
 
 /** These show the main job with real processes, so `npm test` runs them although they take longer. */

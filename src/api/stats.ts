@@ -114,8 +114,10 @@ export interface ClusterStats {
   readonly needsDecision?: string | undefined
   /** The damage that has stopped this member, until it is repaired. Absent if there is none. */
   readonly damage?: string | undefined
-  /** Says that the members' states differed at their last comparison, and that no majority of the voters agreed. Mostly absent. */
+  /** Says that the members' states differ, and that no majority of at least two voters says who is right. Mostly absent. */
   readonly dispute?: string | undefined
+  /** When this member last compared its whole state with the others', in ms since 1970. Absent if it never has. */
+  readonly comparedAt?: number | undefined
   /** Number of times that this node has repaired damaged data of the namespace since `join`. Absent if it never has. */
   readonly repairs?: number | undefined
   /** Number of the command set that the group uses. It rises by itself once all members run a newer version. Absent without a group. */

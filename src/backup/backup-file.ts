@@ -34,6 +34,8 @@ export interface BackupHeader {
   readonly createdAt: string
   /** The settings that a pool's directory has for the namespace. Absent outside a pool, and if an older member has served the backup. */
   readonly poolSettings?: object | undefined
+  /** True if another voter contradicted the state of the member that made the backup, so that it may be wrong. Absent otherwise. */
+  readonly disputed?: boolean | undefined
   /**
    * Present if the backup has data that a node had set aside. `createdAt` is then the time at which it did so, and the backup has only the
    * writes that had reached that node. It ends at the log index `index`. Writes up to the index `committed`, which has the revision
@@ -63,6 +65,8 @@ export interface BackupManifest {
   readonly commandSet?: number
   /** Absent unless the group was restored or recovered. */
   readonly origin?: GroupOrigin | undefined
+  /** See {@link BackupHeader.disputed}. */
+  readonly disputed?: boolean | undefined
   /** Only in format 2: the log after the snapshot follows, up to this index. If `index` is 0, there is only the log. */
   readonly lastIndex?: number
 }

@@ -50,7 +50,7 @@ export async function * backupStream ({ namespace, keys, takeSnapshot, requested
       if (first !== undefined) yield first
       yield * readAhead(chunk, { from: 1, to: manifest.chunks, roundTripMs })
     }
-    yield * encodeBackup({ namespace, clusterId, createdAt, revision, poolSettings }, manifest, chunks(), keys)
+    yield * encodeBackup({ namespace, clusterId, createdAt, revision, poolSettings, disputed: manifest.disputed }, manifest, chunks(), keys)
   } finally {
     close?.()
   }

@@ -11,6 +11,7 @@ import { LongPolls } from '../handle/long-polls.js'
 import { clientPollMs } from '../handle/waits.js'
 import { GatheredReads } from '../handle/gathered-reads.js'
 import { GatheredWrites } from '../handle/gathered-writes.js'
+import { claimsField } from '../base/lease-claim.js'
 import { commandSetOf } from '../base/command-set.js'
 import { AdminHandle } from '../handle/admin-handle.js'
 import { PIPE_END } from '../handle/pipe-end.js'
@@ -153,7 +154,8 @@ export class Client extends AdminHandle implements ClientApi {
     const read: Read<Proposed> = (response, peer) => {
       return explainRefused(requireField(response.proposed, 'the result of a proposal', peer, true), write, { namespace, peer })
     }
-    return this.#requests.request(what, { propose: { command: command as Uint8Array<ArrayBuffer>, kv } }, read, {
+    const propose = { command: command as Uint8Array<ArrayBuffer>, kv, ...claimsField(options?.claims) }
+    return this.#requests.request(what, { propose }, read, {
       signal: options?.signal, write: true, timeoutMs: options?.timeoutMs, attemptMs: options?.attemptMs, at: this.#chosen(options?.peer),
       clusterId: options?.clusterId, explain: (error, peer) => explainError(error, write, { namespace, peer })
     })

@@ -16,7 +16,9 @@ import type { KvCommand } from '../machine/index.js'
 import type { Load } from '../protocol/write-load.js'
 import type { Proposed } from '../protocol/proposed.js'
 
-interface Write { readonly what: string, readonly command: Uint8Array, readonly load: Load, readonly clusterId: string | undefined }
+interface Write extends Pick<ProposeOptions, 'clusterId' | 'claims'> {
+  readonly what: string, readonly command: Uint8Array, readonly load: Load
+}
 
 export interface GatheredWritesInit extends BacklogContext {
   /** Sends a command, or a bundle of them. `kv`: it is one for the key-value store. */
@@ -70,14 +72,14 @@ export class GatheredWrites {
   }
 
   #gather (what: string, command: Uint8Array, load: Load, options: ProposeOptions): Promise<Proposed> {
-    const { signal, timeoutMs, attemptMs, forward, peer, last, clusterId } = options
+    const { signal, timeoutMs, attemptMs, forward, peer, last, clusterId, claims } = options
     // A bundle can be for one group only.
     const alone = options.alone === true || (clusterId !== undefined && clusterId !== (this.#lastClusterId ?? clusterId))
     this.#lastClusterId = clusterId ?? this.#lastClusterId
     const round = load.priority === 'cron' ? 'cron' : this.#round
     if (last === true) this.#round = `round ${++this.#alone}`
     const isPlain = timeoutMs === undefined && attemptMs === undefined && forward === undefined && peer === undefined
-    return this.#gatherer.call({ what, command, load, clusterId }, {
+    return this.#gatherer.call({ what, command, load, clusterId, claims }, {
       kind: alone ? `alone ${++this.#alone}` : isPlain ? round : `${round} ${timeoutMs} ${attemptMs} ${forward} ${String(peer)}`,
       options: isPlain ? PLAIN : { timeoutMs, attemptMs, forward, peer },
       size: command.byteLength + LENGTH_BYTES,
@@ -103,7 +105,8 @@ export class GatheredWrites {
   async #sendTogether (writes: readonly Write[], shared: ProposeOptions): Promise<ReadonlyArray<Proposed | Error>> {
     const { what, command, load } = writes[0]
     const clusterId = writes.find(write => write.clusterId !== undefined)?.clusterId
-    const options = clusterId === undefined ? shared : { ...shared, clusterId }
+    const claims = writes.some(write => write.claims !== undefined) ? writes.flatMap(write => write.claims ?? []) : undefined
+    const options = clusterId === undefined && claims === undefined ? shared : { ...shared, clusterId, claims }
     if (writes.length === 1) return [await this.init.sendWrite(what, unshared(command), true, options, load)]
     const bundle = copyCommands(writes.map(({ command }) => command), encodeBundle)
     try {

@@ -21,6 +21,8 @@ import { NewerCommand } from '../recipes/shared/newer-command.js'
 import { Renewals } from '../recipes/shared/renewals.js'
 import { sendWithDates } from './dated-writes.js'
 import { checkCount } from '../api/kv-limits.js'
+import { claimsOf } from '../base/lease-claim.js'
+import type { LeaseClaim } from '../base/lease-claim.js'
 import type { KeptLeases, LeaseContext } from './lease.js'
 import { subscribe } from './live-subscription.js'
 import { toSpan } from '../protocol/spans.js'
@@ -75,6 +77,8 @@ export interface HandleContext
 export interface ProposeOptions extends WriteOptions {
   /** Only this group may execute the write. If the handle has moved to another one, nothing is done and it gets a LeaseNotFoundError. */
   readonly clusterId?: string | undefined
+  /** The command is refused with a LeaseNotFoundError if it would end one of these leases, and that has another claim. */
+  readonly claims?: readonly LeaseClaim[] | undefined
   /** Default: the timeout of the handle. */
   readonly timeoutMs?: number
   /** How long a write that was sent waits for that peer, in ms. Its outcome is then unknown. Default: until the timeout. */
@@ -371,6 +375,10 @@ export abstract class KvHandle implements KeyValue, Recipes {
       waitsOf: async (queue, signal) => await this.ask({ type: 'unattended', queue }, { signal }),
       hasClaim: async (lease, claim, signal) => await hasClaim(this, lease, claim, signal),
       keepLease: async (grant, options) => await keepLease(this.#leaseContext, grant, options),
+      renew: async (lease, signal) => {
+        const [{ ttl }] = await this.ask({ type: 'keepAlive', leases: [lease.id], claims: claimsOf(lease) }, { signal })
+        if (ttl === 0) throw noLease(this, lease.id)
+      },
       keepRenewing: lease => this.#leaseContext.renewals.keep(lease),
       run: (command, options) => {
         const { type } = command
@@ -389,18 +397,18 @@ export abstract class KvHandle implements KeyValue, Recipes {
     const clusterId = this.#presentGroup
     const renewals = new Renewals({
       namespace, clock, log, clusterId,
-      keepAlive: async (leases, limits) => {
-        const kept = await this.ask({ type: 'keepAlive', leases }, limits)
+      keepAlive: async (leases, limits, claims) => {
+        const kept = await this.ask({ type: 'keepAlive', leases, claims }, limits)
         return leases.map((id, i) => kept[i].ttl === 0 ? noLease(this, id) : undefined)
       }
     })
     const cleanUp = { kv: base, clock, random, log, signal: base.context.signal }
     const leases: LeaseContext['leases'] = {
-      keepAlive: async (id, options) => await this.leases.keepAlive(id, options),
       revoke: async (id, options) => { await revoke(signal.aborted ? base : this, id, options) },
       grant: async ({ ttl, signal }) => ({ ...await this.#grantClaimed(ttl, signal), ttl })
     }
-    return this.#madeLeaseContext = { namespace, clock, log, signal, clusterId, hasClaim: this.recipes.hasClaim, renewals, leases, cleanUp }
+    const { hasClaim, renew } = this.recipes
+    return this.#madeLeaseContext = { namespace, clock, log, signal, clusterId, hasClaim, renew, renewals, leases, cleanUp }
   }
 
   /** Grants a lease with a claim, or without one if the group lacks the command for that. */

@@ -9,8 +9,8 @@ import { resolveTtl } from '../recipes/shared/lease-ttl.js'
 import { printAs } from '../base/print-as.js'
 import type { Timer } from '../base/async/clock.js'
 import type { CleanUpContext } from '../recipes/shared/clean-up.js'
-import type { ClaimContext, ClaimedLease, GrantedLease, OfGroup } from '../recipes/shared/granting-group.js'
-import type { Grant, KeepOptions } from '../recipes/shared/late-grant.js'
+import type { ClaimContext, ClaimedLease, GrantedLease, OwnLease } from '../recipes/shared/granting-group.js'
+import type { Grant, GrantContext, KeepOptions } from '../recipes/shared/late-grant.js'
 import type { Renewals } from '../recipes/shared/renewals.js'
 import type { LeaseOperations, LeaseOptions } from '../recipes/key-value.js'
 import type { AbortOptions } from '../base/async/signals.js'
@@ -23,13 +23,13 @@ export interface KeptLeases extends LeaseOperations {
   keepAlive: (id: number, options?: AbortOptions & { timeoutMs?: number }) => Promise<{ ttl: number }>
 }
 
-export interface LeaseContext extends ClaimContext, Pick<CleanUpContext, 'clock' | 'log' | 'signal'> {
+export interface LeaseContext extends ClaimContext, GrantContext, Pick<CleanUpContext, 'signal'> {
   /** For repeated revocations. It may outlive the handle, if that is a session. */
   readonly cleanUp: CleanUpContext
   readonly namespace: string
-  readonly leases: Pick<KeptLeases, 'keepAlive'> & {
+  readonly leases: {
     grant: (options: AbortOptions & { ttl: number }) => Promise<{ ttl: number } & ClaimedLease>
-    revoke: (id: number, options: AbortOptions & OfGroup) => Promise<void>
+    revoke: (id: number, options: AbortOptions & OwnLease) => Promise<void>
   }
   readonly renewals: Renewals
 }
@@ -93,7 +93,7 @@ export class HeldLease implements GrantedLease {
     this.clusterId = clusterId
     this.#until = sentAt + ttl
     this.#stopRenewing = context.renewals.keep({
-      id, ttl, clusterId,
+      id, ttl, clusterId, claim,
       deadline: () => this.#until,
       onRenewed: from => {
         this.#failure = undefined
@@ -153,7 +153,7 @@ export class HeldLease implements GrantedLease {
     const signal = options?.signal
     const revoke = async (): Promise<void> => {
       const lease = { id, clusterId: this.clusterId, claim: this.#claim }
-      await giveUpInGroup(context, lease, signal, async clusterId => { await context.leases.revoke(id, { signal, clusterId }) })
+      await giveUpInGroup(context, lease, signal, async own => { await context.leases.revoke(id, { signal, ...own }) })
     }
     const end = context.signal.aborted ? undefined : this.end
     try {

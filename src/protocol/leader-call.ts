@@ -1,3 +1,4 @@
+import type { LeaseClaim } from '../base/lease-claim.js'
 import type { GroupHandle } from '../engine/index.js'
 import type { RequestBody, Response } from '../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
@@ -12,6 +13,8 @@ export interface RequestOptions {
   readonly elsewhere?: boolean
   /** See `ProposeOptions.clusterId`. */
   readonly clusterId?: string | undefined
+  /** See `ProposeOptions.claims`. */
+  readonly claims?: readonly LeaseClaim[] | undefined
   /** Cluster id of this member's group when a peer's request arrived. The peer has chosen that group, so no other one serves it. */
   readonly arrivedIn?: string | undefined
   /** See `RetryOptions.failsIfBusy`. */

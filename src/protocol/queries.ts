@@ -1,3 +1,4 @@
+import type { LeaseClaim } from '../base/lease-claim.js'
 import type { Consistency, QuotaStatus } from '../api/api.js'
 import type { KeySpan } from '../machine/types.js'
 import type { KvChange, KvRow } from '../machine/kv/commands/kv-types.js'
@@ -90,8 +91,14 @@ export interface Queries {
       | { readonly compacted: number }
       | { readonly compacted?: undefined, readonly changes: readonly KvChange[], readonly next: WatchPosition }
   }
-  /** The result has the same order as the request. With `bare`, the ids up to the absorbed revision count as ended. */
-  keepAlive: { asks: { readonly leases: readonly number[], readonly bare?: true }, answer: readonly LeaseTtl[] }
+  /**
+   * The result has the same order as the request. With `bare`, the ids up to the absorbed revision count as ended. So does a lease that has
+   * another claim than in `claims`.
+   */
+  keepAlive: {
+    asks: { readonly leases: readonly number[], readonly bare?: true, readonly claims?: readonly LeaseClaim[] }
+    answer: readonly LeaseTtl[]
+  }
   /** Asks the leader for the highest revision of the groups that its group has absorbed. 0 if there are none. */
   absorbed: { asks: object, answer: number }
   leaseStatus: {

@@ -1,6 +1,7 @@
 import { InvalidArgumentError, UnavailableError } from '../errors.js'
 import { checkChanges, checkRows } from './answers.js'
 import { decodeConsistency, encodeConsistency, requireField } from './requests.js'
+import { claimsField } from '../base/lease-claim.js'
 import type { Answer, Freshness, Query, QueryType, RequiredFreshness, RowWithTtl, WaitType } from './queries.js'
 import type { KvChange, KvEvent, KvRow } from '../machine/kv/commands/kv-types.js'
 import type { KeySpan } from '../machine/types.js'
@@ -118,10 +119,13 @@ const changes: QueryCodec<'changes'> = {
 }
 
 const keepAlive: QueryCodec<'keepAlive'> = {
-  encodeRequest: ({ leases, bare }) => ({ keepAlive: { leases: [...leases], bare } }),
+  encodeRequest: ({ leases, bare, claims }) => ({ keepAlive: { leases: [...leases], bare, ...claimsField(claims) } }),
   decodeRequest: ({ keepAlive }) => keepAlive === undefined || keepAlive.readAbsorbed === true
     ? undefined
-    : { type: 'keepAlive', leases: keepAlive.leases, ...keepAlive.bare === true ? { bare: true } : {} },
+    : {
+        type: 'keepAlive', leases: keepAlive.leases, ...keepAlive.bare === true ? { bare: true } : {},
+        ...keepAlive.claims && { claims: keepAlive.claims.list }
+      },
   encodeResponse: leases => ({ leaseList: { leases: leases.map(({ id, ttl }) => ({ id, ttlMs: ttl })), more: false } }),
   decodeResponse: (response, peer, { leases }) => {
     const kept = requireField(response.leaseList, 'leases', peer).leases

@@ -4,3 +4,8 @@ import type { Entry } from './types.js'
 export const MARK = Uint8Array.of(1)
 
 export const isMark = ({ kind, data }: Entry): boolean => kind === 'noop' && data.length > 0
+
+/** Data of a mark at which the state machine also begins its fingerprint anew. */
+export const FRESH_MARK = Uint8Array.of(2)
+
+export const isFreshMark = (entry: Entry): boolean => isMark(entry) && entry.data[0] === FRESH_MARK[0]

@@ -224,7 +224,7 @@ export class Raft implements Core {
     return this.#append('command', data, time)
   }
 
-  mark (time: number): Proposed { return this.#append('noop', [MARK], time) }
+  mark (time: number, data: Uint8Array = MARK): Proposed { return this.#append('noop', [data], time) }
 
   #append (kind: EntryKind, data: readonly Uint8Array[], time: number): Proposed {
     const s = this.#s

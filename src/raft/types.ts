@@ -340,7 +340,7 @@ export interface Core {
    */
   changeMembers: (changes: readonly MemberChange[], time: number, expectedIndex?: number, policy?: string, commandSet?: number) => Proposed
   /** Appends a mark: an entry that changes no state, and lets all members do something at the same index. See `isMark`. */
-  mark: (time: number) => Proposed
+  mark: (time: number, data?: Uint8Array) => Proposed
   /**
    * Returns everyone whose messages must be processed: the members of the committed configuration, which is at `index`, and of all later
    * ones in the log. Any of these may turn out to be the group's configuration, and the leader may be a member of only one of them.

@@ -1,5 +1,5 @@
 import type { ByteRange } from '../base/bytes.js'
-import type { Entry, InitialState, SnapshotMeta, StorageWrite } from '../raft/types.js'
+import type { Configuration, Entry, InitialState, SnapshotMeta, StorageWrite } from '../raft/types.js'
 
 /** One operation of an atomic batch. Keys are bytes and sort as bytes. */
 export type StoreOp =
@@ -108,6 +108,8 @@ export interface OrderedStore {
   compact: (range: ByteRange, options: { signal: AbortSignal }) => Promise<void>
   /** Makes a range readable again that had lost rows to damage. Call it when all other rows of the range are deleted. */
   forgetDamage?: (range: ByteRange) => Promise<void>
+  /** Whether the start has found a sign of damage that may have hidden rows. Each namespace is then scrubbed whole before it serves. */
+  readonly isSuspect?: boolean
   /** The error of the write or sync that failed, or undefined. */
   readonly failure: Error | undefined
   /** Calls `listener` when a write or sync fails. This happens at most once. */
@@ -169,6 +171,8 @@ export interface GroupStorage {
   /** Number of this membership, counted from 0. It is part of the keys of a state machine's rows; see `KeyLayout`. */
   readonly slot: number
   readonly identity: GroupIdentity | undefined
+  /** The last configuration that could be read at open, if any. Use it before the first append. */
+  readonly storedConfiguration: Configuration | undefined
   /** Returns the state that was found and checked at open. `applied`: the last index that the state machine has. */
   initial: (applied: number) => Promise<InitialState>
   /**

@@ -15,14 +15,14 @@ const recorded = JSON.parse(readFileSync(`${root}api/metrics.json`, 'utf8')) as 
 /** The recorded node is not a relay. */
 const relay: NodeStats['relay'] = { circuits: 0, reservations: 0, bytes: 0, refusedForKey: 0, refusedAtLimit: 0 }
 const writeRelay = prometheusMetrics({ stats: () => ({ relay }) as NodeStats }, { all: () => [] } as unknown as ServedNamespaces)
-/** It makes no backups either, and has no optional namespace. */
+/** It makes no backups either, has no optional namespace, and has not compared its state yet. */
 const backups = { state: 'current', lagMs: 0, last: { at: 0, ageMs: 0, peer: 'a', path: 'a', bytes: 1 } }
-const saved = { namespace: '/raft/a', stats: () => ({ ...emptyStats('/raft/a', 'leader'), backups, optional: true }) }
+const saved = { namespace: '/raft/a', stats: () => ({ ...emptyStats('/raft/a', 'leader'), backups, optional: true, comparedAt: 0 }) }
 const writeBackups = prometheusMetrics({ stats: () => ({}) as NodeStats }, { all: () => [saved] } as unknown as ServedNamespaces)
 const series = [
   ...recorded,
   ...(await writeRelay(() => true)).match(/^raft_relay\{.*\}/mg) ?? [],
-  ...(await writeBackups(() => true)).match(/^raft_(?:backup_\w+|optional)\{.*\}/mg) ?? []
+  ...(await writeBackups(() => true)).match(/^raft_(?:backup_\w+|optional|compared_\w+)\{.*\}/mg) ?? []
 ]
 const metrics = rowsOf(text, 'metric', 'type').map(([name, type, label]) => ({ name: namesIn(name)[0], type, labels: namesIn(label) }))
 

@@ -33,12 +33,9 @@ class Leases {
       signal: this.closing.signal,
       cleanUp: { ...context, kv: this, random: () => 0.5, signal: this.closing.signal },
       renewals: new Renewals({ ...context, clusterId: () => undefined, keepAlive: async (_ids, { signal }) => [await keepAlive(signal).catch(asEnd)] }),
+      renew: async (_lease, signal) => { await keepAlive(signal) },
       leases: {
         grant: async options => await this.grant(options),
-        keepAlive: async (_id, options) => {
-          await keepAlive(options?.signal)
-          return { ttl: 0 }
-        },
         revoke: async id => {
           this.revoked.push(id)
           await this.revoke(id)

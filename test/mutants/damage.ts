@@ -6,7 +6,7 @@ export const damage: readonly Mutant[] = [
     {
       name: 'serves-before-scrub',
       bug: 'A member serves and applies after a start without having checked its rows',
-      find: 'if (this.#tally.count * ROW_OVERHEAD_BYTES <= (allowance?.bytes ?? Infinity))',
+      find: 'if (!mayWait && this.#tally.count * ROW_OVERHEAD_BYTES <= (allowance?.bytes ?? Infinity))',
       replace: 'if (this.#tally.count < 0)',
       caughtBy: 'test/simulation/nodes/damage.test.ts'
     },

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto'
-import { cp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
+import { cp, open as openFile, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Key } from 'interface-datastore'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { prefixRange } from '../../src/base/bytes.js'
 import { writeStopMark } from '../../src/storage/node/level-files/stop-mark.js'
 import { StoreCorruptError } from '../../src/errors.js'
@@ -12,9 +12,9 @@ import { encodeOps } from '../../src/storage/node/journal/record.js'
 import { checkLevelFiles, currentManifest } from '../../src/storage/node/level-files/check.js'
 import { readLogFile } from '../../src/storage/node/level-files/log-file.js'
 import { loadNodeKey } from '../../src/storage/node/node-key.js'
-import { openNodeStore } from '../../src/storage/node/node-store.js'
+import { NodeStore, openNodeStore } from '../../src/storage/node/node-store.js'
 import { bytes, closeAfterTest, collect, filesOf, filesWith, put, temporaryDirectory, text } from './support.js'
-import type { NodeStore } from '../../src/storage/node/node-store.js'
+import type { FileHandle } from 'node:fs/promises'
 
 const ROWS = 300
 const keyOf = (namespace: string, row: number): string => `g/raft/${namespace}\0data/${String(row).padStart(4, '0')}`
@@ -155,6 +155,51 @@ describe('damage to the files of a node', () => {
   })
 })
 
+describe('a hole in a .log file after a crash', () => {
+  async function withHole (isAtEnd: boolean): Promise<string> {
+    const node = await filledStore()
+    for (let n = 0; n < 40; n++) await node.store.batch([put(keyOf('a', n), valueOf('b', n))], { sync: false })
+    const path = await temporaryDirectory()
+    await cp(node.dataDir, path, { recursive: true })
+    await change(await fileOf(path, /\.log$/), log => log.fill(0, 1024, isAtEnd ? log.length : 1536))
+    return path
+  }
+
+  it('has all namespaces scrubbed, until a node has stopped in order', async () => {
+    const path = await withHole(false)
+    await (await NodeStore.open(path)).close()
+    const node = await open(path)
+    expect(node.store.isSuspect).toBe(true)
+    await node.close()
+    expect((await open(path)).store.isSuspect).toBe(false)
+  })
+
+  it('is no sign of damage at the end of the file', async () => {
+    expect((await open(await withHole(true))).store.isSuspect).toBe(false)
+  })
+})
+
+describe('a directory whose creation a loss of power has interrupted', () => {
+  it.each([
+    { 'MANIFEST-000001': '' },
+    {},
+    { 'MANIFEST-000001': '', '000003.log': '', 'MANIFEST-000002': '', '000002.dbtmp': '' }
+  ])('opens: %o', async files => {
+    const path = await temporaryDirectory()
+    for (const [name, contents] of Object.entries({ CURRENT: 'MANIFEST-000001\n', LOCK: '', ...files })) await writeFile(join(path, name), contents)
+    const { store } = await open(path)
+    await store.batch([put('n/first', 'value')], { sync: true })
+    expect(text(await store.get(bytes('n/first')))).toBe('value')
+  })
+
+  it('is not assumed if there is data', async () => {
+    const path = await stoppedDirectory()
+    await writeFile(join(path, 'CURRENT'), 'MANIFEST-000001\n')
+    await expect(open(path)).rejects.toThrow(StoreCorruptError)
+    expect(await readdir(path)).toContain('CURRENT')
+  })
+})
+
 describe('a damaged block with rows of one namespace', () => {
   const damageBlock = async (path: string): Promise<void> => {
     await change(await fileOf(path, /\.ldb$/), table => table.fill(0xff, offsetOf(table, 'a', 150), offsetOf(table, 'a', 150) + 200))
@@ -185,6 +230,67 @@ describe('a damaged block with rows of one namespace', () => {
     await deleteRange(second.store, rowsOf('a'), { sync: true })
     expect(await collect(second.store.range(rowsOf('a')))).toEqual([])
     expect((await readdir(path)).filter(name => name.startsWith('damaged'))).toEqual([])
+  })
+
+  it.each([false, true])('fails a read that ends before its range does, and omits no row silently (reverse: %s)', async reverse => {
+    for (const limit of [200, 2_000, undefined]) {
+      const node = await filledStore()
+      // More rows than a page has, on both sides of the block.
+      const more = ['!', '~'].flatMap(side => Array.from({ length: limit === 200 ? 0 : 600 }, (_, n) => put(`g/raft/a\0data/${side}${n}`, 'value')))
+      await node.store.batch(more, { sync: true })
+      await damageBlock(node.dataDir)
+      const firstPage = async (): Promise<unknown> => {
+        for await (const page of node.store.range({ ...rowsOf('a'), reverse, limit })) return page.length
+      }
+      await expect(firstPage(), `limit ${limit}`).rejects.toThrow(/\/raft\/a .*damaged/)
+    }
+  })
+
+  describe('that the disk cannot read', () => {
+    /** Lets each read of a table fail that covers the offset, until the table is replaced. */
+    async function failReads (file: string, offset: number): Promise<() => void> {
+      const { ino } = await stat(file)
+      const handle = await openFile(file)
+      const prototype = Object.getPrototypeOf(handle) as FileHandle
+      await handle.close()
+      const { read, readFile } = prototype
+      const check = async (own: FileHandle, from: number, to: number): Promise<void> => {
+        if (from > offset || to <= offset || (await own.stat()).ino !== ino) return
+        throw Object.assign(new Error('EIO: i/o error, read'), { code: 'EIO', syscall: 'read' })
+      }
+      const spies = [
+        vi.spyOn(prototype, 'read').mockImplementation(async function (this: FileHandle, ...args: never[]) {
+          await check(this, args[3], args[3] + args[2])
+          return await Reflect.apply(read, this, args)
+        } as never),
+        vi.spyOn(prototype, 'readFile').mockImplementation(async function (this: FileHandle, ...args: never[]) {
+          await check(this, 0, Infinity)
+          return await Reflect.apply(readFile, this, args)
+        } as never)
+      ]
+      const mend = (): void => { for (const spy of spies) spy.mockRestore() }
+      onTestFinished(mend)
+      return mend
+    }
+
+    it('is isolated in a copy of its table, and the table is kept', async () => {
+      const path = await stoppedDirectory()
+      const file = await fileOf(path, /\.ldb$/)
+      const table = await readFile(file)
+      const mend = await failReads(file, offsetOf(table, 'a', 150))
+      await expectIsolated(await open(path))
+      mend()
+      expect((await readFile(await fileOf(path, /\.block$/))).equals(table)).toBe(true)
+    })
+
+    it('refuses the start with the true cause if it is the index, and changes nothing', async () => {
+      const path = await stoppedDirectory()
+      const file = await fileOf(path, /\.ldb$/)
+      const mend = await failReads(file, (await stat(file)).size - 60)
+      await expect(open(path)).rejects.toThrow(/is damaged: in its file \d+\.ldb, the disk cannot read the sector/)
+      mend()
+      expect((await collect((await open(path)).store.range(rowsOf('a')))).flat()).toHaveLength(ROWS)
+    })
   })
 
   it('is isolated in a snapshot, too', async () => {

@@ -29,6 +29,14 @@ describe('Raft messages', () => {
     }))
   })
 
+  it('carry a fingerprint, within their estimated size', () => {
+    fc.assert(fc.property(message, fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }), fc.integer({ min: 0, max: 2 ** 32 - 1 }), (one, index, value) => {
+      const body = encodeGroupMessages(from, to, [one], undefined, { index, value })
+      expect(decodeGroupMessages(body, fromPeer, toPeer).fingerprint).toEqual({ index, value })
+      expect(body.length).toBeLessThanOrEqual(64 + messageBytesBound(one))
+    }))
+  })
+
   it('are never larger than their estimated size', () => {
     fc.assert(fc.property(fc.array(message, { minLength: 1, maxLength: 8 }), messages => {
       const bound = messages.reduce((sum, m) => sum + messageBytesBound(m), 64)
@@ -104,7 +112,7 @@ describe('Raft messages', () => {
 
 describe('link frames', () => {
   it('are the same after encoding and decoding', () => {
-    expect(decodeHello(decodeLinkFrame(encodeHello('log')))).toEqual({ major: 1, minor: 1, lane: 'log' })
+    expect(decodeHello(decodeLinkFrame(encodeHello('log')))).toEqual({ major: 1, minor: 2, lane: 'log' })
     expect(decodeLinkFrame(encodePing(true)).ping).toEqual({ holding: true })
     expect(decodeLinkFrame(encodePing(false)).ping).toEqual({ holding: false })
     expect(decodeLinkFrame(encodeRefusal('BusyError', 'later')).refusal).toEqual({ code: 'BusyError', message: 'later' })

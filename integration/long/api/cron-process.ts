@@ -67,7 +67,7 @@ const methods: CronMethods = {
     const cron = stopAt !== 'claim' ? cluster().cron : new Cron({
       waitForItems: async () => { throw new Error('not for cron') },
       newId: () => { throw new Error('Cron makes no ids') },
-      keepRenewing: () => { throw new Error('Cron gets its leases from kv') },
+      renew: () => { throw new Error('not used') }, keepRenewing: () => { throw new Error('Cron gets its leases from kv') },
       keepLease: async () => { throw new Error('Cron gets its leases from kv') },
       self: node?.peerId.toString(),
       kv: stopsAtClaim(cluster()),

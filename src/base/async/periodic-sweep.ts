@@ -1,11 +1,20 @@
 import type { Clock, Timer } from './clock.js'
 
-export interface Visited { visit: () => void }
+export interface Visited {
+  visit: () => void
+  /** Whether a round has passed since its last visit, also if that was in an earlier process. */
+  readonly isOverdue?: boolean
+  /** Whether the work of its last visit still runs. */
+  readonly isBusy?: boolean
+}
 
 /** Number of steps in a round. */
 const STEPS = 360
 
-/** Visits each of many parts once in a round, evenly spread over time. One timer serves them all. */
+/**
+ * Visits each of many parts once in a round, evenly spread over time. One timer serves them all. Parts that are overdue go
+ * first, and at least one in each step in which no part is busy. So they get their turn in a process that lives for less than a round.
+ */
 export class PeriodicSweep<T extends Visited> {
   /** The next one to visit is first. */
   readonly #parts = new Set<T>()
@@ -30,13 +39,17 @@ export class PeriodicSweep<T extends Visited> {
   #step (): void {
     this.#timer = undefined
     this.#due += this.#parts.size / STEPS
-    for (; this.#due >= 1; this.#due--) {
-      const [next] = this.#parts
-      this.#parts.delete(next)
-      this.#parts.add(next)
-      next.visit()
-    }
+    const parts = [...this.#parts]
+    const overdue = parts.filter(part => part.isOverdue)
+    if (this.#due < 1 && overdue.length > 0 && !parts.some(part => part.isBusy)) this.#due = 1
+    for (; this.#due >= 1; this.#due--) this.#visit(overdue.shift() ?? this.#parts.values().next().value as T)
     if (this.#parts.size > 0) this.#arm()
+  }
+
+  #visit (part: T): void {
+    this.#parts.delete(part)
+    this.#parts.add(part)
+    part.visit()
   }
 
   #arm (): void { this.#timer ??= this.clock.setTimer(this.roundMs / STEPS, () => { this.#step() }) }

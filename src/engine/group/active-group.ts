@@ -185,6 +185,7 @@ export class ActiveGroup {
     this.#inbox = new Inbox(limits.maxInbox)
     this.#messageBatcher = new MessageBatcher({
       network: host.network, clock: host.clock, clusterId, self: core.id, commitDelayMs: this.#commitDelayMs,
+      fingerprint: init.fingerprints?.own,
       isSeldomUsed: () => this.#isSeldomUsed,
       becomeQuiet: () => {
         const isIdle = this.#isIdle
@@ -309,6 +310,7 @@ export class ActiveGroup {
   accept (frame: GroupFrame): boolean {
     if (this.#ended || frame.to !== this.#core.id || frame.from === this.#core.id) return false
     if (!this.#checkSender(frame.from)) return false
+    if (frame.fingerprint !== undefined) this.#init.fingerprints?.heard(frame.from, frame.fingerprint)
     // Entries stay in memory until they are applied. A log is received much faster than it is applied.
     const { maxApplyLag, maxApplyLagBytes } = this.#limits
     const takesEntries = this.#applies.bytes <= maxApplyLagBytes && this.#core.commit - this.#applies.applied <= maxApplyLag

@@ -59,8 +59,11 @@ export interface GroupHandle {
   readonly applyLagMs: number
   /** Changes the members, the policy or the command set. Resolves with the index of the change once it is committed. Leader only. */
   changeMembers: (changes: readonly MemberChange[], options?: ConfigurationOptions) => Promise<number>
-  /** Appends a mark (see `GroupInit.onMark`). Resolves with its index once it is applied on this node. Leader only. */
-  mark: (options?: WaitOptions) => Promise<number>
+  /**
+   * Appends a mark (see `GroupInit.onMark`). Resolves with its index once it is applied on this node. Leader only. `isFresh`: see
+   * `FRESH_MARK`.
+   */
+  mark: (options?: WaitOptions & { isFresh?: boolean }) => Promise<number>
   /** Stops the group on this node at once, because its data is damaged. It votes, leads and responds no more. Close it afterwards. */
   stopDamaged: (damage: StoreCorruptError) => void
   /**

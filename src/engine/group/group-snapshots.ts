@@ -237,14 +237,21 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   }
 
   async snapshotToSend (member: MemberId): Promise<SnapshotManifest> {
+    this.#checkNoDoubt()
     this.#waitingSends++
     await this.#host.builder.requestUnless(this, () => this.#hasSnapshotFor(member)).finally(() => { this.#waitingSends-- })
+    this.#checkNoDoubt()
     const manifest = this.#newestUsable()
     if (manifest === undefined) throw new UnavailableError(`${this.namespace} has applied nothing yet that a snapshot could hold`)
     this.#sending = Math.min(this.#sending, manifest.meta.index)
     if (this.#offered?.id !== manifest.id) this.#offered = { id: manifest.id, to: new Set() }
     this.#offered.to.add(member)
     return manifest
+  }
+
+  #checkNoDoubt (): void {
+    if (this.#parts.init.fingerprints?.isInDoubt() !== true) return
+    throw new UnavailableError(`A voter of ${this.namespace} contradicts the state of this member: run "raftmesh status" on this node`)
   }
 
   leads (member: MemberId, term: number): boolean {

@@ -1,6 +1,7 @@
 import { raceSignal } from 'race-signal'
 import { UnknownOutcomeError } from '../../errors.js'
 import { membersOf } from '../../raft/configuration.js'
+import { FRESH_MARK, MARK } from '../../raft/mark.js'
 import { Raft } from '../../raft/raft.js'
 import { memberId, peerOf } from '../../wire/link/member-id.js'
 import { ApplyLatency } from '../loop/apply-latency.js'
@@ -87,8 +88,8 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
     return await raceSignal(this.#whenSettled(index), signal)
   }
 
-  async mark ({ signal }: WaitOptions = {}): Promise<number> {
-    return await this.#wakeOrThrow().append(core => core.mark(this.#host.clock.wall()), signal)
+  async mark ({ signal, isFresh }: WaitOptions & { isFresh?: boolean } = {}): Promise<number> {
+    return await this.#wakeOrThrow().append(core => core.mark(this.#host.clock.wall(), isFresh === true ? FRESH_MARK : MARK), signal)
   }
 
   stopDamaged (damage: StoreCorruptError): void { this.wake().fail(damage) }

@@ -1,5 +1,6 @@
 import { LazyMap } from '../../base/memory/lazy-collections.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
+import type { Fingerprint } from '../../base/fingerprint.js'
 import type { Commit, MemberId, Message } from '../../raft/types.js'
 import type { Network } from '../../wire/link/types.js'
 
@@ -17,6 +18,8 @@ export interface MessageBatcherInit {
    * quiet now. The message that tells the followers so also has the commit index.
    */
   readonly becomeQuiet: () => boolean
+  /** Returns the fingerprint that leaves with each frame. */
+  readonly fingerprint?: (() => Fingerprint | undefined) | undefined
 }
 
 /** How many times longer a commit index waits at most if the group could soon become quiet. */
@@ -79,7 +82,8 @@ export class MessageBatcher {
   flush (): void {
     if (this.#byMember.size === 0) return
     const { network, clusterId, self } = this.#init
-    for (const [to, messages] of this.#byMember) network.send({ clusterId, from: self, to, messages })
+    const fingerprint = this.#init.fingerprint?.()
+    for (const [to, messages] of this.#byMember) network.send({ clusterId, from: self, to, messages, fingerprint })
     this.#byMember.clear()
   }
 

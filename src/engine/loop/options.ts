@@ -1,6 +1,7 @@
 import type { Clock } from '../../base/async/clock.js'
+import type { Fingerprint } from '../../base/fingerprint.js'
 import type { HostedMachine } from '../../machine/types.js'
-import type { Configuration, Entry, RaftOptions } from '../../raft/types.js'
+import type { Configuration, Entry, MemberId, RaftOptions } from '../../raft/types.js'
 import type { GroupStorage, OrderedStore } from '../../storage/types.js'
 import type { Network } from '../../wire/link/types.js'
 import type { GroupTimings, SnapshotPolicy } from './types.js'
@@ -128,8 +129,18 @@ export interface GroupInit {
    * reject.
    */
   readonly onMark?: (index: number) => Promise<void> | undefined
+  /** Missing for a state machine without a fingerprint. */
+  readonly fingerprints?: FingerprintPorts | undefined
   /** Called with each applied page of entries. `liveTerm`: the present term, if this member knows its leader. It must not throw. */
   readonly onApplied?: (entries: readonly Entry[], liveTerm: number | undefined) => void
+}
+
+/** How the fingerprints of members travel with their messages. None of these may throw. */
+export interface FingerprintPorts {
+  readonly own: () => Fingerprint | undefined
+  readonly heard: (member: MemberId, fingerprint: Fingerprint) => void
+  /** Returns whether this member's state may be wrong. It sends no snapshot then. */
+  readonly isInDoubt: () => boolean
 }
 
 /** Fine enough to spread elections over time, and coarse enough to cost little. */

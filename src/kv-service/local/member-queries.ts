@@ -18,6 +18,7 @@ import { rightsForQuery } from '../../access/kv-rights.js'
 import { ChangeWaits } from './change-waits.js'
 import { LeaderWaits } from './leader-waits.js'
 import { WaitSets } from './wait-sets.js'
+import { misclaimed } from '../../base/lease-claim.js'
 import type { WaitCaller } from './wait-sets.js'
 import type { LocalKv, ReadableKv, ReadingMember } from './local-kv.js'
 import type { Access } from '../../access/access.js'
@@ -263,15 +264,16 @@ export class MemberQueries {
   get #absorbedRevision (): number { return this.init.kv.state?.absorbedRevision ?? 0 }
 
   async #keepAlive (query: Query<'keepAlive'>, options: RequestOptions, sender: QuerySender | undefined): Promise<Answer<'keepAlive'>> {
-    const { leases, bare } = query
+    const { leases, bare, claims = [] } = query
     if (sender !== undefined) {
       // A stale read is enough, because a leader has applied every write that was acknowledged.
       const { kv } = await this.init.kv.readable(STALE, options)
       await new LeaseRights(kv, this.init.access, sender.by).check(leases)
     }
     const endedUpTo = bare === true ? this.#absorbedRevision : 0
+    const others = misclaimed(claims, this.init.kv.state)
     // No lease has the id 0.
-    const kept = await this.init.kv.atLeader.leases.keepAlive(leases.map(id => id > endedUpTo ? id : 0))
+    const kept = await this.init.kv.atLeader.leases.keepAlive(leases.map(id => id > endedUpTo && !others.includes(id) ? id : 0))
     sender?.check()
     return kept.map(({ ttl }, i) => ({ id: leases[i], ttl }))
   }

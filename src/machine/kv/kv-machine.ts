@@ -1,9 +1,10 @@
 import { pipe } from 'it-pipe'
 import { nextTurn, systemClock } from '../../base/async/clock.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
-import { COMMAND_SET, commandSetOf } from '../../base/command-set.js'
+import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { ClosedError, StoreCorruptError } from '../../errors.js'
 import { decodeConfiguration } from '../../raft/configuration.js'
+import { isFreshMark } from '../../raft/mark.js'
 import { corruptError } from '../../storage/damage.js'
 import { prefixEnd, prefixRange } from '../../base/bytes.js'
 import { u64 } from '../../base/codec.js'
@@ -21,7 +22,9 @@ import { pendingChunks, readPendingChunks, readStoredChunks } from './store/read
 import { KvTables, rowWithoutValue } from './store/kv-tables.js'
 import { NameIndex } from './rows/name-index.js'
 import { RowCache } from './rows/row-cache.js'
-import { decodeMeta } from './rows/kv-rows.js'
+import { RunningFingerprint } from './rows/running-fingerprint.js'
+import { hashKey } from './rows/hashes.js'
+import { decodeFingerprint, decodeMeta } from './rows/kv-rows.js'
 import { ABSORBED_KEY, decodeAbsorbed } from './rules/absorbed-revision.js'
 import { LeaseTable } from './rules/lease-table.js'
 import { decodeLease, keyCountOf, leaseIdOf } from './rules/leases.js'
@@ -76,6 +79,8 @@ const SHARED_TURN_MS = 20
 const MAX_CELLS_NOW = 128
 /** Number of commands between two looks at the clock. */
 const STEP = 16
+/** Number of rows from which on the scrub at the start takes more than about a second. */
+const LARGE_ROWS = 50_000
 /** A run has taken its time, and must yield to other work. */
 const YIELD = Symbol('yield')
 
@@ -96,6 +101,11 @@ export interface KvMachineOptions extends FlushOptions {
   readonly budgets?: KvBudgets | undefined
   /** Limits the scrub in `open`, which is given up if it would read more. Default: no limit. */
   readonly openingScrub?: ScrubAllowance | undefined
+  /**
+   * Whether other members would notice a command that this one applies wrongly, if it has a fingerprint. `open` leaves the scrub of a large
+   * state to its caller then. Default false.
+   */
+  readonly isWatched?: boolean
   /** Called when a read or a scrub finds damage, before its caller gets the error. The machine writes nothing from then on. */
   readonly onDamage?: (damage: StoreCorruptError) => void
 }
@@ -132,6 +142,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   readonly #logHolds = new Set<{ readonly from: number }>()
   readonly #observers = new Set<KvObserver>()
   readonly #openingScrub: ScrubAllowance | undefined
+  readonly #isWatched: boolean
   readonly #onDamage: KvMachineOptions['onDamage']
 
   #tables: KvTables
@@ -149,6 +160,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   /** False for data of an older format until its first scrub. The tally has only the changes since the start then. */
   #isTallied = true
   #isScrubbed = false
+  #fingerprint: RunningFingerprint | undefined
   /** Generations that were found without a record that names the valid one. They may be the last copy, until a write replaces them. */
   #unclaimed: readonly number[] | undefined
   /** Whether nothing was applied since the caches were dropped. A late write must not fill them again then. */
@@ -182,6 +194,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     this.#vault = options.vault ?? plainVault
     this.#log = options.log
     this.#openingScrub = options.openingScrub
+    this.#isWatched = options.isWatched === true
     this.#onDamage = options.onDamage
     const { store, namespace, slot = 0, log } = options
     this.#tables = new KvTables({ store, namespace, slot, log, vault: this.#vault }, 1)
@@ -198,7 +211,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       // Only history that is in the store can be compacted, so a small quota needs earlier writes.
       dueBytes: () => (quotaBudget(this.quota) ?? Infinity) / 2,
       describe: () => ({
-        store, tables: this.#tables, meta: this.#meta, compactedChunks: this.#history.compactedChunks(), historyBatchBytes
+        store, tables: this.#tables, meta: this.#meta, fingerprint: this.#fingerprint?.last,
+        compactedChunks: this.#history.compactedChunks(), historyBatchBytes
       }),
       onLanded: write => { this.#landed(write) }
     }, options)
@@ -221,6 +235,9 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     const { quota } = this
     return quota !== undefined && needsCount(quota, { commandSet: this.#commandSet })
   }
+
+  /** Undefined until an entry that is no command has been applied with the command set for it. */
+  get fingerprint (): Pick<RunningFingerprint, 'last' | 'at'> | undefined { return this.#fingerprint }
 
   /** Whether the state was checked since the machine was opened. */
   get isScrubbed (): boolean { return this.#isScrubbed }
@@ -255,8 +272,10 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     this.#isTallied = contents !== undefined
     await this.#loadHistory(revision, compacted)
     if (contents !== undefined) this.#history.lastChange = contents.lastChange
+    this.#loadFingerprint()
     const allowance = this.#openingScrub
-    if (this.#tally.count * ROW_OVERHEAD_BYTES <= (allowance?.bytes ?? Infinity)) {
+    const mayWait = this.#isWatched && this.#fingerprint !== undefined && this.#tally.count >= LARGE_ROWS
+    if (!mayWait && this.#tally.count * ROW_OVERHEAD_BYTES <= (allowance?.bytes ?? Infinity)) {
       // There are no layers, because nothing is written before the machine is open. A small namespace is in memory then. Without
       // lookups, which would double the time, because the node has just verified the files that they use.
       const view = { tables: this.#tables, layers: [], recent: [], check: this.#makeCheck() }
@@ -264,6 +283,14 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     }
     await this.#loadLeases()
     this.#loadRecords()
+  }
+
+  #loadFingerprint (): void {
+    const at = this.#tables.keys.fingerprint
+    const stored = this.#store.getNow(at)
+    const found = stored && decodeFingerprint(this.#namespace, at, stored, sealed => this.#vault.open(at, sealed))
+    // A state without a fingerprint leaves the record of an earlier one.
+    if (found?.index === this.#applied) this.#fingerprint = new RunningFingerprint(found, this.#revision)
   }
 
   #loadRecords (): void {
@@ -338,8 +365,17 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       run.open = undefined
       this.#applied = entry.index
       this.#incomplete = undefined
+      this.#addToFingerprint(entry)
     }
     return undefined
+  }
+
+  /** It begins at the configuration that brings its command set. After a restore from an older backup, it begins with the next term. */
+  #addToFingerprint (entry: Entry): void {
+    if (this.#fingerprint !== undefined && !isFreshMark(entry)) this.#fingerprint.endEntry(this.#revision, this.compacted)
+    else if (entry.kind !== 'command' && this.#commandSet >= NEEDED_SETS.fingerprints) {
+      this.#fingerprint = new RunningFingerprint({ index: entry.index, value: 0 }, this.#revision)
+    }
   }
 
   #beginEntry (entry: Entry): OpenEntry {
@@ -393,9 +429,11 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   }
 
   #setCell (name: string, cell: Cell, before: Tallied | undefined): void {
-    this.#tally.replace(before, cell)
+    const keyHash = hashKey(cell.table, cell.key)
+    this.#tally.replace(before, cell, keyHash)
     const existed = before?.row !== undefined || before?.value !== undefined
     const exists = !isDeleted(cell)
+    if (exists || existed) this.#fingerprint?.add(keyHash, cell)
     if (exists !== existed) this.#names.changed(name, exists)
     // The keys of locks and queues often end before they are stored. Each later read of their range would step over their tombstones.
     if (!exists && this.#isUnstored(name, cell)) this.#buffer.newest.forget(name)
@@ -722,6 +760,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     this.#bounds.clear()
     this.#history.clearWindow()
     this.#tables.dropCache()
+    this.#fingerprint?.forget()
     this.#reportCaches()
   }
 
@@ -837,7 +876,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   async snapshot (): Promise<{ index: number, source: AsyncIterable<Uint8Array>, close: () => Promise<void> }> {
     const view = this.#view()
-    const source = view.tables.encode(view, view.check, view.recent)
+    const source = view.tables.encode(view, view.check, view.recent, this.#fingerprint?.last.value)
     const releaseLog = this.#holdLog()
     const close = async (): Promise<void> => {
       releaseLog()
@@ -863,8 +902,9 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       throw error
     }
     const contents = { ...restored.tally.value, lastChange: restored.chunks.at(-1)?.last ?? 0 }
+    const fingerprint = restored.fingerprint === undefined ? undefined : { index: meta.index, value: restored.fingerprint }
     return {
-      ops: [tables.putMeta({ applied: meta.index, revision: restored.revision, compacted: restored.compacted, contents })],
+      ops: tables.putMeta({ applied: meta.index, revision: restored.revision, compacted: restored.compacted, contents }, fingerprint),
       commit: async () => {
         const old = this.#tables.generation
         this.#tables = tables
@@ -880,6 +920,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
         this.#loadRecords()
         this.#tally = restored.tally
         this.#isTallied = true
+        this.#fingerprint = fingerprint && new RunningFingerprint(fingerprint, restored.revision)
         this.#deleteGenerations([old])
         this.#deleteUnclaimed()
         for (const observer of this.#observers) observer.replaced?.()

@@ -25,6 +25,8 @@ export class Scrubs implements ScrubAllowance {
   readonly sweep: PeriodicSweep<Visited>
   /** Runs the scrubs that nobody waits for one after the other, because each keeps a snapshot of the store. */
   readonly queue = new TaskLimit(1)
+  /** Time in which each namespace is scrubbed once, in ms. */
+  readonly intervalMs: number
   readonly #clock: Clock
   readonly #openingBytes: number
   readonly #bytesPerMs: number
@@ -36,6 +38,7 @@ export class Scrubs implements ScrubAllowance {
   constructor (clock: Clock, limits: ScrubLimits = {}) {
     const { intervalMs = 6 * 60 * 60_000, openingBytes = 256 << 20, bytesPerSecond = 16 << 20 } = limits
     this.sweep = new PeriodicSweep(clock, intervalMs)
+    this.intervalMs = intervalMs
     this.#clock = clock
     this.#openingBytes = this.#left = openingBytes
     this.#bytesPerMs = bytesPerSecond / 1_000

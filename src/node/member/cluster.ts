@@ -397,13 +397,14 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   }
 
   /** Returns the statistics about damage and versions that there are. */
-  #soundness (): Pick<ClusterStats, 'damage' | 'dispute' | 'outdated' | 'repairs'> {
+  #soundness (): Pick<ClusterStats, 'comparedAt' | 'damage' | 'dispute' | 'outdated' | 'repairs'> {
     const { member: { damage, leading }, membership, repairs, openGroup } = this.host
-    const dispute = openGroup?.scrubber.dispute
+    const { dispute, comparedAt } = openGroup?.scrubber ?? {}
     const outdated = leading ? membership?.commandSets?.lacking(COMMAND_SET) ?? [] : []
     return {
       ...(damage === undefined ? {} : { damage }),
       ...(dispute === undefined ? {} : { dispute }),
+      ...(comparedAt === undefined ? {} : { comparedAt }),
       ...(repairs === 0 ? {} : { repairs }),
       ...(outdated.length === 0 ? {} : { outdated })
     }
@@ -461,6 +462,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   #requestOptions (options: ProposeOptions | undefined): RequestOptions {
     this.#member.checkOpen()
     const timeoutMs = options?.timeoutMs ?? this.host.options.requestMs
-    return { timeoutMs, attemptMs: options?.attemptMs, signal: options?.signal, forward: options?.forward, clusterId: options?.clusterId }
+    const { attemptMs, signal, forward, clusterId, claims } = options ?? {}
+    return { timeoutMs, attemptMs, signal, forward, clusterId, claims }
   }
 }

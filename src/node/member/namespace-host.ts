@@ -144,7 +144,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     this.formation = new NamespaceFormation(this)
     node.health?.noteElectionTimeout(options.timings.electionMs)
     this.operations = new MemberOperations({
-      member, node, options, route, access, peers, guest: () => this.guest, revision: () => this.kv.revision,
+      member, node, options, route, access, peers, guest: () => this.guest, revision: () => this.kv.revision, state: () => this.kv.state,
       checkGone: async clusterId => { await this.merger.checkGone(clusterId) },
       openGroup: () => this.openGroup,
       checkDestroy: async ({ signal }) => { if (options.machine === undefined) await checkNoPoolNames(this.cluster, { signal }) },
@@ -169,7 +169,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       publish: async (topic, data) => await this.queries.ask({ type: 'publish', topic, data }, { timeoutMs: options.requestMs })
     })
     this.snapshots = new SnapshotReads({
-      member, clock, operations: this.operations, storage: () => this.#storage,
+      member, clock, operations: this.operations, storage: () => this.#storage, isInDoubt: () => this.openGroup?.isInDoubt === true,
       makeSalvage: group => new Salvage({ member, node, log, peers }, group)
     })
     this.cluster = new Cluster(this)

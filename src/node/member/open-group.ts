@@ -9,6 +9,7 @@ import { peerIdOf } from '../../wire/index.js'
 import { Stops } from '../context/stops.js'
 import { GroupUptime } from '../merge/group-uptime.js'
 import { ProgressWatch } from './progress-watch.js'
+import { readComparisonNotes } from './damage/comparison-notes.js'
 import { Scrubber } from './damage/scrubber.js'
 import { VoterReadiness } from './voter-readiness.js'
 import { checkBuiltIn } from './machine-kind.js'
@@ -26,6 +27,7 @@ import type { ClockReading } from '../../kv-service/leader/member-clock.js'
 import type { Entry, MemberId } from '../../raft/types.js'
 import type { GroupStorage, OrderedStore, StoreOp } from '../../storage/index.js'
 import type { BackupSchedule } from '../backups/backup-schedule.js'
+import type { ComparisonNotes } from './damage/comparison-notes.js'
 import type { MachineKindGuard } from './machine-kind.js'
 import type { MemberState } from './member-state.js'
 import type { MembershipHost } from './membership/membership.js'
@@ -34,6 +36,9 @@ import type { RoundPacerInit } from './requests/round-pacer.js'
 
 /** Number of election timeouts for which the first founder stands for election by itself. Later, Raft's own timeouts are enough. */
 const HURRY_TIMEOUTS = 5
+
+/** Number of voters from which on the others can outvote one that is wrong. */
+const WATCHING_VOTERS = 3
 
 const isCommand = ({ kind }: Entry): boolean => kind === 'command'
 const isWriteToKv = (entry: Entry): boolean => isCommand(entry) && !isUpkeep(entry.data)
@@ -76,11 +81,11 @@ export class OpenGroup {
 
   private constructor (
     private readonly host: GroupHost, readonly group: GroupHandle, readonly machine: KvMachine | MachineAdapter,
-    readonly storage: GroupStorage, private readonly uptime: GroupUptime
+    readonly storage: GroupStorage, private readonly uptime: GroupUptime, notes: ComparisonNotes
   ) {
     const { member, node, peers, log } = host
     this.#stops.add(uptime)
-    this.scrubber = this.#stops.of(new Scrubber({ group, machine, storage, member, node, peers, log }))
+    this.scrubber = this.#stops.of(new Scrubber({ group, machine, storage, notes, member, node, peers, log }))
     this.membership = new Membership(host, group, uptime, this.#stops)
   }
 
@@ -89,11 +94,14 @@ export class OpenGroup {
     const { member: { namespace }, node, options, kv } = host
     const { keys, timings, snapshots, limits, leaseReads } = options
     let open: OpenGroup | undefined
+    const notes = await readComparisonNotes(storage)
+    const isSuspect = scrubsAll || notes.contradicting.length > 0 || node.store?.isSuspect === true
     const machine = options.machine !== undefined
       ? new MachineAdapter(options.machine)
       : new KvMachine({
         namespace, store: node.store as OrderedStore, vault: storage.vault, slot: storage.slot, log: storage,
-        clock: node.clock, random: node.random, budgets: node.kvBudgets, openingScrub: scrubsAll ? undefined : node.scrubs,
+        clock: node.clock, random: node.random, budgets: node.kvBudgets, openingScrub: isSuspect ? undefined : node.scrubs,
+        isWatched: !isSuspect && (storage.storedConfiguration?.voters.length ?? 0) >= WATCHING_VOTERS,
         onDamage: damage => { if (open !== undefined && open.#isCurrent) open.group.stopDamaged(damage) }
       })
     const lastReading = machine instanceof KvMachine ? await readStoredClock(storage) : undefined
@@ -111,10 +119,17 @@ export class OpenGroup {
         checkConfiguration: host.machineKind?.check ?? (configuration => { checkBuiltIn(namespace, configuration) }),
         hasReaders: machine instanceof KvMachine ? () => kv.hasReaders : undefined,
         onMark: index => open?.scrubber.onMark(index),
+        fingerprints: machine instanceof KvMachine
+          ? {
+              own: () => machine.fingerprint?.last,
+              heard: (member, fingerprint) => { open?.scrubber.fingerprints?.heard(member, fingerprint) },
+              isInDoubt: () => open?.isInDoubt ?? notes.contradicting.length > 0
+            }
+          : undefined,
         onApplied: (entries, liveTerm) => { if (open !== undefined) open.#noteWork(entries, liveTerm) },
         retention: machine instanceof KvMachine ? () => retentionFor(machine.quota, options) : undefined,
         limits: { maxUncommittedBytes: limits.uncommitted, maxAppendBytes: limits.append }
-      }), machine, storage, uptime)
+      }), machine, storage, uptime, notes)
     } finally {
       if (open === undefined) node.keyRings?.close(clusterId)
     }
@@ -162,6 +177,9 @@ export class OpenGroup {
 
   /** Exists while the group works, if this member has the option, or has heard from a member that has it. */
   get backups (): BackupSchedule | undefined { return this.#stops.hasEnded ? undefined : this.#backups }
+
+  /** See `FingerprintWatch.isInDoubt`. */
+  get isInDoubt (): boolean { return this.scrubber.fingerprints?.isInDoubt === true }
 
   get whyBehind (): string | undefined { return this.#stops.hasEnded ? undefined : this.#readiness?.whyBehind() }
 
@@ -218,6 +236,7 @@ export class OpenGroup {
 
   #noteWork (entries: readonly Entry[], liveTerm: number | undefined): void {
     if (this.#stops.hasEnded) return
+    this.scrubber.onApplied(entries)
     const write = entries.findLast(this.machine instanceof KvMachine ? isWriteToKv : isCommand)
     this.uptime.noteWork(write, write?.term === liveTerm, this.#storeUptime)
   }

@@ -2,7 +2,7 @@ import { backupStream } from '../../backup/backup.js'
 import { rivalryOf } from '../../backup/store/rivalry.js'
 import { signsOfLife } from '../../backup/store/event-markers.js'
 import { hex } from '../../base/bytes.js'
-import { DiskFullError, messageOf } from '../../errors.js'
+import { DiskFullError, messageOf, UnavailableError } from '../../errors.js'
 import { KvMachine } from '../../machine/index.js'
 import { peerIdOf } from '../../wire/index.js'
 import { hashOf } from '../backups/backup-record.js'
@@ -32,7 +32,12 @@ const SNAPSHOT_MS = 30 * 60_000
 /** Maximum compressed size of a snapshot that is kept in memory because the disk has no room for it. */
 const MEMORY_BYTES = 256 * 1024 * 1024
 
-interface BackedUpGroup { readonly group: GroupHandle, readonly machine: KvMachine | MachineAdapter, readonly storage: GroupStorage }
+interface BackedUpGroup {
+  readonly group: GroupHandle
+  readonly machine: KvMachine | MachineAdapter
+  readonly storage: GroupStorage
+  readonly isInDoubt: boolean
+}
 
 /** Starts the schedule of backups for a member's open group. */
 export function scheduleBackups (parts: MemberParts, open: BackedUpGroup): BackupSchedule {
@@ -123,7 +128,10 @@ function makerOf (parts: MemberParts, open: BackedUpGroup, options: ResolvedBack
     basis: () => hashOf(to, keys?.current.id),
     onBasis: keys && (listener => keys.onChange(listener)),
     make: async signal => await queue.run(make, signal),
-    prune: async caller => { await use(async (signal, onActivity) => { await retention.prune({ keys, signal, onActivity }) }, caller) },
+    prune: async caller => {
+      if (open.isInDoubt) throw new UnavailableError('another voter contradicts the state of this member, so its backups may be wrong')
+      await use(async (signal, onActivity) => { await retention.prune({ keys, signal, onActivity }) }, caller)
+    },
     exists: async (file, caller, isThorough) => await use(async (signal, onActivity) => {
       const how = { signal, onActivity }
       return await (isThorough === true ? store.hasIntact(namespace, file, { ...how, keys }) : store.has(namespace, file, how))
@@ -144,13 +152,15 @@ function makerOf (parts: MemberParts, open: BackedUpGroup, options: ResolvedBack
 }
 
 async function takeSnapshot (
-  { snapshots, node }: MemberParts, { group, machine }: BackedUpGroup, signal: AbortSignal
+  { snapshots, node }: MemberParts, open: BackedUpGroup, signal: AbortSignal
 ): Promise<SnapshotReader> {
+  const { group, machine } = open
   try {
     return await snapshots.take({ timeoutMs: SNAPSHOT_MS, signal })
   } catch (error) {
     // A program's own machine takes a snapshot as a sign that the state is stored.
     if (!(error instanceof DiskFullError) || !(machine instanceof KvMachine)) throw error
-    return memoryReader(group, await group.copyToMemory(node.newId(), MEMORY_BYTES))
+    const reader = memoryReader(group, await group.copyToMemory(node.newId(), MEMORY_BYTES))
+    return open.isInDoubt ? { ...reader, manifest: { ...reader.manifest, disputed: true } } : reader
   }
 }

@@ -24,6 +24,10 @@ const ofNamespace: Readonly<Record<string, readonly [help: string, read: Read]>>
     '1 if the data of the group on this node is damaged, or if the members differ without a majority, otherwise 0',
     ({ damage, dispute }) => damage === undefined && dispute === undefined ? 0 : 1
   ],
+  raft_compared_timestamp_seconds: [
+    'When this member last compared its whole state with the others, in seconds since 1970. Absent if it never has',
+    ({ comparedAt }) => comparedAt === undefined ? undefined : comparedAt / 1_000
+  ],
   raft_repairs_total: ['Number of times that this node has set damaged data aside and joined again', stats => stats.repairs ?? 0],
   raft_is_leader: ['1 if this node leads the group, otherwise 0', ({ state }) => state === 'leader' ? 1 : 0],
   raft_voters: ['Number of members that vote', ({ configuration }) => configuration.voters.length],

@@ -102,11 +102,11 @@ export function lossOf ({ signal }: QueueItem): AbortSignal { return leasesBySig
 
 type End = 'acked' | 'released' | 'lost'
 
-/** Sends the request that gives up an item. */
 /** Longest time for which a holder keeps an item in place of a delay in the group, in ms. */
 const MAX_HELD_MS = 60_000
 
-type Settle = (options: Pick<CommandOptions, 'signal' | 'clusterId'>) => Promise<unknown>
+/** Sends the request that gives up an item. */
+type Settle = (options: Pick<CommandOptions, 'signal' | 'clusterId' | 'claims'>) => Promise<unknown>
 
 /**
  * The lease under which items were taken. Its holder counts from the sending of the request, and the leader from its arrival, so the holder
@@ -191,9 +191,8 @@ export class VisibilityLease {
     if (this.#open.has(sequence) && this.isSurelyHeld) {
       this.#kept.add(sequence)
       this.#stopRenewing ??= this.context.keepRenewing({
-        id: this.lease,
+        ...this.claimed,
         ttl: this.ttl,
-        clusterId: this.clusterId,
         deadline: () => this.#deadline,
         onRenewed: sent => { this.#renewed(sent) },
         onEnded: error => { this.lose(error) },
@@ -234,7 +233,7 @@ export class VisibilityLease {
   async #extendOnce (): Promise<void> {
     const sent = this.context.clock.now()
     try {
-      await this.context.kv.leases.keepAlive(this.lease, { signal: this.context.signal })
+      await this.context.renew(this.claimed, this.context.signal)
     } catch (error) {
       if (error instanceof LeaseNotFoundError) this.lose(error)
       this.signal.throwIfAborted()
@@ -431,7 +430,7 @@ export class TakenItem implements QueueItem {
     if (this.#acking !== undefined) await raceSignal(this.#acking.catch(() => { /* reported by ack() */ }), signal)
     if (this.#end !== undefined) return
     try {
-      await giveUpInGroup(this.#context, this.#visibility.claimed, signal, clusterId => settle({ signal, clusterId }))
+      await giveUpInGroup(this.#context, this.#visibility.claimed, signal, own => settle({ signal, ...own }))
     } catch (error) {
       if (error instanceof RaftMeshError && error.outcome === 'unknown') this.#isReturnUnknown = true
       if (!(error instanceof LockLostError)) throw error
@@ -487,7 +486,7 @@ export class TakenItem implements QueueItem {
     for (let tries = 0; ; tries++) {
       try {
         const answer = await giveUpInGroup(this.#context, this.#visibility.claimed, signal,
-          clusterId => runAck(this.#context, command, { signal, attemptMs: attemptMsAfter(tries), clusterId }))
+          own => runAck(this.#context, command, { signal, attemptMs: attemptMsAfter(tries), ...own }))
         return answer.type === 'counted' ? answer.count : items.length
       } catch (error) {
         const isHeld = this.#visibility.isSurelyHeld

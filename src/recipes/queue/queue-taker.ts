@@ -112,9 +112,8 @@ export class Taker {
   }
 
   async #hold (take: Take, visibility: number, signal: AbortSignal): Promise<TakenItem[]> {
-    const { items, lease, sentAt } = take
-    const { clock, log, kv: { leases } } = this.context
-    const sent = await startOfLease({ clock, log, leases }, { id: lease, ttl: visibility, sentAt }, signal)
+    const { items, lease, claim, sentAt } = take
+    const sent = await startOfLease(this.context, { id: lease, claim, ttl: visibility, sentAt }, signal)
     // The items are taken, so they are handed out even if their failures cannot be read.
     const errors = items.some(({ attempts }) => attempts > 1) ? await this.#failuresOf(items, visibility / 4, signal) : []
     signal.throwIfAborted()
@@ -131,8 +130,8 @@ export class Taker {
       using linked = this.#limit(this.context.signal, GIVE_BACK_MS)
       const command = { type: 'queue-release' as const, queue: this.queue, lease, items: items.map(item => item.sequence), untried: true }
       const release = async (options: CommandOptions): Promise<void> => {
-        const send = async (clusterId: string | undefined): Promise<unknown> => await this.context.run(command, { ...options, clusterId })
-        await giveUpInGroup(this.context, { id: lease, clusterId, claim }, options.signal, send)
+        await giveUpInGroup(this.context, { id: lease, clusterId, claim }, options.signal,
+          async own => await this.context.run(command, { ...options, ...own }))
       }
       if (!await this.#release(linked.signal, release)) return
       const what = `the return of items of queue ${this.queue}`

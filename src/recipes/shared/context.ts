@@ -1,5 +1,5 @@
-import type { ClaimContext, GrantedLease, OfGroup } from './granting-group.js'
-import type { Grant, KeepOptions } from './late-grant.js'
+import type { ClaimContext, GrantedLease, OfGroup, OwnLease } from './granting-group.js'
+import type { Grant, GrantContext, KeepOptions } from './late-grant.js'
 import type { KeyValue, Watch, WatchOptions, WriteOptions } from '../key-value.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { KvAnswer, WaitQueueCommand, QueueCommand } from '../../machine/kv/commands/kv-types.js'
@@ -8,7 +8,7 @@ import type { RenewedLease } from './renewals.js'
 import type { RunningWork } from './running-work.js'
 
 /** With `clusterId`, a command that names a lease is refused with LockLostError if the handle has moved to another group. */
-export interface CommandOptions extends WriteOptions, OfGroup {
+export interface CommandOptions extends WriteOptions, OwnLease {
   /** For a command that the caller repeats: how long it waits for the peer that it was sent to, in ms. Default: until the timeout. */
   readonly attemptMs?: number
   /** The caller has limited its wait, so the command does not wait longer than usual after a restart. */
@@ -25,7 +25,7 @@ export type ItemsOutcome = 'take' | 'none' | 'declined'
 export interface QueueWaits { readonly unattendedFor: number, readonly oldestReadyFor: number }
 
 /** Everything that recipes may use: they access the namespace, the clock and randomness only through this. */
-export interface RecipeContext extends ClaimContext {
+export interface RecipeContext extends ClaimContext, Pick<GrantContext, 'renew'> {
   readonly kv: KeyValue
   /**
    * Proposes a command for which `kv` has no method. If the group refuses it, throws the error that stands for the reason. The answer to a

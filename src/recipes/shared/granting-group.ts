@@ -1,5 +1,7 @@
 import { LeaseNotFoundError, LockLostError } from '../../errors.js'
 import { copyOf } from '../../base/bytes.js'
+import { claimsOf } from '../../base/lease-claim.js'
+import type { LeaseClaim } from '../../base/lease-claim.js'
 import type { Key, Lease, Txn } from '../key-value.js'
 
 /**
@@ -28,6 +30,9 @@ export function hasMoved ({ clusterId }: OfGroup, present: string | undefined): 
 /** `claim` is the random name under which the holder has asked for the lease, in hex. Undefined if the group was too old for that. */
 export interface ClaimedLease extends OfGroup { readonly id: number, readonly claim?: string | undefined }
 
+/** The options that keep a command from ending the lease of another holder. */
+export interface OwnLease extends OfGroup { readonly claims?: readonly LeaseClaim[] | undefined }
+
 export interface ClaimContext {
   /** Returns the cluster id of the group that the handle uses now. */
   readonly clusterId?: () => string | undefined
@@ -40,19 +45,20 @@ export interface ClaimContext {
  * lease there has the holder's claim, as it may after a recovery. The id alone proves nothing, because a recovery also commits entries that
  * the old group has replaced by others. A group never uses an id twice, so the check cannot become outdated.
  *
- * @param send - sends only to the group `clusterId`
+ * @param send - sends the command with these options
  */
 export async function giveUpInGroup<T> (
-  context: ClaimContext, lease: ClaimedLease, signal: AbortSignal | undefined, send: (clusterId: string | undefined) => Promise<T>
+  context: ClaimContext, lease: ClaimedLease, signal: AbortSignal | undefined, send: (own: OwnLease) => Promise<T>
 ): Promise<T> {
+  const claims = claimsOf(lease)
   try {
-    return await send(lease.clusterId)
+    return await send({ clusterId: lease.clusterId, claims })
   } catch (error) {
     const present = context.clusterId?.()
     const isRefused = error instanceof LeaseNotFoundError || error instanceof LockLostError
     if (!isRefused || lease.claim === undefined || !hasMoved(lease, present)) throw error
     if (await context.hasClaim?.(lease.id, lease.claim, signal) !== true) throw error
-    return await send(present)
+    return await send({ clusterId: present, claims })
   }
 }
 

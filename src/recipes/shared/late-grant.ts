@@ -1,6 +1,5 @@
 import { RaftMeshError } from '../../errors.js'
 import type { ClaimedLease } from './granting-group.js'
-import type { LeaseOperations } from '../key-value.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 import type { Log } from '../../base/log.js'
@@ -13,7 +12,12 @@ export interface KeepOptions extends AbortOptions {
   readonly end?: ((options: AbortOptions, revoke: () => Promise<void>) => Promise<void>) | undefined
 }
 
-interface GrantContext { readonly clock: Clock, readonly log: Log, readonly leases: Pick<LeaseOperations, 'keepAlive'> }
+export interface GrantContext {
+  readonly clock: Clock
+  readonly log: Log
+  /** Renews a lease once. Rejects with a LeaseNotFoundError if it has ended, or belongs to another holder. */
+  readonly renew: (lease: ClaimedLease, signal: AbortSignal | undefined) => Promise<void>
+}
 
 /**
  * Returns the time from which the holder of a new lease counts its ttl. The leader always starts to count later.
@@ -21,11 +25,11 @@ interface GrantContext { readonly clock: Clock, readonly log: Log, readonly leas
  * A request may wait for a group or a leader for longer than the ttl. So a lease whose grant took half of its ttl is renewed first, and the
  * holder counts from the sending of that request.
  */
-export async function startOfLease ({ clock, leases, log }: GrantContext, grant: Grant, signal?: AbortSignal): Promise<number> {
+export async function startOfLease ({ clock, renew, log }: GrantContext, grant: Grant, signal?: AbortSignal): Promise<number> {
   const now = clock.now()
   if (now - grant.sentAt < grant.ttl / 2) return grant.sentAt
   try {
-    await leases.keepAlive(grant.id, { signal })
+    await renew(grant, signal)
     return now
   } catch (error) {
     if (signal?.aborted === true || !(error instanceof RaftMeshError)) throw error

@@ -1,7 +1,9 @@
 import { LeaseNotFoundError, messageOf, NamespaceDeletedError, NotAuthorizedError, TooLargeError } from '../../errors.js'
 import { logFailure } from '../../base/log.js'
 import { hasMoved } from './granting-group.js'
-import type { OfGroup } from './granting-group.js'
+import { claimsOf } from '../../base/lease-claim.js'
+import type { LeaseClaim } from '../../base/lease-claim.js'
+import type { ClaimedLease } from './granting-group.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Log } from '../../base/log.js'
 
@@ -26,8 +28,7 @@ const GROUP_LOOK_MS = 1_000
 export interface Holder { readonly name: string, readonly option: 'ttl' | 'visibility' }
 
 /** A lease, as its holder sees it. The holder notices by itself when the deadline has passed, and stops the renewals. */
-export interface RenewedLease extends OfGroup {
-  readonly id: number
+export interface RenewedLease extends ClaimedLease {
   readonly ttl: number
   /** Returns the time until which the lease certainly lasts (monotonic, ms). */
   readonly deadline: () => number
@@ -52,7 +53,9 @@ export interface RenewalsInit {
   readonly log: Log
   readonly clusterId: () => string | undefined
   /** Sends one keep-alive. Returns an error for each lease that does not exist, and undefined for the others. */
-  readonly keepAlive: (ids: readonly number[], limits: RenewalLimits) => Promise<ReadonlyArray<Error | undefined>>
+  readonly keepAlive: (
+    ids: readonly number[], limits: RenewalLimits, claims: readonly LeaseClaim[]
+  ) => Promise<ReadonlyArray<Error | undefined>>
 }
 
 interface Kept {
@@ -195,7 +198,7 @@ export class Renewals {
     const onFailedAttempt = (error: Error): void => { for (const { lease } of leases) lease.onFailure?.(error) }
     const limits = { signal: request.unwanted.signal, timeoutMs: Math.min(ttl, MAX_WAIT_MS), overdueMs, onFailedAttempt }
     try {
-      const ends = await this.init.keepAlive(leases.map(({ lease }) => lease.id), limits)
+      const ends = await this.init.keepAlive(leases.map(({ lease }) => lease.id), limits, leases.flatMap(({ lease }) => claimsOf(lease)))
       leases.forEach((kept, i) => { this.#answered(kept, sentAt, ends[i]) })
     } catch (error) {
       if (error instanceof NamespaceDeletedError) for (const kept of leases) this.#answered(kept, sentAt, error)

@@ -29,6 +29,10 @@ const CAUSES: readonly Cause[] = [{
 }]
 const OTHER_CAUSE = { Error: StoreIOError, advice: 'check the disk and the log of the operating system' }
 
+/** Returns whether the disk has failed to read a sector. That may pass, or last. */
+export const isUnreadable = (error: unknown): boolean =>
+  chainOf(error).some(({ code = '', syscall }) => syscall === 'read' && ['EIO', 'ENODATA', 'EBADMSG', 'EILSEQ'].includes(code))
+
 /**
  * Returns the error to report for a failed operation on the data directory `path`. Only LevelDB's finding of damage becomes a
  * StoreCorruptError, because its advice costs the node all its data. An error that does not come from the disk is returned as it is.
@@ -38,6 +42,10 @@ export function diskError (path: string, error: unknown): unknown {
   if (levelCode(error) === 'LEVEL_CORRUPTION') return damagedDirectory(path, describe(error), error)
   if (!chainOf(error).some(({ code, syscall }) => code === 'LEVEL_IO_ERROR' || syscall !== undefined)) return error
   const { Error: Named, advice } = causeOf(error)
+  if (isUnreadable(error)) {
+    return new Named(`The disk cannot read a part of the data directory ${path} (${describe(error)}): ${advice}. If the error stays, ` +
+      'move the directory aside, and start the node with an empty one. It then gets all data from the other members', { cause: error })
+  }
   return new Named(`Cannot use the data directory ${path} (${describe(error)}). No damage was found: ${advice}`, { cause: error })
 }
 

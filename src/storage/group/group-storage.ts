@@ -50,11 +50,9 @@ export async function openGroupStorage (store: OrderedStore, namespace: string, 
 }
 
 /** The part of a group's storage that works although its data is damaged. It is enough to set that data aside. */
-export interface DamagedStorage extends Pick<GroupStorage,
-  'atRest' | 'close' | 'dropSetAside' | 'getStable' | 'identity' | 'namespace' | 'putStable' | 'setAside' | 'setAsideData'> {
-  /** The last configuration that can be read, if any can. */
-  readonly storedConfiguration: Configuration | undefined
-}
+export type DamagedStorage = Pick<GroupStorage,
+  'atRest' | 'close' | 'dropSetAside' | 'getStable' | 'identity' | 'namespace' | 'putStable' | 'setAside' | 'setAsideData' |
+  'storedConfiguration'>
 
 /**
  * Opens a group's storage without checking it, and without starting any work on it.
@@ -88,7 +86,7 @@ export async function preloadGroup (store: OrderedStore, namespace: string): Pro
 
 class DiskGroupStorage implements GroupStorage, DamagedStorage {
   /** Set only by `openDamaged`. */
-  storedConfiguration: Configuration | undefined
+  #readableConfiguration: Configuration | undefined
   readonly #store: OrderedStore
   readonly #keys: KeyLayout
   readonly #snapshotOptions: { retain: number, randomId: () => string }
@@ -139,7 +137,7 @@ class DiskGroupStorage implements GroupStorage, DamagedStorage {
     const parts = [store, storage.#keys, namespace, storage.vault] as const
     const inLog = (await unlessDamaged(RecordLog.load(...parts)))?.contents.configurations.at(-1)
     const inSnapshot = (await unlessDamaged(Snapshots.load(...parts, storage.#snapshotOptions)))?.base
-    storage.storedConfiguration = (inLog ?? inSnapshot)?.configuration
+    storage.#readableConfiguration = (inLog ?? inSnapshot)?.configuration
     await storage.#openSetAside(slots, options)
     return storage
   }
@@ -153,6 +151,10 @@ class DiskGroupStorage implements GroupStorage, DamagedStorage {
   get vault (): Vault { return this.#sealed ?? plainVault }
   get atRest (): AtRest { return this.#sealed === undefined ? NOT_ENCRYPTED : this.#setAside.status(this.#sealed.status) }
   get setAsideData (): readonly SetAside[] { return this.#setAside.list }
+
+  get storedConfiguration (): Configuration | undefined {
+    return this.#readableConfiguration ?? (this.#contents && (this.#contents.configurations.at(-1) ?? this.base)?.configuration)
+  }
 
   async initial (applied: number): Promise<InitialState> {
     const hard = this.#hard

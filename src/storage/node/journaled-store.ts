@@ -186,6 +186,8 @@ export class JournaledStore implements OrderedStore {
 
   async releaseFiles (options: { slackBytes: number, signal: AbortSignal }): Promise<void> { await this.level.releaseFiles(options) }
 
+  get isSuspect (): boolean { return this.level.isSuspect }
+
   async forgetDamage (range: ByteRange): Promise<void> { await this.level.forgetDamage(range) }
 
   async close (): Promise<void> {

@@ -10,7 +10,7 @@ import { findGarbage } from './garbage.js'
 import { parseTables } from './level-files/table-list.js'
 import { LevelBatchPool } from './level-batch.js'
 import { lostError, namespaceOf } from './level-files/damaged-rows.js'
-import { openIterators, VIEWS } from './level-iterators.js'
+import { openIterators, openReader, VIEWS } from './level-iterators.js'
 import { OpenReads } from './open-reads.js'
 import { Preloads } from './preloads.js'
 import { RangeSnapshot } from './range-snapshot.js'
@@ -94,6 +94,8 @@ export class LevelOrderedStore implements OrderedStore {
   }
 
   get failure (): Error | undefined { return this.#failure }
+
+  get isSuspect (): boolean { return this.damage?.wasSuspect === true }
 
   /** Names of the table files that LevelDB uses now. */
   get tableNames (): string[] {
@@ -201,25 +203,34 @@ export class LevelOrderedStore implements OrderedStore {
       if (known.length > 0) yield known
       return
     }
-    yield * this.#read(openIterators(this.#level, [options])[0], options)
+    yield * this.#read(openReader(this.#level, options), options)
   }
 
   /** Returns the pages of an iterator, and closes it. */
   async * #read (iterator: PageReader, options: RangeOptions): AsyncGenerator<Array<[Uint8Array, Uint8Array]>> {
     const { keysOnly, signal } = options
     const ended = this.#reads.begin()
+    const failed = (error: unknown): never => { throw this.#readError(error, options) }
+    /** Whether the caller has a page, and has not asked for the next. */
+    let mayEnd = false
     try {
       while (true) {
         this.#assertOpen()
-        const page = await iterator.nextv(PAGE_ENTRIES).catch((error: unknown) => { throw this.#readError(error, options) })
+        const page = await iterator.nextv(PAGE_ENTRIES).catch(failed)
         // A block may have been emptied since this read began.
         if (options.skipDamaged !== true) this.#assertIntact(options)
         if (page.length === 0) return
+        mayEnd = true
         yield page.map(([key, value]) => [asPlainBytes(key), keysOnly === true ? EMPTY : asPlainBytes(value)])
+        mayEnd = false
         signal?.throwIfAborted()
       }
     } finally {
-      await iterator.close().finally(ended)
+      try {
+        if (mayEnd && !this.#closed) await iterator.confirm?.().catch(failed)
+      } finally {
+        await iterator.close().finally(ended)
+      }
     }
   }
 

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { readdir } from 'node:fs/promises'
+import { readdir, readFile, rm } from 'node:fs/promises'
 import { basename, join, resolve } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { Level } from 'level'
@@ -27,6 +27,7 @@ import { keepOwnerOfDatabase, makeFolder } from '../directory/folder-owner.js'
 import { OrderedDatastore } from './ordered-datastore.js'
 import type { Duration } from '../../base/values.js'
 import type { DirectoryLock } from '../directory/directory-lock.js'
+import type { CheckOptions } from './level-files/check.js'
 import type { RootLevel } from './level-iterators.js'
 import type { OrderedStore, StoreOp } from '../types.js'
 
@@ -64,6 +65,7 @@ const BAD_PATH = ['EEXIST', 'ENOTDIR', 'ENOENT', 'ENAMETOOLONG', 'ELOOP', 'EINVA
 const DATA_FILE = /^(\d+\.(log|ldb|sst)|journal-\d+)$/
 /** Files that LevelDB leaves if it is interrupted while it creates a database. */
 const LEVELDB_FILE = /^(LOCK|LOG|LOG\.old|MANIFEST-\d+|\d+\.dbtmp)$/
+const FIRST_CURRENT = 'MANIFEST-000001\n'
 const ALL_KEYS = { gte: Uint8Array.of(0), lt: new Uint8Array(64).fill(0xff) }
 
 /** Time between two attempts to open a directory that another node uses, in ms. */
@@ -71,6 +73,11 @@ const RETRY_MS = 100
 
 /** Key of an internal method of a {@link NodeStore}. */
 export const ANNOUNCE_STOP = Symbol('announce stop')
+
+/** Key of an internal option of {@link openNodeStore}. */
+export const ON_CHECKED = Symbol('on checked')
+
+type OpenOptions = NodeStoreOptions & { readonly [ON_CHECKED]?: CheckOptions['onProgress'] }
 
 /** Options of {@link openNodeStore}. */
 export interface NodeStoreOptions {
@@ -97,6 +104,8 @@ export class NodeStore implements AsyncDisposable {
   #closing: Promise<void> | undefined
   #announced: Promise<void> | undefined
   readonly #manifest: string
+  /** Undefined unless a node may run on this store. */
+  #damage: DamagedRows | undefined
 
   private constructor (
     readonly dataDir: string, readonly level: RootLevel, store: JournaledStore, lock: DirectoryLock, check: LossCheck, manifest: string
@@ -108,8 +117,11 @@ export class NodeStore implements AsyncDisposable {
     this.#lock = lock
   }
 
-  /** `keepFormat` leaves an older format as it is, so that the older version can still use it. No group may run on such a store. */
-  static async open (dataDir: string, options: NodeStoreOptions = {}, { keepFormat = false } = {}): Promise<NodeStore> {
+  /**
+   * `keepFormat` leaves an older format as it is, so that the older version can still use it. No group may run on such a store.
+   * `isForNode`: its namespaces are opened, and so scrubbed if there is a sign of damage.
+   */
+  static async open (dataDir: string, options: NodeStoreOptions = {}, { keepFormat = false, isForNode = false } = {}): Promise<NodeStore> {
     options.signal?.throwIfAborted()
     const given = resolve(dataPath(dataDir))
     await createDirectory(given)
@@ -119,10 +131,11 @@ export class NodeStore implements AsyncDisposable {
     let journal: Journal | undefined
     try {
       await checkContents(path)
+      await undoUnfinishedCreation(path)
       // The node that this one waits for may be in another container. Its files must not be checked while it changes them.
       if (options.waitForDataDir !== undefined && existsSync(join(path, 'CURRENT'))) await assertLevelUnlocked(path)
       await removeStoppingMark(path)
-      const damage = await DamagedRows.open(path)
+      const damage = await DamagedRows.open(path, { signal: options.signal, onProgress: (options as OpenOptions)[ON_CHECKED] })
       level = await openLevel(path)
       await keepOwnerOfDatabase(path)
       const inLevel = new LevelOrderedStore(level, damage)
@@ -134,6 +147,7 @@ export class NodeStore implements AsyncDisposable {
       const store = await JournaledStore.open(inLevel, journal, path)
       const manifest = await currentManifest(path)
       const node = new NodeStore(path, level, store, lock, await LossCheck.begin(path, journal, inLevel, lock), manifest)
+      if (isForNode) node.#damage = damage
       await node.datastore.open()
       await node.#checkPrivate()
       if (options.peerId !== undefined) await node.bindPeerId(options.peerId)
@@ -197,7 +211,9 @@ export class NodeStore implements AsyncDisposable {
     await this.store.close()
     try {
       await this.#announced?.then(async () => { await removeStoppingMark(this.dataDir) })
-      if (this.store.failure === undefined) await writeStopMark(this.dataDir, this.#manifest)
+      if (this.store.failure !== undefined) return
+      await writeStopMark(this.dataDir, this.#manifest)
+      await this.#damage?.endSuspicion()
     } catch (error) {
       // A node must be able to stop on a full disk. Without the mark, the next start checks the files as after a crash.
       if ((error as NodeJS.ErrnoException).syscall === undefined) throw error
@@ -234,7 +250,7 @@ export async function openNodeStore (dataDir: string, options?: NodeStoreOptions
   // The whole attempt is repeated, because only LevelDB notices an owner in another container.
   for (const endsAt = performance.now() + waitMs; ; await pause(RETRY_MS)) {
     try {
-      return await NodeStore.open(path, options)
+      return await NodeStore.open(path, options, { isForNode: true })
     } catch (error) {
       if (!(error instanceof StoreInUseError) || performance.now() >= endsAt) throw error
     }
@@ -306,6 +322,20 @@ async function checkContents (path: string): Promise<void> {
       `The directory ${path} is not a raftmesh data directory, because it has other files in it ('${foreign}'): ` +
       'choose an empty or new directory')
   }
+}
+
+/**
+ * LevelDB names its first MANIFEST in CURRENT without syncing it, so a loss of power can leave it empty. It replaces that MANIFEST before
+ * it takes any write. So a database that still has it is empty, and can be created again.
+ */
+async function undoUnfinishedCreation (path: string): Promise<void> {
+  const names = await readdir(path)
+  if (!names.includes('CURRENT') || await readFile(join(path, 'CURRENT'), 'latin1') !== FIRST_CURRENT) return
+  const data = names.filter(name => DATA_FILE.test(name))
+  for (const name of data) if (!name.endsWith('.log') || (await readFile(join(path, name))).length > 0) return
+  await assertLevelUnlocked(path)
+  for (const name of data) await rm(join(path, name))
+  await rm(join(path, 'CURRENT'))
 }
 
 async function openLevel (path: string): Promise<RootLevel> {

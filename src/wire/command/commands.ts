@@ -8,10 +8,10 @@ import { CommandFrame } from './pb/command.js'
 import { checkKeyId, checkSalt } from '../stream/stream-seal.js'
 import { encodeFrame } from '../stream/writer.js'
 import type { Lists } from '../stream/list-budget.js'
-import type { Failure, LeaderLoad, Refused, Request, Response, Row } from './pb/command.js'
+import type { Failure, LeaderLoad, LeaseClaims, Refused, Request, Response, Row } from './pb/command.js'
 
 export const COMMAND_MAJOR = 1
-export const COMMAND_MINOR = 8
+export const COMMAND_MINOR = 9
 
 /** Maximum number of requests, of responses and of cancellations in one frame. */
 const MAX_ITEMS = 16_384
@@ -39,7 +39,8 @@ const limits = {
   requests$: {
     changeMembers: { changes: 1_024 },
     getMany: { keys: MAX_READ_KEYS },
-    keepAlive: { leases: MAX_KEEP_ALIVE_LEASES },
+    keepAlive: { leases: MAX_KEEP_ALIVE_LEASES, claims: { list: MAX_KEEP_ALIVE_LEASES } },
+    propose: { claims: { list: MAX_ITEMS } },
     updateWaits: { add: MAX_WAITS, cancel: MAX_WAITS },
     meet: { places: MAX_DIGESTS, reports: MAX_DIGESTS },
     findHosts: { places: MAX_DIGESTS },
@@ -65,12 +66,15 @@ const limits = {
 }
 
 /**
- * The lists in a frame by field number, for {@link checkLists}. 1: requests, with changes of members, digests, groups and keys. 2:
+ * The lists in a frame by field number, for {@link checkLists}. 1: requests, with claims, changes of members, digests, groups and keys. 2:
  * responses, with refused commands, rows, members, peers, changes of rows, leases, keys of a lease, published messages, digests, groups and
  * values. Both have waits in field 150, and digests or peers in fields 160 and 161. 5: sealed boxes and refusals.
  */
 export const COMMAND_LISTS: Lists = {
-  1: { 16: { 1: {} }, 35: { 1: {}, 4: {} }, 39: { 2: {}, 3: {} }, 40: { 1: {} }, 150: { 4: {} }, 160: { 1: {} }, 161: { 1: {} } },
+  1: {
+    10: { 3: { 1: {} } }, 16: { 1: {} }, 25: { 4: { 1: {} } }, 35: { 1: {}, 4: {} }, 39: { 2: {}, 3: {} }, 40: { 1: {} }, 150: { 4: {} },
+    160: { 1: {} }, 161: { 1: {} }
+  },
   2: {
     10: { 3: {} }, 12: { 1: {} }, 14: { 1: { 4: {} } }, 16: { 3: { 1: { 4: {} } } }, 17: { 1: {} },
     20: { 1: {} }, 21: { 1: {} }, 22: { 3: {} }, 24: { 1: {} }, 30: { 1: {}, 3: {} }, 34: { 2: {}, 3: {} },
@@ -144,12 +148,12 @@ export function requestBytes (r: Request): number {
   let size = 128 + r.namespace.length + (r.origin?.length ?? 0) + (r.clusterId?.byteLength ?? 0) + textBytes(r.operatorToken ?? '')
   if (r.accessToken !== undefined) size += textBytes(r.accessToken)
   if (r.passTo !== undefined) size += textBytes(r.passTo)
-  if (r.propose !== undefined) return size + r.propose.command.byteLength
+  if (r.propose !== undefined) return size + r.propose.command.byteLength + claimBytes(r.propose)
   if (r.get !== undefined) return size + r.get.key.byteLength
   if (r.getMany !== undefined) return r.getMany.keys.reduce((sum, key) => sum + key.byteLength + ELEMENT_BYTES, size)
   if (r.changes !== undefined) return size + r.changes.from.byteLength + (r.changes.to?.byteLength ?? 0)
   if (r.scan !== undefined) size += r.scan.from.byteLength + (r.scan.to?.byteLength ?? 0)
-  if (r.keepAlive !== undefined) size += 10 * r.keepAlive.leases.length
+  if (r.keepAlive !== undefined) size += 10 * r.keepAlive.leases.length + claimBytes(r.keepAlive)
   if (r.publish !== undefined) size += r.publish.data.byteLength + textBytes(r.publish.topic)
   if (r.waitForItems !== undefined) size += textBytes(r.waitForItems.queue)
   if (r.readUnattended !== undefined) size += textBytes(r.readUnattended.queue)
@@ -247,6 +251,9 @@ function textBytes (...texts: string[]): number {
 }
 
 /** Returns whether a request renews leases. It overtakes queued requests, because a flood must not cost a lease. */
+const claimBytes = ({ claims }: { claims?: LeaseClaims }): number =>
+  claims?.list.reduce((sum, { claim }) => sum + 10 + ELEMENT_BYTES + textBytes(claim), 0) ?? 0
+
 export const isRenewal = ({ keepAlive, propose }: Request): boolean => keepAlive !== undefined && propose === undefined
 
 /** Returns the factor for the limits on what is in flight. Renewals have a reserve, which other requests cannot use up. */

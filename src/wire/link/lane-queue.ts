@@ -7,6 +7,7 @@ import { GATHERED_FRAME_BYTES, LARGE_FRAME_BYTES } from '../stream/frames.js'
 import type { GroupKeyRings, SealedGroup } from './group-key-rings.js'
 import type { Batch } from './link-frames.js'
 import type { LinkSeal } from './link-seal.js'
+import type { Fingerprint } from '../../base/fingerprint.js'
 import type { MemberId, Message } from '../../raft/types.js'
 
 /** The queued messages from one member to another. */
@@ -17,6 +18,8 @@ interface Pending {
   readonly messages: Message[]
   /** Set if the messages must be sealed. */
   readonly group: SealedGroup | undefined
+  /** The newest one that came with the messages. */
+  fingerprint: Fingerprint | undefined
   bytes: number
 }
 
@@ -48,7 +51,7 @@ export class LaneQueue {
   get empty (): boolean { return this.#pending.length === 0 }
 
   /** Queues a message. Returns false if it was dropped, because the queue is full or the message alone is too large for a frame. */
-  push (clusterId: Uint8Array, from: MemberId, to: MemberId, message: Message): boolean {
+  push (clusterId: Uint8Array, from: MemberId, to: MemberId, message: Message, fingerprint?: Fingerprint): boolean {
     // The engine creates this message for itself. It is never sent.
     if (message.type === 'install-snapshot') return false
     const size = messageBytesBound(message)
@@ -59,11 +62,12 @@ export class LaneQueue {
       (batch.bytes + size + 2 * MAX_OVERHEAD > this.#gatheredBytes || batch.messages.length >= MAX_GROUP_MESSAGES)
     if (batch === undefined || batch.from !== from || batch.to !== to || isFull) {
       const group = this.groups.sealed(clusterId)
-      batch = { clusterId, from, to, messages: [], group, bytes: overhead(group) }
+      batch = { clusterId, from, to, messages: [], group, fingerprint, bytes: overhead(group) }
       this.#open.set(clusterId, batch)
       this.#pending.push(batch)
     }
     batch.messages.push(message)
+    batch.fingerprint = fingerprint
     batch.bytes += size
     this.#queued += size
     return true
@@ -124,7 +128,7 @@ export class LaneQueue {
   #pack (p: Pending, packed: FramePacker): boolean {
     try {
       const into = p.bytes < LARGE_FRAME_BYTES ? undefined : bodies.allocate(p.bytes)
-      packed.add(p.group, { clusterId: p.clusterId, body: encodeGroupMessages(p.from, p.to, p.messages, into) })
+      packed.add(p.group, { clusterId: p.clusterId, body: encodeGroupMessages(p.from, p.to, p.messages, into, p.fingerprint) })
       return true
     } catch (err) {
       this.onUnencodable(asError(err), p.messages.length)

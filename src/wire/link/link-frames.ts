@@ -14,7 +14,7 @@ import type { SnapshotChunk } from '../../storage/types.js'
  * kinds, which are ignored.
  */
 export const MAJOR = 1
-export const MINOR = 1
+export const MINOR = 2
 
 /**
  * The content of a stream: appends go on `log`, all other Raft messages on `control`, and each snapshot on a `snapshot` stream of its own.

@@ -363,10 +363,10 @@ export class LinkManager implements Network, NamespaceService, AsyncDisposable {
   }
 
   #take (batch: Batch, peer: string, budget: EntryBudget): void {
-    const { from, to, messages, unknown } = decodeGroupMessages(batch.body, peer, this.#self, budget)
+    const { from, to, messages, unknown, fingerprint } = decodeGroupMessages(batch.body, peer, this.#self, budget)
     this.#counters.messagesIn += messages.length
     this.#counters.unknownKinds += unknown
-    if (messages.length > 0) this.#deliver({ clusterId: batch.clusterId.slice(), from, to, messages })
+    if (messages.length > 0) this.#deliver({ clusterId: batch.clusterId.slice(), from, to, messages, fingerprint })
   }
 
   #deliver (frame: GroupFrame): void {

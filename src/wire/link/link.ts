@@ -113,7 +113,7 @@ export class Link {
         this.host.counters.droppedNoLink++
         continue
       }
-      const pushed = lane.push(frame.clusterId, frame.from, frame.to, message)
+      const pushed = lane.push(frame.clusterId, frame.from, frame.to, message, frame.fingerprint)
       if (pushed === 'queued') {
         this.host.counters.messagesOut++
         this.host.schedule(lane)

@@ -7,6 +7,7 @@ import { incarnationOf, receivedMemberId } from './member-id.js'
 import { GroupMessages } from './pb/transport.js'
 import { encodeFrame } from '../stream/writer.js'
 import type { RaftMessage } from './pb/transport.js'
+import type { Fingerprint } from '../../base/fingerprint.js'
 import type { Append, Entry, MemberId, Message } from '../../raft/types.js'
 
 /**
@@ -56,16 +57,20 @@ const blocks = new Arena(3 * 1024 * 1024)
  *
  * @param into - see {@link encodeFrame}
  */
-export function encodeGroupMessages (from: MemberId, to: MemberId, messages: readonly Message[], into?: Uint8Array): Uint8Array {
+export function encodeGroupMessages (
+  from: MemberId, to: MemberId, messages: readonly Message[], into?: Uint8Array, fingerprint?: Fingerprint
+): Uint8Array {
   blocks.clear()
   return encodeFrame(GroupMessages.codec(), {
     fromIncarnation: incarnationOf(from),
     toIncarnation: incarnationOf(to),
-    messages: messages.map(toWire)
+    messages: messages.map(toWire),
+    fingerprintIndex: fingerprint?.index ?? 0,
+    fingerprint: fingerprint?.value ?? 0
   }, into)
 }
 
-/** Returns the most bytes that a message can take on the wire, without encoding it. */
+/** Returns the most bytes that a message can take on the wire, without encoding it. There is room for a fingerprint, too. */
 export function messageBytesBound (message: Message): number {
   let size = 96
   if (message.type === 'append') for (const e of message.entries) size += e.data.byteLength + 48
@@ -136,6 +141,7 @@ export interface DecodedGroup {
   readonly from: MemberId
   readonly to: MemberId
   readonly messages: Message[]
+  readonly fingerprint: Fingerprint | undefined
   /** Number of messages that were skipped because this version does not know their kind. */
   readonly unknown: number
 }
@@ -157,7 +163,8 @@ export function decodeGroupMessages (
     if (message === undefined) unknown++
     else messages.push(message)
   }
-  return { from, to, messages, unknown }
+  const index = checkedInteger(wire.fingerprintIndex, 'index of the fingerprint')
+  return { from, to, messages, unknown, fingerprint: index === 0 ? undefined : { index, value: wire.fingerprint } }
 }
 
 function fromWire (m: RaftMessage, from: MemberId, to: MemberId, budget: EntryBudget): Message | undefined {

@@ -5,6 +5,7 @@ import { LaneQueue } from './lane-queue.js'
 import { LinkSeal } from './link-seal.js'
 import { freeWhenEncrypted } from '../../libp2p/spent-frames.js'
 import { hasOwnBuffer } from '../stream/writer.js'
+import type { Fingerprint } from '../../base/fingerprint.js'
 import type { GroupKeyRings } from './group-key-rings.js'
 import type { LinkCounters } from './link-stats.js'
 import type { Lane } from './link-frames.js'
@@ -84,12 +85,12 @@ export class OutLane {
     this.flush()
   }
 
-  push (clusterId: Uint8Array, from: MemberId, to: MemberId, message: Message): PushResult {
+  push (clusterId: Uint8Array, from: MemberId, to: MemberId, message: Message, fingerprint?: Fingerprint): PushResult {
     if (this.#seal === undefined && this.init.groups.sealed(clusterId) !== undefined && this.#peerCannotSeal) {
       this.init.counters.droppedUnsealed += 1 + this.#queue.dropSealed()
       return 'unsealable'
     }
-    return this.#queue.push(clusterId, from, to, message) ? 'queued' : 'full'
+    return this.#queue.push(clusterId, from, to, message, fingerprint) ? 'queued' : 'full'
   }
 
   /** Sends everything that is queued, unless the stream's buffer is full. Then the stream's `drain` event calls this again. */

@@ -1,3 +1,4 @@
+import type { Fingerprint } from '../../base/fingerprint.js'
 import type { MemberId, Message } from '../../raft/types.js'
 import type { SnapshotChunk, SnapshotManifest, SnapshotStaging } from '../../storage/types.js'
 
@@ -13,6 +14,8 @@ export interface GroupFrame {
   readonly from: MemberId
   readonly to: MemberId
   readonly messages: readonly Message[]
+  /** The sender's, if its state machine has one. */
+  readonly fingerprint?: Fingerprint | undefined
 }
 
 /** A leader's offer to send a snapshot to a member. */

@@ -40,7 +40,7 @@ describe('the scrubs of a node', () => {
 
 describe('a member', () => {
   /** Opens a machine with two rows. `loseRow` damages it. */
-  async function member (limits: ScrubLimits, { leading = false, commandSet = COMMAND_SET, isDamaged = false } = {}) {
+  async function member (limits: ScrubLimits, { leading = false, commandSet = COMMAND_SET, isDamaged = false, ageMs = 0 } = {}) {
     const clock = new ManualClock()
     const store = new MemoryOrderedStore()
     const scrubs = new Scrubs(clock, { intervalMs: INTERVAL_MS, ...limits })
@@ -69,7 +69,8 @@ describe('a member', () => {
       storage: { snapshots: () => [] } as never,
       peers: {} as never,
       member: { leading },
-      node: { clock, scrubs, warn: () => {} },
+      node: { clock, scrubs, store, warn: () => {} },
+      notes: { contradicting: [], comparedAt: clock.wall() - ageMs },
       log: Object.assign(() => {}, { error: (_format: string, why: unknown) => { events.push(String(why)) } })
     })
     return { clock, events, loseRow, scrubber }
@@ -90,6 +91,24 @@ describe('a member', () => {
     expect(events).toEqual([expect.stringContaining('is damaged')])
     await scrubber.close()
     expect(clock.pending).toBe(0)
+  })
+
+  it.each([['older than an interval', 1.1 * INTERVAL_MS], ['in the future', -INTERVAL_MS], ['missing', Infinity]])(
+    'compares soon after its start, and once, if the date of the last comparison is %s', async (_, ageMs) => {
+      const { clock, events } = await member({}, { leading: true, ageMs })
+      expect(events).toEqual([])
+      await clock.advance(INTERVAL_MS / 100)
+      expect(events).toEqual(['mark'])
+      await clock.advance(INTERVAL_MS / 2)
+      expect(events).toEqual(['mark'])
+    })
+
+  it('compares when an interval has passed since the last comparison, however young its process is', async () => {
+    const { clock, events } = await member({}, { leading: true, ageMs: 0.9 * INTERVAL_MS })
+    await clock.advance(0.05 * INTERVAL_MS)
+    expect(events).toEqual([])
+    await clock.advance(0.1 * INTERVAL_MS)
+    expect(events).toEqual(['mark'])
   })
 
   it('appends a mark in each interval while it leads', async () => {
@@ -113,6 +132,11 @@ describe('the verdict of a comparison', () => {
   it('takes a missing digest for no difference, and for no vote', () => {
     expect(results({ A: 'x', B: '', C: '', L: 'x' })).toEqual(['equal', 'no-digest', 'no-digest', 'equal'])
     expect(results({ A: 'x', B: '', C: '', L: 'y' })).toEqual(['disputed', 'no-digest', 'no-digest', 'disputed'])
+  })
+
+  it('does not follow a lone voter', () => {
+    expect(results({ A: 'x', L: 'y' }, { voters: ['A.1'] })).toEqual(['disputed', 'disputed'])
+    expect(results({ A: 'x', L: 'x' }, { voters: ['A.1'] })).toEqual(['equal', 'equal'])
   })
 
   it('needs a majority of both halves of a joint configuration', () => {

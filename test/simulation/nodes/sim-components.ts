@@ -112,8 +112,13 @@ export class SimComponents {
     const { node, world } = this
     // Log only the first line. The stack trace depends on which code V8 has compiled, so it differs between runs.
     const tell = (...args: unknown[]): void => { if (world.tracing) world.trace(`${node.name} ${component}: ${args.map(arg => String(arg).split('\n', 1)[0]).join(' ')}`) }
+    const error = (...args: unknown[]): void => {
+      tell(...args)
+      if (!String(args[0]).startsWith('the fingerprint of') || world.nodes.some(({ damaged }) => damaged)) return
+      world.fail('healthy members have equal fingerprints', `${node.name} ${component}: ${args.join(' ')}`)
+    }
     return Object.assign((..._args: unknown[]) => {}, {
-      error: tell, failure: ({ message, error }: Failure) => { tell(message, error) }, trace: () => {}, enabled: false,
+      error, failure: ({ message, error }: Failure) => { tell(message, error) }, trace: () => {}, enabled: false,
       newScope: (name: string) => this.log(name)
     }) as unknown as Logger
   }

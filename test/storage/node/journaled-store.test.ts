@@ -30,9 +30,24 @@ describe('JournaledStore', () => {
     const store = await open(path)
     await store.batch([put(a.hardState, 'vote')], { sync: true })
     await store.close()
-    using sync = vi.spyOn(JournalFile.prototype, 'sync')
+    using sync = vi.spyOn(JournalFile.prototype, 'writeAgain')
     sync.mockRejectedValue(new Error('the disk has failed'))
     await expect(open(path)).rejects.toThrow('the disk has failed')
+  })
+
+  it.each([1, 3])('writes the last of %d records again at its start, because a failed sync leaves it only in the cache', async count => {
+    const path = await temporaryDirectory()
+    const store = await open(path)
+    for (let n = 1; n <= count; n++) await store.batch([put(a.hardState, `vote ${n}`)], { sync: true })
+    await store.close()
+    const [name] = await journalFiles(path)
+    const cached = await readFile(join(path, name))
+    // The disk lacks the last write. The first one of a file has its header, too.
+    const disk = Buffer.from(cached).fill(0, count === 1 ? 0 : cached.indexOf('vote 2') + 'vote 2'.length)
+    using writes = vi.spyOn(JournalFile.prototype, 'writeAgain')
+    await (await open(path)).close()
+    for (const [written, at] of writes.mock.calls) disk.set(written, at)
+    expect(disk.equals(cached)).toBe(true)
   })
 
   it('behaves like a sorted map in random runs, also after a restart', async () => {

@@ -3,6 +3,7 @@ import { allocateShared, concat, prefixRange } from '../../../base/bytes.js'
 import { CodecError, Reader, readU32, u32, withChecksum, verifyChecksum, Writer, writeU32, writeU64 } from '../../../base/codec.js'
 import { decodeStored, machinePrefix } from '../../../storage/index.js'
 import type { ByteRange } from '../../../base/bytes.js'
+import type { Fingerprint } from '../../../base/fingerprint.js'
 import type { KvRow, RecordTable } from '../commands/kv-types.js'
 import type { TallyValue } from './tally.js'
 
@@ -12,6 +13,7 @@ const HISTORY_CHUNK = 4
 const TIMED_ROW = 5
 const META = 6
 const TALLIED_META = 7
+const FINGERPRINT = 8
 const HEADER = 37
 const TIMED_HEADER = 45
 
@@ -133,6 +135,22 @@ export function decodeMeta (namespace: string, stored: Uint8Array, open = asStor
   })
 }
 
+/**
+ * Encodes the record that is written together with the applied index: index (8 bytes), value (4). It is a record of its own, because a
+ * release up to 0.4.0 would take a longer record of the applied index for damage, before it sees that it is too old for the group.
+ */
+export function encodeFingerprint (at: Uint8Array, { index, value }: Fingerprint): Uint8Array {
+  return withChecksum(FINGERPRINT, at, new Writer().u64(index).u32(value).finish())
+}
+
+/** @throws StoreCorruptError */
+export function decodeFingerprint (namespace: string, at: Uint8Array, stored: Uint8Array, open = asStored): Fingerprint {
+  return decodeStored(namespace, 'its fingerprint', () => {
+    const body = new Reader(verifyChecksum(FINGERPRINT, at, open(stored)))
+    return { index: body.u64(), value: body.u32() }
+  })
+}
+
 /** Tables of a generation: rows, records, and chunks of history by their last revision. */
 export type Table = 'row' | RecordTable | 'history'
 
@@ -143,16 +161,18 @@ export const RECORD_TABLES: readonly RecordTable[] = ['lease', 'attached', 'answ
 export const CELL_TABLES: ReadonlyArray<'row' | RecordTable> = ['row', ...RECORD_TABLES]
 
 /**
- * The machine's keys under `<namespace>/data/`: one record with the generation and the applied index, and the tables of each generation. A
- * restore writes a new generation beside the valid one, and then a single record switches to it.
+ * The machine's keys under `<namespace>/data/`: one record with the generation and the applied index, one with the fingerprint, and the
+ * tables of each generation. A restore writes a new generation beside the valid one, and then a single batch switches to it.
  */
 export class KvKeys {
   readonly meta: Uint8Array
+  readonly fingerprint: Uint8Array
   readonly #generations: Uint8Array
 
   constructor (namespace: string, slot = 0) {
     const data = machinePrefix(namespace, slot)
     this.meta = concat(data, Uint8Array.of(0x6d)) // m
+    this.fingerprint = concat(data, Uint8Array.of(0x70)) // p
     this.#generations = concat(data, Uint8Array.of(0x72)) // r
   }
 

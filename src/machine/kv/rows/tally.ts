@@ -1,4 +1,4 @@
-import { crc32 } from 'node:zlib'
+import { hashKey, hashValue, withNumber } from './hashes.js'
 import type { Cell } from './overlay.js'
 
 /** Number of cells, and the sum of their hashes. */
@@ -6,8 +6,6 @@ export interface TallyValue { readonly count: number, readonly sum: number }
 
 /** The part of a cell that a tally counts. It is empty if the cell does not exist. A row may lack its key and value. */
 export type Tallied = Pick<Cell, 'row' | 'value'>
-
-const TABLE_SEEDS: Readonly<Record<Cell['table'], number>> = { row: 1, lease: 2, attached: 3, answer: 4 }
 
 /**
  * Counts the cells of a state, and adds up their hashes. Every change updates it, and it is stored with the applied index. So a scan can
@@ -30,8 +28,7 @@ export class Tally implements TallyValue {
   addRow (key: Uint8Array, modRevision: number): void { this.#stamp(hashKey('row', key), modRevision, 1) }
 
   /** Counts `cell` in place of what its key had before. */
-  replace (before: Tallied | undefined, cell: Cell): void {
-    const keyHash = hashKey(cell.table, cell.key)
+  replace (before: Tallied | undefined, cell: Cell, keyHash = hashKey(cell.table, cell.key)): void {
     if (before !== undefined) this.#count(keyHash, before, -1)
     this.#count(keyHash, cell, 1)
   }
@@ -51,23 +48,6 @@ export class Tally implements TallyValue {
 
   #stamp (keyHash: number, stamp: number, sign: 1 | -1): void {
     this.count += sign
-    this.sum = (this.sum + sign * mix(mix(keyHash ^ stamp) ^ (stamp / 0x1_0000_0000))) >>> 0
+    this.sum = (this.sum + sign * withNumber(keyHash, stamp)) >>> 0
   }
-}
-
-/** The records of attached keys are empty, and need no call to zlib. */
-const hashValue = (value: Uint8Array): number => value.length === 0 ? 0 : crc32(value)
-
-/** FNV-1a. For short keys it takes a fraction of the time of a call to zlib. */
-function hashKey (table: Cell['table'], key: Uint8Array): number {
-  let hash = 0x811c9dc5 ^ TABLE_SEEDS[table]
-  for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key[i], 0x01000193)
-  return mix(hash)
-}
-
-/** The last step of MurmurHash3. Each bit of the input changes half of the output, so that two faults do not cancel out in the sum. */
-function mix (input: number): number {
-  const first = Math.imul(input ^ (input >>> 16), 0x85ebca6b)
-  const second = Math.imul(first ^ (first >>> 13), 0xc2b2ae35)
-  return second ^ (second >>> 16)
 }

@@ -19,6 +19,7 @@ const GATHERED_BYTES = 256 * 1024
 export interface Restored {
   readonly compacted: number
   readonly revision: number
+  readonly fingerprint: number | undefined
   readonly chunks: HistoryChunk[]
   readonly leases: LeaseTable
   readonly tally: Tally
@@ -32,6 +33,7 @@ export async function restoreInto (
   const leases = new LeaseTable()
   const tally = new Tally()
   let [compacted, revision] = [0, 0]
+  let fingerprint: number | undefined
   let ops: StoreOp[] = []
   let bytes = 0
   let changes: Uint8Array[] = []
@@ -50,6 +52,7 @@ export async function restoreInto (
       case 'head':
         compacted = item.compacted
         revision = item.revision
+        fingerprint = item.fingerprint
         break
       case 'row':
         ops.push(tables.putEncodedRow(item.key, joinRow(item.key, item.numbers, item.value)))
@@ -84,5 +87,5 @@ export async function restoreInto (
   }
   // The next batch is encoded while the store writes one.
   for await (const batch of readAhead(batches())) await store.batch(batch, { sync: true })
-  return { compacted, revision, chunks, leases, tally }
+  return { compacted, revision, fingerprint, chunks, leases, tally }
 }

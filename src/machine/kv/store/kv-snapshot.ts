@@ -13,6 +13,7 @@ import type { KvChange, KvRow, RecordTable } from '../commands/kv-types.js'
  * A snapshot begins with `RMKV` and the version. Then come the items:
  *
  *   head    4, last compacted revision (8 bytes), last revision (8)
+ *   head    6, like 4, and the fingerprint (4). Only with command set 13 or later
  *   row     1, key length (4), value length (4), mod revision (8), create revision (8), version (8), lease (8), key, value
  *   row     5, like 1, with the mod time (8 bytes) before the key
  *   record  2, table (1), key length (4), value length (4), key, value
@@ -20,7 +21,7 @@ import type { KvChange, KvRow, RecordTable } from '../commands/kv-types.js'
  *   end     0, number of items (8)
  */
 export type KvItem =
-  | { readonly type: 'head', readonly compacted: number, readonly revision: number }
+  | { readonly type: 'head', readonly compacted: number, readonly revision: number, readonly fingerprint?: number | undefined }
   | { readonly type: 'row', readonly row: KvRow }
   | { readonly type: 'record', readonly table: RecordTable, readonly key: Uint8Array, readonly value: Uint8Array }
   | { readonly type: 'change', readonly change: KvChange }
@@ -39,14 +40,18 @@ const RECORD = 2
 const CHANGE = 3
 const HEAD = 4
 const TIMED_ROW = 5
+const PRINTED_HEAD = 6
 /** Size of each kind of item without its key, value or events. */
 const HEAD_BYTES = 17
+const PRINTED_HEAD_BYTES = 21
 const ROW_BYTES = 41
 const TIMED_ROW_BYTES = 49
 const RECORD_BYTES = 10
 const CHANGE_BYTES = 5
 /** The same, by tag. */
-const HEADERS: ReadonlyArray<number | undefined> = [undefined, ROW_BYTES, RECORD_BYTES, CHANGE_BYTES, HEAD_BYTES, TIMED_ROW_BYTES]
+const HEADERS: ReadonlyArray<number | undefined> = [
+  undefined, ROW_BYTES, RECORD_BYTES, CHANGE_BYTES, HEAD_BYTES, TIMED_ROW_BYTES, PRINTED_HEAD_BYTES
+]
 /**
  * Maximum bytes of a row, a record or an event. The largest is the result of a transaction that a session keeps: it can have one value of
  * the largest size, and the keys of a whole command.
@@ -148,7 +153,7 @@ export async function * encodeKvSnapshot (lists: AsyncIterable<readonly KvItem[]
 /** Returns the number of bytes that {@link writeItem} writes. */
 function encodedSize (item: KvItem): number {
   switch (item.type) {
-    case 'head': return HEAD_BYTES
+    case 'head': return item.fingerprint === undefined ? HEAD_BYTES : PRINTED_HEAD_BYTES
     case 'row': return (item.row.modTime === undefined ? ROW_BYTES : TIMED_ROW_BYTES) + item.row.key.length + item.row.value.length
     case 'record': return RECORD_BYTES + item.key.length + item.value.length
     case 'change': return CHANGE_BYTES + changeSize(item.change)
@@ -159,10 +164,11 @@ function encodedSize (item: KvItem): number {
 function writeItem (out: Uint8Array, offset: number, item: KvItem): number {
   switch (item.type) {
     case 'head':
-      out[offset] = HEAD
+      out[offset] = item.fingerprint === undefined ? HEAD : PRINTED_HEAD
       writeU64(out, offset + 1, item.compacted)
       writeU64(out, offset + 9, item.revision)
-      return offset + HEAD_BYTES
+      if (item.fingerprint !== undefined) writeU32(out, offset + HEAD_BYTES, item.fingerprint)
+      return offset + encodedSize(item)
     case 'row': {
       const { key, value, modRevision, createRevision, version, lease, modTime } = item.row
       out[offset] = modTime === undefined ? ROW : TIMED_ROW
@@ -334,7 +340,7 @@ function storedSize (bytes: Uint8Array, offset: number, count: number): number {
   const tag = bytes[offset]
   const header = HEADERS[tag]
   if (header === undefined) throw malformed(`item ${count} has the unknown type ${tag}`)
-  if (tag === HEAD || offset + header > bytes.length) return header
+  if (tag === HEAD || tag === PRINTED_HEAD || offset + header > bytes.length) return header
   const at = offset + (tag === RECORD ? 2 : 1)
   const size = header + readU32(bytes, at) + (tag === CHANGE ? 0 : readU32(bytes, at + 4))
   const most = tag === CHANGE ? MAX_CHANGE_BYTES : MAX_ROW_BYTES
@@ -351,7 +357,11 @@ function readItem (bytes: Uint8Array, offset: number, end: number): EncodedKvIte
   const tag = bytes[offset]
   const body = offset + (HEADERS[tag] as number)
   switch (tag) {
-    case HEAD: return { type: 'head', compacted: readU64(bytes, offset + 1), revision: readU64(bytes, offset + 9) }
+    case HEAD:
+    case PRINTED_HEAD: {
+      const head = { type: 'head', compacted: readU64(bytes, offset + 1), revision: readU64(bytes, offset + 9) } as const
+      return tag === HEAD ? head : { ...head, fingerprint: readU32(bytes, offset + HEAD_BYTES) }
+    }
     case RECORD: {
       const table = RECORD_TABLES[bytes[offset + 1]] as RecordTable | undefined
       if (table === undefined) throw malformed('a record belongs to an unknown table')

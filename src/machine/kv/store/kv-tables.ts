@@ -4,8 +4,8 @@ import { Reader, readU64, u64, Writer } from '../../../base/codec.js'
 import { firstKey, KEYS_PER_BATCH } from '../../../storage/index.js'
 import { decodeChanges, splitChanges } from '../history/kv-change.js'
 import {
-  CELL_TABLES, checkedRow, decodeHistoryChunk, decodeRecord, decodeRow, encodeHistoryChunk, encodeMeta, encodeRecord, encodeRow, KvKeys,
-  RECORD_TABLES, ROW_NUMBERS
+  CELL_TABLES, checkedRow, decodeHistoryChunk, decodeRecord, decodeRow, encodeFingerprint, encodeHistoryChunk, encodeMeta, encodeRecord,
+  encodeRow, KvKeys, RECORD_TABLES, ROW_NUMBERS
 } from '../rows/kv-rows.js'
 import { cellName, isDeleted, pendingCells } from '../rows/overlay.js'
 import { LazyMap } from '../../../base/memory/lazy-collections.js'
@@ -13,6 +13,7 @@ import { markFreeable } from '../../../base/memory/free.js'
 import { completeChunks } from '../history/history-chunk-builder.js'
 import { loadValues } from '../history/logged-values.js'
 import { KvSnapshotWriter } from './kv-snapshot.js'
+import type { Fingerprint } from '../../../base/fingerprint.js'
 import type { ByteRange } from '../../../base/bytes.js'
 import type { EncodedHistoryChunk } from '../history/history-chunk-builder.js'
 import type { ReadValue } from '../history/kv-change.js'
@@ -132,8 +133,11 @@ export class KvTables {
     return this.#vault.put(this.storeKey({ table: 'row', key }), markFreeable(encoded))
   }
 
-  putMeta (meta: Omit<KvMeta, 'generation'>): StoreOp {
-    return this.#vault.put(this.keys.meta, encodeMeta({ generation: this.generation, ...meta }))
+  /** Returns the operations that write the applied index, and the fingerprint at it. They must be in one batch. */
+  putMeta (meta: Omit<KvMeta, 'generation'>, fingerprint: Fingerprint | undefined): StoreOp[] {
+    const { keys } = this
+    const put = this.#vault.put(keys.meta, encodeMeta({ generation: this.generation, ...meta }))
+    return fingerprint === undefined ? [put] : [put, this.#vault.put(keys.fingerprint, encodeFingerprint(keys.fingerprint, fingerprint))]
   }
 
   /**
@@ -329,10 +333,12 @@ export class KvTables {
    *
    * @throws StoreCorruptError before the end, so that no snapshot or backup of a damaged state is ever complete
    */
-  async * encode (moment: TableSnapshot, check: StateCheck, recent: readonly EncodedHistoryChunk[]): AsyncGenerator<Uint8Array> {
+  async * encode (
+    moment: TableSnapshot, check: StateCheck, recent: readonly EncodedHistoryChunk[], fingerprint: number | undefined
+  ): AsyncGenerator<Uint8Array> {
     const { compacted, revision } = check.expected
     const out = new KvSnapshotWriter()
-    out.add({ type: 'head', compacted, revision })
+    out.add({ type: 'head', compacted, revision, fingerprint })
     yield * this.#encodeRows(moment, check, out)
     for (const table of RECORD_TABLES) {
       for await (const cells of this.pages(moment, table)) {

@@ -5,6 +5,7 @@ import type { KvMeta } from '../rows/kv-rows.js'
 import type { KvTables } from './kv-tables.js'
 import type { Overlay } from '../rows/overlay.js'
 import type { Clock } from '../../../base/async/clock.js'
+import type { Fingerprint } from '../../../base/fingerprint.js'
 import type { OrderedStore, StoreOp } from '../../../storage/index.js'
 
 /** A write with more rows or bytes than this pauses now and then, so that it does not delay heartbeats. */
@@ -18,6 +19,7 @@ export interface OverlayWrite {
   readonly changes: Overlay
   /** The state after these changes. */
   readonly meta: Omit<KvMeta, 'generation'>
+  readonly fingerprint: Fingerprint | undefined
   /** Stored chunks that `meta.compacted` covers. The write deletes them. */
   readonly compactedChunks: readonly HistoryChunk[]
   /** Approximate size of the batches in which a long history is written, in bytes. */
@@ -64,8 +66,8 @@ function takeChunks (tables: KvTables, chunks: Iterator<EncodedHistoryChunk>, mi
   return { ops, bytes }
 }
 
-function * lastBatch ({ tables, changes, meta }: OverlayWrite, chunks: Iterator<EncodedHistoryChunk>): Generator<StoreOp> {
+function * lastBatch ({ tables, changes, meta, fingerprint }: OverlayWrite, chunks: Iterator<EncodedHistoryChunk>): Generator<StoreOp> {
   for (const [, cell] of changes) yield tables.put(cell)
   yield * takeChunks(tables, chunks, Infinity).ops
-  yield tables.putMeta(meta)
+  yield * tables.putMeta(meta, fingerprint)
 }

@@ -1,6 +1,7 @@
 import { backoffMs } from '../../../base/async/backoff.js'
 import { pause } from '../../../base/async/signals.js'
 import { messageOf } from '../../../errors.js'
+import { isVoter } from '../../../raft/configuration.js'
 import { isQuorum } from '../../../raft/quorum.js'
 import { corruptError } from '../../../storage/index.js'
 import { memberId, peerOf } from '../../../wire/index.js'
@@ -32,18 +33,30 @@ const POLL = { minMs: 20, maxMs: 10_000 }
 export async function compareDigests (ports: ComparisonPorts, index: number, own: string, signal: AbortSignal): Promise<Verification> {
   const { group } = ports
   const { configuration } = group.status()
+  // At once, because a slow member must not keep this one serving.
+  const onDigest = (digests: Digests): void => {
+    if (own === '' || own === (majorityDigest(configuration, digests) ?? own)) return
+    group.stopDamaged(corruptError(group.namespace, `its state at log index ${index} differs from that of a majority of the voters`))
+  }
+  const digests = await gatherDigests({ ...ports, onDigest }, index, own, signal)
+  signal.throwIfAborted()
+  return verdictOf(index, configuration, digests)
+}
+
+/** Resolves with the digests of the members that respond before `signal` aborts. `onDigest` gets those so far after each response. */
+export async function gatherDigests (
+  ports: ComparisonPorts & { readonly onDigest: (digests: Digests) => void }, index: number, own: string, signal: AbortSignal
+): Promise<Digests> {
+  const { group, onDigest } = ports
   const digests = new Map<MemberId, string>([[group.self, own]])
-  const others = allMembers(configuration).filter(member => member !== group.self)
+  const others = allMembers(group.status().configuration).filter(member => member !== group.self)
   await Promise.all(others.map(async member => {
     const digest = await digestOf(ports, member, index, signal)
     if (digest === undefined || signal.aborted) return
     digests.set(member, digest)
-    // At once, because a slow member must not keep this one serving.
-    if (own === '' || own === (majorityDigest(configuration, digests) ?? own)) return
-    group.stopDamaged(corruptError(group.namespace, `its state at log index ${index} differs from that of a majority of the voters`))
+    onDigest(digests)
   }))
-  signal.throwIfAborted()
-  return verdictOf(index, configuration, digests)
+  return digests
 }
 
 /** Resolves with the digest of a member once that is ready, or with undefined if the member does not respond. */
@@ -65,9 +78,12 @@ async function digestOf (ports: ComparisonPorts, member: MemberId, index: number
 /** Digests of the members that have responded. Empty text: the member offers none. */
 export type Digests = ReadonlyMap<MemberId, string>
 
-/** Returns the digest that a majority of the voters has, if there is one. */
+/** Returns the digest that a majority of the voters has, and at least two. A lone voter may itself be the damaged member. */
 export function majorityDigest (configuration: Configuration, digests: Digests): string | undefined {
-  return offered(digests).find(digest => isQuorum(configuration, voter => digests.get(voter) === digest))
+  return offered(digests).find(digest => {
+    const voters = [...digests.keys()].filter(member => digests.get(member) === digest && isVoter(configuration, member))
+    return voters.length > 1 && isQuorum(configuration, voter => voters.includes(voter))
+  })
 }
 
 /** Returns the result of a comparison at the mark with this index. */

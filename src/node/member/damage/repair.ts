@@ -1,7 +1,10 @@
 import { backoffMs } from '../../../base/async/backoff.js'
 import { pause } from '../../../base/async/signals.js'
-import { copyOf, hex } from '../../../base/bytes.js'
+import { policyOf } from '../../../access/policy-edits.js'
+import { hex } from '../../../base/bytes.js'
 import { messageOf, StoreCorruptError } from '../../../errors.js'
+import { declinedGroups, successorOf } from '../../../lineage/successor.js'
+import { Witnesses } from '../../../protocol/witnesses.js'
 import { openDamagedStorage } from '../../../storage/index.js'
 import { memberId, peerIdOf, peerOf } from '../../../wire/index.js'
 import { writeDamageMark } from './damage-mark.js'
@@ -30,6 +33,8 @@ export interface RepairInit {
 }
 
 const RETRY = { minMs: 100, maxMs: 5_000 }
+/** Rounds of questions after which the silence of the other members speaks for a group that claims to have replaced theirs. */
+const SILENT_ROUNDS = 4
 
 /** The `reason` of data that a repair has set aside. */
 const DAMAGE_REASON = 'its data was damaged'
@@ -103,11 +108,13 @@ export class Repair {
    */
   async #whenDispensable (onWaiting: (why: string) => void): Promise<Uint8Array> {
     const { node: { clock, random, self }, access, peers, member: { signal } } = this.init
+    const declined = new Set(policyOf(this.#configuration).merge?.declines)
     for (let round = 0; ; round++) {
       const vouching = peers.candidates.candidates().filter(peer => access.mayVouch(peer))
       const others = [...new Set([...allMembers(this.#configuration).map(peerOf), ...vouching])].filter(peer => peer !== self.toString())
       try {
-        return await Promise.any(others.map(async peer => await this.#confirmBy(peer, signal)))
+        const confirming = others.map(async peer => await this.#confirmBy(peer, signal))
+        return await Promise.any([...confirming, this.#successor(others, declined, round >= SILENT_ROUNDS)])
       } catch (error) {
         signal.throwIfAborted()
         onWaiting(messageOf((error as AggregateError).errors.at(0)))
@@ -116,13 +123,22 @@ export class Repair {
     }
   }
 
+  /** Resolves with the cluster id of the group that has taken over, by the rule that clients follow. Adds to `declined`. */
+  async #successor (asked: readonly string[], declined: Set<string>, isSilenceEnough: boolean): Promise<Uint8Array> {
+    const { node: { clock, port }, member: { namespace, signal } } = this.init
+    const [own, askedAt] = [hex(this.#identity.clusterId), clock.now()]
+    const witnesses = await new Witnesses({ namespace, clock, port }).ask(asked, signal)
+    for (const clusterId of declinedGroups(own, witnesses)) declined.add(clusterId)
+    const successor = successorOf({ own, members: allMembers(this.#configuration).map(peerOf), witnesses, askedAt, declined })
+    if (successor === undefined || !(successor.isCertain || isSilenceEnough)) throw new Error('no other group has taken over')
+    return new Uint8Array(Buffer.from(successor.clusterId, 'hex'))
+  }
+
   /** Asks one peer whether the group can do without this member. Resolves with the cluster id to join, or rejects with the reason. */
   async #confirmBy (peer: string, signal: AbortSignal): Promise<Uint8Array> {
     const { node, peers } = this.init
     const { clusterId, incarnation } = this.#identity
     const from = peerIdOf(peer)
-    const facts = requireField((await peers.request(peer, { readGroupFacts: {} }, signal)).groupFacts, 'the facts of its group', from)
-    if ([...facts.replaced, ...facts.absorbed].includes(hex(clusterId))) return copyOf(facts.clusterId)
     const { leader, pending, members } = await peers.membersOf(peer, signal)
     if (leader === undefined) throw new Error(`${peer} has no leader`)
     const self = memberId(node.self.toString(), incarnation)

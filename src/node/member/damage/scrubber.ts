@@ -2,8 +2,11 @@ import { LazyAbortController } from '../../../base/async/lazy-abort-controller.j
 import { commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
 import { ClosedError, messageOf, StoreCorruptError, UnavailableError } from '../../../errors.js'
 import { KvMachine } from '../../../machine/index.js'
-import { incarnationOf } from '../../../wire/index.js'
+import { incarnationOf, peerOf } from '../../../wire/index.js'
 import { compareDigests } from './comparison.js'
+import { writeComparedAt } from './comparison-notes.js'
+import { FingerprintWatch } from './fingerprint-watch.js'
+import type { ComparisonNotes } from './comparison-notes.js'
 import type { MemberDigest } from './comparison.js'
 import type { MemberView } from '../member-state.js'
 import type { NamespacePeers } from '../membership/namespace-peers.js'
@@ -13,15 +16,17 @@ import type { Log } from '../../../base/log.js'
 import type { Visited } from '../../../base/async/periodic-sweep.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { MachineAdapter } from '../../../machine/index.js'
-import type { SnapshotStorage } from '../../../storage/index.js'
+import type { Entry } from '../../../raft/types.js'
+import type { GroupStorage, OrderedStore } from '../../../storage/index.js'
 
 export interface ScrubberInit {
   readonly group: GroupHandle
   readonly machine: KvMachine | MachineAdapter
-  readonly storage: SnapshotStorage
+  readonly storage: GroupStorage
+  readonly notes: ComparisonNotes
   readonly member: Pick<MemberView, 'leading'>
   readonly peers: Pick<NamespacePeers, 'request'>
-  readonly node: Pick<NodeContext, 'clock' | 'scrubs' | 'warn'>
+  readonly node: Pick<NodeContext, 'clock' | 'scrubs' | 'store' | 'warn'>
   readonly log: Log
 }
 
@@ -39,29 +44,68 @@ interface MarkCheck {
  * compares its digest with the others'. A member that gets no marks scrubs alone. Damage stops the group on this node.
  */
 export class Scrubber implements Visited {
+  /** Undefined for a program's own state machine. */
+  readonly fingerprints: FingerprintWatch | undefined
+  /** When this member last compared its whole state with the others, in ms since 1970. */
+  comparedAt: number | undefined
   /** Set while the digests at the newest mark differ, and none of them has a majority. */
-  dispute: string | undefined
+  #dispute: string | undefined
+  /** When the group was founded, if this process has applied its first entries, or when it last began a comparison as leader. */
+  #triedAt: number | undefined
+  /** The term in which this member has appended a mark because fingerprints differ. */
+  #disputedTerm: number | undefined
   readonly #closing = new LazyAbortController()
   /** Marks up to this index are only replayed, and the other members have dealt with them long ago. */
   readonly #openedAt: number
   #check: MarkCheck | undefined
   #hasMarkSinceVisit = false
   #isQueued = false
+  /** Number of scrubs and comparisons that run or wait. */
+  #running = 0
   /** Resolves when all work has ended. */
   #idle: Promise<unknown> | undefined
 
   constructor (private readonly init: ScrubberInit) {
-    const { group, machine, node: { scrubs } } = init
+    const { group, machine, notes: { comparedAt, contradicting }, node: { scrubs } } = init
     this.#openedAt = group.status().lastIndex
+    this.comparedAt = comparedAt
+    if (machine instanceof KvMachine) {
+      this.fingerprints = new FingerprintWatch({ ...init, machine, contradicting, onDispute: () => { this.#onDispute() } })
+    }
     scrubs.sweep.add(this)
     if (machine instanceof KvMachine && !machine.isScrubbed) this.#scrubAlone()
   }
 
+  get dispute (): string | undefined { return this.fingerprints?.dispute ?? this.#dispute }
+
+  get isBusy (): boolean { return this.#running > 0 }
+
+  /** A date in the future comes from a clock that was wrong, and must not put the comparison off. */
+  get isOverdue (): boolean {
+    const { clock, scrubs: { intervalMs } } = this.init.node
+    const now = clock.wall()
+    const isRecent = (at = -Infinity): boolean => at <= now && now - at < intervalMs
+    return !isRecent(this.comparedAt) && !isRecent(this.#triedAt) && !this.isBusy && this.#canMark
+  }
+
+  get #canMark (): boolean {
+    const { group, member } = this.init
+    return member.leading && commandSetOf(group.status().configuration) >= NEEDED_SETS.marks
+  }
+
+  /** See `GroupInit.onApplied`. */
+  onApplied (entries: readonly Entry[]): void {
+    // The first entry of a log has no time. The second begins the first term.
+    if (entries[0].index <= 2) this.#triedAt ??= entries.find(({ index }) => index === 2)?.time
+    this.fingerprints?.onApplied(entries[entries.length - 1].index)
+  }
+
   visit (): void {
-    const { group, member, log } = this.init
+    const { group, node: { clock }, log } = this.init
     const wasChecked = this.#hasMarkSinceVisit
     this.#hasMarkSinceVisit = false
-    if (member.leading && commandSetOf(group.status().configuration) >= NEEDED_SETS.marks) {
+    if (this.#canMark) {
+      this.#triedAt = clock.wall()
       group.mark().catch((error: Error) => {
         log('the members do not compare their states this time: %s', error.message)
         this.#scrubAlone()
@@ -110,11 +154,29 @@ export class Scrubber implements Visited {
     this.init.node.scrubs.sweep.delete(this)
     this.#closing.abort(reason)
     this.#check?.stopping.abort(reason)
-    await this.#idle
+    await Promise.all([this.#idle, this.fingerprints?.close()])
+  }
+
+  /** Has all members scrub and compare, once in a term. That may find the damage, or show that their states are equal after all. */
+  #onDispute (): void {
+    const { term } = this.init.group.status()
+    if (!this.#canMark || this.#disputedTerm === term) return
+    this.#disputedTerm = term
+    this.visit()
+  }
+
+  /** Begins the fingerprints anew if they differ only in what has been overwritten since. */
+  #endNeedlessDispute ({ members }: Verification): void {
+    const { group, log } = this.init
+    const contradicting = this.fingerprints?.contradicting ?? []
+    const isEqual = (member: string): boolean => members.some(({ peer, result }) => peer === peerOf(member) && result === 'equal')
+    if (contradicting.length === 0 || !this.#canMark || ![group.self, ...contradicting].every(isEqual)) return
+    this.#disputedTerm = undefined
+    group.mark({ isFresh: true }).catch((error: Error) => { log('the fingerprints were not begun anew: %s', error.message) })
   }
 
   async #compare (check: MarkCheck, computing: Promise<string>): Promise<Verification> {
-    const { group, peers, node: { clock, warn }, log } = this.init
+    const { group, storage, peers, node: { clock, store, warn }, log } = this.init
     const { index, stopping: { signal } } = check
     // If the scrub fails, the others must not wait for its digest.
     check.digest = await computing.catch((error: unknown) => {
@@ -126,11 +188,16 @@ export class Scrubber implements Visited {
       ask: async (peer, index, signal) => (await peers.request(peer, { readDigest: { index } }, signal)).stateDigest
     }, index, check.digest, signal)
     const disputed = verification.members.filter(({ result }) => result === 'disputed').map(({ peer }) => peer)
-    this.dispute = disputed.length === 0
+    this.#dispute = disputed.length === 0
       ? undefined
       : `The states of ${group.namespace} at log index ${index} differ, and no majority of the voters agrees (${disputed.join(', ')}). ` +
         'No member is set aside. Start the missing voters and run "raftmesh verify", or check that the state machine is deterministic'
-    if (this.dispute !== undefined) warn?.(this.dispute)
+    if (this.#dispute !== undefined) warn?.(this.#dispute)
+    this.#endNeedlessDispute(verification)
+    // A member that has reached none of the others has compared nothing.
+    if (verification.members.filter(({ result }) => result !== 'no-response').length >= Math.min(2, verification.members.length)) {
+      await writeComparedAt(store as OrderedStore, storage, this.comparedAt = clock.wall())
+    }
     await this.#scrubSnapshot(signal)
     return verification
   }
@@ -178,7 +245,8 @@ export class Scrubber implements Visited {
   /** Lets `close` wait for the work, and stops the group if it finds damage. */
   #watch (work: Promise<unknown>, stopping: LazyAbortController): void {
     const { group, log } = this.init
-    const ended = work.then(() => {}, (error: unknown) => {
+    this.#running++
+    const ended = work.finally(() => { this.#running-- }).then(() => {}, (error: unknown) => {
       if (error instanceof StoreCorruptError && !this.#closing.aborted) group.stopDamaged(error)
       else if (!stopping.aborted) log.error('a scrub has not finished, and the next one tries again: %s', messageOf(error))
     })

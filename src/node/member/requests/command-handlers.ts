@@ -167,7 +167,9 @@ const NAMESPACE_ROUTES: { readonly [F in Exclude<Field, keyof typeof NODE_ROUTES
     serve: async ({ host, options }, { force }) => noted(await host.leave({ timeoutMs: options.timeoutMs * 0.9, force }))
   },
   ready: { state: (_host, { group }) => group ? 'member' : 'working', right: reader('ask whether the group is ready'), serve: ready },
-  propose: { state: 'member', right: byContent, serve: (call, { kv, command }) => (kv ? proposeToKv : proposeToMachine)(call, command) },
+  propose: {
+    state: 'member', right: byContent, serve: (call, body) => body.kv ? proposeToKv(call, body) : proposeToMachine(call, body.command)
+  },
   get: QUERY, getMany: QUERY, scan: QUERY, changes: QUERY, keepAlive: QUERY, leaseStatus: QUERY, listLeases: QUERY, readQuota: QUERY,
   publish: QUERY, listen: QUERY, waitForItems: QUERY, readUnattended: QUERY, updateWaits: QUERY, pollWaits: QUERY,
   barrier: {
@@ -201,7 +203,11 @@ const NAMESPACE_ROUTES: { readonly [F in Exclude<Field, keyof typeof NODE_ROUTES
   },
   readDigest: {
     state: 'member', right: otherMember('compare their states'),
-    serve: ({ host }, { index }) => ({ stateDigest: withState(host, host.openGroup).scrubber.digestAt(index) })
+    serve: ({ host, peer }, { index, fingerprint }) => {
+      const { scrubber } = withState(host, host.openGroup)
+      if (fingerprint === undefined) return { stateDigest: scrubber.digestAt(index) }
+      return { stateDigest: scrubber.fingerprints?.answer(memberOf(peer, fingerprint), { index, value: fingerprint.value }) }
+    }
   },
   backupReport: {
     state: 'member', right: otherMember('report on its backups'),
@@ -403,7 +409,7 @@ function isSmallWrite (bytes: Uint8Array): boolean {
   return bytes.byteLength <= SMALL_WRITE.bytes && PendingWrite.of(bytes).commands.length <= SMALL_WRITE.commands
 }
 
-async function proposeToKv ({ host, by, options }: Call, bytes: Uint8Array): Promise<Answer> {
+async function proposeToKv ({ host, by, options }: Call, { command: bytes, claims }: Body<'propose'>): Promise<Answer> {
   const { access } = host
   host.kv.checkBuiltIn('the commands of the KV')
   // A peer that still has leases may want to give them up.
@@ -419,7 +425,8 @@ async function proposeToKv ({ host, by, options }: Call, bytes: Uint8Array): Pro
   const isInOwnName = checks.givingUp === write.commands.length && !host.member.leading &&
     commandSetOf(host.member.group?.status().configuration ?? {}) < NEEDED_SETS.givingUp
   const checked = isInOwnName ? { ...options, origin: undefined } : options
-  const done = await host.operations.propose(write, true, leaseOwner === undefined ? checked : { leaseOwner, ...checked })
+  const isPlain = leaseOwner === undefined && claims === undefined
+  const done = await host.operations.propose(write, true, isPlain ? checked : { leaseOwner, claims: claims?.list, ...checked })
   return answerToWrite(host, fitResults(done))
 }
 

@@ -1,7 +1,7 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import { isPromise } from '../../../base/realms.js'
 import {
-  InvalidArgumentError, MembershipError, NoLeaderError, NotLeaderError, UnavailableError, UnknownOutcomeError
+  InvalidArgumentError, LeaseNotFoundError, MembershipError, NoLeaderError, NotLeaderError, UnavailableError, UnknownOutcomeError
 } from '../../../errors.js'
 import { unsafeReason, verifyJoin, votersAfter } from '../../../formation/index.js'
 import { peerOf, PolicyOp } from '../../../wire/index.js'
@@ -9,6 +9,8 @@ import { bounded, timeLimit } from '../../../base/async/signals.js'
 import { NEEDED_SETS } from '../../../base/command-set.js'
 import { decodeKvCommand, takesSpace } from '../../../machine/index.js'
 import { withoutResults } from '../../../machine/kv/definitions/dropped-results.js'
+import { leasesEndedBy } from '../../../machine/kv/definitions/ended-leases.js'
+import { claimsField, misclaimed } from '../../../base/lease-claim.js'
 import { ArrivalOrder } from './arrival-order.js'
 import { checkKnown } from './command-gate.js'
 import { ReserveAllowance } from './reserve-allowance.js'
@@ -26,6 +28,7 @@ import { withQuotaErrors } from '../../../protocol/quota-results.js'
 import { QUEUED_PART, requireField } from '../../../protocol/requests.js'
 import { checkSameGroup, CutOffError, NotMemberError, refusalOf, retryRequest } from '../../../protocol/retry.js'
 import { verificationOf } from '../../../protocol/verification.js'
+import type { LeaseClaim } from '../../../base/lease-claim.js'
 import type { LoadCounters } from '../../../base/load/work-queue.js'
 import type { LeaderRoute } from './leader-route.js'
 import type { Throttle } from './throttle.js'
@@ -45,7 +48,7 @@ import type { PendingWrite } from '../../../protocol/pending-write.js'
 import type { Proposed } from '../../../protocol/proposed.js'
 import type { LeaderCall, RequestOptions } from '../../../protocol/leader-call.js'
 import type { GroupHandle } from '../../../engine/index.js'
-import type { KvCommand } from '../../../machine/index.js'
+import type { KvCommand, KvState } from '../../../machine/index.js'
 import type { ManualChange, Readiness } from '../../../formation/index.js'
 import type { MemberChange, MemberId } from '../../../raft/types.js'
 import type { Join, Joined } from '../../../wire/index.js'
@@ -69,6 +72,8 @@ export interface MemberOperationsInit extends MemberSource {
   /** Returns a client of the members, for use while this node is not one. */
   readonly guest: () => GuestClient
   readonly openGroup: () => GroupParts | undefined
+  /** Returns the state that this member has applied. Undefined if it has no KV now. */
+  readonly state: () => Pick<KvState, 'leaseClaim' | 'leases'> | undefined
   /** Returns the last revision that this member has applied. Undefined if it has no KV now. */
   readonly revision: () => number | undefined
   /** Rejects if the group must not be destroyed. */
@@ -154,9 +159,9 @@ export class MemberOperations {
       }
     }
     // This node is not a member, or was removed before it had sent the write.
-    const { signal, attemptMs, clusterId } = options
+    const { signal, attemptMs, clusterId, claims } = options
     const timeoutMs = Math.max(0, endsAt - clock.now())
-    return write.settle(await guest().send('a write', write.bytes, kv, { signal, attemptMs, timeoutMs, clusterId }))
+    return write.settle(await guest().send('a write', write.bytes, kv, { signal, attemptMs, timeoutMs, clusterId, claims }))
   }
 
   #callFor (write: PendingWrite, kv: boolean, options: RequestOptions): LeaderCall<Proposed> {
@@ -165,7 +170,7 @@ export class MemberOperations {
       what: 'a write',
       write: true,
       here: (group, ms) => this.#proposeAtLeader(group, write, kv, options, ms * QUEUED_PART),
-      action: { propose: { command: write.bytes, kv } },
+      action: { propose: { command: write.bytes, kv, ...claimsField(options.claims) } },
       read: (response, peer) => {
         const done = requireField(response.proposed, 'the result of a proposal', peer, true)
         return write.settle(explainRefused(done, write, { namespace, peer }))
@@ -175,7 +180,7 @@ export class MemberOperations {
 
   /** Makes one attempt. A write that waits for no command set is queued before this returns, so writes keep their order. */
   async #proposeAtLeader (
-    group: GroupHandle, write: PendingWrite, kv: boolean, { origin, leaseOwner }: RequestOptions, waitMs: number
+    group: GroupHandle, write: PendingWrite, kv: boolean, { origin, leaseOwner, claims }: RequestOptions, waitMs: number
   ): Promise<Proposed> {
     const { member, node, options } = this.init
     // The founder sets the quota before the group is ready.
@@ -189,7 +194,7 @@ export class MemberOperations {
     const request = { origin, waitMs }
     if (!kv) return await open.throttle.run(write, request, ms => append(group, write.bytes, ms))
 
-    const fitting = this.#checkSpace(write, noSpace)
+    const fitting = this.#checkSpace(claims === undefined ? write : this.#checkClaims(write, claims), noSpace)
     const { commandSets } = open.membership
     const checking = commandSets === undefined || commandSets.isComplete ? fitting : checkKnown(fitting, commandSets)
     const known = isPromise(checking) ? await checking : checking
@@ -199,6 +204,14 @@ export class MemberOperations {
     const dates = this.init.datesCheckedAfter(write)
     if (dates !== undefined) await dates
     return done
+  }
+
+  /** Refuses the commands that would end the lease of another holder. */
+  #checkClaims (write: PendingWrite, claims: readonly LeaseClaim[]): PendingWrite {
+    const others: readonly unknown[] = misclaimed(claims, this.init.state())
+    if (others.length === 0) return write
+    const refusal = new LeaseNotFoundError(`The lease has ended in ${this.init.member.namespace}, and its id belongs to another holder`)
+    return write.check(({ bytes }) => leasesEndedBy(bytes).some(lease => others.includes(lease)) ? refusal : undefined)
   }
 
   /** While the group is short of disk space, a command that takes more gets `noSpace`, unless the allowance covers it. */

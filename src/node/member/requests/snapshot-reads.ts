@@ -18,6 +18,7 @@ export interface SnapshotReadsInit {
   readonly operations: Pick<MemberOperations, 'barrier' | 'diskFault'>
   readonly clock: Clock
   readonly storage: () => SnapshotStorage | undefined
+  readonly isInDoubt: () => boolean
 }
 
 /** `readers`: number of backups that have not closed it. Idle groups give the same snapshot to several backups. */
@@ -64,7 +65,7 @@ export class SnapshotReads {
     this.#keep(held)
     return {
       clusterId: hex(group.clusterId),
-      manifest: describeSnapshot(manifest),
+      manifest: { ...describeSnapshot(manifest), ...this.init.isInDoubt() ? { disputed: true } : {} },
       chunk: async position => await this.chunk(id, position),
       close: () => { if (--held.readers === 0 && this.#held.get(id) === held) this.#drop(id) }
     }

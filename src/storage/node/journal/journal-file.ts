@@ -96,9 +96,15 @@ export class JournalFile {
     buffer.fill(0, at + size)
     for (let done = 0; done < buffer.length;) done += await this.#write(buffer, done, from + done)
     this.buffers.clear()
-    if (!WRITES_SYNC) await this.sync()
+    if (!WRITES_SYNC) await this.#sync()
     this.#size = Math.max(this.#size, from + buffer.length)
     this.end += size
+  }
+
+  /** Writes bytes that the file has already, and syncs the whole file. */
+  async writeAgain (bytes: Uint8Array, at: number): Promise<void> {
+    for (let done = 0; done < bytes.length;) done += await this.#write(bytes, done, at + done)
+    await this.#sync()
   }
 
   /** Reads the whole file. */
@@ -121,9 +127,9 @@ export class JournalFile {
   /** Returns whether the file is open, but has no name any more. */
   async isDeleted (): Promise<boolean> { return this.handle.fd !== -1 && (await this.handle.stat()).nlink === 0 }
 
-  async sync (): Promise<void> { await syncFileData(this.handle) }
-
   async close (): Promise<void> { await this.handle.close() }
+
+  async #sync (): Promise<void> { await syncFileData(this.handle) }
 
   #writeHeader (out: Uint8Array): void {
     out.fill(0, 0, FILE_HEADER)

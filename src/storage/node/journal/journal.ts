@@ -287,8 +287,6 @@ export class Journal {
     if (newest === undefined || newest.life === 0) return
     const missing = newest.life - newest.oldest + 1 - this.#used.length
     if (missing !== 0) throw this.#damaged(`${missing} of its files ${missing === 1 ? 'is' : 'are'} missing`)
-    // A process that was killed during a write leaves a record that can be read, but may not be on the disk yet.
-    await newest.sync()
     const keys = new ReplayedKeys()
     this.#lastRecord = this.#used[0].firstRecord - 1
     for (const file of this.#used) await this.#readAll(file, keys)
@@ -303,7 +301,9 @@ export class Journal {
   async #readAll (file: JournalFile, keys: ReplayedKeys): Promise<void> {
     if (file.firstRecord !== this.#lastRecord + 1) throw this.#unreadable()
     const bytes = await file.read()
+    let lastWrite = 0
     for (let record; (record = readRecord(bytes, file.end, file.salt)) !== undefined; file.end = record.end) {
+      if (file.end > FILE_HEADER) lastWrite = file.end
       if (record.number !== this.#lastRecord + 1) throw this.#unreadable()
       this.#lastRecord = record.number
       for (const { key, value, offset, size } of readOps(bytes, file.end + RECORD_HEADER, record.end)) {
@@ -314,6 +314,9 @@ export class Journal {
     if (file !== this.#used.at(-1)) return
     const next = { number: this.#lastRecord + 1, salt: file.salt }
     if (hasLaterRecord(bytes, file.end, next) || isFlippedRecord(bytes, file.end, next)) throw this.#unreadable()
+    // The last write can be read, but may not be on the disk: its process was killed, or its sync failed. After a failed sync, Linux counts
+    // the pages as clean, and another sync would write nothing.
+    await file.writeAgain(bytes.subarray(lastWrite, file.end), lastWrite)
   }
 
   #changed (file: number, offset: number): StoreCorruptError { return this.#damaged(`journal-${file} has changed at offset ${offset}`) }

@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs'
-import { open, readdir, readFile, rm } from 'node:fs/promises'
+import { link, open, readdir, readFile, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { byteString, isBefore, utf8Bytes } from '../../../base/bytes.js'
 import { CodecError, Reader, withChecksum, verifyChecksum, Writer } from '../../../base/codec.js'
@@ -12,6 +12,7 @@ import { checkLevelFiles, checkOpenTables } from './check.js'
 import { emptyBlock } from './table-file.js'
 import type { ByteRange } from '../../../base/bytes.js'
 import type { StoreCorruptError } from '../../../errors.js'
+import type { CheckOptions } from './check.js'
 import type { DamagedBlock } from './table-file.js'
 
 /** The keys that a damaged block may have had. `name` is the file that records them. */
@@ -21,7 +22,7 @@ const FORMAT = 1
 const RANGE_FILE = /^damaged-\d+-\d+$/
 /** Ending of the file that keeps the bytes of the block, because they may be the last copy of its rows. */
 const BLOCK_SUFFIX = '.block'
-/** Exists after LevelDB has reported damage. The next start then checks all rows, however many there are. */
+/** Exists after a sign of damage, until a node has run and stopped in order. Its namespaces are scrubbed whole before they serve. */
 const SUSPECT = 'CHECK-ALL'
 /** The prefix of the keys of one membership, with its namespace: see keys.ts. */
 const GROUP_PREFIX = /^g\d*(\/[^\0]*)\0/
@@ -37,6 +38,11 @@ export class DamagedRows {
   /** In the order of their first keys. */
   #lost: LostRange[] = []
 
+  /** Whether there was a sign of damage when the database was opened. */
+  wasSuspect = false
+  /** Whether there has been a new one since. */
+  #isSuspect = false
+
   private constructor (private readonly path: string) {}
 
   /**
@@ -44,11 +50,12 @@ export class DamagedRows {
    *
    * @throws StoreCorruptError for damage that is not a matter of one namespace; StoreInUseError if an older version is using the directory
    */
-  static async open (path: string): Promise<DamagedRows> {
+  static async open (path: string, options: Omit<CheckOptions, 'onHole'> = {}): Promise<DamagedRows> {
     const rows = new DamagedRows(path)
     const names = await readdir(path)
     if (!names.includes('CURRENT')) return rows
-    const blocks = await checkLevelFiles(path, { allRows: names.includes(SUSPECT) }).catch(async (error: unknown) => {
+    let hasHole = false
+    const blocks = await checkLevelFiles(path, { ...options, onHole: () => { hasHole = true } }).catch(async (error: unknown) => {
       // Files that another process is changing look damaged.
       await assertLevelUnlocked(path)
       throw error
@@ -60,7 +67,9 @@ export class DamagedRows {
       if (!names.some(name => name.startsWith('journal-'))) throw blockError(path, blocks[0])
       await rows.#isolate(blocks)
     }
-    if (names.includes(SUSPECT)) await rm(join(path, SUSPECT))
+    // LevelDB deletes the `.log` file when it opens.
+    if (hasHole) await replaceFile(path, SUSPECT, new Uint8Array(0))
+    rows.wasSuspect = hasHole || names.includes(SUSPECT)
     return rows
   }
 
@@ -69,8 +78,14 @@ export class DamagedRows {
   /** Returns the lost ranges that have keys in common with `range`, in order. */
   overlapping ({ gte, lt }: ByteRange): LostRange[] { return this.#lost.filter(lost => isBefore(lost.gte, lt) && isBefore(gte, lost.lt)) }
 
-  /** Makes the next start check all rows. It is synchronous, because the process may be about to end. */
-  suspect (): void { writeFileSync(join(this.path, SUSPECT), '') }
+  /** Makes the next start scrub all rows. It is synchronous, because the process may be about to end. */
+  suspect (): void {
+    this.#isSuspect = true
+    writeFileSync(join(this.path, SUSPECT), '')
+  }
+
+  /** Call it when a node stops that has scrubbed its namespaces. */
+  async endSuspicion (): Promise<void> { if (this.wasSuspect && !this.#isSuspect) await rm(join(this.path, SUSPECT), { force: true }) }
 
   /**
    * Looks for the damage that LevelDB has met in `range`, and isolates it while the database is open.
@@ -98,15 +113,20 @@ export class DamagedRows {
   async #isolate (blocks: readonly DamagedBlock[]): Promise<void> {
     const shared = blocks.find(({ range }) => namespaceOf(range) === undefined)
     if (shared !== undefined) throw blockError(this.path, shared)
-    for (const { file, offset, bytes, range } of blocks) {
+    const copies = new Map<string, Buffer>()
+    for (const { file, offset, bytes, range, readable } of blocks) {
       const name = `damaged-${basename(file, '.ldb')}-${offset}`
       const lost = { ...range, name, namespace: namespaceOf(range) as string }
       this.#add(lost)
-      await replaceFile(this.path, name + BLOCK_SUFFIX, bytes)
+      // The disk may read these bytes again, so the whole table is kept, and LevelDB gets a copy.
+      if (readable !== undefined) await keepAs(file, join(this.path, name + BLOCK_SUFFIX))
+      else await replaceFile(this.path, name + BLOCK_SUFFIX, bytes)
       const record = new Writer().text(lost.namespace).bytes(range.gte).bytes(range.lt).finish()
       await replaceFile(this.path, name, withChecksum(FORMAT, utf8Bytes(name), record))
-      await overwrite(file, offset, emptyBlock(bytes.length))
+      if (readable === undefined) await overwrite(file, offset, emptyBlock(bytes.length))
+      else copies.set(file, readable.fill(emptyBlock(bytes.length), offset, offset + bytes.length))
     }
+    for (const [file, copy] of copies) await replaceFile(this.path, basename(file), copy)
   }
 
   #add (lost: LostRange): void {
@@ -122,10 +142,17 @@ export function namespaceOf ({ gte, lt }: ByteRange): string | undefined {
 
 /** Returns the error for a read that needs a lost range. */
 export const lostError = ({ namespace, name }: LostRange): StoreCorruptError =>
-  corruptError(namespace, `a block of its rows had a wrong checksum (see the file ${name})`)
+  corruptError(namespace, `a block of its rows had a wrong checksum, or could not be read (see the file ${name})`)
 
-const blockError = (path: string, { file, offset }: DamagedBlock): StoreCorruptError =>
-  damagedDirectory(path, `in its file ${basename(file)}, the block at offset ${offset} has a wrong checksum`)
+function blockError (path: string, { file, offset, readable }: DamagedBlock): StoreCorruptError {
+  const what = readable === undefined ? 'has a wrong checksum' : 'cannot be read from the disk'
+  return damagedDirectory(path, `in its file ${basename(file)}, the block at offset ${offset} ${what}`)
+}
+
+/** Gives a file a second name, unless an interrupted attempt has. */
+async function keepAs (file: string, other: string): Promise<void> {
+  await link(file, other).catch((error: NodeJS.ErrnoException) => { if (error.code !== 'EEXIST') throw error })
+}
 
 async function readRange (path: string, name: string): Promise<LostRange> {
   const stored = await readFile(join(path, name))

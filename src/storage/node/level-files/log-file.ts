@@ -9,16 +9,17 @@ const BLOCK = 32 * 1024
 const HEADER = 7
 const LENGTH_OFFSET = 4
 const TYPE_OFFSET = 6
-const [FULL, LAST] = [1, 4]
+const [FULL, FIRST, LAST] = [1, 2, 4]
 
 /**
  * Returns the records of a file in LevelDB's log format, which the `.log` files and the MANIFEST have. LevelDB itself skips a damaged
  * record of a `.log` file, and the rest of its block, without an error.
  *
  * @param mayBeTorn - whether a crash may have interrupted a write. The records end before such a write
+ * @param onHole - called if intact records follow that write
  * @throws CodecError if a record is damaged
  */
-export function * readLogFile (file: Buffer, mayBeTorn: boolean): Generator<Uint8Array> {
+export function * readLogFile (file: Buffer, mayBeTorn: boolean, onHole?: () => void): Generator<Uint8Array> {
   let fragments: Uint8Array[] = []
   for (let at = 0; at < file.length;) {
     const room = BLOCK - at % BLOCK
@@ -28,8 +29,10 @@ export function * readLogFile (file: Buffer, mayBeTorn: boolean): Generator<Uint
     }
     const length = at + HEADER <= file.length ? file.readUInt16LE(at + LENGTH_OFFSET) : undefined
     if (length === undefined || !isIntact(file, at, length)) {
-      if (mayBeTorn && (length === undefined || isTorn(file, at, length))) return
-      throw new CodecError(`the record at offset ${at} cannot be read`)
+      const isInterrupted = mayBeTorn && (length === undefined || isTorn(file, at, length))
+      if (!isInterrupted) throw new CodecError(`the record at offset ${at} cannot be read`)
+      if (onHole !== undefined && hasRecordAfter(file, at)) onHole()
+      return
     }
     const type = file[at + TYPE_OFFSET]
     fragments.push(file.subarray(at + HEADER, at + HEADER + length))
@@ -38,6 +41,17 @@ export function * readLogFile (file: Buffer, mayBeTorn: boolean): Generator<Uint
     yield fragments.length === 1 ? fragments[0] : concat(...fragments)
     fragments = []
   }
+}
+
+/** Returns whether a record begins after the unreadable one at `from`. Further parts of that one do not count. */
+function hasRecordAfter (file: Buffer, from: number): boolean {
+  for (let at = from + 1; at + HEADER <= file.length; at++) {
+    const [type, length] = [file[at + TYPE_OFFSET], file.readUInt16LE(at + LENGTH_OFFSET)]
+    if (type < FULL || type > LAST || at % BLOCK + HEADER + length > BLOCK || !isIntact(file, at, length)) continue
+    if (type === FULL || type === FIRST) return true
+    at += HEADER + length - 1
+  }
+  return false
 }
 
 function isIntact (file: Buffer, at: number, length: number): boolean {

@@ -1,6 +1,7 @@
 import { open } from 'node:fs/promises'
 import { concat, isBefore, keyAfter } from '../../../base/bytes.js'
 import { CodecError } from '../../../base/codec.js'
+import { isUnreadable } from '../../directory/disk-errors.js'
 import { levelChecksum } from './checksum.js'
 import { LevelReader, userKey } from './level-reader.js'
 import { uncompress } from './snappy.js'
@@ -11,7 +12,7 @@ import type { Table } from './manifest.js'
 interface Handle { readonly offset: number, readonly size: number }
 type Read = (handle: Handle) => Promise<Buffer>
 
-/** A block of rows whose checksum is wrong. */
+/** A block of rows whose checksum is wrong, or that cannot be read. */
 export interface DamagedBlock {
   /** Path of the table file. */
   readonly file: string
@@ -19,6 +20,8 @@ export interface DamagedBlock {
   readonly bytes: Uint8Array
   /** The keys that it may have had. */
   readonly range: ByteRange
+  /** Only if the disk cannot read a part of the file: the file, with zeros in place of that part. */
+  readonly readable?: Buffer
 }
 
 /** The footer has the handles of the list of filters and of the index, and ends with a magic number. */
@@ -26,28 +29,47 @@ const FOOTER = 48
 const MAGIC = Buffer.from('57fb808b247547db', 'hex')
 /** After each block: its kind of compression (1 byte), and a checksum (4) that covers the block and that byte. */
 const TRAILER = 5
+/** Bytes that the operating system reads or fails to read together. */
+const PAGE = 4096
 const CHECKSUM = 4
 const SNAPPY = 1
 /** The first byte behind the key of an entry that deletes it. */
 const DELETION = 0
 
 /**
- * Verifies the checksums of a table file, which LevelDB never does. Returns the damaged blocks of rows. Without `withRows`, it reads only
- * the footer, the index and the Bloom filter, about 2 % of the file.
+ * Verifies the checksums of a table file, which LevelDB never does. Returns the damaged blocks of rows.
  *
- * @throws CodecError if one of those three is damaged
+ * @throws CodecError if the footer, the index or the Bloom filter is damaged
  */
-export async function checkTable (file: string, table: Table, withRows: boolean): Promise<DamagedBlock[]> {
+export async function checkTable (file: string, table: Table): Promise<DamagedBlock[]> {
+  const { bytes, unreadableAt } = await readTable(file)
+  const unreadable = (): CodecError => new CodecError(`the disk cannot read the sector at offset ${unreadableAt}`)
+  if (bytes.length !== table.size) throw new CodecError(`there are ${bytes.length} bytes instead of ${table.size}`)
+  const read = withinFile(async ({ offset, size }) => bytes.subarray(offset, offset + size), bytes.length)
+  const index = await checkStructure(read, bytes.length).catch((error: unknown) => {
+    throw error instanceof CodecError && unreadableAt !== undefined ? unreadable() : error
+  })
+  const damaged = await checkRows(read, index, file, table)
+  if (unreadableAt === undefined) return damaged
+  if (damaged.length === 0) throw unreadable()
+  return damaged.map(block => ({ ...block, readable: bytes }))
+}
+
+/** Reads a file, with zeros in place of the pages that the disk cannot read. LevelDB maps its tables, and would end the process there. */
+async function readTable (file: string): Promise<{ bytes: Buffer, unreadableAt?: number }> {
   const handle = await open(file, 'r')
   try {
-    const { size } = await handle.stat()
-    if (size !== table.size) throw new CodecError(`there are ${size} bytes instead of ${table.size}`)
-    const whole = withRows ? await handle.readFile() : undefined
-    const read = withinFile(async ({ offset, size: length }) => {
-      return whole?.subarray(offset, offset + length) ?? (await handle.read(Buffer.alloc(length), 0, length, offset)).buffer
-    }, size)
-    const index = await checkStructure(read, size)
-    return withRows ? await checkRows(read, index, file, table) : []
+    const whole = await handle.readFile().catch((error: unknown) => { if (!isUnreadable(error)) throw error })
+    if (whole !== undefined) return { bytes: whole }
+    const bytes = Buffer.alloc((await handle.stat()).size)
+    let unreadableAt: number | undefined
+    for (let at = 0; at < bytes.length; at += PAGE) {
+      await handle.read(bytes, at, Math.min(PAGE, bytes.length - at), at).catch((error: unknown) => {
+        if (!isUnreadable(error)) throw error
+        unreadableAt ??= at
+      })
+    }
+    return { bytes, unreadableAt }
   } finally {
     await handle.close()
   }

@@ -1940,6 +1940,7 @@ export namespace Consistency {
 export interface Propose {
   command: Uint8Array
   kv: boolean
+  claims?: LeaseClaims
 }
 
 export namespace Propose {
@@ -1960,6 +1961,11 @@ export namespace Propose {
         if ((obj.kv != null && obj.kv !== false)) {
           w.uint32(16)
           w.bool(obj.kv)
+        }
+
+        if (obj.claims != null) {
+          w.uint32(26)
+          LeaseClaims.codec().encode(obj.claims, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1985,6 +1991,12 @@ export namespace Propose {
               obj.kv = reader.bool()
               break
             }
+            case 3: {
+              obj.claims = LeaseClaims.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.claims
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -2005,6 +2017,145 @@ export namespace Propose {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Propose>): Propose {
     return decodeMessage(buf, Propose.codec(), opts)
+  }
+}
+
+export interface LeaseClaims {
+  list: LeaseClaim[]
+}
+
+export namespace LeaseClaims {
+  let _codec: Codec<LeaseClaims>
+
+  export const codec = (): Codec<LeaseClaims> => {
+    if (_codec == null) {
+      _codec = message<LeaseClaims>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (obj.list != null && obj.list.length > 0) {
+          for (const value of obj.list) {
+            w.uint32(10)
+            LeaseClaim.codec().encode(value, w)
+          }
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          list: []
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              if (opts.limits?.list != null && obj.list.length === opts.limits.list) {
+                throw new MaxLengthError('Decode error - repeated field "list" had too many elements')
+              }
+
+              obj.list.push(LeaseClaim.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.list$
+              }))
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<LeaseClaims>): Uint8Array {
+    return encodeMessage(obj, LeaseClaims.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<LeaseClaims>): LeaseClaims {
+    return decodeMessage(buf, LeaseClaims.codec(), opts)
+  }
+}
+
+export interface LeaseClaim {
+  id: number
+  claim: string
+}
+
+export namespace LeaseClaim {
+  let _codec: Codec<LeaseClaim>
+
+  export const codec = (): Codec<LeaseClaim> => {
+    if (_codec == null) {
+      _codec = message<LeaseClaim>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.id != null && obj.id !== 0)) {
+          w.uint32(8)
+          w.uint64Number(obj.id)
+        }
+
+        if ((obj.claim != null && obj.claim !== '')) {
+          w.uint32(18)
+          w.string(obj.claim)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          id: 0,
+          claim: ''
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.id = reader.uint64Number()
+              break
+            }
+            case 2: {
+              obj.claim = reader.string()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<LeaseClaim>): Uint8Array {
+    return encodeMessage(obj, LeaseClaim.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<LeaseClaim>): LeaseClaim {
+    return decodeMessage(buf, LeaseClaim.codec(), opts)
   }
 }
 
@@ -3578,6 +3729,7 @@ export interface KeepAlive {
   leases: number[]
   bare?: boolean
   readAbsorbed?: boolean
+  claims?: LeaseClaims
 }
 
 export namespace KeepAlive {
@@ -3605,6 +3757,11 @@ export namespace KeepAlive {
         if (obj.readAbsorbed != null) {
           w.uint32(24)
           w.bool(obj.readAbsorbed)
+        }
+
+        if (obj.claims != null) {
+          w.uint32(34)
+          LeaseClaims.codec().encode(obj.claims, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -3635,6 +3792,12 @@ export namespace KeepAlive {
             }
             case 3: {
               obj.readAbsorbed = reader.bool()
+              break
+            }
+            case 4: {
+              obj.claims = LeaseClaims.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.claims
+              })
               break
             }
             default: {
@@ -8339,6 +8502,7 @@ export namespace Stopping {
 
 export interface ReadDigest {
   index: number
+  fingerprint?: MemberFingerprint
 }
 
 export namespace ReadDigest {
@@ -8354,6 +8518,11 @@ export namespace ReadDigest {
         if ((obj.index != null && obj.index !== 0)) {
           w.uint32(8)
           w.uint64Number(obj.index)
+        }
+
+        if (obj.fingerprint != null) {
+          w.uint32(18)
+          MemberFingerprint.codec().encode(obj.fingerprint, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -8372,6 +8541,12 @@ export namespace ReadDigest {
           switch (tag >>> 3) {
             case 1: {
               obj.index = reader.uint64Number()
+              break
+            }
+            case 2: {
+              obj.fingerprint = MemberFingerprint.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.fingerprint
+              })
               break
             }
             default: {
@@ -8394,6 +8569,77 @@ export namespace ReadDigest {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ReadDigest>): ReadDigest {
     return decodeMessage(buf, ReadDigest.codec(), opts)
+  }
+}
+
+export interface MemberFingerprint {
+  incarnation: string
+  value: number
+}
+
+export namespace MemberFingerprint {
+  let _codec: Codec<MemberFingerprint>
+
+  export const codec = (): Codec<MemberFingerprint> => {
+    if (_codec == null) {
+      _codec = message<MemberFingerprint>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.incarnation != null && obj.incarnation !== '')) {
+          w.uint32(10)
+          w.string(obj.incarnation)
+        }
+
+        if ((obj.value != null && obj.value !== 0)) {
+          w.uint32(16)
+          w.uint32(obj.value)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          incarnation: '',
+          value: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.incarnation = reader.string()
+              break
+            }
+            case 2: {
+              obj.value = reader.uint32()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<MemberFingerprint>): Uint8Array {
+    return encodeMessage(obj, MemberFingerprint.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<MemberFingerprint>): MemberFingerprint {
+    return decodeMessage(buf, MemberFingerprint.codec(), opts)
   }
 }
 

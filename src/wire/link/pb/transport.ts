@@ -511,6 +511,8 @@ export interface GroupMessages {
   fromIncarnation: string
   toIncarnation: string
   messages: RaftMessage[]
+  fingerprintIndex: number
+  fingerprint: number
 }
 
 export namespace GroupMessages {
@@ -540,6 +542,16 @@ export namespace GroupMessages {
           }
         }
 
+        if ((obj.fingerprintIndex != null && obj.fingerprintIndex !== 0)) {
+          w.uint32(32)
+          w.uint64Number(obj.fingerprintIndex)
+        }
+
+        if ((obj.fingerprint != null && obj.fingerprint !== 0)) {
+          w.uint32(40)
+          w.uint32(obj.fingerprint)
+        }
+
         if (opts.lengthDelimited !== false) {
           w.ldelim()
         }
@@ -547,7 +559,9 @@ export namespace GroupMessages {
         const obj: any = {
           fromIncarnation: '',
           toIncarnation: '',
-          messages: []
+          messages: [],
+          fingerprintIndex: 0,
+          fingerprint: 0
         }
 
         const end = length == null ? reader.len : reader.pos + length
@@ -572,6 +586,14 @@ export namespace GroupMessages {
               obj.messages.push(RaftMessage.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.messages$
               }))
+              break
+            }
+            case 4: {
+              obj.fingerprintIndex = reader.uint64Number()
+              break
+            }
+            case 5: {
+              obj.fingerprint = reader.uint32()
               break
             }
             default: {

@@ -424,7 +424,7 @@ describe('handleRequest', () => {
     })
     Object.assign(made.host, { openGroup: openGroupOf(made.host), operations: new MemberOperations({
       ...made.host, guest: () => made.host.guest, revision: () => undefined, openGroup: () => made.host.openGroup as never,
-      checkDestroy: async () => {}, checkGone: async () => {}, datesCheckedAfter: () => undefined
+      checkDestroy: async () => {}, checkGone: async () => {}, state: () => undefined, datesCheckedAfter: () => undefined
     }) })
     const send = async (peer: string, command = grant): Promise<KvResult> => {
       const { proposed } = await handleRequest(made.host, request({ propose: { command, kv: true } }), { peer })

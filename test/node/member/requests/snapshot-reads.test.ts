@@ -12,7 +12,7 @@ it('keeps a snapshot until the last of several backups has read it, and no longe
   await storage.saveSnapshot(metaAt(1), pieces('state', 9), { retain: 1 })
   const group = { clusterId: new Uint8Array(32), snapshot: async () => {} }
   const reads = new SnapshotReads({
-    makeSalvage: () => { throw new Error('No directory is lost') },
+    isInDoubt: () => false, makeSalvage: () => { throw new Error('No directory is lost') },
     member: { namespace: '/raft/kv', group } as unknown as SnapshotReadsInit['member'],
     operations: { barrier: async () => 1, diskFault: undefined },
     clock: new ManualClock(),

@@ -1,0 +1,50 @@
+/** What a member remembers of its comparisons across restarts. Each note holds only for the incarnation that has written it. */
+import { Reader, Writer } from '../../../base/codec.js'
+import { decodeStored } from '../../../storage/index.js'
+import type { MemberId } from '../../../raft/types.js'
+import type { GroupStorage, OrderedStore, StoreOp } from '../../../storage/index.js'
+
+type Source = Pick<GroupStorage, 'getStable' | 'identity' | 'namespace'>
+type Target = Pick<GroupStorage, 'putStable' | 'identity'>
+
+const DOUBT = 'doubt'
+const COMPARED = 'compared'
+
+export interface ComparisonNotes {
+  /** The members whose fingerprint differs from this one's, while no majority has decided. */
+  readonly contradicting: readonly MemberId[]
+  /** When the members last compared their whole states, in ms since 1970. */
+  readonly comparedAt: number | undefined
+}
+
+export async function readComparisonNotes (storage: Source): Promise<ComparisonNotes> {
+  const [contradicting = [], comparedAt] = await Promise.all([
+    read(storage, DOUBT, body => Array.from({ length: body.u32() }, () => body.text())), read(storage, COMPARED, body => body.u64())
+  ])
+  return { contradicting, comparedAt }
+}
+
+async function read<T> (storage: Source, name: string, decode: (body: Reader) => T): Promise<T | undefined> {
+  const stored = await storage.getStable(name)
+  return stored && decodeStored(storage.namespace, 'its note of a comparison', () => {
+    const body = new Reader(stored)
+    return body.text() === storage.identity?.incarnation ? decode(body) : undefined
+  })
+}
+
+export async function writeDoubt (store: OrderedStore, storage: Target, contradicting: readonly MemberId[]): Promise<void> {
+  const body = noteOf(storage).u32(contradicting.length)
+  for (const member of contradicting) body.text(member)
+  const ops: StoreOp[] = []
+  storage.putStable(ops, DOUBT, contradicting.length === 0 ? undefined : body.finish())
+  await store.batch(ops, { sync: true })
+}
+
+/** Not synced, because a lost date only makes the next comparison earlier. */
+export async function writeComparedAt (store: OrderedStore, storage: Target, at: number): Promise<void> {
+  const ops: StoreOp[] = []
+  storage.putStable(ops, COMPARED, noteOf(storage).u64(Math.round(at)).finish())
+  await store.batch(ops, { sync: false })
+}
+
+const noteOf = ({ identity }: Target): Writer => new Writer().text(identity?.incarnation ?? '')
