@@ -10,6 +10,7 @@ import { MAX_POLICY_LENGTH } from '../raft/configuration.js'
 import { decompress, MAX_CHUNKS, MAX_STORED_CHUNK } from '../storage/group/chunks.js'
 import { u32 } from '../base/codec.js'
 import { decodeLogBlock, encodeLog, MAX_LOG_BLOCK } from './backup-log.js'
+import { warnOnce } from '../base/warn.js'
 import type { GroupOrigin } from '../lineage/origin.js'
 import type { KeyRing } from '../crypto/index.js'
 import type { Entry } from '../raft/types.js'
@@ -142,6 +143,10 @@ export async function openBackup (source: AsyncIterable<Uint8Array>, keys: KeyRi
     return key === undefined ? data : open(key, at, data, line, what)
   }
   const manifest = parseManifest(await record(MAX_MANIFEST))
+  if (header.disputed === true) {
+    warnOnce('RAFTMESH_DISPUTED_BACKUP', `The members of ${header.namespace} differed when its backup of ${header.createdAt} was made, ` +
+      'so some of its values may be wrong. Keep an earlier backup, and make another one once "raftmesh verify" passes')
+  }
   const { lastIndex } = manifest
   if ((lastIndex === undefined) !== (header.version === WITHOUT_LOG)) throw invalidBackup('its manifest does not match its format')
   if (lastIndex !== undefined && header.revision !== undefined) throw invalidBackup('it has both a revision and a log')

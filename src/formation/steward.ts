@@ -34,6 +34,8 @@ export interface StewardPorts {
   readonly admit: (claim: JoinClaim, options: { signal?: AbortSignal }) => Promise<void>
   /** Returns the known trouble of nodes. Call `changed` when it changes. */
   readonly nodes?: () => NodeFacts | undefined
+  /** See {@link StewardView.sendsNoSnapshot}. */
+  readonly sendsNoSnapshot?: () => boolean
   /** See {@link StewardView.newVoters}. */
   readonly newVoters?: () => ReadonlySet<MemberId> | undefined
   /** Called after each check, with the number of voters that may fail, and what lowers it. */
@@ -208,6 +210,7 @@ export class Steward implements AsyncDisposable {
       candidates: new Set([...this.#candidates].filter(([, at]) => now - at < CANDIDATE_MS).map(([member]) => member)),
       record: records.read(status.configuration),
       options: this.#options,
+      sendsNoSnapshot: this.ports.sendsNoSnapshot?.(),
       shortages: this.ports.nodes?.()?.shortages,
       newVoters: this.ports.newVoters?.(),
       awaited

@@ -35,12 +35,13 @@ it('each cut leaves a directory that opens, with its synced writes', async ({ sk
   const tried = spawnSync('sh', ['-ec', 'mkfs.ext4 -q -E lazy_itable_init=0 "$1"; mount -o loop "$1" "$2"; umount "$2"', 'sh', image, live], { encoding: 'utf8' })
   if (tried.status !== 0) skip(`This test needs root, mkfs.ext4 and loop devices: ${tried.stderr}`)
   using disk = mount(image, live)
-  const child = spawn(process.execPath, [programPath('integration/long/storage/directory-lives.js'), disk.folder], { stdio: ['ignore', 'pipe', 'inherit'] })
+  const child = spawn(process.execPath, [programPath('integration/long/storage/directory-process.js'), disk.folder], { stdio: ['ignore', 'pipe', 'inherit'] })
   const exited = once(child, 'exit')
   try {
     let output = ''
     child.stdout.setEncoding('utf8').on('data', (text: string) => { output += text })
-    await once(child.stdout, 'data')
+    await Promise.race([once(child.stdout, 'data'), exited])
+    expect(child.exitCode).toBeNull()
     const random = new Random(1)
     for (let cut = 0; cut < CUTS; cut++) {
       await sleep(random.int(0, 40))

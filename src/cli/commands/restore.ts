@@ -28,7 +28,6 @@ async function runRestore (parsed: Parsed, context: RunContext): Promise<number>
     `restored ${header.namespace} of ${header.createdAt} as ${namespace}, cluster ${clusterId}.`,
     `Start this node: raftmesh start --namespace ${namespace} --data ${dataDir}, with its usual flags, such as --key-file and ` +
     '--listen. Other nodes can then join',
-    ...header.disputed === true ? ['The members differed when this backup was made, so some of its values may be wrong'] : [],
     ...header.poolSettings === undefined ? [] : ['A pool does not use this group. To restore into a pool, run "raftmesh pool restore"']
   ])
   return 0

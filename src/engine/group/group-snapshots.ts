@@ -268,8 +268,10 @@ export class GroupSnapshots implements Buildable, SendingGroup {
    * entries after it deleted, get another snapshot, and never catch up. But a member that is too slow must not make the log grow for ever.
    */
   #neededAfter (): number {
-    const { core, limits, init: { storage } } = this.#parts
-    const active = core.status().progress.filter(({ recentlyActive, state }) => recentlyActive || state === 'snapshot')
+    const { core, limits, init: { storage, fingerprints } } = this.#parts
+    // A member in doubt sends no snapshot, and an absent voter can decide the doubt only with the log.
+    const isInDoubt = fingerprints?.isInDoubt() === true
+    const active = core.status().progress.filter(({ recentlyActive, state }) => isInDoubt || recentlyActive || state === 'snapshot')
     if (!active.some(({ state }) => state === 'snapshot')) this.#sending = Infinity
     const needed = active.map(({ state, match, next }) => state === 'snapshot' ? this.#sending : state === 'replicate' ? match : next - 1)
     const index = Math.min(...needed)

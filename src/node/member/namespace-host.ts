@@ -182,6 +182,10 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   get state (): ClusterState { return this.member.state }
   get clusterId (): string | undefined { return this.member.clusterId }
   get incarnation (): string | undefined { return this.group === undefined ? undefined : incarnationOf(this.group.self) }
+  get damagedIncarnation (): string | undefined {
+    return this.member.damage === undefined ? undefined : this.#anyStorage?.identity?.incarnation
+  }
+
   get atRest (): AtRest | undefined { return this.#anyStorage?.atRest }
   get setAside (): readonly SetAside[] | undefined { return this.#anyStorage?.setAsideData }
   /** Whether this node has no group, promise or data of the namespace. False until its storage is loaded. */

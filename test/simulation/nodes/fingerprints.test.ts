@@ -62,6 +62,13 @@ function restart (triangle: Triangle, node: SimNode): void {
   node.start()
 }
 
+function compactLogs (triangle: Triangle): void {
+  triangle.await('the log is compacted', async () => {
+    for (let n = 0; n < 2 * namespace.trailing; n++) await triangle.cluster.set('filler', String(n))
+    for (const node of [triangle.leader, triangle.cutOff]) await hostOf(node).group?.snapshot()
+  })
+}
+
 function expectRepairs (triangle: Triangle, repairs: (node: SimNode) => number): void {
   const members = triangle.world.nodes.slice(0, 3)
   triangle.await('the members are equal', async () => { await triangle.world.nemesis.damage.whenEqual() })
@@ -113,10 +120,11 @@ it.each([1, 2, 3, 4])('repairs each member that is wrong in turn, and no other, 
 })
 
 describe('a row that is wrong during one transaction only, while the third member is down', () => {
-  function disputed (role: 'leader' | 'cutOff'): { triangle: Triangle, wrong: SimNode, pair: SimNode[] } {
+  function disputed (role: 'leader' | 'cutOff', before?: (triangle: Triangle) => void): { triangle: Triangle, wrong: SimNode, pair: SimNode[] } {
     const triangle = new Triangle({ every })
     const wrong = triangle[role]
     triangle.between.crash()
+    before?.(triangle)
     const undo = strike(triangle, wrong, 'older version')
     const pair = [triangle.leader, triangle.cutOff]
     // The scrub of the dispute must find nothing.
@@ -149,22 +157,30 @@ describe('a row that is wrong during one transaction only, while the third membe
     })
   })
 
-  it('is not passed on to the replacement of the third', async () => {
+  it('is not passed on to the third by a snapshot, which then counts as missing', async () => {
     await inMacrotask(() => {
-      const { triangle, wrong, pair } = disputed('leader')
+      const { triangle, wrong, pair } = disputed('leader', compactLogs)
       const { between, world } = triangle
-      triangle.await('the log is compacted', async () => {
-        for (let n = 0; n < 2 * namespace.trailing; n++) await hostOf(wrong).cluster.set('filler', String(n))
-        for (const node of pair) await hostOf(node).group?.snapshot()
-      })
       expect(hostOf(wrong).group?.status().firstIndex).toBeGreaterThan(10)
       restart(triangle, between)
       triangle.await('time passes', async () => { await world.sleep(5_000) })
       expect(hostOf(between).cluster.stats().snapshotsInstalled).toBe(0)
       expect(pair.map(node => hostOf(node).repairs)).toEqual([0, 0])
+      expect(pair.map(node => hostOf(node).cluster.stats().faultTolerance)).toEqual([0, 0])
+      expect(triangle.await('it asks', async () => await hostOf(wrong).operations.readiness({ timeoutMs: 5_000 })).faultTolerance).toBe(0)
       triangle.await('the wrong member is removed', async () => { await hostOf(wrong).cluster.leave() })
       triangle.until('the third has caught up', () => hostOf(between).kv.revision === hostOf(triangle.cutOff).kv.revision)
       expect(text.decode(triangle.await('it reads', async () => await hostOf(between).cluster.get('seen')))).toBe('right k')
+      triangle.until('the alarm ends', () => triangle.cluster.stats().dispute === undefined)
+    })
+  })
+
+  it('keeps the log that the third needs to decide', async () => {
+    await inMacrotask(() => {
+      const { triangle, wrong } = disputed('cutOff')
+      compactLogs(triangle)
+      restart(triangle, triangle.between)
+      expectRepairs(triangle, node => Number(node === wrong))
     })
   })
 
@@ -179,6 +195,20 @@ describe('a row that is wrong during one transaction only, while the third membe
       restart(triangle, triangle.between)
       expectRepairs(triangle, () => 0)
     })
+  })
+})
+
+it.each(['leader', 'cutOff'] as const)('a member whose scrub finds its damage lets the other one send a snapshot to the third: %s', async role => {
+  await inMacrotask(() => {
+    const triangle = new Triangle({ every })
+    const wrong = triangle[role]
+    triangle.between.crash()
+    compactLogs(triangle)
+    strike(triangle, wrong, 'missing')
+    run(triangle, async () => await COMMANDS['hides a row'][1](triangle.cluster))
+    triangle.until('it stops', () => hostOf(wrong).member.damage !== undefined)
+    restart(triangle, triangle.between)
+    expectRepairs(triangle, node => Number(node === wrong))
   })
 })
 

@@ -15,6 +15,9 @@ import type { Configuration, MemberId } from '../../../raft/types.js'
 /** A member's digest at a mark. Empty text: it offers none. */
 export interface MemberDigest { readonly incarnation: string, readonly digest: string }
 
+/** Stands for the fingerprint of a member that has stopped because it is damaged. */
+export const DAMAGED = 'damaged'
+
 export interface ComparisonPorts {
   readonly group: Pick<GroupHandle, 'namespace' | 'self' | 'status' | 'stopDamaged'>
   readonly clock: Clock
@@ -102,4 +105,4 @@ export function verdictOf (index: number, configuration: Configuration, digests:
   return { index, ok: members.every(({ result }) => result === 'equal' || result === 'no-digest'), members }
 }
 
-const offered = (digests: Digests): string[] => [...new Set(digests.values())].filter(digest => digest !== '')
+const offered = (digests: Digests): string[] => [...new Set(digests.values())].filter(digest => digest !== '' && digest !== DAMAGED)

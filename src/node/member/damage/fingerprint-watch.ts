@@ -6,7 +6,7 @@ import { allMembers } from '../../../protocol/group-view.js'
 import { isVoter } from '../../../raft/configuration.js'
 import { corruptError } from '../../../storage/index.js'
 import { incarnationOf, peerOf } from '../../../wire/index.js'
-import { gatherDigests, majorityDigest } from './comparison.js'
+import { DAMAGED, gatherDigests, majorityDigest } from './comparison.js'
 import { writeDoubt } from './comparison-notes.js'
 import type { Digests, MemberDigest } from './comparison.js'
 import type { NamespacePeers } from '../membership/namespace-peers.js'
@@ -160,7 +160,8 @@ export class FingerprintWatch {
   #judge ({ index, value }: Fingerprint, digests: Digests, suspects: readonly MemberId[]): void {
     const { group, node: { clock } } = this.init
     const [own, majority] = [textOf(value), majorityDigest(group.status().configuration, digests)]
-    if (majority === undefined) return this.#clear(suspects.filter(member => digests.get(member) === own))
+    // The repair of a damaged member may need a voter that first needs a snapshot from this one.
+    if (majority === undefined) return this.#clear(suspects.filter(member => [own, DAMAGED].includes(digests.get(member) ?? '')))
     if (majority === own) {
       for (const member of suspects) if (digests.get(member) !== own) this.#outvoted.set(member, clock.now() + OUTVOTED_MS)
       return this.#clear(suspects)
@@ -181,8 +182,8 @@ export class FingerprintWatch {
     const isNew = this.dispute === undefined
     const limits = this.isInDoubt ? ' This one sends no snapshot, and its backups are marked as disputed.' : ''
     this.dispute = `This member of ${namespace} has applied a command differently from ${this.contradicting.map(peerOf).join(', ')}, and ` +
-      `no majority of at least two voters says who is right. No member is set aside.${limits} Start the missing voters and run ` +
-      '"raftmesh verify", or remove the member with the bad disk with "raftmesh member remove"'
+      `no majority of at least two voters says who is right. No member is set aside.${limits} Start the missing voters, and run ` +
+      '"raftmesh verify". If they are gone or wait for a snapshot, remove the member with the bad disk: "raftmesh member remove --force"'
     if (isNew) node.warn(this.dispute, 'damage')
     onDispute()
   }

@@ -2,12 +2,13 @@ import { LazyAbortController } from '../../../base/async/lazy-abort-controller.j
 import { commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
 import { ClosedError, messageOf, StoreCorruptError, UnavailableError } from '../../../errors.js'
 import { KvMachine } from '../../../machine/index.js'
+import { allMembers } from '../../../protocol/group-view.js'
 import { incarnationOf, peerOf } from '../../../wire/index.js'
 import { compareDigests } from './comparison.js'
 import { writeComparedAt } from './comparison-notes.js'
 import { FingerprintWatch } from './fingerprint-watch.js'
 import type { ComparisonNotes } from './comparison-notes.js'
-import type { MemberDigest } from './comparison.js'
+import type { Digests, MemberDigest } from './comparison.js'
 import type { MemberView } from '../member-state.js'
 import type { NamespacePeers } from '../membership/namespace-peers.js'
 import type { Verification } from '../../../api/api.js'
@@ -48,8 +49,8 @@ export class Scrubber implements Visited {
   readonly fingerprints: FingerprintWatch | undefined
   /** When this member last compared its whole state with the others, in ms since 1970. */
   comparedAt: number | undefined
-  /** Set while the digests at the newest mark differ, and none of them has a majority. */
-  #dispute: string | undefined
+  /** Set if the digests at the newest mark differ, and none of them has a majority. */
+  #dispute: { readonly message: string, readonly digests: Digests } | undefined
   /** When the group was founded, if this process has applied its first entries, or when it last began a comparison as leader. */
   #triedAt: number | undefined
   /** The term in which this member has appended a mark because fingerprints differ. */
@@ -76,7 +77,14 @@ export class Scrubber implements Visited {
     if (machine instanceof KvMachine && !machine.isScrubbed) this.#scrubAlone()
   }
 
-  get dispute (): string | undefined { return this.fingerprints?.dispute ?? this.#dispute }
+  get dispute (): string | undefined {
+    if (this.#dispute !== undefined) {
+      const { digests } = this.#dispute
+      const left = new Set(allMembers(this.init.group.status().configuration).flatMap(member => digests.get(member) ?? []))
+      if (left.size < 2) this.#dispute = undefined
+    }
+    return this.fingerprints?.dispute ?? this.#dispute?.message
+  }
 
   get isBusy (): boolean { return this.#running > 0 }
 
@@ -176,7 +184,7 @@ export class Scrubber implements Visited {
   }
 
   async #compare (check: MarkCheck, computing: Promise<string>): Promise<Verification> {
-    const { group, storage, peers, node: { clock, store, warn }, log } = this.init
+    const { group, storage, peers, node: { clock, store }, log } = this.init
     const { index, stopping: { signal } } = check
     // If the scrub fails, the others must not wait for its digest.
     check.digest = await computing.catch((error: unknown) => {
@@ -187,19 +195,29 @@ export class Scrubber implements Visited {
       group, clock, log,
       ask: async (peer, index, signal) => (await peers.request(peer, { readDigest: { index } }, signal)).stateDigest
     }, index, check.digest, signal)
-    const disputed = verification.members.filter(({ result }) => result === 'disputed').map(({ peer }) => peer)
-    this.#dispute = disputed.length === 0
-      ? undefined
-      : `The states of ${group.namespace} at log index ${index} differ, and no majority of the voters agrees (${disputed.join(', ')}). ` +
-        'No member is set aside. Start the missing voters and run "raftmesh verify", or check that the state machine is deterministic'
-    if (this.#dispute !== undefined) warn?.(this.#dispute)
+    this.#noteDispute(verification)
     this.#endNeedlessDispute(verification)
-    // A member that has reached none of the others has compared nothing.
-    if (verification.members.filter(({ result }) => result !== 'no-response').length >= Math.min(2, verification.members.length)) {
+    // A member without the digest of another one has compared nothing.
+    if (verification.members.filter(({ digest }) => digest !== undefined).length >= Math.min(2, verification.members.length)) {
       await writeComparedAt(store as OrderedStore, storage, this.comparedAt = clock.wall())
     }
     await this.#scrubSnapshot(signal)
     return verification
+  }
+
+  #noteDispute ({ index, members }: Verification): void {
+    const { group, machine, node: { warn } } = this.init
+    const disputed = new Map(members.flatMap(({ peer, result, digest = '' }) => result === 'disputed' ? [[peer, digest]] : []))
+    this.#dispute = undefined
+    if (disputed.size === 0) return
+    const digests = new Map(allMembers(group.status().configuration).flatMap(member => {
+      return disputed.has(peerOf(member)) ? [[member, disputed.get(peerOf(member)) as string]] : []
+    }))
+    const message = `The states of ${group.namespace} at log index ${index} differ, and no majority of the voters agrees ` +
+      `(${[...disputed.keys()].join(', ')}). No member is set aside. Start the missing voters and run "raftmesh verify", or check ` +
+      (machine instanceof KvMachine ? 'the disks' : 'that the state machine is deterministic')
+    this.#dispute = { message, digests }
+    warn(message)
   }
 
   #scrubAlone (): void {

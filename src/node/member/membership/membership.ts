@@ -38,6 +38,7 @@ export interface MembershipHost extends Omit<NamespaceFormationInit, 'emit'> {
   readonly access: Access
   readonly formation: NamespaceFormation
   readonly editPolicy: EditPolicy
+  readonly openGroup?: { readonly isInDoubt: boolean } | undefined
   /** Whether a call of `leave` is in progress. */
   readonly isLeaving: boolean
   /** See `JoinerPorts.wish`. */
@@ -332,6 +333,7 @@ export class Membership {
       records: membershipRecords,
       admit: async (claim, { signal }) => { await access.checkJoin(claim, signal) },
       nodes: () => node.health?.facts,
+      sendsNoSnapshot: () => this.host.openGroup?.isInDoubt === true,
       newVoters: () => keepsVotes === true ? undefined : this.#seniority.newVoters(clock.now()),
       onFaultTolerance: safety => { health.measured(safety, activePeers(group)) },
       onProgress: detail => { formation.report('membership', detail) }

@@ -24,6 +24,7 @@ import { MAX_TIMEOUT_MS, requireField } from '../../../protocol/requests.js'
 import { FailedMemberError } from '../../../protocol/retry.js'
 import { memberId } from '../../../wire/index.js'
 import { fitResults, WriteChecks } from './write-checks.js'
+import { DAMAGED } from '../damage/comparison.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { LeaveOptions } from './leaving.js'
 import type { MemberParts } from './member-parts.js'
@@ -42,6 +43,8 @@ export interface RequestHost extends MemberParts {
   readonly cluster: { stats: () => ClusterStats }
   readonly merger: { witness: () => Answer['groupFacts'] }
   readonly openGroup: { readonly scrubber: Scrubber, openBackups: () => BackupSchedule | undefined } | undefined
+  /** Set while this member has stopped because its data is damaged. */
+  readonly damagedIncarnation?: string | undefined
   leave: (options: LeaveOptions) => Promise<void>
 }
 
@@ -202,8 +205,11 @@ const NAMESPACE_ROUTES: { readonly [F in Exclude<Field, keyof typeof NODE_ROUTES
       noted(await withState(host, host.membership).takeStopNotice(memberOf(peer, body), timeoutMs))
   },
   readDigest: {
-    state: 'member', right: otherMember('compare their states'),
+    state: (host, { fingerprint }) => fingerprint !== undefined && host.damagedIncarnation !== undefined ? 'group' : 'member',
+    right: otherMember('compare their states'),
     serve: ({ host, peer }, { index, fingerprint }) => {
+      const incarnation = host.damagedIncarnation
+      if (incarnation !== undefined && fingerprint !== undefined) return { stateDigest: { incarnation, digest: DAMAGED } }
       const { scrubber } = withState(host, host.openGroup)
       if (fingerprint === undefined) return { stateDigest: scrubber.digestAt(index) }
       return { stateDigest: scrubber.fingerprints?.answer(memberOf(peer, fingerprint), { index, value: fingerprint.value }) }

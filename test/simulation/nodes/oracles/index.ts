@@ -1,3 +1,4 @@
+import { AlwaysCompared } from './always-compared.js'
 import { AppliedOnce } from './applied-once.js'
 import { CommitOrder } from './commit-order.js'
 import { ConfigurationSafety } from './configuration-safety.js'
@@ -20,7 +21,7 @@ import type { NodeOracle, OracleWorld } from '../oracle.js'
 /** Returns the oracles of a run. The histories of clients are checked at its end, in ../verdict.ts. */
 export const nodeOracles = (world: OracleWorld, repeatsValues = false): NodeOracle[] => [
   new ElectionSafety(world), new Durability(world), new LogMatching(world), new LeaderCompleteness(world), new StateMachineSafety(world), new Remembers(world),
-  ...repeatsValues ? [] : [new AppliedOnce(world)],
+  ...repeatsValues ? [] : [new AlwaysCompared(world), new AppliedOnce(world)],
   new CommitOrder(world), new ConfigurationSafety(world), new KnownCommands(world), new QueueOrder(world, QUEUE), new QueueOrder(world, JOBS),
   new QueueOrder(world, REPORTS), new QueueResults(world, REPORTS)
 ]
