@@ -1361,8 +1361,7 @@ declare module 'raftmesh' {
     readonly level: RootLevel;
     readonly datastore: OrderedDatastore;
     readonly store: JournaledStore;
-    static open(dataDir: string, options?: NodeStoreOptions, { keepFormat, isForNode }?: {
-      isForNode?: boolean | undefined;
+    static open(dataDir: string, options?: NodeStoreOptions, { keepFormat }?: {
       keepFormat?: boolean | undefined;
     }): Promise<NodeStore>;
     peerId(): Promise<string | undefined>;

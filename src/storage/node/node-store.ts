@@ -76,8 +76,10 @@ export const ANNOUNCE_STOP = Symbol('announce stop')
 
 /** Key of an internal option of {@link openNodeStore}. */
 export const ON_CHECKED = Symbol('on checked')
+/** Marks the options of a store whose namespaces are opened, and so are scrubbed after a sign of damage. */
+const FOR_NODE = Symbol('for node')
 
-type OpenOptions = NodeStoreOptions & { readonly [ON_CHECKED]?: CheckOptions['onProgress'] }
+type OpenOptions = NodeStoreOptions & { readonly [ON_CHECKED]?: CheckOptions['onProgress'], readonly [FOR_NODE]?: true }
 
 /** Options of {@link openNodeStore}. */
 export interface NodeStoreOptions {
@@ -117,11 +119,8 @@ export class NodeStore implements AsyncDisposable {
     this.#lock = lock
   }
 
-  /**
-   * `keepFormat` leaves an older format as it is, so that the older version can still use it. No group may run on such a store.
-   * `isForNode`: its namespaces are opened, and so scrubbed if there is a sign of damage.
-   */
-  static async open (dataDir: string, options: NodeStoreOptions = {}, { keepFormat = false, isForNode = false } = {}): Promise<NodeStore> {
+  /** `keepFormat` leaves an older format as it is, so that the older version can still use it. No group may run on such a store. */
+  static async open (dataDir: string, options: NodeStoreOptions = {}, { keepFormat = false } = {}): Promise<NodeStore> {
     options.signal?.throwIfAborted()
     const given = resolve(dataPath(dataDir))
     await createDirectory(given)
@@ -147,7 +146,7 @@ export class NodeStore implements AsyncDisposable {
       const store = await JournaledStore.open(inLevel, journal, path)
       const manifest = await currentManifest(path)
       const node = new NodeStore(path, level, store, lock, await LossCheck.begin(path, journal, inLevel, lock), manifest)
-      if (isForNode) node.#damage = damage
+      if (FOR_NODE in options) node.#damage = damage
       await node.datastore.open()
       await node.#checkPrivate()
       if (options.peerId !== undefined) await node.bindPeerId(options.peerId)
@@ -250,7 +249,7 @@ export async function openNodeStore (dataDir: string, options?: NodeStoreOptions
   // The whole attempt is repeated, because only LevelDB notices an owner in another container.
   for (const endsAt = performance.now() + waitMs; ; await pause(RETRY_MS)) {
     try {
-      return await NodeStore.open(path, options, { isForNode: true })
+      return await NodeStore.open(path, { ...options, [FOR_NODE]: true } as OpenOptions)
     } catch (error) {
       if (!(error instanceof StoreInUseError) || performance.now() >= endsAt) throw error
     }

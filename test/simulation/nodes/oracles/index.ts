@@ -21,9 +21,9 @@ import type { NodeOracle, OracleWorld } from '../oracle.js'
 /** Returns the oracles of a run. The histories of clients are checked at its end, in ../verdict.ts. */
 export const nodeOracles = (world: OracleWorld, repeatsValues = false): NodeOracle[] => [
   new ElectionSafety(world), new Durability(world), new LogMatching(world), new LeaderCompleteness(world), new StateMachineSafety(world), new Remembers(world),
-  ...repeatsValues ? [] : [new AlwaysCompared(world), new AppliedOnce(world)],
+  ...repeatsValues ? [] : [new AppliedOnce(world)],
   new CommitOrder(world), new ConfigurationSafety(world), new KnownCommands(world), new QueueOrder(world, QUEUE), new QueueOrder(world, JOBS),
-  new QueueOrder(world, REPORTS), new QueueResults(world, REPORTS)
+  new QueueOrder(world, REPORTS), new QueueResults(world, REPORTS), new AlwaysCompared(world)
 ]
 
 /** Returns the oracles that compare the groups of nodes with the plan. */
