@@ -48,7 +48,7 @@ describe('encryption at rest', () => {
     const rows = await dumpRows(on)
     expect(rows.filter(([, value]) => value[0] !== 0x82).map(([key]) => byteString(key))).toEqual([byteString(keys.epochs)])
     expect(new Set(rows.map(([key]) => kindOf(key)))).toEqual(new Set([
-      'data/m', 'data/r/h', 'data/r/k', 'epochs', 'log/', 'snap/chunk/', 'snap/manifest/', 'stable/named/promise', 'stable/raft/hard-state',
+      'data/m', 'data/p', 'data/r/h', 'data/r/k', 'epochs', 'log/', 'snap/chunk/', 'snap/manifest/', 'stable/named/promise', 'stable/raft/hard-state',
       'stable/raft/identity', 'stable/raft/log-start', 'stage/manifest'
     ]))
   })

@@ -206,9 +206,9 @@ describe('KvMachine', () => {
     await machine.apply([noop(12)])
     timers.fire()
     expect(await landed()).toBe(12)
-    // Each flush is one synced batch with rows, history and applied index. Without the sync, a power cut could lose it and keep a later one.
+    // Each flush is one synced batch with rows, history, applied index, and from the noop on the fingerprint. Without the sync, a power cut could lose it and keep a later one.
     const flushes = store.history.filter(({ ops }) => ops.length > 0)
-    expect(flushes.map(({ ops, sync }) => [ops.length, sync])).toEqual([[12, true], [3, true], [1, true]])
+    expect(flushes.map(({ ops, sync }) => [ops.length, sync])).toEqual([[12, true], [3, true], [2, true]])
   })
 
   it('runs one flush at a time, and starts the next one automatically', async () => {
