@@ -210,6 +210,9 @@ describe.skipIf(!hasBrowser)('the dashboard in a browser', () => {
     await expect.poll(async () => await cluster.cron.history('nightly'), wait).toMatchObject([{ state: 'waiting' }])
     await page.getByRole('button', { name: 'Pause' }).click()
     await expect.poll(async () => (await cluster.cron.get('nightly'))?.paused, wait).toBe(true)
+    await page.getByRole('button', { name: 'Resume' }).waitFor()
+    // The run has not ended, so it has not failed either.
+    expect(await page.getByText('0 of the last').count()).toBe(0)
   })
 
   it('shows work that nobody takes', async () => {

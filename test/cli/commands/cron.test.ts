@@ -159,3 +159,14 @@ it('cron history names a run that does not end, also if the limit hides it', asy
   await world.advance(5_000)
   expect(await whyNot(' --limit 1')).toMatch(/running for \d+ s, so later ticks wait\. The run is past its timeout: restart a worker/)
 })
+
+it('cron history speaks of a dead worker only after it has missed a renewal', async () => {
+  await world.run(client.cron.add({ name: 'j', schedule: '* * * * * *', delivery: 'at-least-once' }))
+  const { id: worker } = await world.run(client.leases.grant({ ttl: 30_000 }))
+  const startedAt = world.clock.wall()
+  await world.run(client.set(runKey('j', startedAt), encodeRecord({ state: 'running', failures: 0, losses: 0, worker, startedAt })))
+  await world.advance(9_000)
+  expect(await whyNot()).toMatch(/running for \d+ s[^.]*\n$/)
+  await world.advance(9_000)
+  expect(await whyNot()).toContain('If it has died')
+})

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { NoLeaderError } from '../../../../src/errors.js'
 import { whenReady } from '../../../../src/node/member/requests/when-ready.js'
 import { ManualClock } from '../../support/manual-clock.js'
 
@@ -13,4 +14,16 @@ it.each([[true, /2 groups are named/], [false, /^ready$/]])('a group that comes 
     operations: { readIndex: async () => list.push({ clusterId: 'bb', peers: ['b'] }), readiness: async () => ({ ready: true }) }
   } as unknown as Parameters<typeof whenReady>[0]
   expect(await whenReady(parts, { timeoutMs: 0, withoutSplit }).then(() => 'ready', (error: Error) => error.message)).toMatch(outcome)
+})
+
+it('names the cause of a failed look, and not the time that was left for it', async () => {
+  const status = { id: 'a.1', configurationPending: false, configuration: { voters: ['a.1'], outgoing: [], learners: [], learnersNext: [] } }
+  const parts = {
+    member: { namespace: '/raft/t', state: 'follower', checkOpen: () => {}, group: { status: () => status } },
+    formation: {},
+    node: { clock: new ManualClock() },
+    options: { requestMs: 1_000 },
+    operations: { readIndex: async () => { throw new NoLeaderError('a read in /raft/t gave up after 1 ms: /raft/t has no leader') } }
+  } as unknown as Parameters<typeof whenReady>[0]
+  await expect(whenReady(parts, { timeoutMs: 0 })).rejects.toThrow(/ is not ready on this node after 0 ms: \/raft\/t has no leader$/)
 })
