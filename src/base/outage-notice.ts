@@ -23,6 +23,6 @@ export class OutageNotice {
     return 'reported'
   }
 
-  /** Call it when the node has said in another way what it waits for. */
+  /** Call it when the node has given another warning about the wait. */
   noteWarning (): void { this.#warnedAt = this.clock.now() }
 }

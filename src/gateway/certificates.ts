@@ -45,8 +45,9 @@ export function checkPair (tls: NonNullable<HttpServerOptions['tls']>, option = 
 
 /** The files of a certificate and its key, which another program renews. */
 export class CertificateFiles {
-  /** What the last read has found, and what was last used or refused. */
+  /** Contents of the two files at the last read, or the error of that read. */
   #seen: string
+  /** Contents that were last used or refused. They are not checked again. */
   #judged: string
   /** The last pair that was not valid yet. */
   #early: string | undefined

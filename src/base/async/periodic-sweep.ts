@@ -12,8 +12,8 @@ export interface Visited {
 const STEPS = 360
 
 /**
- * Visits each of many parts once in a round, evenly spread over time. One timer serves them all. Parts that are overdue go
- * first, and at least one in each step in which no part is busy. So they get their turn in a process that lives for less than a round.
+ * Visits each of many parts once in a round, evenly spread over time. One timer serves them all. Overdue parts go first.
+ * Each step visits at least one of them, unless a part is busy. So they get their turn even if the process ends within a round.
  */
 export class PeriodicSweep<T extends Visited> {
   /** The next one to visit is first. */

@@ -236,7 +236,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     return quota !== undefined && needsCount(quota, { commandSet: this.#commandSet })
   }
 
-  /** Undefined until an entry that is no command has been applied with the command set for it. */
+  /** Undefined until the group has the command set for fingerprints. `#addToFingerprint` says at which entry it begins. */
   get fingerprint (): Pick<RunningFingerprint, 'last' | 'at'> | undefined { return this.#fingerprint }
 
   /** Whether the state was checked since the machine was opened. */

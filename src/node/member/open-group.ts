@@ -37,7 +37,7 @@ import type { RoundPacerInit } from './requests/round-pacer.js'
 /** Number of election timeouts for which the first founder stands for election by itself. Later, Raft's own timeouts are enough. */
 const HURRY_TIMEOUTS = 5
 
-/** Number of voters from which on the others can outvote one that is wrong. */
+/** Least number of voters with which the others can outvote a wrong one. */
 const WATCHING_VOTERS = 3
 
 const isCommand = ({ kind }: Entry): boolean => kind === 'command'

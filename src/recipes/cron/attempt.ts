@@ -33,7 +33,7 @@ export interface AttemptInit {
 
 const MAX_ERROR = 1_000
 /**
- * A process runs only one run at a time that has lost this many workers. So one that kills its process does not use up the `maxExpiries` of
+ * Runs that have lost this many workers take turns in a process. So a run that kills its process does not use up the `maxExpiries` of
  * its neighbours. One loss proves little, because every run of a killed process has one.
  */
 const SUSPECT_LOSSES = 2

@@ -74,7 +74,7 @@ export class Worker implements Subscription {
     this.#closing.abort()
     const handler = await waitingHandler(this.init.context.clock)
     if (handler !== undefined) handler.isClosing = true
-    // That handler may be this worker's own, or one of this worker's may wait for it.
+    // A handler must not wait for a worker that has a handler in `close`. It could wait for itself, or the two for each other.
     if (handler === undefined || ![...this.#attempts.values()].some(({ scope }) => scope.isClosing)) await this.closed
   }
 

@@ -9,7 +9,7 @@ const REST = { part: 1 / 20, maxMs: 250 }
 /** Starts handlers one after the other. After those that have blocked the event loop, it lets renewals and acknowledgements out. */
 class HandlerStarts {
   readonly #waiting = new Fifo<() => void>()
-  /** Those that go first. */
+  /** Handlers that start before all others. */
   readonly #urgent = new Fifo<() => void>()
   #isStarting = false
   /** The time at which the first handler of this turn of the event loop has started. */

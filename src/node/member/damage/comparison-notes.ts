@@ -1,4 +1,4 @@
-/** What a member remembers of its comparisons across restarts. Each note holds only for the incarnation that has written it. */
+/** Stores the results of a member's comparisons across restarts. A new incarnation ignores the notes of an earlier one. */
 import { Reader, Writer } from '../../../base/codec.js'
 import { decodeStored } from '../../../storage/index.js'
 import type { MemberId } from '../../../raft/types.js'

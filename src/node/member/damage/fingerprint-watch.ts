@@ -95,7 +95,7 @@ export class FingerprintWatch {
     }
   }
 
-  /** Takes the fingerprint of a member that asks for this one's. Returns undefined if the entry is not applied yet. */
+  /** Compares a peer's fingerprint, and returns the local one at the same index. Undefined if that entry is not applied yet. */
   answer (member: MemberId, fingerprint: Fingerprint): MemberDigest | undefined {
     const { group, machine } = this.init
     const { applied, configuration } = group.status()
@@ -156,7 +156,7 @@ export class FingerprintWatch {
     return backoffMs(this.#roundCount++, ROUNDS)
   }
 
-  /** `suspects`: those that contradicted before the round. Others may have done so at a later index, of which the round says nothing. */
+  /** `suspects`: the members that contradicted before the round began. A later contradiction needs another round. */
   #judge ({ index, value }: Fingerprint, digests: Digests, suspects: readonly MemberId[]): void {
     const { group, node: { clock } } = this.init
     const [own, majority] = [textOf(value), majorityDigest(group.status().configuration, digests)]

@@ -33,7 +33,7 @@ export interface RepairInit {
 }
 
 const RETRY = { minMs: 100, maxMs: 5_000 }
-/** Rounds of questions after which the silence of the other members speaks for a group that claims to have replaced theirs. */
+/** After this many rounds without a working group, a damaged member may follow another group that claims to have replaced it. */
 const SILENT_ROUNDS = 4
 
 /** The `reason` of data that a repair has set aside. */

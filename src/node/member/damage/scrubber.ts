@@ -51,7 +51,7 @@ export class Scrubber implements Visited {
   comparedAt: number | undefined
   /** Set if the digests at the newest mark differ, and none of them has a majority. */
   #dispute: { readonly message: string, readonly digests: Digests } | undefined
-  /** When the group was founded, if this process has applied its first entries, or when it last began a comparison as leader. */
+  /** When this member last began a comparison as leader. In a new group, the time of the founding counts as the first one. */
   #triedAt: number | undefined
   /** The term in which this member has appended a mark because fingerprints differ. */
   #disputedTerm: number | undefined
@@ -173,7 +173,7 @@ export class Scrubber implements Visited {
     this.visit()
   }
 
-  /** Begins the fingerprints anew if they differ only in what has been overwritten since. */
+  /** Begins the fingerprints anew if they differ although the states are equal. */
   #endNeedlessDispute ({ members }: Verification): void {
     const { group, log } = this.init
     const contradicting = this.fingerprints?.contradicting ?? []
