@@ -1,3 +1,4 @@
+import { whenAborted } from '../base/async/signals.js'
 import { backoffMs } from '../base/async/backoff.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 import type { ForeignClusterError } from '../errors.js'
@@ -291,14 +292,11 @@ export class ClientRouting {
       const end = (): void => {
         timer.cancel()
         this.#waiting.delete(wake)
-        signal?.removeEventListener('abort', onAbort)
       }
-      const wake = (): void => { end(); resolve() }
-      const onAbort = (): void => { end(); reject(signal?.reason) }
+      const wake = (): void => { end(); unlisten(); resolve() }
       const timer: Timer = this.clock.setTimer(wait, wake)
       this.#waiting.add(wake)
-      if (signal?.aborted === true) onAbort()
-      else signal?.addEventListener('abort', onAbort)
+      const unlisten = whenAborted(signal, () => { end(); reject(signal?.reason) })
     })
   }
 

@@ -59,20 +59,21 @@ export class LinkedSignal implements Disposable {
 export async function pause (clock: Clock, ms: number, signal?: AbortSignal): Promise<void> {
   signal?.throwIfAborted()
   await new Promise<void>((resolve, reject) => {
-    const onAbort = (): void => {
-      timer.cancel()
-      reject(signal?.reason)
-    }
     const timer = clock.setTimer(ms, () => {
-      signal?.removeEventListener('abort', onAbort)
+      unlisten()
       resolve()
     })
-    signal?.addEventListener('abort', onAbort, { once: true })
+    const unlisten = whenAborted(signal, () => {
+      timer.cancel()
+      reject(signal?.reason)
+    })
   })
 }
 
 /** The listeners of each signal that {@link whenAborted} has added. */
 const listenersOf = new WeakMap<AbortSignal, Listeners>()
+
+const nothing = (): void => {}
 
 /** Not a closure of {@link whenAborted}, which would keep its first listener in memory for as long as the signal. */
 class Listeners extends Set<() => void> { handleEvent (): void { for (const listener of this) listener() } }
@@ -81,10 +82,11 @@ class Listeners extends Set<() => void> { handleEvent (): void { for (const list
  * Calls `listener` when the signal aborts, or at once if it has. Returns a function that removes the listener. Use it for a signal that
  * thousands may listen to: `addEventListener` and `removeEventListener` go through all listeners.
  */
-export function whenAborted (signal: AbortSignal, listener: () => void): () => void {
+export function whenAborted (signal: AbortSignal | undefined, listener: () => void): () => void {
+  if (signal === undefined) return nothing
   if (signal.aborted) {
     listener()
-    return () => {}
+    return nothing
   }
   const all = listenersOf.get(signal) ?? new Listeners()
   if (all.size === 0) {
@@ -206,11 +208,7 @@ export function bounded<T> (promise: Promise<T>, limits: Bounds): Promise<T | un
   return new Promise((resolve, reject) => {
     const end = (): void => {
       deadline.cancel()
-      signal?.removeEventListener('abort', onAbort)
-    }
-    const onAbort = (): void => {
-      end()
-      reject(limits.aborted === undefined ? signal?.reason : limits.aborted(signal?.reason))
+      unlisten()
     }
     const deadline = limits.deadlines.add(limits.ms, () => {
       end()
@@ -218,9 +216,10 @@ export function bounded<T> (promise: Promise<T>, limits: Bounds): Promise<T | un
       else reject(limits.late())
     })
     promise.then(value => { end(); resolve(value) }, (error: Error) => { end(); reject(error) })
-    if (signal === undefined) return
-    if (signal.aborted) onAbort()
-    else signal.addEventListener('abort', onAbort)
+    const unlisten = whenAborted(signal, () => {
+      deadline.cancel()
+      reject(limits.aborted === undefined ? signal?.reason : limits.aborted(signal?.reason))
+    })
   })
 }
 

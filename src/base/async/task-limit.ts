@@ -1,5 +1,5 @@
 import { Fifo } from './fifo.js'
-import { abortReason } from './signals.js'
+import { abortReason, whenAborted } from './signals.js'
 
 interface Waiting { start: (() => void) | undefined }
 
@@ -41,15 +41,14 @@ export class TaskLimit {
     await new Promise<void>((resolve, reject) => {
       const waiting: Waiting = {
         start: () => {
-          signal?.removeEventListener('abort', onAbort)
+          unlisten()
           resolve()
         }
       }
-      const onAbort = (): void => {
+      const unlisten = whenAborted(signal, () => {
         waiting.start = undefined
         reject(abortReason(signal as AbortSignal))
-      }
-      signal?.addEventListener('abort', onAbort, { once: true })
+      })
       this.#waiting.push(waiting)
     })
   }

@@ -78,11 +78,10 @@ describe('bounded', () => {
   it('rejects when the signal aborts, and leaves no listener', async () => {
     const { deadlines } = setup()
     const controller = new AbortController()
-    const removed = vi.spyOn(controller.signal, 'removeEventListener')
     const result = bounded(new Promise(() => {}), { deadlines, ms: 10, signal: controller.signal, late: () => new Error('late'), aborted: reason => new Error(`gave up: ${String(reason)}`) })
     controller.abort('bored')
     await expect(result).rejects.toThrow('gave up: bored')
-    expect(removed).toHaveBeenCalled()
+    expect(getEventListeners(controller.signal, 'abort')).toEqual([])
     await expect(bounded(new Promise(() => {}), { deadlines, ms: 10, signal: controller.signal, late: () => new Error('late') })).rejects.toBe('bored')
   })
 })
