@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto'
+import { emitWarning } from '../base/warn.js'
 import { isBytes, isPromise } from '../base/realms.js'
 import { EncryptionKeyError } from '../errors.js'
 import { copyOf, hex } from '../base/bytes.js'
@@ -137,17 +138,16 @@ function warnIfText (bytes: Uint8Array, id: string): void {
   // As a number, a digit is at most 9, and every other character is 0.
   if (bytes.includes(0) && bytes.every(byte => byte <= 9)) {
     warned.add(id)
-    process.emitWarning(`The encryption key ${id} has zeros in place of random bytes, as from [...text] or Uint8Array.from(text), so it ` +
+    emitWarning(`The encryption key ${id} has zeros in place of random bytes, as from [...text] or Uint8Array.from(text), so it ` +
       'is easy to guess. For a new namespace, pass the text itself. If this key is in use already, keep it in the ring until you have ' +
-      'changed to a new key', { type: 'RaftMeshWarning', code: 'RAFTMESH_WEAK_KEY' })
+      'changed to a new key', 'RAFTMESH_WEAK_KEY')
     return
   }
   if (!KEY_TEXT.test(tryDecodeText(bytes)?.trim().split(/\s/, 1)[0] ?? '')) return
   warned.add(id)
-  process.emitWarning(`The encryption key ${id} was given as bytes that are base64 text, as from readFile(path) without 'utf8'. ` +
+  emitWarning(`The encryption key ${id} was given as bytes that are base64 text, as from readFile(path) without 'utf8'. ` +
     'These bytes are another key than the text, which --key-file uses. For a new namespace, pass the text: readFile(path, \'utf8\'). ' +
-    'If this key is in use already, keep it and pass bytes.toString(\'base64\'), which is the same key',
-  { type: 'RaftMeshWarning', code: 'RAFTMESH_KEY_BYTES' })
+    'If this key is in use already, keep it and pass bytes.toString(\'base64\'), which is the same key', 'RAFTMESH_KEY_BYTES')
 }
 
 /** Says what a value is that is no key, and what to do. It never shows the value, which may contain a key. */

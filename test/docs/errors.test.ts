@@ -22,7 +22,7 @@ it('the table of warnings has the codes in the sources', () => {
   const sources = readdirSync(`${root}src`, { recursive: true, encoding: 'utf8' }).filter(name => name.endsWith('.ts'))
   const codes = sources.flatMap(name => {
     // Variables have the same prefix, and the command line has them in properties.
-    const pattern = name.startsWith('cli') ? /warnOnce\('(RAFTMESH_\w+)'/g : /(?:warnOnce\(|emitWarning\(.*, |: )'(RAFTMESH_\w+)'/g
+    const pattern = name.startsWith('cli') ? /warnOnce\('(RAFTMESH_\w+)'/g : /(?:warnOnce\(|emitWarning\((?:.*\+\n)*.*, |: )'(RAFTMESH_\w+)'/g
     return [...readFileSync(`${root}src/${name}`, 'utf8').matchAll(pattern)].map(([, code]) => code)
   })
   expect(rowsOf(text, 'code').flatMap(([code]) => namesIn(code)).sort()).toEqual([...new Set(codes)].sort())

@@ -7,6 +7,7 @@ import { escapeEntry, escapeLine } from '../../base/escape-line.js'
 import { resolveName } from '../../api/node-name.js'
 import { LogLimit } from '../../wire/stream/log-limit.js'
 import { ProcessWarnings } from './process-warnings.js'
+import { emitWarning } from '../../base/warn.js'
 import type { WarningKind } from './process-warnings.js'
 import type { Logger } from '../../api/logger.js'
 import type { Failure, Log, WriteLine } from '../../base/log.js'
@@ -97,9 +98,8 @@ export class NodeLogger implements ComponentLogger {
   #onLoggerFailed (error: unknown): void {
     if (this.#hasLoggerFailed) return
     this.#hasLoggerFailed = true
-    process.emitWarning(`The logger of node ${this.name} failed, so lines of the log are lost: ${escapeEntry(errorText(error))}`, {
-      type: 'RaftMeshWarning', code: 'RAFTMESH_LOGGER_FAILED'
-    })
+    const message = `The logger of node ${this.name} failed, so lines of the log are lost: ${escapeEntry(errorText(error))}`
+    emitWarning(message, 'RAFTMESH_LOGGER_FAILED')
   }
 }
 
