@@ -5,6 +5,7 @@ import { LinkedSignal, pause } from '../../base/async/signals.js'
 import { ConflictError } from '../../errors.js'
 import { showKey } from '../../api/validate.js'
 import { checkFunction } from './json-codec.js'
+import { UpdateTurn } from './update-turn.js'
 import { checkLease } from '../kv-operations.js'
 import type { Encoded, JsonCodec } from './json-codec.js'
 import type { JsonUpdateOptions } from '../../recipes/json-types.js'
@@ -35,10 +36,11 @@ export async function updateJson<T> (
     return await codec.encode(await change(current), `The new value of ${showKey(key)}`)
   }
   using linked = new LinkedSignal([signal, context.signal])
+  using turn = new UpdateTurn(context, key, linked.signal)
   for (let attempt = 1; ; attempt++) {
-    const { row } = await kv.read(key, { signal, peer })
+    const row = await turn.read({ signal, peer })
     linked.signal.throwIfAborted()
-    const { text, value } = await raceSignal(compute(row), linked.signal)
+    const { text, value } = await turn.compute(attempt, raceSignal(compute(row), linked.signal))
     const { succeeded } = await kv.txn({
       // Not the version: it begins at 1 again when the key is deleted and created anew.
       compare: [{ key, modRevision: row?.modRevision ?? 0 }],

@@ -4,7 +4,8 @@ import { runInNewContext } from 'node:vm'
 import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from 'vitest'
 import { z } from 'zod'
 import { defer } from '../../../src/base/async/deferred.js'
-import { ConflictError, InvalidArgumentError, InvalidValueError, MembershipError, UnknownOutcomeError } from '../../../src/errors.js'
+import { pause } from '../../../src/base/async/signals.js'
+import { ConflictError, InvalidArgumentError, InvalidValueError, MembershipError, UnavailableError, UnknownOutcomeError } from '../../../src/errors.js'
 import { openSession } from '../../../src/handle/session.js'
 import { job, led } from '../../recipes/cron/support.js'
 import { silentLog } from '../../../src/base/log.js'
@@ -160,6 +161,69 @@ describe('update', () => {
     const results = await world.run(Promise.all(Array.from({ length: 100 }, async () => await world.client().json<number>().update('n', increment))))
     expect(new Set(results).size).toBe(100)
     expect(await world.run(kv.getJson('n'))).toBe(100)
+  })
+
+  /** Starts updates of one key through one handle. Resolves with the most attempts that one of them has needed. */
+  async function mostAttempts (count: number, callbackMs: (i: number) => number): Promise<number> {
+    const attempts = Array.from({ length: count }, () => 0)
+    await world.run(Promise.all(attempts.map(async (_, i) => await other.json<number>().update('n', async n => {
+      attempts[i]++
+      if (callbackMs(i) > 0) await pause(world.clock, callbackMs(i))
+      return increment(n)
+    }))))
+    expect(await world.run(kv.getJson('n'))).toBe(count)
+    return Math.max(...attempts)
+  }
+
+  it('lets the calls of one handle take turns', async () => { expect(await mostAttempts(1_000, () => 0)).toBe(1) })
+
+  it.each([
+    ['all take 400 ms', () => 400], ['all take 2 s', () => 2_000], ['every tenth takes 3 s', (i: number) => i % 10 === 0 ? 3_000 : 0]
+  ])('needs at most three attempts with slow callbacks: %s', async (_, callbackMs) => {
+    expect(await mostAttempts(40, callbackMs)).toBeLessThanOrEqual(3)
+  })
+
+  it('goes on beside a callback that never ends', async () => {
+    const stop = new AbortController()
+    const stuck = other.json().update('n', async () => await new Promise(() => {}), { signal: stop.signal })
+    expect(await mostAttempts(5, () => 0)).toBe(1)
+    stop.abort(new Error('enough'))
+    await expect(stuck).rejects.toThrow('enough')
+  })
+
+  it('serves a callback that waits for another update', async () => {
+    const view = other.json<number>()
+    const withOther = async (own: string, inner: string): Promise<number> => await view.update(own, async n => {
+      if (n === undefined) await view.update(inner, increment)
+      return increment(n)
+    })
+    expect(await world.run(withOther('n', 'n'))).toBe(2)
+    await world.run(Promise.all([withOther('a', 'b'), withOther('b', 'a')]))
+    expect(await world.run(view.get('a'))).toBeGreaterThan(0)
+    const endless = view.update('n', async () => await view.update('n', increment), { maxAttempts: 5 })
+    await expect(world.run(endless)).rejects.toThrow(ConflictError)
+  })
+
+  it('does not make each waiting call wait for a timeout of its own', async () => {
+    const read = vi.spyOn(other, 'read').mockImplementation(async () => {
+      await pause(world.clock, 10_000)
+      throw new UnavailableError('no answer')
+    })
+    const ends = await world.run(Promise.allSettled(Array.from({ length: 100 }, async () => await other.json().update('n', () => 1))))
+    expect([new Set(ends.map(({ status }) => status)), read.mock.calls.length]).toEqual([new Set(['rejected']), 1])
+    read.mockRestore()
+    expect(await mostAttempts(3, () => 0)).toBe(1)
+  })
+
+  it('fails no other call if one is aborted, or its callback throws', async () => {
+    const [view, stop] = [other.json<number>(), new AbortController()]
+    const ends = Promise.allSettled([
+      view.update('n', increment, { signal: stop.signal }), view.update('n', () => { throw new UnavailableError('own') }),
+      view.update('n', increment, { signal: stop.signal }), view.update('n', increment)
+    ])
+    await world.until(() => other.sent.size > 0)
+    stop.abort(new UnavailableError('enough'))
+    expect((await world.run(ends)).map(({ status }) => status)).toEqual(['rejected', 'rejected', 'rejected', 'fulfilled'])
   })
 
   it('notices that the key was deleted and created anew', async () => {
