@@ -13,8 +13,8 @@ import type { Message } from './calls.js'
 import type { Pipe } from './pipe.js'
 import type { ApplicationSide, ClientReport, ClusterFacts, ClusterReport, HandleReport, NodeReport, PoolReport } from './protocol.js'
 import type {
-  ClientOptions, ClusterEvents, CreateNodeOptions, HttpServer, HttpServerOptions, JoinOptions, PoolClientOptions, PoolOpenOptions,
-  PoolOptions, PoolRestoreOptions, Pool as PoolApi, Raft, RaftNodeEvents, StopOptions
+  ClientOptions, ClusterEvents, CreateNodeOptions, HttpServer, HttpServerOptions, JoinOptions, NodeStats, PoolClientOptions,
+  PoolOpenOptions, PoolOptions, PoolRestoreOptions, Pool as PoolApi, Raft, RaftNodeEvents, StopOptions
 } from '../api/api.js'
 import type { Logger } from '../api/logger.js'
 import type { AbortOptions } from '../base/async/signals.js'
@@ -51,7 +51,7 @@ export class MemberSide {
   /** The group in which each handle has served a call after it caught up. Until then, each result is preceded by a report. */
   readonly #usedGroups = new WeakMap<Handle, string>()
   #node!: InProcessNode
-  #report: NodeReport | undefined
+  #stats: NodeStats | undefined
   #isStopping = false
   #lastOwnId = 0
 
@@ -66,13 +66,12 @@ export class MemberSide {
     const at = (level: keyof Logger) => (line: string): void => { this.#reporter.log(level, line) }
     const logger = hasLogger ? { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') } : undefined
     const node = this.#node = await startNode({ ...options, logger })
-    this.#reporter.add(0, () => this.#report = {
-      addresses: node.addresses(),
-      bootstrap: node.bootstrap(),
-      wasReady: node.raft.wasReady,
+    this.#reporter.add(0, (): NodeReport => {
       // A node that has stopped has none.
-      stats: this.#isStopping && this.#report !== undefined ? this.#report.stats : node.raft.stats()
-    })
+      if (!this.#isStopping || this.#stats === undefined) this.#stats = node.raft.stats()
+      const { links, ...stats } = this.#stats
+      return { addresses: node.addresses(), bootstrap: node.bootstrap(), wasReady: node.raft.wasReady, stats, links }
+    }, ['links'])
     this.#passEvents(0, node, NODE_EVENTS)
     return { peerId: node.peerId, opensGroups: node.raft.opensGroups }
   }

@@ -16,7 +16,7 @@ import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { PeerId } from '@libp2p/interface'
 
 export interface PipedClusterInit extends PipedHandleInit, Pick<Cluster, 'isEncrypted' | 'limits'> {
-  readonly nodeStats: () => NodeStats
+  readonly nodeStats: () => Pick<NodeStats, 'disk' | 'late'>
 }
 
 /** The handle of a member that runs in the child. Methods that return at once answer from the last report. */

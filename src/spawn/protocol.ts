@@ -11,7 +11,12 @@ export const HEARTBEAT_MS = 1_000
 /** An object that has the result of each named method under the method's name. */
 type Results<T, K extends keyof T> = { readonly [P in K]: T[P] extends () => infer R ? R : T[P] }
 
-export interface NodeReport extends Results<RaftNode, 'addresses' | 'bootstrap'> { readonly stats: NodeStats, readonly wasReady: boolean }
+export interface NodeReport extends Results<RaftNode, 'addresses' | 'bootstrap'> {
+  readonly stats: Omit<NodeStats, 'links'>
+  /** Apart from `stats`, because the heartbeats between nodes change it all the time. */
+  readonly links: NodeStats['links']
+  readonly wasReady: boolean
+}
 
 export interface HandleReport {
   readonly clusterId: string | undefined

@@ -9,7 +9,7 @@ import type { ApplicationSide } from './protocol.js'
 /** Number of handles that are looked at in each period, although nothing is known to have happened to them. */
 const SWEPT = 256
 
-interface Source { readonly read: () => object, sent: Record<string, unknown> }
+interface Source { readonly read: () => object, readonly restless: readonly string[], sent: Record<string, unknown> }
 
 /**
  * Tells the application what the node and its handles would answer at once. An application that does not read makes nothing pile up:
@@ -26,8 +26,9 @@ export class Reporter {
 
   constructor (private readonly calls: Calls<ApplicationSide>, private readonly pipe: Pipe<Message>) { this.#tick() }
 
-  add (handle: number, read: () => object): void {
-    this.#sources.set(handle, { read, sent: {} })
+  /** `restless`: fields that also change on an idle node. They wait for another change, or for the heartbeat. */
+  add (handle: number, read: () => object, restless: readonly string[] = []): void {
+    this.#sources.set(handle, { read, restless, sent: {} })
     this.now(handle)
   }
 
@@ -40,13 +41,17 @@ export class Reporter {
   soon (handle: number): void { this.#due.add(handle) }
 
   /** Reports what has changed, before anything that is sent later. */
-  now (handle: number): void {
+  now (handle: number): void { this.#report(handle, true) }
+
+  #report (handle: number, isUrgent: boolean): void {
     const source = this.#sources.get(handle)
     if (source === undefined) return
     const [report, before] = [source.read(), source.sent]
-    const sent = source.sent = pack(report, () => undefined) as Source['sent']
+    const sent = pack(report, () => undefined) as Source['sent']
     const changes = Object.entries(report).filter(([name]) => !(name in before) || !isDeepStrictEqual(sent[name], before[name]))
-    if (changes.length > 0) this.calls.tell('report', handle, Object.fromEntries(changes))
+    if (changes.every(([name]) => !isUrgent && source.restless.includes(name))) return
+    source.sent = sent
+    this.calls.tell('report', handle, Object.fromEntries(changes))
   }
 
   event (handle: number, type: string, detail: unknown): void {
@@ -90,9 +95,10 @@ export class Reporter {
       if (next.done === true) this.#sweep = this.#sources.keys()
       else if (left-- > 0) this.#due.add(next.value)
     }
-    for (const handle of this.#due.add(0)) this.now(handle)
+    const isBeat = systemClock.now() >= this.#beatAt
+    for (const handle of this.#due.add(0)) this.#report(handle, isBeat)
     this.#due.clear()
-    if (systemClock.now() < this.#beatAt) return
+    if (!isBeat) return
     this.#beatAt = systemClock.now() + HEARTBEAT_MS
     this.calls.tell('report', 0, {})
   }

@@ -33,7 +33,8 @@ import type { NewClient, PoolLinks } from './piped-pool.js'
 import type { ApplicationSide, ClientReport, ClusterFacts, ClusterReport, NodeReport } from './protocol.js'
 import type { SpawnedJoinOptions, SpawnedNode as SpawnedNodeApi, SpawnedPoolOptions, SpawnedRaft, SpawnNodeOptions } from './types.js'
 import type {
-  BootstrapStatus, Client, ClientOptions, Cluster, Drained, DrainOptions, HttpServer, HttpServerOptions, JoinOptions, Pool, StopOptions
+  BootstrapStatus, Client, ClientOptions, Cluster, Drained, DrainOptions, HttpServer, HttpServerOptions, JoinOptions, NodeStats, Pool,
+  StopOptions
 } from '../api/api.js'
 import type { Expected, NodeInternals, Objection, Unreadiness, WithInternals } from '../node/context/internals.js'
 import type { ComponentLogger, PeerId } from '@libp2p/interface'
@@ -122,7 +123,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   pools (): Pool[] { return this.#pools.all() }
   addresses (): Multiaddr[] { return [...this.#report.addresses] }
   bootstrap (): BootstrapStatus[] { return [...this.#report.bootstrap] }
-  stats (): NodeReport['stats'] { return copyData(this.#report.stats) }
+  stats (): NodeStats { return copyData({ ...this.#report.stats, links: this.#report.links }) }
   namespaces (): string[] { return [...this.#joined.keys()].sort() }
   joined (namespace: string): Cluster | undefined { return this.#joined.get(namespace) }
   isDeleted (namespace: string): boolean { return this.#deleted.has(namespace) }
