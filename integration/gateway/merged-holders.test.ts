@@ -21,6 +21,7 @@ async function startGroup (nodes: Nodes, kind: Kind, name: string) {
   const http = await nodes.mount(node)
   const lock = await send(http, 'POST /v1/locks/backup', { ttl })
   const lease = await send(http, 'POST /v1/leases', { ttl })
+  // With this write, the gateway learns that its group has absorbed none. The merge makes that out of date.
   await send(http, `PUT /v1/kv/owner?lease=${lease.json.id}`, name)
   await send(http, 'POST /v1/queues/mail', name)
   const take = await send(http, 'POST /v1/queues/mail/take', { visibility: ttl })

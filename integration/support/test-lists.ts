@@ -2,6 +2,7 @@
 export const SLOW = [
   'test/backup/limits.test.ts',
   'test/backup/store/histories.test.ts',
+  'test/cli/backlogs.test.ts',
   'test/compatibility/api-report.test.ts',
   'test/docs/api-reference.test.ts',
   'test/docs/snippets.test.ts',

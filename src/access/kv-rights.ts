@@ -4,6 +4,7 @@ import { tellUses } from '../machine/kv/definitions/kv-command.js'
 import { operationOf } from '../machine/kv/definitions/operations.js'
 import { queueKeys } from '../machine/kv/rules/queue-rows.js'
 import { toSpan } from '../protocol/spans.js'
+import { semaphorePrefix } from '../recipes/shared/names.js'
 import type { Query } from '../protocol/queries.js'
 import type { Uses } from '../machine/kv/definitions/definition.js'
 import type { Compare, KvCommand, TxnOp } from '../machine/kv/commands/kv-types.js'
@@ -95,6 +96,8 @@ export function rightsForQuery (query: Query): RequiredRight[] {
     case 'quota': return [{ role: 'read', some: 'see the quota' }]
     case 'items': return [{ role: 'write', span: toSpan({ prefix: queueKeys(query.queue).prefix }) }]
     case 'unattended': return [{ role: 'read', key: queueKeys(query.queue).counters }]
+    case 'backlogs': return [{ role: 'read', span: toSpan({ prefix: '\0queue/' }) }]
+    case 'tickets': return [{ role: 'read', span: toSpan({ prefix: semaphorePrefix(query.semaphore) }) }]
     // Each wait is also checked by itself.
     case 'updateWaits': case 'pollWaits': return [{ role: 'read', some: 'wait for changes or messages' }]
     case 'publish': return [{ role: 'write', key: encoder.encode(query.topic) }]

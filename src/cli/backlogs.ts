@@ -2,9 +2,11 @@ import { systemClock } from '../base/async/clock.js'
 import { LinkedSignal } from '../base/async/signals.js'
 import { TaskLimit } from '../base/async/task-limit.js'
 import { InvalidArgumentError, NotAuthorizedError, RaftMeshError, UnavailableError } from '../errors.js'
+import { KvHandle } from '../handle/handle.js'
 import { listNames } from '../recipes/shared/list-names.js'
 import { durationText } from './duration-text.js'
 import type { Client, ClusterStats } from '../api/api.js'
+import type { Answer } from '../protocol/queries.js'
 
 /** Maximum numbers of queues that are read, read at a time, and named. */
 const MAX_READ = 1_000
@@ -27,16 +29,15 @@ export async function readBacklogs (client: Client, { leader }: ClusterStats, st
   const found: Backlog[] = []
   let unreadQueues: string | undefined
   try {
-    // Stale, so that an idle group without queues sleeps on.
-    const names = await listNames(client, 'queue', { limit: MAX_READ + 1, consistency: 'stale', signal })
+    const { queues, more } = await findCandidates(client, signal)
     const turns = new TaskLimit(AT_ONCE)
-    await Promise.all(names.slice(0, MAX_READ).map(async name => await turns.run(async () => {
+    await Promise.all(queues.map(async name => await turns.run(async () => {
       const queue = client.queue(name)
       if ((await queue.length({ signal })).ready === 0) return
       const { ready, oldestReadyFor, paused } = await queue.counts({ signal })
       if (oldestReadyFor !== undefined) found.push({ queue: name, ready, oldestReadyFor, paused })
     })))
-    if (names.length > MAX_READ) unreadQueues = `there are more than ${MAX_READ}`
+    if (more) unreadQueues = `there are more than ${MAX_READ}`
   } catch (error) {
     stop.throwIfAborted()
     if (error instanceof NotAuthorizedError || error instanceof InvalidArgumentError) return {}
@@ -46,6 +47,20 @@ export async function readBacklogs (client: Client, { leader }: ClusterStats, st
   // Paused queues last, because their items are meant to wait.
   const backlogs = found.toSorted((a, b) => Number(a.paused) - Number(b.paused) || b.oldestReadyFor - a.oldestReadyFor).slice(0, MAX_NAMED)
   return { ...backlogs.length === 0 ? {} : { backlogs }, ...unreadQueues === undefined ? {} : { unreadQueues } }
+}
+
+/** Returns the queues that may be worth naming. The leader knows the oldest ones. With an older leader, all must be read. */
+async function findCandidates (client: Client, signal: AbortSignal): Promise<Answer<'backlogs'>> {
+  // Stale, so that an idle group without queues sleeps on.
+  const list = async (limit: number): Promise<string[]> => await listNames(client, 'queue', { limit, consistency: 'stale', signal })
+  if ((await list(1)).length === 0) return { queues: [], more: false }
+  try {
+    if (client instanceof KvHandle) return await client.ask({ type: 'backlogs', limit: MAX_NAMED }, { signal })
+  } catch (error) {
+    if (!(error instanceof InvalidArgumentError)) throw error
+  }
+  const names = await list(MAX_READ + 1)
+  return { queues: names.slice(0, MAX_READ), more: names.length > MAX_READ }
 }
 
 export function backlogTexts ({ backlogs = [], unreadQueues }: Backlogs): string[] {

@@ -154,7 +154,8 @@ export class Client extends AdminHandle implements ClientApi {
     const read: Read<Proposed> = (response, peer) => {
       return explainRefused(requireField(response.proposed, 'the result of a proposal', peer, true), write, { namespace, peer })
     }
-    const propose = { command: command as Uint8Array<ArrayBuffer>, kv, ...claimsField(options?.claims) }
+    const { absorbed: absorbedRevision, claims } = options ?? {}
+    const propose = { command: command as Uint8Array<ArrayBuffer>, kv, absorbedRevision, ...claimsField(claims) }
     return this.#requests.request(what, { propose }, read, {
       signal: options?.signal, write: true, timeoutMs: options?.timeoutMs, attemptMs: options?.attemptMs, at: this.#chosen(options?.peer),
       clusterId: options?.clusterId, explain: (error, peer) => explainError(error, write, { namespace, peer })

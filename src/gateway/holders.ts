@@ -1,6 +1,6 @@
 /** The header with which a holder names the group of its lease ids and tokens. handle/outside-holders.ts has the rules. */
 import { InvalidArgumentError } from '../errors.js'
-import { scopeOfHolder, whyEnded } from '../handle/outside-holders.js'
+import { whyEnded, writeForHolder } from '../handle/outside-holders.js'
 import { json } from './reply.js'
 import type { NamespaceCall } from './endpoint.js'
 import type { Reply } from './reply.js'
@@ -22,12 +22,15 @@ export function holderOptions ({ request, signal }: HolderCall): HolderOptions {
   throw new InvalidArgumentError('Raft-Cluster-Id must be a cluster id of 64 hex digits: send it as the gateway has sent it')
 }
 
-/** Returns the handle for a write that names a lease. Throws an `Ended` if that lease must be treated as ended. */
-export async function handleFor (call: HolderCall, id: number, Ended: new (message: string) => Error): Promise<HolderScope['handle']> {
+/** Runs a write that names a lease. Throws an `Ended` if that lease must be treated as ended. */
+export async function writeWithLease<T> (
+  call: HolderCall, id: number, Ended: new (message: string) => Error, write: (handle: HolderScope['handle']) => Promise<T>
+): Promise<T> {
   const options = holderOptions(call)
-  const { handle, hasEnded } = await scopeOfHolder(call.client, options)
-  if (hasEnded(id)) throw new Ended(whyEnded(id, options.clusterId))
-  return handle
+  return await writeForHolder(call.client, options, async ({ handle, hasEnded }) => {
+    if (hasEnded(id)) throw new Ended(whyEnded(id, options.clusterId))
+    return await write(handle)
+  })
 }
 
 /** Responds with lease ids or tokens of a group. */

@@ -72,16 +72,16 @@ export class GatheredWrites {
   }
 
   #gather (what: string, command: Uint8Array, load: Load, options: ProposeOptions): Promise<Proposed> {
-    const { signal, timeoutMs, attemptMs, forward, peer, last, clusterId, claims } = options
+    const { signal, timeoutMs, attemptMs, forward, peer, last, clusterId, claims, absorbed } = options
     // A bundle can be for one group only.
     const alone = options.alone === true || (clusterId !== undefined && clusterId !== (this.#lastClusterId ?? clusterId))
     this.#lastClusterId = clusterId ?? this.#lastClusterId
     const round = load.priority === 'cron' ? 'cron' : this.#round
     if (last === true) this.#round = `round ${++this.#alone}`
-    const isPlain = timeoutMs === undefined && attemptMs === undefined && forward === undefined && peer === undefined
+    const isPlain = timeoutMs === undefined && attemptMs === undefined && forward === undefined && peer === undefined && absorbed === undefined
     return this.#gatherer.call({ what, command, load, clusterId, claims }, {
-      kind: alone ? `alone ${++this.#alone}` : isPlain ? round : `${round} ${timeoutMs} ${attemptMs} ${forward} ${String(peer)}`,
-      options: isPlain ? PLAIN : { timeoutMs, attemptMs, forward, peer },
+      kind: alone ? `alone ${++this.#alone}` : isPlain ? round : `${round} ${timeoutMs} ${attemptMs} ${forward} ${String(peer)} ${absorbed}`,
+      options: isPlain ? PLAIN : { timeoutMs, attemptMs, forward, peer, absorbed },
       size: command.byteLength + LENGTH_BYTES,
       signal
     })

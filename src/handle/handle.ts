@@ -79,6 +79,8 @@ export interface ProposeOptions extends WriteOptions {
   readonly clusterId?: string | undefined
   /** The command is refused with a LeaseNotFoundError if it would end one of these leases, and that has another claim. */
   readonly claims?: readonly LeaseClaim[] | undefined
+  /** The write is refused with a LeaseNotFoundError if the group's absorbed revision is higher than this. See outside-holders.ts. */
+  readonly absorbed?: number | undefined
   /** Default: the timeout of the handle. */
   readonly timeoutMs?: number
   /** How long a write that was sent waits for that peer, in ms. Its outcome is then unknown. Default: until the timeout. */
@@ -373,6 +375,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
       watchUrgently: async options => await this.#watch(options, this.context.clock.now() + URGENT_MS),
       waitForItems: async (wanted, signal) => await this.ask({ type: 'items', ...wanted, waitMs: this.pollMs }, { signal }),
       waitsOf: async (queue, signal) => await this.ask({ type: 'unattended', queue }, { signal }),
+      countTickets: async (semaphore, permits, signal) => await this.ask({ type: 'tickets', semaphore, permits }, { signal }),
       hasClaim: async (lease, claim, signal) => await hasClaim(this, lease, claim, signal),
       keepLease: async (grant, options) => await keepLease(this.#leaseContext, grant, options),
       renew: async (lease, signal) => {

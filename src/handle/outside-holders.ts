@@ -4,8 +4,10 @@
  *
  * An id counts if its holder names the group that the handle uses. A *bare* id, whose holder names no group, counts only if it is above
  * the last revision of every group that was absorbed. Any other id is treated as ended, and the lease of that number is left alone.
+ *
+ * A handle remembers that revision, and sends it with each write for a bare id. The leader refuses the write if the revision is out of date.
  */
-import { LeaseNotFoundError } from '../errors.js'
+import { LeaseNotFoundError, LockLostError } from '../errors.js'
 import { readResultOf } from '../protocol/kv-results.js'
 import { checkSameGroup } from '../protocol/retry.js'
 import { sendToKnownGroup } from './group-bound.js'
@@ -32,20 +34,42 @@ export interface HolderScope {
   readonly hasEnded: (id: number) => boolean
 }
 
-/** Returns the means for one write of a holder. For bare ids, this asks the leader. */
-export async function scopeOfHolder (handle: Handle, { clusterId: named, signal }: HolderOptions): Promise<HolderScope> {
-  if (!(handle instanceof KvHandle)) return { handle, hasEnded: () => false }
-  let present = groupOf(handle)
-  let absorbed = 0
-  // The query also makes a client find its group, or follow it.
-  for (let isSettled = named !== undefined && named === present; !isSettled;) {
-    const before = present
-    absorbed = await handle.ask({ type: 'absorbed' }, { signal })
-    present = groupOf(handle)
-    isSettled = present === before
+/** Runs one write of a holder. If a merge has come in between, nothing was written, and `write` runs again with a new scope. */
+export async function writeForHolder<T> (handle: Handle, options: HolderOptions, write: (scope: HolderScope) => Promise<T>): Promise<T> {
+  if (!(handle instanceof KvHandle)) return await write({ handle, hasEnded: () => false })
+  const { clusterId: named, signal } = options
+  if (named !== undefined) {
+    // The query makes a client find its group, or follow it.
+    const present = named === groupOf(handle) ? named : (await askAbsorbed(handle, signal)).clusterId
+    return await write({ handle: viewOf(handle, present), hasEnded: id => id > 0 && named !== present })
   }
-  const endedUpTo = named === undefined ? absorbed : named === present ? 0 : Infinity
-  return { handle: viewOf(handle, present), hasEnded: id => id > 0 && id <= endedUpTo }
+  const writeBy = async ({ clusterId, revision }: Absorbed): Promise<T> =>
+    await write({ handle: viewOf(handle, clusterId, revision), hasEnded: id => id > 0 && id <= revision })
+  const known = lastAbsorbed.get(handle)
+  const used = known?.isChecked === true && known.clusterId === groupOf(handle) ? known : await askAbsorbed(handle, signal)
+  try {
+    return await writeBy(used)
+  } catch (error) {
+    if (!(error instanceof LeaseNotFoundError || error instanceof LockLostError)) throw error
+    const present = await askAbsorbed(handle, signal)
+    if (present.revision === used.revision && present.clusterId === used.clusterId) throw error
+    return await writeBy(present)
+  }
+}
+
+/** The absorbed revision of a group. */
+interface Absorbed extends Answer<'absorbed'>, OfGroup {}
+
+const lastAbsorbed = new WeakMap<KvHandle, Absorbed>()
+
+async function askAbsorbed (handle: KvHandle, signal: AbortSignal | undefined): Promise<Absorbed> {
+  for (;;) {
+    const clusterId = groupOf(handle)
+    const absorbed = { ...await handle.ask({ type: 'absorbed' }, { signal }), clusterId }
+    if (groupOf(handle) !== clusterId) continue
+    lastAbsorbed.set(handle, absorbed)
+    return absorbed
+  }
 }
 
 /**
@@ -56,14 +80,15 @@ export async function scopeOfHolder (handle: Handle, { clusterId: named, signal 
 export async function renewForHolder (handle: Handle, id: number, { clusterId, signal }: HolderOptions): Promise<{ ttl: number }> {
   if (!(handle instanceof KvHandle)) return await handle.leases.keepAlive(id, { signal })
   if (clusterId !== undefined) {
-    const scope = await scopeOfHolder(handle, { clusterId, signal })
-    if (scope.hasEnded(id)) throw new LeaseNotFoundError(whyEnded(id, clusterId))
-    return await scope.handle.leases.keepAlive(id, { signal })
+    return await writeForHolder(handle, { clusterId, signal }, async scope => {
+      if (scope.hasEnded(id)) throw new LeaseNotFoundError(whyEnded(id, clusterId))
+      return await scope.handle.leases.keepAlive(id, { signal })
+    })
   }
   const [{ ttl }] = await handle.ask({ type: 'keepAlive', leases: [checkLease(id)], bare: true }, { signal })
   if (ttl > 0) return { ttl }
-  const { hasEnded } = await scopeOfHolder(handle, { signal })
-  throw hasEnded(id) ? new LeaseNotFoundError(whyEnded(id, undefined)) : noLease(handle, id)
+  const { revision } = await askAbsorbed(handle, signal)
+  throw id <= revision ? new LeaseNotFoundError(whyEnded(id, undefined)) : noLease(handle, id)
 }
 
 /** Grants a lease, and says which group has done so. */
@@ -90,14 +115,16 @@ export function groupOf (handle: Handle): string | undefined {
   return handle instanceof KvHandle ? KvHandle.contextOf(handle).clusterId?.() : undefined
 }
 
-/** The last view of each handle. Reports of progress are limited for each handle, so they need the same view each time. */
-const views = new WeakMap<KvHandle, GroupView>()
+/** The last views of each handle. Reports of progress are limited for each handle, so they need the same view each time. */
+const views = { named: new WeakMap<KvHandle, GroupView>(), bare: new WeakMap<KvHandle, GroupView>() }
 
-function viewOf (handle: KvHandle, clusterId: string | undefined): GroupView {
-  const known = views.get(handle)
-  if (known !== undefined && known.clusterId === clusterId) return known
-  const view = new GroupView(handle, clusterId)
-  views.set(handle, view)
+/** `absorbed`: for bare ids, the revision by which they are judged. */
+function viewOf (handle: KvHandle, clusterId: string | undefined, absorbed?: number): GroupView {
+  const last = absorbed === undefined ? views.named : views.bare
+  const known = last.get(handle)
+  if (known !== undefined && known.clusterId === clusterId && known.absorbed === absorbed) return known
+  const view = new GroupView(handle, clusterId, absorbed)
+  last.set(handle, view)
   return view
 }
 
@@ -108,14 +135,14 @@ class GroupView extends KvHandle {
   /** A view is not used for waits. */
   protected readonly pollMs = 0
 
-  constructor (private readonly handle: KvHandle, readonly clusterId: string | undefined) {
+  constructor (private readonly handle: KvHandle, readonly clusterId: string | undefined, readonly absorbed: number | undefined) {
     super()
     this.namespace = handle.namespace
     this.context = KvHandle.contextOf(handle)
   }
 
   propose (what: string, command: Uint8Array, options?: ProposeOptions): Promise<Proposed> {
-    return this.handle.propose(what, command, { ...options, clusterId: this.clusterId })
+    return this.handle.propose(what, command, { ...options, clusterId: this.clusterId, absorbed: this.absorbed })
   }
 
   async ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {

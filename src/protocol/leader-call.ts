@@ -15,6 +15,8 @@ export interface RequestOptions {
   readonly clusterId?: string | undefined
   /** See `ProposeOptions.claims`. */
   readonly claims?: readonly LeaseClaim[] | undefined
+  /** See `ProposeOptions.absorbed`. */
+  readonly absorbed?: number | undefined
   /** Cluster id of this member's group when a peer's request arrived. The peer has chosen that group, so no other one serves it. */
   readonly arrivedIn?: string | undefined
   /** See `RetryOptions.failsIfBusy`. */

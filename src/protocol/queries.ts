@@ -2,7 +2,7 @@ import type { LeaseClaim } from '../base/lease-claim.js'
 import type { Consistency, QuotaStatus } from '../api/api.js'
 import type { KeySpan } from '../machine/types.js'
 import type { KvChange, KvRow } from '../machine/kv/commands/kv-types.js'
-import type { ItemsOutcome, ItemsWanted, QueueWaits } from '../recipes/shared/context.js'
+import type { ItemsOutcome, ItemsWanted, QueueWaits, TicketCount } from '../recipes/shared/context.js'
 import type { RefusedItem } from './refused-items.js'
 import type { WaitAnswer } from '../wire/index.js'
 
@@ -99,8 +99,11 @@ export interface Queries {
     asks: { readonly leases: readonly number[], readonly bare?: true, readonly claims?: readonly LeaseClaim[] }
     answer: readonly LeaseTtl[]
   }
-  /** Asks the leader for the highest revision of the groups that its group has absorbed. 0 if there are none. */
-  absorbed: { asks: object, answer: number }
+  /**
+   * Asks the leader for the highest revision of the groups that its group has absorbed. 0 if there are none. `isChecked`: all members
+   * obey `ProposeOptions.absorbed`.
+   */
+  absorbed: { asks: object, answer: { readonly revision: number, readonly isChecked: boolean } }
   leaseStatus: {
     asks: { readonly lease: number, readonly claim?: string | undefined }
     /** `hasClaim`: the lease has the claim of the query. Older members never say so. */
@@ -123,6 +126,13 @@ export interface Queries {
   items: { asks: ItemsWanted & { readonly waitMs: number }, answer: ItemsOutcome }
   /** Asks the leader how long the ready items of a queue have waited. */
   unattended: { asks: { readonly queue: string }, answer: QueueWaits }
+  /**
+   * Asks the leader for the queues whose ready items have waited longest: the oldest first, and paused ones last. `more`: there are queues
+   * that the leader does not follow.
+   */
+  backlogs: { asks: { readonly limit: number }, answer: { readonly queues: readonly string[], readonly more: boolean } }
+  /** Counts the holders and waiters of a semaphore, linearizably. */
+  tickets: { asks: { readonly semaphore: string, readonly permits: number }, answer: TicketCount }
   /** Changes a set of waits, which the first request opens. The answers are the refusals of single waits. */
   updateWaits: { asks: SetRequest & { readonly add: readonly NumberedWait[], readonly cancel: readonly number[] }, answer: SetAnswers }
   /** Waits up to `waitMs` for answers. A wait leaves its set with its answer. `updates`: the number of those that were answered. */
@@ -146,6 +156,8 @@ export const queryNames: Readonly<Record<QueryType, string>> = {
   listen: 'subscribe',
   items: 'a wait for items',
   unattended: 'counts',
+  backlogs: 'a list of backlogs',
+  tickets: 'the count of a semaphore',
   updateWaits: 'a wait',
   pollWaits: 'a wait'
 }

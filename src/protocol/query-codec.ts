@@ -140,8 +140,13 @@ const keepAlive: QueryCodec<'keepAlive'> = {
 const absorbed: QueryCodec<'absorbed'> = {
   encodeRequest: () => ({ keepAlive: { leases: [], readAbsorbed: true } }),
   decodeRequest: ({ keepAlive }) => keepAlive?.readAbsorbed === true ? { type: 'absorbed' } : undefined,
-  encodeResponse: absorbedRevision => ({ leaseList: { leases: [], more: false, absorbedRevision } }),
-  decodeResponse: (response, peer) => requireField(response.leaseList, 'leases', peer).absorbedRevision ?? 0
+  encodeResponse: ({ revision, isChecked }) => ({
+    leaseList: { leases: [], more: false, absorbedRevision: revision, checksAbsorbed: isChecked }
+  }),
+  decodeResponse: (response, peer) => {
+    const { absorbedRevision = 0, checksAbsorbed = false } = requireField(response.leaseList, 'leases', peer)
+    return { revision: absorbedRevision, isChecked: checksAbsorbed }
+  }
 }
 
 const leaseStatus: QueryCodec<'leaseStatus'> = {
@@ -214,6 +219,20 @@ const unattended: QueryCodec<'unattended'> = {
   }
 }
 
+const backlogs: QueryCodec<'backlogs'> = {
+  encodeRequest: ({ limit }) => ({ listBacklogs: { limit } }),
+  decodeRequest: ({ listBacklogs }) => listBacklogs && { type: 'backlogs', limit: listBacklogs.limit },
+  encodeResponse: ({ queues, more }) => ({ backlogList: { queues: [...queues], more } }),
+  decodeResponse: (response, peer) => requireField(response.backlogList, 'a list of queues', peer)
+}
+
+const tickets: QueryCodec<'tickets'> = {
+  encodeRequest: ({ semaphore, permits }) => ({ countTickets: { semaphore, permits } }),
+  decodeRequest: ({ countTickets }) => countTickets && { type: 'tickets', ...countTickets },
+  encodeResponse: ticketCount => ({ ticketCount }),
+  decodeResponse: (response, peer) => requireField(response.ticketCount, 'a number of tickets', peer)
+}
+
 const setAnswers = {
   encodeResponse: (found: Answer<'pollWaits'>) => ({ waitAnswers: { ...found, answers: [...found.answers] } }),
   decodeResponse: (response: Response, peer: PeerId | string) => requireField(response.waitAnswers, 'the answers of waits', peer)
@@ -254,7 +273,8 @@ export function decodeWaitAnswer<K extends WaitType> (answer: WaitAnswer, query:
 }
 
 export const queryCodecs: { readonly [K in QueryType]: QueryCodec<K> } = {
-  row, rowsOf, rows, changes, keepAlive, absorbed, leaseStatus, leases, quota, publish, listen, items, unattended, updateWaits, pollWaits
+  row, rowsOf, rows, changes, keepAlive, absorbed, leaseStatus, leases, quota, publish, listen, items, unattended, backlogs, tickets,
+  updateWaits, pollWaits
 }
 
 /** Returns the query in a request, or undefined if the request is something else. */

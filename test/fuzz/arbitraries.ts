@@ -51,6 +51,8 @@ const requestBody = oneOf({
   }),
   pollWaits: fc.record({ set: text, atLeader: fc.boolean(), sequence: count, updates: count, waitMs: small }),
   readUnattended: fc.record({ queue: text }),
+  listBacklogs: fc.record({ limit: small }),
+  countTickets: fc.record({ semaphore: text, permits: small }),
   waitForItems: fc.record({ queue: text, limit: small, after: count, waitMs: small }),
   barrier: none,
   members: none,
@@ -90,6 +92,8 @@ const responseBody = oneOf({
     quiet: fc.record({ lastId: count, revision: count }), isLost: fc.boolean()
   }),
   unattended: fc.record({ ms: count }),
+  backlogList: fc.record({ queues: texts, more: fc.boolean() }),
+  ticketCount: fc.record({ revision: count, count: small, admittedUpTo: count }),
   itemsAwaited: fc.record({ take: fc.boolean(), declined: fc.boolean() }),
   messageList: fc.record({ messages: fc.array(fc.record({ data: blob, publisher: text }), { maxLength: 6 }), epoch: count, position: count, missed: fc.boolean() }),
   index: fc.record({ index: count }),

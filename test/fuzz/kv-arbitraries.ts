@@ -81,7 +81,7 @@ const plainCommand: fc.Arbitrary<KvCommand> = fc.oneof(
   fc.record({
     type: type('line-join'), claim: fc.uint8Array({ minLength: 16, maxLength: 16 }), ttl: count, withValues: fc.boolean(), peer: fc.constant(''),
     prefix: key.map(rest => Uint8Array.of(0, ...rest)), value, uniform: fc.constant(true as const)
-  }),
+  }).chain(join => fc.constantFrom(join, { ...join, brief: true as const })),
   fc.record({ type: type('tick') }),
   fc.record({ type: type('shared-tick'), date: fc.integer({ min: 0, max: 2 ** 50 }), entries: fc.array(value, { maxLength: 3 }) }, { requiredKeys: ['type', 'entries'] }),
   fc.record({ type: type('date-tick'), date: fc.integer({ min: 0, max: 2 ** 50 }) }),

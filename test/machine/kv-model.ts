@@ -1,4 +1,4 @@
-import { MAX_LISTED_VALUE } from '../../src/machine/kv/rules/wait-queue.js'
+import { FEW_TICKETS, MAX_LISTED_VALUE } from '../../src/machine/kv/rules/wait-queue.js'
 import { byteString } from '../../src/base/bytes.js'
 import type { Compare, KvCommand, KvResult, KvRow, WaitQueueCommand, QuotaExcess, QuotaLimits, RefusalReason, TxnOp, TxnOpResult } from '../../src/machine/kv/commands/kv-types.js'
 
@@ -135,14 +135,15 @@ export class KvModel {
     return lease !== undefined && this.state.leases.has(lease) ? lease : undefined
   }
 
-  #join ({ claim, ttl, prefix, value, withValues, uniform }: Extract<WaitQueueCommand, { type: 'line-join' }>): KvResult {
+  #join ({ claim, ttl, prefix, value, withValues, uniform, brief }: Extract<WaitQueueCommand, { type: 'line-join' }>): KvResult {
     const { revision, state: { rows } } = this
     const known = this.#leaseOf(claim)
     const lease = known ?? revision
     const key = ticketKey(prefix, lease)
     const line = [...rows.keys()].filter(name => name.startsWith(byteString(prefix))).sort().map(name => rows.get(name) as KvRow)
+    const most = brief === true ? FEW_TICKETS : Infinity
     if (known === undefined) {
-      const other = line.find(row => row.value.length > MAX_LISTED_VALUE || Buffer.compare(row.value, value) !== 0)
+      const other = line.slice(0, most + 1).find(row => row.value.length > MAX_LISTED_VALUE || Buffer.compare(row.value, value) !== 0)
       if (uniform === true && other !== undefined) {
         const row = { ...other, value: other.value.slice(0, MAX_LISTED_VALUE), modTime: undefined }
         return { ok: true, type: 'txn', revision, succeeded: false, results: [{ type: 'get', row: undefined }, { type: 'get', row }] }
@@ -153,11 +154,11 @@ export class KvModel {
     }
     const own = rows.get(byteString(key))
     if (own?.lease !== lease || own.createRevision !== lease) throw new Refusal('not-held')
-    const ahead = line.filter(row => row.createRevision < lease)
+    const ahead = line.slice(0, most).filter(row => row.createRevision < lease)
     const long = withValues ? ahead.findIndex(row => row.value.length > MAX_LISTED_VALUE) : -1
     const get = (row: KvRow, withValue: boolean): TxnOpResult => ({ type: 'get', row: { ...row, ...(withValue ? {} : { value: new Uint8Array(0) }), modTime: undefined } })
     const listed = long < 0 ? ahead : ahead.slice(0, long)
-    return { ok: true, type: 'txn', revision, succeeded: long < 0, results: [get(own, false), ...listed.map(row => get(row, withValues))] }
+    return { ok: true, type: 'txn', revision, succeeded: long < 0 && line.length <= most, results: [get(own, false), ...listed.map(row => get(row, withValues))] }
   }
 
   #op (op: TxnOp, place: number): TxnOpResult {

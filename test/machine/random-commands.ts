@@ -30,6 +30,7 @@ const join = fc.record({
   value: fc.constantFrom(0, 1, MAX_LISTED_VALUE, MAX_LISTED_VALUE + 1).map(length => new Uint8Array(length).fill(7))
 })
 const uniformJoin = join.map(command => ({ ...command, uniform: true as const }))
+  .chain(command => fc.constantFrom(command, { ...command, brief: true as const }))
 const cancel = fc.record({ type: type('line-cancel'), claim, ttl: fc.constant(3000) })
 /** A program writes to the key of a ticket itself, before or after the join. */
 const ticket = fc.tuple(prefix, fc.integer({ min: 5, max: 9 })).map(([line, id]) => ticketKey(line, id))

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { LeaseNotFoundError, NotFoundError } from '../../errors.js'
 import { accepts } from '../accepts.js'
 import { namespaceEndpoint } from '../endpoint.js'
-import { handleFor, namesGroup } from '../holders.js'
+import { namesGroup, writeWithLease } from '../holders.js'
 import {
   allowsWrite, etagOf, failedWrite, preconditionsOf, readAnswers, readConditions, respondToRead, writeConditions
 } from '../preconditions.js'
@@ -112,10 +112,10 @@ export const kvEndpoints: readonly Endpoint[] = [
       const key = keyOf(call)
       const { body: value, query: { lease, ttl }, signal } = call
       const conditions = preconditionsOf(call.request)
-      const client = lease === undefined ? call.client : await handleFor(call, lease, LeaseNotFoundError)
-      const { revision } = isUnconditional(conditions)
+      const write = async (client: Pick<Client, 'set' | 'txn'>): Promise<{ revision: number }> => isUnconditional(conditions)
         ? await client.set(key, value, { lease, ttl, signal })
         : await writeIf({ client, signal }, conditions, key, { type: 'set', key, value, lease, ttl })
+      const { revision } = await (lease === undefined ? write(call.client) : writeWithLease(call, lease, LeaseNotFoundError, write))
       return json({ revision }, 200, { etag: etagOf(revision) })
     }
   }),

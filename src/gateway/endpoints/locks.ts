@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { LeaseNotFoundError } from '../../errors.js'
 import { checkMayWrite, checkStillValid } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
-import { fromGroup, handleFor, holderOptions, namesGroup, withGroup } from '../holders.js'
+import { fromGroup, holderOptions, namesGroup, withGroup, writeWithLease } from '../holders.js'
 import { HttpError } from '../http-errors.js'
 import { durationSchema, queryNumber, waitSchema } from '../schemas.js'
 import { firstNames, moreNames } from '../first-names.js'
@@ -166,8 +166,7 @@ export const lockEndpoints: readonly Endpoint[] = [
     answers: { 204: { description: 'The lease has ended' }, 404: { description: 'It had ended already' } },
     handle: async call => {
       const id = call.params.number('lease')
-      const { leases } = await handleFor(call, id, LeaseNotFoundError)
-      await leases.revoke(id, { signal: call.signal })
+      await writeWithLease(call, id, LeaseNotFoundError, async ({ leases }) => { await leases.revoke(id, { signal: call.signal }) })
       return noContent()
     }
   })

@@ -4,7 +4,7 @@ import { BODY_SHAPE } from '../body.js'
 import { checkMayWrite, checkStillValid } from '../caller-rights.js'
 import { namespaceEndpoint } from '../endpoint.js'
 import { firstNames, moreNames } from '../first-names.js'
-import { fromGroup, handleFor, namesGroup, withGroup } from '../holders.js'
+import { fromGroup, namesGroup, withGroup, writeWithLease } from '../holders.js'
 import { newItemSchema, pushedSchema, pushQuery, toNewItem } from '../queue-schemas.js'
 import {
   bytesSchema, durationSchema, listOf, MAX_WAIT, optionalBytes, queryDuration, queryFlag, queryNumber, toBytesFields, waitSchema
@@ -105,9 +105,9 @@ function queueToChange (call: NamespaceCall): Queue {
   return queue
 }
 
-/** Returns the calls for the items that the caller has taken. Throws LockLostError if its token must be treated as ended. */
-async function takenBy (call: NamespaceCall<unknown, { token: number }>): Promise<Queue['taken']> {
-  return (await handleFor(call, call.body.token, LockLostError)).queue(call.params.text('name')).taken
+/** Runs a write for items that the caller has taken. Throws LockLostError if its token must be treated as ended. */
+async function withTaken<T> (call: NamespaceCall<unknown, { token: number }>, write: (taken: Queue['taken']) => Promise<T>): Promise<T> {
+  return await writeWithLease(call, call.body.token, LockLostError, handle => write(handle.queue(call.params.text('name')).taken))
 }
 
 /** Number of JSON values in the largest item of a batch. */
@@ -295,7 +295,7 @@ export const queueEndpoints: readonly Endpoint[] = [
     handle: async call => {
       const { body, signal } = call
       const result = optionalBytes(body, 'result')
-      return { items: await (await takenBy(call)).ack(body.token, body.items, { result, signal }) }
+      return { items: await withTaken(call, taken => taken.ack(body.token, body.items, { result, signal })) }
     }
   }),
   namespaceEndpoint({
@@ -312,7 +312,7 @@ export const queueEndpoints: readonly Endpoint[] = [
     answers: { 204: { description: 'Done' }, 409: { description: 'The item is not held any more: another consumer may have it' } },
     handle: async call => {
       const { body: { token, item, progress }, signal } = call
-      await (await takenBy(call)).progress(token, item, progress, { signal })
+      await withTaken(call, taken => taken.progress(token, item, progress, { signal }))
       return noContent()
     }
   }),
@@ -335,7 +335,7 @@ export const queueEndpoints: readonly Endpoint[] = [
     answers: settled,
     handle: async call => {
       const { body: { token, items, ...options }, signal } = call
-      return { items: await (await takenBy(call)).release(token, items, { ...options, signal }) }
+      return { items: await withTaken(call, taken => taken.release(token, items, { ...options, signal })) }
     }
   }),
   namespaceEndpoint({
@@ -358,7 +358,7 @@ export const queueEndpoints: readonly Endpoint[] = [
     handle: async call => {
       const { body: { token, item, error: message, stack, ...options }, signal } = call
       const error = stack === undefined ? message : { message, stack }
-      await (await takenBy(call)).fail(token, item, error, { ...options, signal })
+      await withTaken(call, taken => taken.fail(token, item, error, { ...options, signal }))
       return noContent()
     }
   }),

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { namespaceEndpoint } from '../endpoint.js'
 import { BODY_SHAPE } from '../body.js'
 import { holderOptions, namesGroup } from '../holders.js'
-import { scopeOfHolder } from '../../handle/outside-holders.js'
+import { writeForHolder } from '../../handle/outside-holders.js'
 import { newItemSchema, pushedSchema, toNewItem } from '../queue-schemas.js'
 import {
   bytesSchema, checkOpenKey, durationSchema, listOf, optionalBytes, requiredBytes, rowSchema, toBytesFields, toRowJson, writtenSchema
@@ -139,8 +139,8 @@ function namesLease ({ compare, then, else: otherwise }: WholeTxn): boolean {
 async function transact (call: NamespaceCall, txn: WholeTxn): Promise<TxnResult> {
   const { client, signal } = call
   if (!namesLease(txn)) return await client.txn(txn, { signal })
-  const { handle, hasEnded } = await scopeOfHolder(client, holderOptions(call))
-  return await handle.txn(mapLeases(txn, id => hasEnded(id) ? NO_LEASE : id), { signal })
+  return await writeForHolder(client, holderOptions(call), async ({ handle, hasEnded }) =>
+    await handle.txn(mapLeases(txn, id => hasEnded(id) ? NO_LEASE : id), { signal }))
 }
 
 function toResultJson (found: TxnOperationResult): z.output<typeof result> {

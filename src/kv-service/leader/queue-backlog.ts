@@ -1,5 +1,6 @@
 import { decodeExtras, decodeLimits } from '../../machine/kv/rules/queue-extras.js'
 import { decodeCounters, queueKeys } from '../../machine/kv/rules/queue-rows.js'
+import { agreedTime } from '../../machine/kv/rules/queue-timeline.js'
 import type { KvRow } from '../../machine/kv/commands/kv-types.js'
 import type { PriorityLevel } from '../../machine/kv/rules/queue-extras.js'
 import type { QueueCounters, QueueKeys } from '../../machine/kv/rules/queue-rows.js'
@@ -10,7 +11,7 @@ const NOTABLE_MS = 10_000
 /** Number of items of each priority whose age is read. The first ones may have just returned from an attempt. */
 const FRONT_ITEMS = 32
 
-type Rows = Pick<KvState, 'row' | 'rows'>
+type Rows = Pick<KvState, 'rowNow' | 'rows'>
 
 /** The stored facts about the work that waits in a queue. Times are times of day by the clock of a leader. */
 export interface Backlog {
@@ -28,7 +29,7 @@ export interface Backlog {
 /** Reads a few rows, however long the queue is. Rows from a merge or an old version have no time, and get `unknownTime`. */
 export async function readBacklog (state: Rows, name: string, unknownTime: number): Promise<Backlog> {
   const keys = queueKeys(name)
-  const [counted, extras, limits] = await Promise.all([state.row(keys.counters), state.row(keys.extras), state.row(keys.limits)])
+  const [counted, extras, limits] = [keys.counters, keys.extras, keys.limits].map(key => state.rowNow(key))
   const counters = decodeCounters(counted?.value)
   const { ready, taken, dead } = counters
   const { delayed, levels, takes } = decodeExtras(extras?.value)
@@ -63,9 +64,16 @@ export const ifNotable = (ms: number): number => ms > NOTABLE_MS ? Math.round(ms
 async function readFront (state: Rows, keys: QueueKeys, counters: QueueCounters, levels: readonly PriorityLevel[]): Promise<KvRow[]> {
   const first = async (keyOf: (sequence: number) => Uint8Array, head: number, count: number): Promise<KvRow[]> =>
     (await state.rows({ from: keyOf(head), to: keyOf(counters.next), limit: Math.min(FRONT_ITEMS, count), keysOnly: true })).rows
-  const front = await first(at => keys.item('ready', at), counters.head, counters.ready - total(levels))
+  const plain = counters.ready - total(levels)
+  const front = plain <= 0 ? [] : unmovedHead(state, keys, counters) ?? await first(at => keys.item('ready', at), counters.head, plain)
   for (const { priority, head, count } of levels) front.push(...await first(at => keys.priority(priority, at), head, count))
   return front
+}
+
+/** Returns the item at the head if it has been ready since its push. No later item can be older then, which saves a scan. */
+function unmovedHead (state: Rows, keys: QueueKeys, { head }: QueueCounters): KvRow[] | undefined {
+  const row = state.rowNow(keys.item('ready', head))
+  return row === undefined || agreedTime(row) === undefined || state.rowNow(keys.timeline(head)) !== undefined ? undefined : [row]
 }
 
 const total = (parts: ReadonlyArray<{ readonly count: number }>): number => parts.reduce((sum, { count }) => sum + count, 0)

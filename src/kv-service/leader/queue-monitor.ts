@@ -10,10 +10,13 @@ import type { Clock } from '../../base/async/clock.js'
 import type { KvRow } from '../../machine/kv/commands/kv-types.js'
 import type { StoredLimits } from '../../machine/kv/commands/queue-options.js'
 import type { KvState } from '../../machine/types.js'
+import type { Answer } from '../../protocol/queries.js'
 import type { QueueWaits } from '../../recipes/shared/context.js'
 
 /** Maximum number of queues of a namespace that the monitor keeps in memory. */
 export const MAX_MONITORED = 1_000
+/** After this many queues, a reading lets other work run, because each of their rows may be read from the disk. */
+const READ_STEP = 32
 
 /** The state of a queue, and what its consumers have done while this member leads. */
 export interface QueueReading extends Pick<Backlog, 'items' | 'isPaused'>, Pick<QueueActivity, 'outcomes' | 'waiting' | 'handling'> {
@@ -42,6 +45,8 @@ export class QueueMonitor {
   /** The monitored queues, with their backlogs if those are up to date. A queue keeps its slot until it is deleted. */
   readonly #backlogs = new Map<string, Backlog | undefined>()
   #mustList = true
+  /** Whether a queue has got no slot since the last listing. */
+  #hasOthers = false
   readonly #limits = new Map<string, KnownLimits>()
   /** The queues that have changed during the running reading. */
   #changed: Set<string> | undefined
@@ -49,7 +54,7 @@ export class QueueMonitor {
   #hasItemTimes = false
 
   constructor (
-    private readonly state: Pick<KvState, 'row' | 'rows' | 'observe'>, private readonly clock: Pick<Clock, 'wall'>,
+    private readonly state: Pick<KvState, 'rowNow' | 'rows' | 'observe'>, private readonly clock: Pick<Clock, 'wall' | 'setImmediate'>,
     private readonly commandSet: () => number
   ) {
     this.#knownSince = this.#startedAt = clock.wall()
@@ -68,6 +73,14 @@ export class QueueMonitor {
     return { unattendedFor: unattendedMs, oldestReadyFor: ifNotable(oldestReadyMs) }
   }
 
+  /** Returns the queues whose ready items have waited longest. Paused ones come last, because their items are meant to wait. */
+  async backlogs (limit: number): Promise<Answer<'backlogs'>> {
+    const readings = await this.read()
+    const waiting = readings.filter(({ oldestReadyMs }) => ifNotable(oldestReadyMs) > 0)
+      .sort((a, b) => Number(a.isPaused) - Number(b.isPaused) || b.oldestReadyMs - a.oldestReadyMs)
+    return { queues: waiting.slice(0, limit).map(({ name }) => name), more: this.#hasOthers }
+  }
+
   /** Returns up to {@link MAX_MONITORED} queues. Concurrent calls share one reading. */
   async read (): Promise<QueueReading[]> {
     return await (this.#reading ??= this.#read().finally(() => { this.#reading = this.#changed = undefined }))
@@ -78,7 +91,9 @@ export class QueueMonitor {
     const backlogs = this.#backlogs
     if (this.#mustList) await this.#list(changed)
     const readings: QueueReading[] = []
+    let stale = 0
     for (const [name, known] of [...backlogs]) {
+      if (known === undefined && ++stale % READ_STEP === 0) await new Promise<void>(resolve => { this.clock.setImmediate(resolve) })
       const backlog = known ?? await readBacklog(this.state, name, this.#startedAt)
       if (!changed.has(name)) backlogs.set(name, backlog)
       readings.push(this.#view(name, backlog))
@@ -87,14 +102,16 @@ export class QueueMonitor {
   }
 
   async #list (changed: ReadonlySet<string>): Promise<void> {
-    const names = await listNames({ scan: async range => await this.state.rows(range) }, 'queue', { limit: MAX_MONITORED })
+    const names = await listNames({ scan: async range => await this.state.rows(range) }, 'queue', { limit: MAX_MONITORED + 1 })
+    this.#hasOthers = false
     // A queue that has changed meanwhile has its slot already, or was deleted.
     for (const name of names) if (!changed.has(name) && !this.#backlogs.has(name)) this.#markStale(name)
-    this.#mustList = names.length === MAX_MONITORED && this.#backlogs.size < MAX_MONITORED
+    this.#mustList = names.length > MAX_MONITORED && this.#backlogs.size < MAX_MONITORED
   }
 
   #markStale (name: string): void {
     if (this.#backlogs.size < MAX_MONITORED || this.#backlogs.has(name)) this.#backlogs.set(name, undefined)
+    else this.#hasOthers = true
   }
 
   /** Returns when the limits last changed. The time of their row does not tell, because a call that changes nothing writes it too. */

@@ -15,6 +15,7 @@ import { QuotaCounter } from '../leader/quota-counter.js'
 import { isMember } from '../../protocol/group-view.js'
 import { CRON_ROWS } from '../../machine/kv/commands/kv-types.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
+import { TicketCounter } from './ticket-counter.js'
 import type { ClockKeeperInit, MemberClocks } from '../leader/clock-keeper.js'
 import type { ClockReading } from '../leader/member-clock.js'
 import type { WorkReading } from '../leader/work-reading.js'
@@ -60,6 +61,7 @@ export interface LocalKvInit {
 export interface ReadableKv {
   readonly kv: KvState
   readonly feed: ChangeFeed
+  readonly tickets: TicketCounter
   /** Returns how old the state may be, in ms. */
   readonly age: () => number
   readonly clock: Pick<ClockKeeper, 'time'>
@@ -75,6 +77,7 @@ interface OpenKv {
   readonly group: GroupHandle
   readonly state: KvState
   readonly feed: ChangeFeed
+  readonly tickets: TicketCounter
   readonly cron: CronOnDemand
   readonly time: ClockKeeper
   /** Created when this member first leads. */
@@ -165,7 +168,7 @@ export class LocalKv {
     const cron = new CronOnDemand({ state, feed, makeScheduler, prefix: CRON_ROWS, log })
     const time = new ClockKeeper({ group, state, clock, log, exchange: exchangeClocks })
     time.offer(lastReading)
-    const open = this.#open = { group, state, feed, cron, time, readableFrom: 0 }
+    const open = this.#open = { group, state, feed, cron, time, tickets: new TicketCounter(state), readableFrom: 0 }
     if (isMember(group.status().configuration, group.self)) return
     open.readableFrom = Infinity
     const onConfiguration = (): void => {
@@ -249,8 +252,8 @@ export class LocalKv {
       member.checkOpen()
       // If this node was removed and taken in again meanwhile, the index was the old member's, and the new one starts with an empty state.
       if (member.group !== undefined && member.group === group && this.#open !== undefined) {
-        const { state, feed, time } = this.#open
-        return { kv: state, feed, clock: time, age: isHere ? () => clock.now() - member.upToDateAt : () => 0 }
+        const { state, feed, tickets, time } = this.#open
+        return { kv: state, feed, tickets, clock: time, age: isHere ? () => clock.now() - member.upToDateAt : () => 0 }
       }
       if (clock.now() >= endsAt) throw this.#loading()
       await member.whenGroup(endsAt - clock.now(), options.signal)

@@ -1,6 +1,7 @@
 import { BusyError, InvalidArgumentError, NoLeaderError, UnavailableError } from '../../errors.js'
 import { checkInteger } from '../../base/arguments.js'
 import { bounded } from '../../base/async/signals.js'
+import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { MAX_PAGE, PAGE } from '../../handle/kv-operations.js'
 import { LeaseRights } from '../../access/lease-rights.js'
 import { checkAnyTopic, checkKey, checkValue } from '../../api/kv-limits.js'
@@ -15,6 +16,7 @@ import { quotaStatus } from '../../protocol/quota-results.js'
 import { dueTimeOf, ttlAt } from '../../machine/kv/rules/expiry.js'
 import { MAX_QUEUE_ITEMS, queueKeys } from '../../machine/kv/rules/queue-rows.js'
 import { rightsForQuery } from '../../access/kv-rights.js'
+import { semaphorePrefix } from '../../recipes/shared/names.js'
 import { ChangeWaits } from './change-waits.js'
 import { LeaderWaits } from './leader-waits.js'
 import { WaitSets } from './wait-sets.js'
@@ -71,6 +73,7 @@ const WAITING_PART = 0.9
 const WAIT_IN_SET_MS = 24 * 3_600_000
 
 const STALE = { consistency: 'stale', maxAge: 0 } as const
+const LINEARIZABLE = { consistency: 'linearizable', maxAge: 0 } as const
 
 /** Answers queries of this node's own program and of peers. */
 export class MemberQueries {
@@ -122,7 +125,7 @@ export class MemberQueries {
     absorbed: async (query, options) => await this.#atLeader(query, queryNames.absorbed, options, async group => {
       // This confirms the leader. It has applied every merge that is complete, so there is no need to wait for its backlog.
       if (!group.closed) await this.init.kv.atLeader.leases.keepAlive([])
-      return this.#absorbedRevision
+      return { revision: this.#absorbedRevision, isChecked: commandSetOf(group.status().configuration) >= NEEDED_SETS.absorbedChecks }
     }),
     unattended: async (query, options) => {
       checkKey(queueKeys(query.queue).counters, this.init.options.limits)
@@ -130,13 +133,24 @@ export class MemberQueries {
         await this.init.kv.queues?.waitsOf(query.queue) ?? { unattendedFor: 0, oldestReadyFor: 0 }
       return await this.#atLeader(query, queryNames.unattended, options, here)
     },
+    backlogs: async (query, options, sender) => await this.#atLeader(query, queryNames.backlogs, options, async () =>
+      await this.#scanned(sender, async () => await this.init.kv.queues?.backlogs(query.limit) ?? { queues: [], more: false })),
+    tickets: async ({ semaphore, permits }, options, sender) => {
+      checkInteger(permits, 1, Number.MAX_SAFE_INTEGER, 'permits')
+      const { tickets } = await this.init.kv.readable(LINEARIZABLE, options)
+      sender?.check()
+      const { group } = this.init.member
+      const counted = await this.#scanned(sender, async () => await tickets.count(semaphorePrefix(semaphore), permits))
+      this.#checkStillOpen(group)
+      return counted
+    },
     leaseStatus: async (query, options, sender) => {
       const status = await this.#atLeader(query, 'a look at a lease', options, async () => await this.#leaseStatus(query, options))
       if (sender !== undefined) this.init.access.checkLeaseKeys(sender.by, 'read', query.lease, status.keys)
       return status
     },
     leases: async (query, options, sender) => {
-      const { kv } = await this.init.kv.readable({ consistency: 'linearizable', maxAge: 0 }, options)
+      const { kv } = await this.init.kv.readable(LINEARIZABLE, options)
       sender?.check()
       const limit = Math.max(1, Math.min(query.limit, MAX_LEASES_PAGE))
       return await this.#scanned(sender, async () => leasePage(kv.leases(), query.after, limit))

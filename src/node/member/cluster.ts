@@ -462,7 +462,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   #requestOptions (options: ProposeOptions | undefined): RequestOptions {
     this.#member.checkOpen()
     const timeoutMs = options?.timeoutMs ?? this.host.options.requestMs
-    const { attemptMs, signal, forward, clusterId, claims } = options ?? {}
-    return { timeoutMs, attemptMs, signal, forward, clusterId, claims }
+    const { attemptMs, signal, forward, clusterId, claims, absorbed } = options ?? {}
+    return { timeoutMs, attemptMs, signal, forward, clusterId, claims, absorbed }
   }
 }

@@ -20,7 +20,7 @@ const RETRY = { minMs: 20, maxMs: 1_000 }
 /** How long the group refuses a delayed copy of a join that was cancelled. A later copy leaves a ticket, which ends after its ttl. */
 export const CANCELLED_MS = 60_000
 
-const joinCommands = { plain: new NewerCommand(), uniform: new NewerCommand() }
+const joinCommands = { plain: new NewerCommand(), uniform: new NewerCommand(), brief: new NewerCommand() }
 
 export interface EntryRequest {
   readonly prefix: Uint8Array
@@ -28,6 +28,8 @@ export interface EntryRequest {
   readonly withValues: boolean
   /** Makes the group refuse the join if a ticket has another value. Throws the error for that ticket. */
   readonly refuse?: (others: readonly Row[]) => void
+  /** With `refuse`: the group looks at only a few tickets, because a member can count the others. */
+  readonly brief?: true
 }
 
 /** A new ticket. */
@@ -47,7 +49,7 @@ export interface NewTicket {
 export async function enterQueue (context: RecipeContext, request: EntryRequest, options: LeaseOptions): Promise<NewTicket | undefined> {
   const { kv } = context
   const ttl = resolveTtl(options.ttl)
-  const joinCommand = joinCommands[request.refuse === undefined ? 'plain' : 'uniform']
+  const joinCommand = joinCommands[request.refuse === undefined ? 'plain' : request.brief === true ? 'brief' : 'uniform']
   if (joinCommand.isRefused(context)) return undefined
   const join = new Join(context, request, ttl)
   try {

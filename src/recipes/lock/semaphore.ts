@@ -2,7 +2,9 @@ import { printAs, withSummary } from '../../base/print-as.js'
 import { ConflictError } from '../../errors.js'
 import { checkInteger, checkOptions } from '../../base/arguments.js'
 import { WaitQueue } from './wait-queue.js'
-import { ownPrefix } from '../shared/names.js'
+import { MAX_LISTED_TICKETS } from '../../machine/kv/rules/wait-queue.js'
+import { semaphorePrefix } from '../shared/names.js'
+import { PermitCounter } from './permit-counter.js'
 import { HeldTicket } from './ticket.js'
 import { takeIfFree, takeTurn } from './turns.js'
 import type { Held } from './ticket.js'
@@ -42,9 +44,11 @@ export interface Semaphore {
  */
 export function semaphore (context: RecipeContext, name: string, permits: number): Semaphore {
   const what = `The semaphore "${String(name)}"`
-  const prefix = ownPrefix('sem', name)
+  const prefix = semaphorePrefix(name)
   const value = new TextEncoder().encode(String(checkInteger(permits, 1, MAX_PERMITS, 'permits')))
-  const turn: TurnRequest = { value, permits, check: others => { checkSameNumber(what, permits, others) } }
+  // With fewer permits, the result of the join tells whether one is free.
+  const counter = permits > MAX_LISTED_TICKETS ? new PermitCounter(context, name, permits) : undefined
+  const turn: TurnRequest = { value, permits, counter, check: others => { checkSameNumber(what, permits, others) } }
   const queue = new WaitQueue(context, what, prefix)
   return withSummary('Semaphore', ['name', 'permits'], {
     name,

@@ -32,7 +32,6 @@ export async function takeTurn (
   const wait = given === undefined ? undefined : checkWait(given, 'wait')
   signal?.throwIfAborted()
   const { what } = queue
-  const { permits } = turn
   const limited = (ms: number, late: () => Error): LinkedSignal | undefined => {
     if (wait === undefined || !Number.isFinite(wait)) return undefined
     const linked = new LinkedSignal([signal])
@@ -48,8 +47,8 @@ export async function takeTurn (
   const joining = joinLimit?.signal ?? signal
   const position = await queue.enter(turn.value, turn, { ttl, signal: joining })
   const { ticket } = position
-  const ahead = await giveUpOnError(ticket, joining, async () => await queue.ahead(position, turn, joining))
-  if (ahead.tickets.length < permits) return ticket
+  const ahead = await giveUpOnError(ticket, joining, async () => await queue.inTheWay(position, turn, joining))
+  if (ahead === undefined) return ticket
 
   using waitLimit = limited(wait ?? 0, () => new WaitOverError(`${what} was not free within ${wait} ms: others hold it or wait for it`))
   const waiting = waitLimit?.signal ?? signal
@@ -64,8 +63,8 @@ export async function takeIfFree (queue: WaitQueue, turn: TurnRequest, { ttl, si
   if (!await queue.hasRoom(turn, { signal })) return undefined
   const position = await queue.enter(turn.value, turn, { ttl, signal })
   const { ticket } = position
-  const ahead = await giveUpOnError(ticket, signal, async () => await queue.ahead(position, turn, signal))
-  if (ahead.tickets.length < turn.permits) return ticket
+  const ahead = await giveUpOnError(ticket, signal, async () => await queue.inTheWay(position, turn, signal))
+  if (ahead === undefined) return ticket
   await ticket.giveUp()
   return undefined
 }

@@ -1,5 +1,6 @@
 import { ConflictError, LockLostError } from '../../errors.js'
 import { byteString, equalBytes, keyAfter, prefixEnd } from '../../base/bytes.js'
+import { FEW_TICKETS } from '../../machine/kv/rules/wait-queue.js'
 import { numberedKey } from '../shared/names.js'
 import { enterQueue } from './entry.js'
 import { Ticket, failureReason, revokeSoon } from './ticket.js'
@@ -8,6 +9,7 @@ import { retryTransient, waitForStop, watchUntil } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { keyInGroup } from '../shared/granting-group.js'
 import type { GrantedLease } from '../shared/granting-group.js'
+import type { PermitCounter } from './permit-counter.js'
 import type { WaitQueueView } from './ticket.js'
 import type { KeyRange, LeaseOptions, Page, Row, TxnOperation, WatchEvent } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -17,7 +19,12 @@ import type { AbortOptions } from '../../base/async/signals.js'
 export interface Position { readonly ticket: Ticket, readonly ahead: WaitQueueView | undefined }
 
 /** How many participants may hold at a time, and an optional check of other tickets, which throws if they do not match this one. */
-export interface TurnRule { readonly permits: number, readonly check?: (others: readonly Row[]) => void }
+export interface TurnRule {
+  readonly permits: number
+  readonly check?: (others: readonly Row[]) => void
+  /** For many permits: tells without a read of the tickets whether one is free. */
+  readonly counter?: PermitCounter | undefined
+}
 
 /** Which tickets ahead a read looks for. It ends when it has `count` of them. `next` is the row with the next key, if it was read. */
 export interface Wanted { readonly count: number, readonly where?: (ticket: Row, next: Row | undefined) => boolean }
@@ -62,9 +69,10 @@ export class WaitQueue {
     return await this.#acquire(options.signal, () => this.#enter(value, rule, options))
   }
 
-  async #enter (value: Uint8Array, { check }: TurnRule, options: LeaseOptions): Promise<Position> {
+  async #enter (value: Uint8Array, { check, counter }: TurnRule, options: LeaseOptions): Promise<Position> {
     const request = { prefix: this.prefix, value, withValues: check !== undefined }
-    let entry = await enterQueue(this.context, { ...request, refuse: check }, options)
+    let entry = counter === undefined ? undefined : await enterQueue(this.context, { ...request, refuse: check, brief: true }, options)
+    entry ??= await enterQueue(this.context, { ...request, refuse: check }, options)
     if (entry === undefined && check !== undefined) {
       // This group makes a ticket for any value. Until it is given up, such a ticket would make the checks of others fail.
       await this.hasRoom({ permits: 1, check }, { signal: options.signal })
@@ -157,10 +165,24 @@ export class WaitQueue {
   }
 
   /** Returns whether fewer than `permits` tickets are taken. */
-  async hasRoom ({ permits, check }: TurnRule, options: AbortOptions): Promise<boolean> {
-    const { rows } = await this.context.kv.scan({ ...options, prefix: this.prefix, limit: permits })
+  async hasRoom ({ permits, check, counter }: TurnRule, options: AbortOptions): Promise<boolean> {
+    const limit = counter === undefined ? permits : FEW_TICKETS
+    const { rows } = await this.context.kv.scan({ ...options, prefix: this.prefix, limit })
     check?.(rows)
-    return rows.length < permits
+    if (rows.length < limit || counter === undefined) return rows.length < limit
+    return await counter.hasRoom(options.signal) ?? await this.hasRoom({ permits, check }, options)
+  }
+
+  /** Returns the tickets that a new position must wait for, as `ahead` does. Returns undefined if it has its turn. */
+  async inTheWay (position: Position, rule: TurnRule, caller: AbortSignal | undefined): Promise<WaitQueueView | undefined> {
+    const { ticket, ahead: known } = position
+    if (known === undefined && await rule.counter?.admits(ticket, caller) === true) {
+      // See `ahead`.
+      ticket.throwIfEnded()
+      return undefined
+    }
+    const ahead = await this.ahead(position, rule, caller)
+    return ahead.tickets.length < rule.permits ? undefined : ahead
   }
 
   /** Returns the tickets ahead of a position, the nearest one last. In a long queue these are only the nearest, but more than `permits`. */

@@ -24,6 +24,14 @@ export type ItemsOutcome = 'take' | 'none' | 'declined'
 /** The ms for which nobody has taken the ready items of a queue, and for which the oldest has been ready. Short times are given as 0. */
 export interface QueueWaits { readonly unattendedFor: number, readonly oldestReadyFor: number }
 
+/** The holders and waiters of a semaphore at a revision. */
+export interface TicketCount {
+  readonly revision: number
+  readonly count: number
+  /** A ticket that was created up to this revision has a permit. */
+  readonly admittedUpTo: number
+}
+
 /** Everything that recipes may use: they access the namespace, the clock and randomness only through this. */
 export interface RecipeContext extends ClaimContext, Pick<GrantContext, 'renew'> {
   readonly kv: KeyValue
@@ -43,6 +51,8 @@ export interface RecipeContext extends ClaimContext, Pick<GrantContext, 'renew'>
   readonly waitForItems: (wanted: ItemsWanted, signal: AbortSignal) => Promise<ItemsOutcome>
   /** Asks the leader how long the ready items of a queue have waited. */
   readonly waitsOf?: (queue: string, signal: AbortSignal | undefined) => Promise<QueueWaits>
+  /** Has a member count the tickets of a semaphore. An older member refuses with InvalidArgumentError. */
+  readonly countTickets?: (semaphore: string, permits: number, signal: AbortSignal | undefined) => Promise<TicketCount>
   /** Keeps a lease alive that a command has just granted. */
   readonly keepLease: (grant: Grant, options: KeepOptions) => Promise<GrantedLease>
   /** Renews a lease whose deadline the caller watches itself, until the returned function is called. */

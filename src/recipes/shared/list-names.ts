@@ -1,9 +1,12 @@
-import { prefixEnd } from '../../base/bytes.js'
+import { keyAfter, prefixEnd } from '../../base/bytes.js'
 import { checkName } from './names.js'
 import type { Page, ReadOptions } from '../key-value.js'
 
 /** Default number of names in a list. */
 export const NAMES_PER_PAGE = 200
+
+/** Number of rows in a scan: many while the names have few rows each. A scan costs as much as dozens of rows. */
+const PAGE = { least: 8, most: 128 }
 
 /** The keys of a queue have a slash after its name. */
 const SUFFIXES = { queue: '/', lock: '', config: '', log: '' }
@@ -19,8 +22,8 @@ interface Scanner {
 }
 
 /**
- * Lists the names of one kind of recipe in a namespace, in the order of their keys. These are `\0<kind>/<name>…\0…`. After each name,
- * the search skips all of its other keys.
+ * Lists the names of one kind of recipe in a namespace, in the order of their keys. These are `\0<kind>/<name>…\0…`. After each page,
+ * the search skips the other keys of its last name.
  */
 export async function listNames (kv: Scanner, kind: keyof typeof SUFFIXES, options: NamesOptions): Promise<string[]> {
   const { after, limit = NAMES_PER_PAGE, ...read } = options
@@ -28,17 +31,18 @@ export async function listNames (kv: Scanner, kind: keyof typeof SUFFIXES, optio
   const to = prefixEnd(root)
   const names: string[] = []
   let from = after === undefined ? root : prefixEnd(Buffer.from(`\0${kind}/${checkName(after, 'after')}${suffix}\0`))
-  while (names.length < limit) {
-    const { rows: [row] } = await kv.scan({ from, to, limit: 1, keysOnly: true, ...read })
-    if (row === undefined) break
-    const end = row.key.indexOf(0, root.length)
-    if (end === -1) {
-      from = Buffer.concat([row.key, Buffer.of(0)])
-      continue
+  for (let size = Math.min(limit, PAGE.least); names.length < limit;) {
+    const { rows } = await kv.scan({ from, to, limit: size, keysOnly: true, ...read })
+    if (rows.length === 0) break
+    const before = names.length
+    for (const { key } of rows) {
+      if (Buffer.compare(key, from) < 0) continue
+      const end = key.indexOf(0, root.length)
+      from = end === -1 ? keyAfter(key) : prefixEnd(key.subarray(0, end + 1))
+      const name = Buffer.from(key.subarray(root.length, end)).toString()
+      if (end !== -1 && name.endsWith(suffix)) names.push(name.slice(0, name.length - suffix.length))
     }
-    const name = Buffer.from(row.key.subarray(root.length, end)).toString()
-    if (name.endsWith(suffix)) names.push(name.slice(0, name.length - suffix.length))
-    from = prefixEnd(row.key.subarray(0, end + 1))
+    size = names.length > before + 1 ? PAGE.most : PAGE.least
   }
-  return names
+  return names.slice(0, limit)
 }

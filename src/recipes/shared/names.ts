@@ -12,6 +12,8 @@ export function ownPrefix (kind: string, name: unknown): Uint8Array {
   return encoder.encode(`\0${kind}/${checkName(name, 'The name')}\0`)
 }
 
+export const semaphorePrefix = (name: string): Uint8Array => ownPrefix('sem', name)
+
 /** Checks a name: a non-empty string of at most 255 bytes without zero bytes. `what` names it in error messages. */
 export function checkName (name: unknown, what: string): string {
   encodeText(name, MAX_NAME_BYTES, what)

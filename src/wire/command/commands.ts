@@ -56,6 +56,7 @@ const limits = {
     waitAnswers: { answers: MAX_WAITS, answers$: { changeList: { changes: MAX_LIST }, messageList: { messages: MAX_LIST } } },
     leaseList: { leases: MAX_LIST },
     leaseState: { keys: MAX_LIST },
+    backlogList: { queues: MAX_LIST },
     messageList: { messages: MAX_LIST },
     memberList: { members: 4_096, members$: { addresses: 256 } },
     peerList: { peers: 4_096 },
@@ -67,8 +68,8 @@ const limits = {
 
 /**
  * The lists in a frame by field number, for {@link checkLists}. 1: requests, with claims, changes of members, digests, groups and keys. 2:
- * responses, with refused commands, rows, members, peers, changes of rows, leases, keys of a lease, published messages, digests, groups and
- * values. Both have waits in field 150, and digests or peers in fields 160 and 161. 5: sealed boxes and refusals.
+ * responses, with refused commands, rows, members, peers, changes of rows, leases, keys of a lease, published messages, digests, groups,
+ * values and queues. Both have waits in field 150, and digests or peers in fields 160 and 161. 5: sealed boxes and refusals.
  */
 export const COMMAND_LISTS: Lists = {
   1: {
@@ -78,7 +79,7 @@ export const COMMAND_LISTS: Lists = {
   2: {
     10: { 3: {} }, 12: { 1: {} }, 14: { 1: { 4: {} } }, 16: { 3: { 1: { 4: {} } } }, 17: { 1: {} },
     20: { 1: {} }, 21: { 1: {} }, 22: { 3: {} }, 24: { 1: {} }, 30: { 1: {}, 3: {} }, 34: { 2: {}, 3: {} },
-    35: { 1: {}, 3: {} }, 150: { 1: { 3: { 1: {} }, 4: { 1: {} } } }, 160: { 1: {} }
+    35: { 1: {}, 3: {} }, 142: { 1: {} }, 150: { 1: { 3: { 1: {} }, 4: { 1: {} } } }, 160: { 1: {} }
   },
   5: { 1: {}, 2: {} }
 }
@@ -157,6 +158,7 @@ export function requestBytes (r: Request): number {
   if (r.publish !== undefined) size += r.publish.data.byteLength + textBytes(r.publish.topic)
   if (r.waitForItems !== undefined) size += textBytes(r.waitForItems.queue)
   if (r.readUnattended !== undefined) size += textBytes(r.readUnattended.queue)
+  if (r.countTickets !== undefined) size += textBytes(r.countTickets.semaphore)
   if (r.pollWaits !== undefined) size += textBytes(r.pollWaits.set)
   if (r.updateWaits !== undefined) {
     size += textBytes(r.updateWaits.set) + 10 * r.updateWaits.cancel.length
@@ -204,6 +206,7 @@ export function responseBytes (r: Response): number {
   }
   if (r.waitAnswers !== undefined) for (const answer of r.waitAnswers.answers) size += responseBytes(answer)
   if (r.leaseList !== undefined) size += ELEMENT_BYTES * r.leaseList.leases.length
+  if (r.backlogList !== undefined) for (const queue of r.backlogList.queues) size += textBytes(queue) + ELEMENT_BYTES
   if (r.leaseState !== undefined) for (const k of r.leaseState.keys) size += k.byteLength + ELEMENT_BYTES
   if (r.messageList !== undefined) for (const { data, publisher } of r.messageList.messages) size += data.byteLength + textBytes(publisher)
   if (r.groupFacts?.uptime !== undefined) size += r.groupFacts.uptime.byteLength

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ConflictError, LockLostError, UnavailableError, UnknownOutcomeError } from '../../../src/errors.js'
-import { MAX_LISTED_TICKETS } from '../../../src/machine/kv/rules/wait-queue.js'
+import { FEW_TICKETS, MAX_LISTED_TICKETS } from '../../../src/machine/kv/rules/wait-queue.js'
 import { CANCELLED_MS } from '../../../src/recipes/lock/entry.js'
 import { OLD_WAY_MS } from '../../../src/recipes/shared/newer-command.js'
 import { settled } from '../support/pending.js'
@@ -44,11 +44,11 @@ describe('the requests of a lock', () => {
     }
   })
 
-  it('include a read if the line is too long for the response', async () => {
+  it('include a count if the line is too long for the response', async () => {
     const permits = MAX_LISTED_TICKETS + 2
     const a = world.client()
     for (let i = 0; i < permits; i++) await world.run(a.semaphore('x', permits).acquire())
-    expect(a.sent.get('rows')).toBe(1)
+    expect([a.sent.get('tickets'), a.sent.get('rows')]).toEqual([permits - FEW_TICKETS - 1, undefined])
     await expect(world.run(a.semaphore('x', permits).acquire({ wait: 100 }))).rejects.toBeInstanceOf(UnavailableError)
     await expect(world.run(a.semaphore('x', 1_000).acquire())).rejects.toBeInstanceOf(ConflictError)
   })

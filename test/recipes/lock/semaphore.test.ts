@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { ConflictError, InvalidArgumentError, LockLostError } from '../../../src/errors.js'
 import { settled } from '../support/pending.js'
 import { World } from '../support/world.js'
@@ -107,5 +107,35 @@ describe('semaphore', () => {
     expect(old.signal.reason).toBeInstanceOf(LockLostError)
     expect(await world.run(a.txn({ compare: [old.fence()], then: [{ type: 'set', key: 'k', value: '' }] }))).toMatchObject({ succeeded: false })
     expect(await world.run(b.txn({ compare: [next.fence()], then: [{ type: 'set', key: 'k', value: '' }] }))).toMatchObject({ succeeded: true })
+  })
+})
+
+describe('a semaphore with many permits', () => {
+  const PERMITS = 70
+
+  it.each([13, 12])('admits the first callers and no others, in a group with command set %i', async groupCommandSet => {
+    if (groupCommandSet < 13) world.group.calls = 'unknown'
+    const clients = [0, 1, 2].map(() => Object.assign(world.client(), { groupCommandSet }))
+    const held: Permit[] = []
+    const all = Array.from({ length: 100 }, async (_, i) => held.push(await clients[i % 3].semaphore('s', PERMITS).acquire()))
+    await world.advance(20_000)
+    const tokens = world.group.kv.rows().map(({ createRevision }) => createRevision).sort((a, b) => a - b)
+    expect(held.map(({ token }) => token).sort((a, b) => a - b)).toEqual(tokens.slice(0, PERMITS))
+    expect(await world.run(clients[0].semaphore('s', PERMITS).tryAcquire())).toBeUndefined()
+    await expect(world.run(clients[0].semaphore('s', 200).acquire())).rejects.toThrow(ConflictError)
+    await expect(world.run(clients[0].semaphore('s', 200).tryAcquire())).rejects.toThrow(ConflictError)
+    await world.run(Promise.all(held.splice(0, 31).map(async permit => { await permit.release() })))
+    await world.run(Promise.all(all))
+    expect(await world.run(clients[0].semaphore('s', PERMITS).tryAcquire())).toBeDefined()
+    expect(await world.run(clients[0].semaphore('s', PERMITS).tryAcquire())).toBeUndefined()
+  })
+
+  it('gives free permits without a read of the tickets, and callers of one handle share a count', async () => {
+    const client = world.client()
+    const ask = vi.spyOn(client, 'ask')
+    await world.run(Promise.all(Array.from({ length: 600 }, async () => await client.semaphore('s', 600).acquire({ ttl: 60_000 }))))
+    const asked = ask.mock.calls.map(([{ type }]) => type)
+    expect(new Set(asked)).toEqual(new Set(['tickets']))
+    expect(asked.length).toBeLessThan(10)
   })
 })

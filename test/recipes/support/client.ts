@@ -5,10 +5,9 @@ import { decodeKvCommand, neededSet } from '../../../src/machine/index.js'
 import { ProcessClock } from './process-clock.js'
 import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { silentLog } from '../../../src/base/log.js'
-import type { HandleContext } from '../../../src/handle/handle.js'
+import type { HandleContext, ProposeOptions } from '../../../src/handle/handle.js'
 import type { Proposed } from '../../../src/protocol/proposed.js'
 import type { Answer, Query, QueryType } from '../../../src/protocol/queries.js'
-import type { WriteOptions } from '../../../src/recipes/key-value.js'
 import type { RunningWork } from '../../../src/recipes/shared/running-work.js'
 import type { Clock } from '../../../src/base/async/clock.js'
 import type { SimGroup } from './group.js'
@@ -66,7 +65,7 @@ export class SimClient extends KvHandle {
     this.context = { self: init.self, work: init.work, clock: this.process, random: init.random, newId: () => (++ids).toString(16).padStart(16, '0'), log: silentLog, signal: this.closing.signal }
   }
 
-  override async propose (what: string, command: Uint8Array, options?: WriteOptions): Promise<Proposed> {
+  override async propose (what: string, command: Uint8Array, options?: ProposeOptions): Promise<Proposed> {
     this.begin(what, options)
     const copy = new Uint8Array(command)
     // A write that was sent is executed even if the caller no longer waits.

@@ -5,6 +5,8 @@ import { encodeKvCommand } from '../../../src/machine/index.js'
 import { silentLog } from '../../../src/base/log.js'
 import { InvalidArgumentError } from '../../../src/errors.js'
 import { IdleConsumers } from '../../../src/kv-service/leader/idle-consumers.js'
+import { TicketCounter } from '../../../src/kv-service/local/ticket-counter.js'
+import { semaphorePrefix } from '../../../src/recipes/shared/names.js'
 import { MemoryKv } from '../../machine/memory-view.js'
 import { withStamp } from '../../../src/kv-service/leader/clock-keeper.js'
 import { DATES, dueOf, isEntryOf, TIMES } from '../../../src/machine/kv/rules/clock.js'
@@ -12,7 +14,7 @@ import { PendingWrite } from '../../../src/protocol/pending-write.js'
 import type { KvCommand, Stamp } from '../../../src/machine/kv/commands/kv-types.js'
 import type { Clock } from '../../../src/base/async/clock.js'
 import type { Answer, Query, QueryType } from '../../../src/protocol/queries.js'
-import type { KvObserver } from '../../../src/machine/types.js'
+import type { KvObserver, KvState } from '../../../src/machine/types.js'
 import type { KvChange } from '../../../src/machine/kv/commands/kv-types.js'
 import type { KeySpan } from '../../../src/machine/types.js'
 
@@ -36,7 +38,8 @@ export class SimGroup {
   calls: 'served' | 'declined' | 'unknown' | 'frozen' = 'served'
   readonly consumers: IdleConsumers
   queues: QueueMonitor
-  private observer: KvObserver | undefined
+  readonly tickets: TicketCounter
+  private readonly observers = new Set<KvObserver>()
 
   constructor (private readonly clock: Clock) {
     const wait = (): { changed: Promise<void>, end: () => void } => {
@@ -47,17 +50,23 @@ export class SimGroup {
     }
     this.consumers = new IdleConsumers({ clock, log: silentLog, feed: { wait }, state: { rowNow: key => this.kv.row(key) } })
     this.queues = this.monitor()
+    this.tickets = new TicketCounter(this.state)
   }
 
-  private monitor (): QueueMonitor {
-    return new QueueMonitor({
-      row: async key => this.kv.row(key),
-      rows: async ({ from, to, limit }) => ({ rows: this.kv.rows({ from, to }).slice(0, limit), more: false, revision: this.kv.revision }),
+  private monitor (): QueueMonitor { return new QueueMonitor(this.state, this.clock, () => COMMAND_SET) }
+
+  private get state (): Pick<KvState, 'rowNow' | 'rows' | 'observe'> {
+    return {
+      rowNow: key => this.kv.row(key),
+      rows: async ({ from, to, limit }) => {
+        const all = this.kv.rows({ from, to })
+        return { rows: all.slice(0, limit), more: all.length > limit, revision: this.kv.revision }
+      },
       observe: observer => {
-        this.observer = observer
-        return () => { this.observer = undefined }
+        this.observers.add(observer)
+        return () => { this.observers.delete(observer) }
       }
-    }, this.clock, () => COMMAND_SET)
+    }
   }
 
   apply (command: Uint8Array): { index: number, result: Uint8Array } {
@@ -67,13 +76,14 @@ export class SimGroup {
     for (const { id, ttl } of granted) this.extend(id, ttl)
     for (const id of ended) this.deadlines.delete(id)
     if (changes.length > 0) for (const { wake } of this.waiters) wake()
-    this.observer?.changed?.([{ revision, events: changes }])
+    for (const observer of this.observers) observer.changed?.([{ revision, events: changes }])
     noted?.onEnd?.()
     return { index: revision, result: answer }
   }
 
   /** Simulates a change of leader. The new leader restarts the ttl of every lease. */
   changeLeader (): void {
+    this.queues.close()
     this.queues = this.monitor()
     this.consumers.dismiss()
     for (const [id, ttl] of this.kv.leases()) this.extend(id, ttl)
@@ -106,7 +116,7 @@ export class SimGroup {
         if (ttl > 0) this.extend(id, ttl)
         return { id, ttl }
       })
-      case 'absorbed': return 0
+      case 'absorbed': return { revision: 0, isChecked: this.calls !== 'unknown' }
       case 'leaseStatus': return {
         ttl: this.kv.leases().get(query.lease) ?? 0, remaining: Math.max(0, (this.deadlines.get(query.lease) ?? 0) - this.clock.now()),
         keys: this.kv.rows().filter(row => row.lease === query.lease).map(({ key }) => key)
@@ -123,6 +133,11 @@ export class SimGroup {
       case 'unattended': {
         if (this.calls === 'unknown') throw new InvalidArgumentError('The request holds nothing that this version knows')
         return await this.queues.waitsOf(query.queue)
+      }
+      case 'backlogs': case 'tickets': {
+        if (this.calls === 'unknown') throw new InvalidArgumentError('The request holds nothing that this version knows')
+        if (query.type === 'backlogs') return await this.queues.backlogs(query.limit)
+        return await this.tickets.count(semaphorePrefix(query.semaphore), query.permits)
       }
       case 'quota': throw new Error('quotas are not simulated here')
       case 'updateWaits': case 'pollWaits': throw new Error('sets of waits are not simulated here')

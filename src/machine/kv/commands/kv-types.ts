@@ -179,11 +179,11 @@ export type WaitQueueCommand =
    * says that these are all. Values are empty, except for those ahead with `withValues`. `peer` is what the sender calls itself, or empty.
    *
    * A `uniform` join changes nothing if one of the first tickets has another value. The first get then has no row, and the second
-   * has that ticket.
+   * has that ticket. If it is also `brief`, it looks at only a few tickets.
    */
   | {
     readonly type: 'line-join', readonly claim: Uint8Array, readonly ttl: number, readonly withValues: boolean, readonly peer: string,
-    readonly prefix: Uint8Array, readonly value: Uint8Array, readonly uniform?: true
+    readonly prefix: Uint8Array, readonly value: Uint8Array, readonly uniform?: true, readonly brief?: true
   }
   /** Ends the lease with this claim, if there is one. A new lease without keys keeps the claim for `ttl`, so a delayed join is refused. */
   | { readonly type: 'line-cancel', readonly claim: Uint8Array, readonly ttl: number }

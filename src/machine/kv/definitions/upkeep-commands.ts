@@ -55,14 +55,19 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
     run: (view, { leases, noted }, context) => revoke(view, leases, context, noted)
   },
   'line-join': {
-    ...UPKEEP, set: ({ uniform }) => uniform === true ? NEEDED_SETS.uniformJoins : NEEDED_SETS.kvCommands,
+    ...UPKEEP,
+    set: ({ uniform, brief }) => brief === true ? NEEDED_SETS.briefJoins : uniform === true ? NEEDED_SETS.uniformJoins : NEEDED_SETS.kvCommands,
     takesSpace: ({ value }) => value.length > SMALL_BYTES, obeysQuota: true, grantsLease: true, load: ONE_ITEM,
     uses: (uses, { prefix, value }) => { uses.joinsWaitQueue(prefix); uses.value(value) },
-    write: (out, { claim, ttl, withValues, peer, prefix, value, uniform }) => {
-      writeClaim(uniform === true ? out.byte(101) : out.byte(64).byte(0), claim)
+    write: (out, { claim, ttl, withValues, peer, prefix, value, uniform, brief }) => {
+      writeClaim(brief === true ? out.byte(107) : uniform === true ? out.byte(101) : out.byte(64).byte(0), claim)
       return out.number(ttl).flag(withValues).text(peer).bytes(prefix).raw(value)
     },
-    read: { 64: readWaitQueueCommand, 101: input => ({ ...readJoin(input), uniform: true }) },
+    read: {
+      64: readWaitQueueCommand,
+      101: input => ({ ...readJoin(input), uniform: true }),
+      107: input => ({ ...readJoin(input), uniform: true, brief: true })
+    },
     run: joinWaitQueue
   },
   'line-cancel': {

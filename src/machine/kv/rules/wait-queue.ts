@@ -8,6 +8,8 @@ import type { CommandContext, CommandOf, KvResult, KvRow, View } from '../comman
 /** Maximum number of other tickets that a join looks at, and of the bytes of a value that it returns. */
 export const MAX_LISTED_TICKETS = 64
 export const MAX_LISTED_VALUE = 16
+/** Maximum number of other tickets that a brief join looks at. */
+export const FEW_TICKETS = 4
 
 const NOTHING = new Uint8Array(0)
 
@@ -18,8 +20,9 @@ const ticketKey = (prefix: Uint8Array, lease: number): Uint8Array => concat(pref
 export function joinWaitQueue (view: View, command: CommandOf<'line-join'>, context: CommandContext): KvResult {
   const { prefix, ttl, value, peer } = command
   const claim = hex(command.claim)
+  const most = command.brief === true ? FEW_TICKETS : MAX_LISTED_TICKETS
   // Read before any change, because the command starts again if the range is not in memory. One more tells whether the list is complete.
-  const tickets = view.rows({ from: prefix, to: prefixEnd(prefix), limit: MAX_LISTED_TICKETS + 1, withoutValues: true })
+  const tickets = view.rows({ from: prefix, to: prefixEnd(prefix), limit: most + 1, withoutValues: true })
   const known = view.leaseOfClaim(claim)
   const lease = known ?? context.revision
   const key = ticketKey(prefix, lease)
@@ -36,13 +39,13 @@ export function joinWaitQueue (view: View, command: CommandOf<'line-join'>, cont
   }
   const own = view.rowMetadata(key)
   if (own?.lease !== lease || own.createRevision !== lease) return { ok: false, reason: 'not-held' }
-  const ahead = tickets.slice(0, MAX_LISTED_TICKETS).filter(row => row.createRevision < lease)
+  const ahead = tickets.slice(0, most).filter(row => row.createRevision < lease)
   const listed = command.withValues ? withShortValues(view, ahead) : ahead.map(row => listedRow(row, row.key, NOTHING))
   return {
     ok: true,
     type: 'txn',
     revision: context.revision,
-    succeeded: tickets.length <= MAX_LISTED_TICKETS && listed.length === ahead.length,
+    succeeded: tickets.length <= most && listed.length === ahead.length,
     results: [listedRow(own, key, NOTHING), ...listed].map(row => ({ type: 'get', row }))
   }
 }

@@ -174,7 +174,8 @@ const NAMESPACE_ROUTES: { readonly [F in Exclude<Field, keyof typeof NODE_ROUTES
     state: 'member', right: byContent, serve: (call, body) => body.kv ? proposeToKv(call, body) : proposeToMachine(call, body.command)
   },
   get: QUERY, getMany: QUERY, scan: QUERY, changes: QUERY, keepAlive: QUERY, leaseStatus: QUERY, listLeases: QUERY, readQuota: QUERY,
-  publish: QUERY, listen: QUERY, waitForItems: QUERY, readUnattended: QUERY, updateWaits: QUERY, pollWaits: QUERY,
+  publish: QUERY, listen: QUERY, waitForItems: QUERY, readUnattended: QUERY, listBacklogs: QUERY, countTickets: QUERY,
+  updateWaits: QUERY, pollWaits: QUERY,
   barrier: {
     state: 'member', right: reader('ask for a barrier'),
     serve: async ({ host, options }) => ({ index: await host.operations.latest(options) })
@@ -415,7 +416,8 @@ function isSmallWrite (bytes: Uint8Array): boolean {
   return bytes.byteLength <= SMALL_WRITE.bytes && PendingWrite.of(bytes).commands.length <= SMALL_WRITE.commands
 }
 
-async function proposeToKv ({ host, by, options }: Call, { command: bytes, claims }: Body<'propose'>): Promise<Answer> {
+async function proposeToKv ({ host, by, options }: Call, propose: Body<'propose'>): Promise<Answer> {
+  const { command: bytes, claims, absorbedRevision: absorbed } = propose
   const { access } = host
   host.kv.checkBuiltIn('the commands of the KV')
   // A peer that still has leases may want to give them up.
@@ -431,8 +433,8 @@ async function proposeToKv ({ host, by, options }: Call, { command: bytes, claim
   const isInOwnName = checks.givingUp === write.commands.length && !host.member.leading &&
     commandSetOf(host.member.group?.status().configuration ?? {}) < NEEDED_SETS.givingUp
   const checked = isInOwnName ? { ...options, origin: undefined } : options
-  const isPlain = leaseOwner === undefined && claims === undefined
-  const done = await host.operations.propose(write, true, isPlain ? checked : { leaseOwner, claims: claims?.list, ...checked })
+  const isPlain = leaseOwner === undefined && claims === undefined && absorbed === undefined
+  const done = await host.operations.propose(write, true, isPlain ? checked : { leaseOwner, claims: claims?.list, absorbed, ...checked })
   return answerToWrite(host, fitResults(done))
 }
 

@@ -73,7 +73,7 @@ export interface MemberOperationsInit extends MemberSource {
   readonly guest: () => GuestClient
   readonly openGroup: () => GroupParts | undefined
   /** Returns the state that this member has applied. Undefined if it has no KV now. */
-  readonly state: () => Pick<KvState, 'leaseClaim' | 'leases'> | undefined
+  readonly state: () => Pick<KvState, 'absorbedRevision' | 'leaseClaim' | 'leases'> | undefined
   /** Returns the last revision that this member has applied. Undefined if it has no KV now. */
   readonly revision: () => number | undefined
   /** Rejects if the group must not be destroyed. */
@@ -159,9 +159,9 @@ export class MemberOperations {
       }
     }
     // This node is not a member, or was removed before it had sent the write.
-    const { signal, attemptMs, clusterId, claims } = options
+    const { signal, attemptMs, clusterId, claims, absorbed } = options
     const timeoutMs = Math.max(0, endsAt - clock.now())
-    return write.settle(await guest().send('a write', write.bytes, kv, { signal, attemptMs, timeoutMs, clusterId, claims }))
+    return write.settle(await guest().send('a write', write.bytes, kv, { signal, attemptMs, timeoutMs, clusterId, claims, absorbed }))
   }
 
   #callFor (write: PendingWrite, kv: boolean, options: RequestOptions): LeaderCall<Proposed> {
@@ -170,7 +170,7 @@ export class MemberOperations {
       what: 'a write',
       write: true,
       here: (group, ms) => this.#proposeAtLeader(group, write, kv, options, ms * QUEUED_PART),
-      action: { propose: { command: write.bytes, kv, ...claimsField(options.claims) } },
+      action: { propose: { command: write.bytes, kv, absorbedRevision: options.absorbed, ...claimsField(options.claims) } },
       read: (response, peer) => {
         const done = requireField(response.proposed, 'the result of a proposal', peer, true)
         return write.settle(explainRefused(done, write, { namespace, peer }))
@@ -180,7 +180,7 @@ export class MemberOperations {
 
   /** Makes one attempt. A write that waits for no command set is queued before this returns, so writes keep their order. */
   async #proposeAtLeader (
-    group: GroupHandle, write: PendingWrite, kv: boolean, { origin, leaseOwner, claims }: RequestOptions, waitMs: number
+    group: GroupHandle, write: PendingWrite, kv: boolean, { origin, leaseOwner, claims, absorbed }: RequestOptions, waitMs: number
   ): Promise<Proposed> {
     const { member, node, options } = this.init
     // The founder sets the quota before the group is ready.
@@ -194,6 +194,9 @@ export class MemberOperations {
     const request = { origin, waitMs }
     if (!kv) return await open.throttle.run(write, request, ms => append(group, write.bytes, ms))
 
+    if (absorbed !== undefined && absorbed < (this.init.state()?.absorbedRevision ?? 0)) {
+      throw new LeaseNotFoundError(`${member.namespace} has absorbed another group, so the id of the lease may be another holder's`)
+    }
     const fitting = this.#checkSpace(claims === undefined ? write : this.#checkClaims(write, claims), noSpace)
     const { commandSets } = open.membership
     const checking = commandSets === undefined || commandSets.isComplete ? fitting : checkKnown(fitting, commandSets)

@@ -551,6 +551,8 @@ export interface Request {
   readKnownGroup?: ReadKnownGroup
   waitForItems?: WaitForItems
   readUnattended?: ReadUnattended
+  listBacklogs?: ListBacklogs
+  countTickets?: CountTickets
   updateWaits?: UpdateWaits
   pollWaits?: PollWaits
   findHosts?: FindHosts
@@ -865,6 +867,16 @@ export namespace Request {
         if (obj.readUnattended != null) {
           w.uint32(1130)
           ReadUnattended.codec().encode(obj.readUnattended, w)
+        }
+
+        if (obj.listBacklogs != null) {
+          w.uint32(1138)
+          ListBacklogs.codec().encode(obj.listBacklogs, w)
+        }
+
+        if (obj.countTickets != null) {
+          w.uint32(1146)
+          CountTickets.codec().encode(obj.countTickets, w)
         }
 
         if (obj.updateWaits != null) {
@@ -1242,6 +1254,18 @@ export namespace Request {
               })
               break
             }
+            case 142: {
+              obj.listBacklogs = ListBacklogs.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.listBacklogs
+              })
+              break
+            }
+            case 143: {
+              obj.countTickets = CountTickets.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.countTickets
+              })
+              break
+            }
             case 150: {
               obj.updateWaits = UpdateWaits.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.updateWaits
@@ -1328,6 +1352,8 @@ export interface Response {
   memberClocks?: MemberClocks
   itemsAwaited?: ItemsAwaited
   unattended?: Unattended
+  backlogList?: BacklogList
+  ticketCount?: TicketCount
   waitAnswers?: WaitAnswers
   hosts?: Hosts
 }
@@ -1530,6 +1556,16 @@ export namespace Response {
         if (obj.unattended != null) {
           w.uint32(1130)
           Unattended.codec().encode(obj.unattended, w)
+        }
+
+        if (obj.backlogList != null) {
+          w.uint32(1138)
+          BacklogList.codec().encode(obj.backlogList, w)
+        }
+
+        if (obj.ticketCount != null) {
+          w.uint32(1146)
+          TicketCount.codec().encode(obj.ticketCount, w)
         }
 
         if (obj.waitAnswers != null) {
@@ -1780,6 +1816,18 @@ export namespace Response {
               })
               break
             }
+            case 142: {
+              obj.backlogList = BacklogList.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.backlogList
+              })
+              break
+            }
+            case 143: {
+              obj.ticketCount = TicketCount.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.ticketCount
+              })
+              break
+            }
             case 150: {
               obj.waitAnswers = WaitAnswers.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.waitAnswers
@@ -1941,6 +1989,7 @@ export interface Propose {
   command: Uint8Array
   kv: boolean
   claims?: LeaseClaims
+  absorbedRevision?: number
 }
 
 export namespace Propose {
@@ -1966,6 +2015,11 @@ export namespace Propose {
         if (obj.claims != null) {
           w.uint32(26)
           LeaseClaims.codec().encode(obj.claims, w)
+        }
+
+        if (obj.absorbedRevision != null) {
+          w.uint32(32)
+          w.uint64Number(obj.absorbedRevision)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1995,6 +2049,10 @@ export namespace Propose {
               obj.claims = LeaseClaims.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.claims
               })
+              break
+            }
+            case 4: {
+              obj.absorbedRevision = reader.uint64Number()
               break
             }
             default: {
@@ -4039,6 +4097,7 @@ export interface LeaseList {
   leases: Lease[]
   more: boolean
   absorbedRevision?: number
+  checksAbsorbed?: boolean
 }
 
 export namespace LeaseList {
@@ -4066,6 +4125,11 @@ export namespace LeaseList {
         if (obj.absorbedRevision != null) {
           w.uint32(24)
           w.uint64Number(obj.absorbedRevision)
+        }
+
+        if (obj.checksAbsorbed != null) {
+          w.uint32(32)
+          w.bool(obj.checksAbsorbed)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -4099,6 +4163,10 @@ export namespace LeaseList {
             }
             case 3: {
               obj.absorbedRevision = reader.uint64Number()
+              break
+            }
+            case 4: {
+              obj.checksAbsorbed = reader.bool()
               break
             }
             default: {
@@ -4655,6 +4723,296 @@ export namespace Unattended {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Unattended>): Unattended {
     return decodeMessage(buf, Unattended.codec(), opts)
+  }
+}
+
+export interface ListBacklogs {
+  limit: number
+}
+
+export namespace ListBacklogs {
+  let _codec: Codec<ListBacklogs>
+
+  export const codec = (): Codec<ListBacklogs> => {
+    if (_codec == null) {
+      _codec = message<ListBacklogs>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.limit != null && obj.limit !== 0)) {
+          w.uint32(8)
+          w.uint32(obj.limit)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          limit: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.limit = reader.uint32()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<ListBacklogs>): Uint8Array {
+    return encodeMessage(obj, ListBacklogs.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ListBacklogs>): ListBacklogs {
+    return decodeMessage(buf, ListBacklogs.codec(), opts)
+  }
+}
+
+export interface BacklogList {
+  queues: string[]
+  more: boolean
+}
+
+export namespace BacklogList {
+  let _codec: Codec<BacklogList>
+
+  export const codec = (): Codec<BacklogList> => {
+    if (_codec == null) {
+      _codec = message<BacklogList>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (obj.queues != null && obj.queues.length > 0) {
+          for (const value of obj.queues) {
+            w.uint32(10)
+            w.string(value)
+          }
+        }
+
+        if ((obj.more != null && obj.more !== false)) {
+          w.uint32(16)
+          w.bool(obj.more)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          queues: [],
+          more: false
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              if (opts.limits?.queues != null && obj.queues.length === opts.limits.queues) {
+                throw new MaxLengthError('Decode error - repeated field "queues" had too many elements')
+              }
+
+              obj.queues.push(reader.string())
+              break
+            }
+            case 2: {
+              obj.more = reader.bool()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<BacklogList>): Uint8Array {
+    return encodeMessage(obj, BacklogList.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<BacklogList>): BacklogList {
+    return decodeMessage(buf, BacklogList.codec(), opts)
+  }
+}
+
+export interface CountTickets {
+  semaphore: string
+  permits: number
+}
+
+export namespace CountTickets {
+  let _codec: Codec<CountTickets>
+
+  export const codec = (): Codec<CountTickets> => {
+    if (_codec == null) {
+      _codec = message<CountTickets>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.semaphore != null && obj.semaphore !== '')) {
+          w.uint32(10)
+          w.string(obj.semaphore)
+        }
+
+        if ((obj.permits != null && obj.permits !== 0)) {
+          w.uint32(16)
+          w.uint32(obj.permits)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          semaphore: '',
+          permits: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.semaphore = reader.string()
+              break
+            }
+            case 2: {
+              obj.permits = reader.uint32()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<CountTickets>): Uint8Array {
+    return encodeMessage(obj, CountTickets.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<CountTickets>): CountTickets {
+    return decodeMessage(buf, CountTickets.codec(), opts)
+  }
+}
+
+export interface TicketCount {
+  revision: number
+  count: number
+  admittedUpTo: number
+}
+
+export namespace TicketCount {
+  let _codec: Codec<TicketCount>
+
+  export const codec = (): Codec<TicketCount> => {
+    if (_codec == null) {
+      _codec = message<TicketCount>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.revision != null && obj.revision !== 0)) {
+          w.uint32(8)
+          w.uint64Number(obj.revision)
+        }
+
+        if ((obj.count != null && obj.count !== 0)) {
+          w.uint32(16)
+          w.uint32(obj.count)
+        }
+
+        if ((obj.admittedUpTo != null && obj.admittedUpTo !== 0)) {
+          w.uint32(24)
+          w.uint64Number(obj.admittedUpTo)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          revision: 0,
+          count: 0,
+          admittedUpTo: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.revision = reader.uint64Number()
+              break
+            }
+            case 2: {
+              obj.count = reader.uint32()
+              break
+            }
+            case 3: {
+              obj.admittedUpTo = reader.uint64Number()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<TicketCount>): Uint8Array {
+    return encodeMessage(obj, TicketCount.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<TicketCount>): TicketCount {
+    return decodeMessage(buf, TicketCount.codec(), opts)
   }
 }
 

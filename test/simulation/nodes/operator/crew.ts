@@ -2,7 +2,7 @@ import { fromString } from 'uint8arrays/from-string'
 import { short } from './history.js'
 import { findingClient } from '../finding-client.js'
 import { LeaseNotFoundError, RaftMeshError } from '../../../../src/errors.js'
-import { grantForHolder, renewForHolder, scopeOfHolder } from '../../../../src/handle/outside-holders.js'
+import { grantForHolder, renewForHolder, writeForHolder } from '../../../../src/handle/outside-holders.js'
 import type { OperatorWorld } from './operator-world.js'
 import type { SimNode } from '../sim-node.js'
 import type { Life } from '../life.js'
@@ -121,8 +121,9 @@ export class Crew {
         unlessDocumented(error)
       })
     }
-    const { handle, hasEnded } = await scopeOfHolder(client, options)
-    if (!hasEnded(id)) await use('revoked', async () => { await handle.leases.revoke(id) })
+    await writeForHolder(client, options, async ({ handle, hasEnded }) => {
+      if (!hasEnded(id)) await use('revoked', async () => { await handle.leases.revoke(id) })
+    })
   }
 }
 
