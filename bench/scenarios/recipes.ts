@@ -1,5 +1,4 @@
 /** Compares locks with etcd's, and queues with BullMQ's. raftmesh has three members, and its load goes through a `Client`. */
-import { createRequire } from 'node:module'
 import { setTimeout as pause } from 'node:timers/promises'
 import { Child } from '../../test/support/child.js'
 import { programPath } from '../../test/support/program.js'
@@ -10,9 +9,9 @@ import { countErrors, describeErrors, median, warmupTurns } from '../support/mea
 import { programOf } from '../support/program-of.js'
 import { secretsFor } from '../support/secrets.js'
 import { startEtcd } from '../systems/etcd-system.js'
-import { findEtcd } from '../systems/peers.js'
+import { findEtcd, packageVersion } from '../systems/peers.js'
 import { RaftmeshSystem } from '../systems/raftmesh-system.js'
-import { startRedis } from '../systems/redis-server.js'
+import { startRedis, startRedisIfInstalled } from '../systems/redis-server.js'
 import { TIMEOUTS } from './bench.js'
 import type { BenchOptions } from '../support/options.js'
 import type { LockLoad, RecipeMethods } from '../support/recipe-api.js'
@@ -75,8 +74,7 @@ export async function compareLocks (options: BenchOptions, say: Say): Promise<Re
 }
 
 export async function compareQueues (options: BenchOptions, say: Say): Promise<RecipeResult[]> {
-  await using redis = options.bullmq ? await startRedis() : undefined
-  if (options.bullmq && redis === undefined) say('no comparison with BullMQ: install Redis, so that redis-server is on the PATH')
+  await using redis = options.bullmq ? await startRedisIfInstalled(say) : undefined
   await using replicated = redis === undefined ? undefined : await startRedis({ replicas: 2 })
   await using secrets = await secretsFor(options)
   await using programs = options.baseline === undefined ? undefined : await programsForBaseline(options.baseline)
@@ -88,9 +86,8 @@ export async function compareQueues (options: BenchOptions, say: Say): Promise<R
     ({ name, measure: async load => await child.call('jobs', { target, valueBytes, ...load }) }))
   for (const [server, copies] of [[redis, 'one Redis'], [replicated, 'two replicas']] as const) {
     if (server === undefined || other === undefined) continue
-    const { version } = createRequire(import.meta.url)('bullmq/package.json') as { version: string }
     contestants.push({
-      name: `BullMQ ${version} on Redis ${server.version}${server === replicated ? ` with ${copies}` : ''}`,
+      name: `BullMQ ${packageVersion('bullmq')} on Redis ${server.version}${server === replicated ? ` with ${copies}` : ''}`,
       label: copies,
       measure: async load => {
         const rate = await other.child.call('jobs', { target: { system: 'bullmq', port: server.port }, valueBytes, ...load })

@@ -1,6 +1,7 @@
 /** Finds or builds the programs of other projects. Each function returns undefined, and says why, if that is not possible. */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { sourcePath } from '../support/source-path.js'
 
@@ -48,6 +49,11 @@ export function buildHttpLoad (say: Say): string | undefined {
 /** Returns whether this version of nats-server has the option `sync_interval`. */
 export function canSyncAlways (version: string): boolean {
   return version.localeCompare('2.10', 'en', { numeric: true }) >= 0
+}
+
+/** Returns the version of an installed npm package. */
+export function packageVersion (name: string): string {
+  return (createRequire(import.meta.url)(`${name}/package.json`) as { version: string }).version
 }
 
 function installed (command: string, pattern: RegExp): PeerProgram | undefined {

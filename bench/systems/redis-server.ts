@@ -59,6 +59,13 @@ export async function startRedis ({ replicas = 0 } = {}): Promise<RedisServer | 
   return { port, version: /v=(\S+)/.exec(stdout)?.[1] ?? 'unknown', awaitReplicas, [Symbol.asyncDispose]: stop }
 }
 
+/** Starts one Redis for a comparison with BullMQ. Returns undefined, and says why, if no Redis is on the PATH. */
+export async function startRedisIfInstalled (say: (text: string) => void): Promise<RedisServer | undefined> {
+  const redis = await startRedis()
+  if (redis === undefined) say('no comparison with BullMQ: install Redis, so that redis-server is on the PATH')
+  return redis
+}
+
 async function started (server: ServerProcess): Promise<void> {
   // Often, because a replica soon writes so much that the line leaves the kept output.
   for (const deadline = performance.now() + WAIT_MS; server.running && performance.now() < deadline; await pause(10)) {
