@@ -1,20 +1,24 @@
-/** Measures what the own work of three applications costs the callers of their group, for both kinds of node and for etcd. */
+/**
+ * Measures three applications, for both kinds of node and for etcd: first under an ordinary load, and then what their own work costs the
+ * callers of their group.
+ */
 import { execFileSync } from 'node:child_process'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { presets } from '../../src/index.js'
-import { Child } from '../../test/support/child.js'
-import { programPath } from '../../test/support/program.js'
 import { figure, ms as inMs, percentile, table } from '../../test/support/table.js'
 import { secretsFor } from '../support/secrets.js'
 import { sourcePath } from '../support/source-path.js'
 import { watchUsage } from '../support/usage.js'
-import { etcdUrl, startEtcd } from '../systems/etcd-system.js'
+import { startEtcd } from '../systems/etcd-system.js'
+import { etcdUrls, startHostedGroup } from '../systems/hosted-group.js'
 import { findEtcdServer } from '../systems/peers.js'
+import { compareOrdinary } from './ordinary.js'
+import { ordinaryReport } from './ordinary-report.js'
 import type { BenchOptions } from '../support/options.js'
 import type { Secrets } from '../support/secrets.js'
-import type { HostedMethods, Kind, Quiet, Work } from '../systems/hosted-process.js'
+import type { App } from '../systems/hosted-group.js'
+import type { Quiet, Work } from '../systems/hosted-process.js'
+import type { Kind } from '../systems/hosted-stores.js'
+import type { OrdinaryResult } from './ordinary.js'
 
 /** `isOwn`: the calls come from one of the applications, ten a second. Otherwise from a client that holds a lock, five a second. */
 const ROWS: ReadonlyArray<{ readonly name: string, readonly work: Work, readonly isOwn?: boolean }> = [
@@ -27,8 +31,9 @@ const ROWS: ReadonlyArray<{ readonly name: string, readonly work: Work, readonly
   { name: 'own calls, 70 % busy', work: { blockMs: 50, freeMs: 20 }, isOwn: true }
 ]
 const CONCURRENCY = 64
+const RATE_ROW = `writes per second, ${CONCURRENCY} at a time in each`
+const ORDINARY_LOAD = 'ordinary application'
 
-type App = Child<HostedMethods>
 interface Row extends Omit<Quiet, 'latencies'> {
   readonly name: string
   readonly median: number | undefined
@@ -37,50 +42,40 @@ interface Row extends Omit<Quiet, 'latencies'> {
 }
 /** `bytes`: memory of one application and its child, without the pages of files, before the first load. */
 interface HostedSystem { readonly kind: Kind, readonly rows: Row[], readonly rate: number, readonly bytes: number }
-export interface HostedResult { readonly systems: HostedSystem[], readonly importMs: Record<string, number> }
+/** `systems` and `importMs` are empty if `--load` selects none of their rows. */
+export interface HostedResult { readonly ordinary?: OrdinaryResult, readonly systems: HostedSystem[], readonly importMs: Record<string, number> }
 
 export async function compareHosted (options: BenchOptions, say: (text: string) => void): Promise<HostedResult> {
   const server = options.peers.includes('etcd') ? findEtcdServer(say) : undefined
   await using secrets = await secretsFor(options)
+  // It has processes of its own, because the full speed of the other loads would warm them up.
+  const ordinary = options.loads.test(ORDINARY_LOAD) ? await compareOrdinary(server, secrets, options, say) : undefined
+  if (![RATE_ROW, ...ROWS.map(({ name }) => name)].some(name => options.loads.test(name))) return { ordinary, systems: [], importMs: {} }
   const systems = [await measure('createNode', [], secrets, options, say), await measure('spawnNode', [], secrets, options, say)]
   if (server !== undefined) {
     await using etcd = await startEtcd(server, presets.regional, secrets?.tls)
-    systems.push(await measure('etcd', (await etcd.target()).endpoints.map(endpoint => etcdUrl(endpoint, secrets?.tls)), secrets, options, say))
+    systems.push(await measure('etcd', await etcdUrls(etcd, secrets), secrets, options, say))
   }
-  return { systems, importMs: Object.fromEntries(['raftmesh', 'raftmesh/spawn', 'bullmq'].map(name => [name, importTime(name)])) }
+  return { ordinary, systems, importMs: Object.fromEntries(['raftmesh', 'raftmesh/spawn', 'bullmq'].map(name => [name, importTime(name)])) }
 }
 
 async function measure (kind: Kind, hosts: string[], secrets: Secrets | undefined, options: BenchOptions, say: (text: string) => void): Promise<HostedSystem> {
-  const directory = await mkdtemp(join(tmpdir(), 'raftmesh-hosted-'))
-  const [client, ...apps] = ['client', 'a', 'b', 'c'].map((name): App => new Child({ name, script: programPath('bench/systems/hosted-process.js') }))
-  const keys = { encryptionKey: secrets?.encryptionKey, cert: secrets?.tls.cert }
-  try {
-    const [peers, pids] = [[...hosts], [] as number[][]]
-    for (const app of apps) {
-      const started = await app.call('start', { kind, dataDir: join(directory, app.name), peers, ...keys })
-      if (kind !== 'etcd') peers.push(started.address)
-      pids.push(started.pids)
-    }
-    await client.call('start', { kind: kind === 'etcd' ? kind : 'createNode', peers, ...keys })
-    await Promise.all(apps.map(async app => { await app.call('join', undefined) }))
-    await client.call('join', undefined)
-    const usage = await (await watchUsage(pids[0].map(pid => ({ name: String(pid), pid }))))()
-    const bytes = Object.values(usage).reduce((sum, { anonymous }) => sum + anonymous, 0)
-    const rate = async (seconds: number): Promise<number> => {
-      const rates = await Promise.all(apps.map(async app => await app.call('rate', { concurrency: CONCURRENCY, ms: seconds * 1_000 })))
-      return rates.reduce((sum, one) => sum + one)
-    }
-    await Promise.all([rate(options.callersWarmupSeconds), client.call('rate', { concurrency: 1, ms: options.callersWarmupSeconds * 1_000 })])
-    const system: HostedSystem = { kind, rows: [], rate: await rate(options.overload.seconds), bytes }
-    for (const row of ROWS.filter(({ name }) => options.loads.test(name))) {
-      system.rows.push(await measureRow(row, client, apps, { ms: options.overload.seconds * 1_000, directory }))
-      say(`${kind}, ${row.name}: ${describe(system.rows.at(-1) as Row)}`)
-    }
-    return system
-  } finally {
-    await Promise.all([client, ...apps].map(async app => await app.kill()))
-    await rm(directory, { recursive: true, force: true })
+  await using group = await startHostedGroup(kind, hosts, secrets)
+  const { apps, pids, directory } = group
+  const client = await group.startClient()
+  const usage = await (await watchUsage(pids.map(pid => ({ name: String(pid), pid }))))()
+  const bytes = Object.values(usage).reduce((sum, { anonymous }) => sum + anonymous, 0)
+  const rate = async (seconds: number): Promise<number> => {
+    const rates = await Promise.all(apps.map(async app => await app.call('rate', { concurrency: CONCURRENCY, ms: seconds * 1_000 })))
+    return rates.reduce((sum, one) => sum + one)
   }
+  await Promise.all([rate(options.callersWarmupSeconds), client.call('rate', { concurrency: 1, ms: options.callersWarmupSeconds * 1_000 })])
+  const system: HostedSystem = { kind, rows: [], rate: await rate(options.overload.seconds), bytes }
+  for (const row of ROWS.filter(({ name }) => options.loads.test(name))) {
+    system.rows.push(await measureRow(row, client, apps, { ms: options.overload.seconds * 1_000, directory }))
+    say(`${kind}, ${row.name}: ${describe(system.rows.at(-1) as Row)}`)
+  }
+  return system
 }
 
 async function measureRow (
@@ -113,10 +108,15 @@ function describe ({ median, failed, elections, hasLostLock }: Row): string {
   return [median !== undefined && inMs(median), ...harm].filter(part => part !== false).join(', ')
 }
 
-export function hostedReport ({ systems, importMs }: HostedResult): string {
+export function hostedReport (result: HostedResult): string {
+  return [result.ordinary !== undefined && ordinaryReport(result.ordinary), result.systems.length > 0 && busyReport(result)]
+    .filter(part => part !== false).join('\n\n')
+}
+
+function busyReport ({ systems, importMs }: HostedResult): string {
   const rows = [
     ...systems[0].rows.map(({ name }, i) => [name, ...systems.map(system => describe(system.rows[i]))]),
-    [`writes per second, ${CONCURRENCY} at a time in each`, ...systems.map(({ rate }) => figure(rate))],
+    [RATE_ROW, ...systems.map(({ rate }) => figure(rate))],
     ['memory of an application, in MB', ...systems.map(({ bytes }) => figure(bytes / 1e6))]
   ]
   const imports = Object.entries(importMs).map(([name, time]) => `${name} ${inMs(time)}`).join(', ')

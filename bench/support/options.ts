@@ -37,6 +37,8 @@ export interface BenchOptions {
   readonly keys: number
   readonly manyKeys: number
   readonly minutes: number
+  /** Length of the measurement of the ordinary application, in the part `hosted`. */
+  readonly ordinarySeconds: number
   /** Run the nodes with the settings for V8 and glibc that docs/performance.md recommends. */
   readonly tuned: boolean
   readonly failovers: number
@@ -85,7 +87,7 @@ export const help = `npm run bench [-- OPTIONS]
                         distance    round trips of each call, large values and catching up, with 50 and 200 ms, against etcd
                         cold        the first seconds of a new group, one write at a time, against etcd
                         overload    more writes than a group can do, beside a process that holds a lock, against etcd
-                        hosted      members inside busy applications, with createNode and spawnNode, against etcd's Node client
+                        hosted      members inside ordinary and busy applications, with createNode and spawnNode, against etcd's Node client and BullMQ
                         calls       functions, messages, system calls, timers, promises and CPU time of one call
                         mesh        connections, idle traffic and requests of a node and a client, in a small and a large mesh, and founding times
   --load PATTERN      measure only the rows of callers, locks, queues, hosted and calls that match this regular expression
@@ -115,7 +117,7 @@ export const help = `npm run bench [-- OPTIONS]
   --value BYTES       size of a value (default 256)
   --keys N            number of different keys (default 10000)
   --many-keys N       largest number of keys for --only sizes (default 1000000)
-  --minutes N         length of the load for --only endurance (default 60)
+  --minutes N         length of the load for --only endurance (default 60), and of the ordinary application of --only hosted (default 3)
   --tuned             run the nodes with the settings for V8 and glibc of examples/deploy/Containerfile
   --profile           write CPU profiles of raftmesh's leader, a follower and the load process to bench/results, and print a summary.
                       For writes and reads`
@@ -174,6 +176,7 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
     keys: Math.trunc(number(values.keys, 10_000, 'keys', 1e8)),
     manyKeys: Math.trunc(number(values['many-keys'], 1e6, 'many-keys', 1e8)),
     minutes: Math.ceil(number(values.minutes, 60, 'minutes', 10_000)),
+    ordinarySeconds: 60 * number(values.minutes, 3, 'minutes', 10_000),
     tuned: values.tuned === true,
     failovers: Math.trunc(number(values.failovers, 3, 'failovers', 100)),
     namespaces: (values.namespaces ?? '1,100,1000').split(',').map(text => Math.trunc(number(text, 1, 'namespaces', 100_000))),

@@ -1,68 +1,35 @@
-/** An application with a member of raftmesh, or with a client of raftmesh or etcd. Its own work takes no CPU time, so cores do not matter. */
+/** An application with a member of raftmesh, or with a client of raftmesh, etcd or Redis. Its own work takes no CPU time, so cores do not matter. */
 import { execFileSync } from 'node:child_process'
 import { closeSync, openSync, writeSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate, setTimeout as pause } from 'node:timers/promises'
-import { serve } from '../../test/support/rpc.js'
-import { randomValue } from '../support/random-value.js'
-import type { Cluster } from '../../src/index.js'
+import { emit, now, serve } from '../../test/support/rpc.js'
+import { randomText } from '../support/random-value.js'
+import { startStore, VALUE_BYTES } from './hosted-stores.js'
+import type { Keys, Push, Store, StoreOptions } from './hosted-stores.js'
 
-export type Kind = 'createNode' | 'spawnNode' | 'etcd'
 /** The application blocks for `blockMs` and is free for `freeMs`, or keeps `tasks` of 100 ms in libuv's pool. */
 export interface Work { readonly blockMs?: number, readonly freeMs?: number, readonly tasks?: number }
 export interface Quiet { readonly latencies: number[], readonly failed: number }
 
-/** `cert` is the certificate of etcd, if it uses TLS. */
-interface StartOptions { kind: Kind, dataDir?: string, peers: string[], encryptionKey?: string, cert?: string }
-
-interface Store {
-  readonly set: (key: string) => Promise<unknown>
-  /** Resolves with a function that releases the lock, and returns whether it was lost. */
-  readonly lock: () => Promise<() => Promise<boolean>>
-}
-
-const NAMESPACE = '/raft/hosted'
-const VALUE_BYTES = 256
 const TASK_MS = 100
 const THREADS = 4
 
 let store: Store
 let release: () => Promise<boolean>
-let cluster: Cluster | undefined
-let joinGroup: (() => Promise<void>) | undefined
+let push: Push
 
-async function startRaftmesh ({ kind, dataDir, peers: bootstrap, encryptionKey }: StartOptions): Promise<{ address: string, pids: number[] }> {
-  const start = kind === 'spawnNode' ? (await import('../../src/spawn/index.js')).spawnNode : (await import('../../src/index.js')).createNode
-  const node = await start({ dataDir, bootstrap })
-  joinGroup = async () => {
-    if (dataDir !== undefined) cluster = await node.join(NAMESPACE, { bootstrap: { mode: 'expect', expect: 3 }, encryptionKey })
-    const handle = cluster ?? node.client(NAMESPACE, { encryptionKey })
-    await handle.ready()
-    store = {
-      set: async key => await handle.set(key, randomValue(VALUE_BYTES)),
-      lock: async () => {
-        const lock = await handle.lock('held')
-        return async () => lock.signal.aborted || await lock.release().then(() => false, () => true)
-      }
-    }
-  }
-  return { address: String(node.addresses().at(0)), pids: 'pid' in node ? [process.pid, node.pid] : [process.pid] }
+function keys (): Keys {
+  if (store.keys === undefined) throw new Error('This system has no keys or locks')
+  return store.keys
 }
 
-async function startEtcd ({ peers: hosts, cert }: StartOptions): Promise<{ address: string, pids: number[] }> {
-  // The name of a TLS server must not be an IP address.
-  const tls = cert === undefined ? {} : { credentials: { rootCertificate: Buffer.from(cert) }, grpcOptions: { 'grpc.ssl_target_name_override': 'localhost' } }
-  const client = new (await import('etcd3')).Etcd3({ hosts, ...tls })
-  store = {
-    set: async key => await client.put(key).value(Buffer.from(randomValue(VALUE_BYTES))).exec(),
-    lock: async () => {
-      const lease = client.lease(10)
-      await lease.put('held').value('').exec()
-      return async () => lease.revoked() || await lease.revoke().then(() => false)
-    }
-  }
-  return { address: '', pids: [process.pid] }
+/** Returns how long a call takes, in ms. */
+async function time (call: () => Promise<unknown>): Promise<number> {
+  const began = performance.now()
+  await call()
+  return performance.now() - began
 }
 
 /** Keeps tasks in libuv's pool that wait for a byte from a named pipe. Each byte ends one of them. */
@@ -78,12 +45,37 @@ async function fillPool (directory: string, tasks: number, endsAt: number): Prom
 }
 
 const methods = {
-  start: async (options: StartOptions) => options.kind === 'etcd' ? await startEtcd(options) : await startRaftmesh(options),
-  join: async () => { await joinGroup?.() },
-  lock: async () => { release = await store.lock() },
+  start: async (options: StoreOptions) => {
+    store = await startStore(options)
+    return { address: store.address, childPid: store.childPid }
+  },
+  join: async () => { await store.join?.() },
+  lock: async () => { release = await keys().hold() },
   /** Resolves with whether the lock was lost. */
   release: async () => await release(),
-  elections: async () => cluster?.stats().elections ?? 0,
+  elections: async () => store.elections?.() ?? 0,
+
+  timeWrite: async (key: string) => await time(async () => await keys().set(key)),
+  timeRead: async (key: string) => await time(async () => { if (!await keys().get(key)) throw new Error('A key that was written is missing') }),
+  timeLock: async (name: string) => await time(async () => { await keys().lockAndRelease(name) }),
+
+  /** The worker emits `done` with the id of each job whose acknowledgement is confirmed. */
+  startWorker: async () => {
+    if (store.openQueue === undefined) throw new Error('This system has no queues')
+    push = await store.openQueue({
+      onDone: value => { emit('done', Number.parseInt(value, 10)) },
+      onError: error => { emit('workerError', String(error)) }
+    })
+  },
+
+  /** Resolves with the time at which the push began, which can be compared with that of an event. */
+  push: async (id: number) => {
+    // BullMQ stores JSON, so all systems get text.
+    const value = `${id} ${randomText(VALUE_BYTES)}`.slice(0, VALUE_BYTES)
+    const began = now()
+    await push(value)
+    return began
+  },
 
   work: async ({ blockMs, freeMs, tasks, ms, directory }: Work & { ms: number, directory: string }) => {
     const endsAt = performance.now() + ms
@@ -98,8 +90,7 @@ const methods = {
   quiet: async ({ perSecond, ms }: { perSecond: number, ms: number }): Promise<Quiet> => {
     const writes: Array<Promise<number | undefined>> = []
     for (const endsAt = performance.now() + ms; performance.now() < endsAt; await pause(1_000 / perSecond)) {
-      const began = performance.now()
-      writes.push(store.set('quiet').then(() => performance.now() - began, () => undefined))
+      writes.push(methods.timeWrite('quiet').catch(() => undefined))
     }
     const latencies = (await Promise.all(writes)).filter(latency => latency !== undefined).sort((a, b) => a - b)
     return { latencies, failed: writes.length - latencies.length }
@@ -110,7 +101,7 @@ const methods = {
     const began = performance.now()
     let done = 0
     await Promise.all(Array.from({ length: concurrency }, async () => {
-      for (; performance.now() < began + ms; done++) await store.set(`key/${done % 10_000}`)
+      for (; performance.now() < began + ms; done++) await keys().set(`key/${done % 10_000}`)
     }))
     return done / (performance.now() - began) * 1_000
   }
