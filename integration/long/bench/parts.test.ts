@@ -17,6 +17,7 @@ import type { CallerResult } from '../../../bench/scenarios/callers.js'
 import type { CallCost } from '../../../bench/scenarios/calls.js'
 import type { GroupsResult } from '../../../bench/scenarios/groups.js'
 import type { GrowthResult } from '../../../bench/scenarios/growth.js'
+import type { HostedResult } from '../../../bench/scenarios/hosted.js'
 import type { OverloadResult } from '../../../bench/scenarios/overload.js'
 import type { RecipeResult } from '../../../bench/scenarios/recipes.js'
 import type { AddressInfo } from 'node:net'
@@ -26,6 +27,7 @@ interface Report {
   readonly callers: CallerResult[]
   readonly groups: GroupsResult[]
   readonly growth: GrowthResult
+  readonly hosted: HostedResult
   readonly locks: RecipeResult[]
   readonly overload: OverloadResult[]
   readonly queues: RecipeResult[]
@@ -158,6 +160,20 @@ it.runIf(isInstalled('redis-server'))('the part queues compares with one Redis, 
   const { queues: [{ systems }] } = await bench('--only', 'queues', '--load', '^16$')
   expect(systems.map(({ name, label }) => label ?? name)).toEqual(['raftmesh', 'one Redis', 'two replicas'])
   for (const { name, perSecond } of systems) expect(perSecond, name).toBeGreaterThan(0)
+})
+
+it('the ordinary application of the part hosted runs alone, and times each call equally often on each system', async () => {
+  const { hosted: { ordinary, systems } } = await bench('--only', 'hosted', '--load', 'ordinary', '--minutes', '0.05', '--key', '--peers', 'bullmq')
+  const expected = [
+    ...['spawnNode', 'createNode'].flatMap(system => ['write', 'read', 'lock', 'job'].map(call => ({ system, call }))),
+    ...isInstalled('redis-server') ? ['BullMQ, one Redis', 'BullMQ, two replicas'].map(system => ({ system, call: 'job' })) : []
+  ]
+  expect(ordinary?.rows).toMatchObject(expected.map(row => ({ ...row, samples: 8 })))
+  for (const { system, call, p50, errors } of ordinary?.rows ?? []) {
+    expect(errors, `${system}, ${call}`).toEqual({})
+    expect(p50, `${system}, ${call}`).toBeGreaterThan(0)
+  }
+  expect(systems).toEqual([])
 })
 
 it('the benchmark measures writes, reads and a failover, and prints tables and JSON', async () => {
