@@ -35,6 +35,7 @@ export const SLOW = [
   'test/release/prove.test.ts',
   'test/simulation/core.test.ts',
   'test/simulation/mutants.test.ts',
+  'test/simulation/nodes/costs-beside-others.test.ts',
   'test/simulation/nodes/cut-off.test.ts',
   'test/simulation/nodes/everyday/everyday.test.ts',
   'test/simulation/nodes/everyday/patience.test.ts',

@@ -16,6 +16,8 @@ export interface WatchOptions {
   readonly freeGroups?: boolean
   /** If true, programs write the same value more than once, so a value does not identify its write. */
   readonly repeatsValues?: boolean
+  /** If true, no oracle runs, and no entry is replayed. */
+  readonly unchecked?: boolean
 }
 
 /** Maximum number of entries before the beginning of a log that are looked up after a snapshot. */
@@ -35,7 +37,9 @@ export class Watch implements OracleWorld {
     readonly nodes: readonly SimNode[], readonly namespaces: readonly string[], readonly fail: (oracle: string, detail: string) => void,
     private readonly now: () => number, private readonly options: WatchOptions = {}
   ) {
-    this.oracles = [...nodeOracles(this, options.repeatsValues), ...options.freeGroups === true ? [] : plannedGroupOracles(this), ...options.oracles?.(this) ?? []]
+    this.oracles = options.unchecked === true
+      ? []
+      : [...nodeOracles(this, options.repeatsValues), ...options.freeGroups === true ? [] : plannedGroupOracles(this), ...options.oracles?.(this) ?? []]
   }
 
   imageOf (node: SimNode, namespace: string): Image {
@@ -83,6 +87,7 @@ export class Watch implements OracleWorld {
 
   /** Follows a namespace host and its changing groups. */
   hosted (node: SimNode, host: NamespaceHost): void {
+    if (this.options.unchecked === true) return
     const { life } = node
     let group: NamespaceHost['group']
     let last = 0

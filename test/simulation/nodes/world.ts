@@ -29,6 +29,8 @@ export interface RunOptions {
   readonly freeGroups?: boolean
   /** If true, programs write the same value more than once, so a value does not identify its write. */
   readonly repeatsValues?: boolean
+  /** If true, no oracle runs. They are slow with thousands of leases. */
+  readonly unchecked?: boolean
 }
 
 export interface RunResult {
