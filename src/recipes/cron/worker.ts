@@ -109,9 +109,10 @@ export class Worker implements Subscription {
     using until = new LinkedSignal([lease.signal, this.#aborting.signal])
     using watching = new LinkedSignal([until.signal, this.#closing.signal])
     const following = new AbortController()
+    // The id of a lease is the revision of its grant, so all claims for it come later.
     const followed = followRows(context, runsPrefix(job), following.signal, {
       onChange: (key, row, revision) => { this.#onRunChange(lease, key, row, revision) }
-    })
+    }, lease.id)
     const failed = followed.then(() => {}, (error: unknown) => { if (!following.signal.aborted) throw error })
     try {
       await Promise.race([failed, new Promise<void>(resolve => { whenAborted(watching.signal, resolve) })])

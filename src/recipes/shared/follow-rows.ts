@@ -43,20 +43,34 @@ export async function scanThenWatch (kv: Pick<KeyValue, 'scan' | 'watch'>, optio
   })
   // Some pages may already have changes that the watch reports. These must not take a row back to an older value.
   for (const [key, revision] of scanned) if (revision <= start) scanned.delete(key)
-  await using watch = await kv.watch({ prefix: options.prefix, revision: start + 1, signal: options.signal })
+  return await watchAfter(kv, options, start, {
+    onCaughtUp: () => follower.onCaughtUp?.(),
+    onChange: (key, row, revision) => { if (revision > (scanned.get(byteString(key)) ?? 0)) follower.onChange(key, row, revision) }
+  })
+}
+
+async function watchAfter (
+  kv: Pick<KeyValue, 'watch'>, { prefix, signal }: FollowOptions, after: number, follower: RowFollower
+): Promise<never> {
+  await using watch = await kv.watch({ prefix, revision: after + 1, signal })
   for (;;) {
     follower.onCaughtUp?.()
-    for (const { key, row, revision } of await watch.nextBatch()) {
-      if (revision > (scanned.get(byteString(key)) ?? 0)) follower.onChange(key, row, revision)
-    }
+    for (const { key, row, revision } of await watch.nextBatch()) follower.onChange(key, row, revision)
   }
 }
 
-/** Like {@link scanThenWatch} with stale reads, and starts again after a gap or a transient error. */
-export async function followRows (context: RecipeContext, prefix: Key, signal: AbortSignal, follower: RowFollower): Promise<never> {
-  for (let consistency: FollowOptions['consistency'] = 'stale'; ;) {
+/**
+ * Like {@link scanThenWatch} with stale reads, and starts again after a gap or a transient error.
+ *
+ * @param after - a revision up to which no row matters to the follower. The first attempt then needs no scan.
+ */
+export async function followRows (
+  context: RecipeContext, prefix: Key, signal: AbortSignal, follower: RowFollower, after?: number
+): Promise<never> {
+  for (let consistency: FollowOptions['consistency'] = 'stale', start = after; ; start = undefined) {
     try {
-      await scanThenWatch(context.kv, { prefix, consistency, signal }, follower)
+      if (start === undefined) await scanThenWatch(context.kv, { prefix, consistency, signal }, follower)
+      else await watchAfter(context.kv, { prefix, signal }, start, follower)
     } catch (error) {
       await handleWatchError(context, error, signal)
       // A member that takes no entries would return the same old rows again, and the leader has no history that far back.

@@ -3,7 +3,6 @@ import { faultKinds } from './plan.js'
 import { World } from './world.js'
 import type { NamespacePlan, Plan } from './plan.js'
 import type { SimNode } from './sim-node.js'
-import type { RunOptions } from './world.js'
 import type { Client } from '../../../src/client/client.js'
 import type { Cluster } from '../../../src/node/member/cluster.js'
 import type { NamespaceHost } from '../../../src/node/member/namespace-host.js'
@@ -22,11 +21,10 @@ export class Triangle {
   readonly between: SimNode
   readonly cutOff: SimNode
 
-  constructor (plan: Partial<Plan> = {}, options: Omit<RunOptions, 'plan'> = {}) {
+  constructor (plan: Partial<Plan> = {}) {
     const every = Object.fromEntries(faultKinds.map(kind => [kind, Infinity])) as Plan['every']
     const network = { meanMs: 1, loss: 0, duplicate: 0, reorder: 0, quiet: 0 }
     this.world = new World(1, {
-      ...options,
       plan: { nodes: 3, clients: 1, namespaces: [namespace], drift: 0, network, founded: true, requestMs: REQUEST_MS, meetAfterMs: undefined, every, programs: [], ...plan }
     })
     const { nodes } = this.world
