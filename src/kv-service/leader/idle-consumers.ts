@@ -1,12 +1,14 @@
 import { byteString } from '../../base/bytes.js'
 import { messageOf } from '../../errors.js'
 import { decodeKvCommand, isPlainWrite } from '../../machine/index.js'
-import { decodeLimits } from '../../machine/kv/rules/queue-extras.js'
+import { decodeExtras, decodeLimits, freeSlots } from '../../machine/kv/rules/queue-extras.js'
 import { decodeCounters, queueKeys } from '../../machine/kv/rules/queue-rows.js'
+import { waitsForRate } from '../../machine/kv/rules/queue-take.js'
 import { toSpan } from '../../protocol/spans.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Log } from '../../base/log.js'
 import type { KvCommand, KvRow, QueuePush } from '../../machine/kv/commands/kv-types.js'
+import type { StoredLimits } from '../../machine/kv/commands/queue-options.js'
 import type { Ties } from '../../machine/kv/rules/queue-link-rows.js'
 import type { QueueKeys } from '../../machine/kv/rules/queue-rows.js'
 import type { KeySpan, KvState } from '../../machine/types.js'
@@ -207,16 +209,27 @@ export class IdleConsumers {
 
   #allow (ms: number): void { this.#callMs = Math.min(Math.max(ms, CALL_MS), MAX_CALL_MS) }
 
-  /** `free`: the number of items that the limits allow, apart from the rate. `promised`: the number that the calls may take. */
+  /** `free`: the number of items that the limits may allow. `promised`: the number that the calls may take. */
   #supply (idle: IdleQueue): { ready: number, free: number, promised: number, revision: number } {
     const { keys, calls } = idle
     const counters = this.#row(idle, keys.counters)
     const { ready, taken } = decodeCounters(counters?.value)
-    const { paused, concurrency } = decodeLimits(this.#row(idle, keys.limits)?.value)
+    const limits = decodeLimits(this.#row(idle, keys.limits)?.value)
     let promised = 0
     for (const { limit } of calls) promised += limit
-    const free = paused === 1 ? 0 : concurrency === 0 ? Infinity : concurrency - taken
+    const free = Math.min(freeSlots(limits, taken), this.#allowedByRate(idle, limits))
     return { ready, free, promised, revision: counters?.modRevision ?? 0 }
+  }
+
+  /**
+   * Returns how many items the rate allows at most while a call lasts. It is 0 only once a tick is scheduled for the end of the wait, so
+   * the first consumer is still called: its refused take schedules that tick.
+   */
+  #allowedByRate (idle: IdleQueue, limits: StoredLimits): number {
+    if (limits.rate === 0) return Infinity
+    const { takes } = decodeExtras(this.#row(idle, idle.keys.extras)?.value)
+    if (waitsForRate(idle.keys, takes, limits, key => this.#row(idle, key) !== undefined)) return 0
+    return limits.rate * Math.ceil(this.#callMs / limits.period)
   }
 
   /** Most reads have no caller that could get an error. So the consumers are declined, and meet the error when they watch the queue. */

@@ -1,10 +1,12 @@
 import { backoffMs } from '../../base/async/backoff.js'
 import { LinkedSignal, pause } from '../../base/async/signals.js'
 import { InvalidArgumentError, messageOf } from '../../errors.js'
+import { decodeLimits, freeSlots } from '../../machine/kv/rules/queue-extras.js'
 import { decodeCounters, queueKeys } from '../../machine/kv/rules/queue-rows.js'
 import { NewerCommand } from '../shared/newer-command.js'
 import { WaitTurns } from '../shared/wait-turns.js'
 import { watchUntil } from '../shared/waiting.js'
+import type { QueueKeys } from '../../machine/kv/rules/queue-rows.js'
 import type { RecipeContext } from '../shared/context.js'
 
 /** Back-off of a consumer that lost the race for an item several times in a row. */
@@ -21,11 +23,11 @@ const watchers = new WaitTurns(8)
 
 /** Waits until an item of one queue is probably ready: until the leader calls this consumer, or a watch shows such an item. */
 export class ConsumerWaiting {
-  readonly #counters: Uint8Array
+  readonly #keys: QueueKeys
   /** Number of times in a row that other consumers were faster. */
   #missedTakes = 0
 
-  constructor (private readonly context: RecipeContext, private readonly queue: string) { this.#counters = queueKeys(queue).counters }
+  constructor (private readonly context: RecipeContext, private readonly queue: string) { this.#keys = queueKeys(queue) }
 
   /** Notes whether the take after a wait has got items. */
   took (hasItems: boolean): void { this.#missedTakes = hasItems ? 0 : Math.min(this.#missedTakes + 1, 16) }
@@ -83,12 +85,12 @@ export class ConsumerWaiting {
 
   /**
    * Watches the counters, because watching the items would send their values to every waiting consumer. All that watch notice a new item,
-   * but only one gets it. So after a delay, the consumer checks that the item is still there before it writes to the log.
+   * but only one gets it. So after a delay, the consumer checks that it could take the item before it writes to the log.
    */
   async #watchCounters (after: number, delayMs: () => number, signal: AbortSignal): Promise<void> {
     const { kv, clock } = this.context
     for (let seen = after; ;) {
-      const heard = await watchUntil(this.context, { key: this.#counters }, seen, signal, batch => {
+      const heard = await watchUntil(this.context, { key: this.#keys.counters }, seen, signal, batch => {
         const last = batch[batch.length - 1]
         seen = last.revision
         return decodeCounters(last.row?.value).ready > 0
@@ -96,9 +98,15 @@ export class ConsumerWaiting {
       const ms = heard ? delayMs() : 0
       if (ms === 0) return
       await pause(clock, ms, signal)
-      const { row, revision } = await kv.read(this.#counters, { consistency: 'stale', signal })
+      const { row, revision } = await kv.read(this.#keys.counters, { consistency: 'stale', signal })
       // The read may come from a member that has not applied the change yet.
-      if (revision < seen || decodeCounters(row?.value).ready > 0) return
+      if (revision < seen) return
+      const { ready, taken } = decodeCounters(row?.value)
+      if (ready > 0) {
+        const limits = await kv.read(this.#keys.limits, { consistency: 'stale', signal })
+        // A change of the limits rewrites the counters, so the watch reports those after `revision`.
+        if (limits.revision < revision || freeSlots(decodeLimits(limits.row?.value), taken) > 0) return
+      }
       seen = revision
     }
   }

@@ -124,6 +124,19 @@ describe('the leader', () => {
     expect(leader.heard).toEqual(['a take', 'b take'])
   })
 
+  it('calls as many as the rate allows, and nobody between a take that it refuses and the end of the period', async () => {
+    const leader = leaderWith(...'abcdefgh')
+    await leader.apply({ type: 'queue-limit', queue: 'q', rate: 1, period: 1_000 })
+    await leader.apply(pushes(5))
+    expect(leader.heard).toEqual(['a take'])
+    await leader.apply(TAKE)
+    await leader.apply(TAKE)
+    await leader.clock.advance(900)
+    expect(leader.heard).toEqual(['a take', 'b take'])
+    await leader.clock.advance(110)
+    expect(leader.heard).toEqual(['a take', 'b take', 'c take'])
+  })
+
   it('calls a consumer for an item that came between its take and its wait, but not for one that its take has seen', async () => {
     const leader = new Leader()
     await leader.apply(PUSH)

@@ -65,6 +65,20 @@ describe('idle workers', () => {
     expect((await world.run(pops)).flat()).toHaveLength(40)
   })
 
+  it.each(['pause', 'concurrency'])('that watch the queue send no take which its %s would refuse, and one when it allows that', async limit => {
+    world.group.calls = 'frozen'
+    await world.run(q.push('held'))
+    const [held] = await world.run(q.pop())
+    await world.run(limit === 'pause' ? q.pause() : q.setLimits({ concurrency: 1 }))
+    const { sent } = await idleWorker('a')
+    await world.run(q.push('x'))
+    await world.advance(3 * WATCH_AFTER_MS)
+    expect(sent.get('queue-take')).toBe(1)
+    await world.run(limit === 'pause' ? q.resume() : held.ack())
+    await world.advance(WATCH_AFTER_MS)
+    expect(seen).toEqual(['a1'])
+  })
+
   it('are called for an item whose delay or visibility has ended, and for one that was released', async () => {
     await world.run(q.pushMany([{ value: 'x' }, { value: 'y' }, { value: 'z', delay: 500 }]))
     const [item] = await world.run(q.pop())

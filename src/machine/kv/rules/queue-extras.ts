@@ -70,6 +70,11 @@ export function decodeLimits (value: Uint8Array | undefined): StoredLimits {
   return decodeRow(value, input => QUEUE_LIMITS.map(({ min, max }) => Math.max(min, upTo(input, max)))) ?? QUEUE_LIMITS.defaults
 }
 
+/** Returns how many more items a pause and the concurrency allow while `taken` are held. It may be negative. */
+export function freeSlots ({ paused, concurrency }: StoredLimits, taken: number): number {
+  return paused === 1 ? 0 : concurrency === 0 ? Infinity : concurrency - taken
+}
+
 /** Returns undefined if there is nothing to store. */
 export function encodeExtras ({ delayed, notes, levels, takes, isFollowed }: QueueExtras): Uint8Array | undefined {
   if (delayed + notes + levels.length + takes.length === 0 && !isFollowed) return undefined

@@ -2,12 +2,14 @@ import { hex } from '../../../base/bytes.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { dueKey, DueKind, schedule, timeOf } from './clock.js'
 import { grant } from './leases.js'
-import { decodeLimits, withoutTake, withTake } from './queue-extras.js'
+import { decodeLimits, freeSlots, withoutTake, withTake } from './queue-extras.js'
 import { encodeHolder, holderOf } from './queue-holder.js'
 import { decodeItem, MAX_TAKE_BYTES } from './queue-rows.js'
 import { agreedTime } from './queue-timeline.js'
 import type { KvResult, QueueCommand, QueueItem } from '../commands/kv-types.js'
 import type { StoredLimits } from '../commands/queue-options.js'
+import type { RecentTakes } from './queue-extras.js'
+import type { QueueKeys } from './queue-rows.js'
 import type { Found, QueueState } from './queue-state.js'
 
 type Take = Extract<QueueCommand, { type: 'queue-take' }>
@@ -80,17 +82,33 @@ function withKey ({ links }: QueueState, item: QueueItem): QueueItem {
 }
 
 /** Returns how many items the limits allow now. If the rate allows none, arranges that waiting consumers are woken when it may. */
-function allowance (queue: QueueState, { paused, concurrency, rate, period }: StoredLimits): number {
+function allowance (queue: QueueState, limits: StoredLimits): number {
   const { view, context, counters, extras } = queue
-  const free = paused === 1 ? 0 : concurrency === 0 ? Infinity : concurrency - counters.taken
+  const { rate, period } = limits
+  const free = freeSlots(limits, counters.taken)
   if (free <= 0 || rate === 0) return free
   const now = timeOf(view, context)
   // Times are rounded down, so a take still counts in the last millisecond.
   extras.takes = extras.takes.filter(({ time }) => time + period >= now)
   const left = extras.takes.reduce((left, { count }) => left - count, rate)
   if (left > 0) return Math.min(free, left)
-  wakeAt(queue, extras.takes[0].time + period + 1)
+  wakeAt(queue, endOf(extras.takes[0], period))
   return 0
+}
+
+/** Returns the time from which takes no longer count towards the rate. */
+const endOf = ({ time }: RecentTakes, period: number): number => time + period + 1
+
+/** Returns whether the rate is used up, and a tick is scheduled that rewrites the counters when it allows items again. */
+export function waitsForRate (
+  keys: QueueKeys, takes: readonly RecentTakes[], { rate, period }: StoredLimits, exists: (key: Uint8Array) => boolean
+): boolean {
+  // A refused take stores nothing, so the first of `takes` may have ended already.
+  let counted = 0
+  return takes.toReversed().some(take => {
+    counted += take.count
+    return counted >= rate && exists(dueKey({ due: endOf(take, period), kind: DueKind.queue, subject: keys.counters }))
+  })
 }
 
 /** The wake-ups of {@link countTake} are at least this far apart, in ms. */
