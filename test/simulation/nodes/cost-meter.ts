@@ -22,13 +22,12 @@ export class CostMeter implements Disposable {
   #cost: Cost = { calls: 0, messages: 0, commands: 0, rows: 0 }
   readonly #undo: Array<() => void> = []
 
-  /** @param members - each of them applies every command, which counts only once */
-  constructor (members: number) {
+  constructor () {
     this.#count(Client.prototype, ['ask', 'propose'], 'calls', () => 1)
     this.#count(CommandStreams.prototype, ['request'], 'messages', () => 1)
-    this.#count(BufferedView.prototype, ['changed'], 'commands', () => 1 / members)
-    this.#count(BufferedView.prototype, ['row', 'rowMetadata', 'valueBytes', 'record'], 'rows', () => 1 / members)
-    this.#count(BufferedView.prototype, ['rows', 'records'], 'rows', found => found.length / members)
+    this.#count(BufferedView.prototype, ['changed'], 'commands', () => 1)
+    this.#count(BufferedView.prototype, ['row', 'rowMetadata', 'valueBytes', 'record'], 'rows', () => 1)
+    this.#count(BufferedView.prototype, ['rows', 'records'], 'rows', found => found.length)
     this.#count(KvMachine.prototype, ['row', 'rowNow'], 'rows', () => 1)
     this.#countResolved(KvMachine.prototype, 'rows', ({ rows }) => rows.length)
     this.#countResolved(KvMachine.prototype, 'leaseKeys', keys => keys.length)
@@ -40,9 +39,9 @@ export class CostMeter implements Disposable {
 
   /** Returns the cost since the last call. */
   take (): Cost {
-    const { calls, messages, commands, rows } = this.#cost
+    const cost = this.#cost
     this.#cost = { calls: 0, messages: 0, commands: 0, rows: 0 }
-    return { calls, messages, commands: Math.round(commands), rows: Math.round(rows) }
+    return cost
   }
 
   [Symbol.dispose] (): void { for (const undo of this.#undo.reverse()) undo() }

@@ -6,8 +6,11 @@ import { lockState } from '../../../src/recipes/lock/lock-state.js'
 import { numberedKey, ownPrefix } from '../../../src/recipes/shared/names.js'
 import { CostMeter } from './cost-meter.js'
 import { inMacrotask } from './drain.js'
-import { hostOf, namespace, Triangle } from './triangle.js'
+import { faultKinds } from './plan.js'
+import { hostOf, namespace } from './triangle.js'
+import { World } from './world.js'
 import type { Cost } from './cost-meter.js'
+import type { Plan } from './plan.js'
 import type { Client } from '../../../src/client/client.js'
 import type { Cluster } from '../../../src/node/member/cluster.js'
 import type { Queue, QueueItem } from '../../../src/recipes/queue/queue.js'
@@ -18,6 +21,7 @@ const [FEW, MANY] = [10, 1_000]
 const SLACK: Cost = { calls: 8, messages: 8, commands: 2, rows: 200 }
 /** Time in ms after a call in which the work of others still counts for it. */
 const AFTERMATH_MS = 300
+const PATIENCE_MS = 600_000
 /** No lease is renewed during a scene, and no delayed item or job is due. */
 const DAY = 86_400_000
 const LONG = { ttl: DAY }
@@ -39,7 +43,7 @@ const GROWING: Record<string, Record<string, string>> = {
     'queue.remove, an unknown id': '`remove` and `promote` with an id that the queue does not know',
     'queue.promote, an unknown id': '`remove` and `promote` with an id that the queue does not know'
   },
-  'idle consumers of the queue': { 'queue.pushMany, in the seconds after one above the rate': 'a push or take while the `rate` holds items back' },
+  'idle consumers of the queue': { 'queue.pushMany, above the rate': 'a push or take while the `rate` holds items back' },
   'idle consumers of the queue, each with a handle of its own': { 'queue.push': 'any change of a queue' },
   'workers of the job': { 'cron.trigger': 'a run of a cron job, and `cron.remove`', 'cron.remove': 'a run of a cron job, and `cron.remove`' },
   'finished runs of the job': {
@@ -75,6 +79,8 @@ async function first<T> (iterable: AsyncIterable<T>): Promise<T | undefined> {
   for await (const value of iterable) return value
   return undefined
 }
+
+function beginToWait (iterable: AsyncIterable<unknown>): void { first(iterable).catch(() => {}) }
 
 async function drainOf (iterable: AsyncIterable<unknown>): Promise<void> { for await (const value of iterable) void value }
 
@@ -315,12 +321,11 @@ const SCENES: Record<string, (scene: Scene) => Promise<void>> = {
     await measure('queue.counts', () => queue.counts())
     await measure('queue.pause', () => queue.pause())
     // Consumers that watch the queue take their turns for a long time.
-    await measure('queue.push, paused', async () => { await queue.push('v'); await sleep(5_000) })
+    await measure('queue.push, paused', async () => { await queue.push('v'); await sleep(2_000) })
     await measure('queue.resume', () => queue.resume())
     await wholeQueueCalls(scene, queue)
     await measure('queue.setLimits', () => queue.setLimits({ rate: 1, period: DAY }))
-    await measure('queue.pushMany, above the rate', () => queue.pushMany([{ value: 'a' }, { value: 'b' }]))
-    await measure('queue.pushMany, in the seconds after one above the rate', () => sleep(5_000))
+    await measure('queue.pushMany, above the rate', async () => { await queue.pushMany([{ value: 'a' }, { value: 'b' }]); await sleep(2_000) })
   },
 
   async 'idle consumers of the queue, each with a handle of its own' ({ kv, others, measure, waiting }) {
@@ -365,7 +370,7 @@ const SCENES: Record<string, (scene: Scene) => Promise<void>> = {
     await all(i => others.config('p').create(`k${i}/`, 'v'))
     await waiting(async i => { await drainOf(await others.config('p').watch({ prefix: `k${i}/` })) })
     const config = covers('config', kv.config('p'))
-    await measure('config.watch', async () => { await drainOne(await config.watch({ prefix: 'own' })) })
+    await measure('config.watch', async () => { beginToWait(await config.watch({ prefix: 'own' })) })
     await measure('config.create', () => config.create('own', 'v'))
     await measure('config.update', () => config.update('own', 'w', { expectedVersion: 1 }))
     await measure('config.batch', () => config.batch([{ type: 'create', key: 'own too', value: 'v' }]))
@@ -394,7 +399,7 @@ const SCENES: Record<string, (scene: Scene) => Promise<void>> = {
     await others.batch(range(n).map(i => ({ type: 'set', key: `k${i}`, value: '1' })))
     await waiting(async i => { await drainOf(await others.watch({ key: `k${i}` })) })
     const json = covers('json', kv.json<number>())
-    await measure('json.watch', async () => { await drainOne(await json.watch({ key: 'own' })) })
+    await measure('json.watch', async () => { beginToWait(await json.watch({ key: 'own' })) })
     await measure('json.set', () => json.set('own', 1))
     await measure('json.get', () => json.get('own'))
     await measure('json.read', () => json.read('own'))
@@ -411,9 +416,6 @@ const SCENES: Record<string, (scene: Scene) => Promise<void>> = {
     await measure('json.deleteRange', () => json.deleteRange({ prefix: 'own' }))
   }
 }
-
-/** Lets an iterator wait for its first value, but does not wait for that. */
-async function drainOne (iterable: AsyncIterable<unknown>): Promise<void> { first(iterable).catch(() => {}) }
 
 /** The object that each recipe returns. The type makes a new recipe an error until it is here. */
 const RECIPES: Record<keyof Recipes, string> = {
@@ -440,21 +442,34 @@ function methodsOf (object: object | null): string[] {
   return [...own.map(([name]) => name), ...methodsOf(Object.getPrototypeOf(object) as object | null)]
 }
 
+/** Starts one member and two clients. Followers would only repeat the work of each command. */
+function groupOfOne (): World {
+  const world = new World(1, {
+    unchecked: true,
+    plan: {
+      nodes: 1, clients: 2, founded: true, drift: 0, tight: false, meetAfterMs: undefined, programs: [], requestMs: PATIENCE_MS,
+      namespaces: [{ ...namespace, founders: [0], heartbeat: 1_500, election: 4_500, snapshotEvery: 1_000_000 }],
+      every: Object.fromEntries(faultKinds.map(kind => [kind, Infinity])) as Plan['every'],
+      disk: { writeMs: 0, syncMs: 0.2 },
+      network: { meanMs: 0.2, loss: 0, duplicate: 0, reorder: 0, quiet: 0 }
+    }
+  })
+  world.found()
+  for (const node of world.nodes) node.start()
+  return world
+}
+
 /** Runs a scene in a new group, and returns the cost of each call. */
 function costsOf (scene: (scene: Scene) => Promise<void>, n: number): Map<string, Cost> {
-  const triangle = new Triangle({
-    clients: 2, tight: false, disk: { writeMs: 0, syncMs: 0.2 }, requestMs: 600_000, network: { meanMs: 0.2, loss: 0, duplicate: 0, reorder: 0, quiet: 0 },
-    namespaces: [{ ...namespace, heartbeat: 1_500, election: 4_500, snapshotEvery: 1_000_000 }]
-  }, { unchecked: true })
-  const { world } = triangle
-  const [kv, others] = world.clients.map(node => node.client(namespace, { timeouts: { request: 600_000 } }))
+  const world = groupOfOne()
+  const [kv, others] = world.clients.map(node => node.client(namespace, { timeouts: { request: PATIENCE_MS } }))
   const costs = new Map<string, Cost>()
-  using meter = new CostMeter(3)
+  using meter = new CostMeter()
   let failure: unknown
-  world.await('the scene ends', 600_000, async () => {
+  world.await('the scene ends', PATIENCE_MS, async () => {
     for (const client of [kv, others]) await client.set('first', world.workload.value())
     await scene({
-      n, kv, others, leader: hostOf(triangle.leader).cluster,
+      n, kv, others, leader: hostOf(world.nodes[0]).cluster,
       async measure (name, call) {
         await world.sleep(AFTERMATH_MS)
         meter.take()
@@ -488,19 +503,24 @@ function costsOf (scene: (scene: Scene) => Promise<void>, n: number): Map<string
 const grows = (few: Cost, many: Cost): boolean => (Object.keys(SLACK) as Array<keyof Cost>).some(unit => many[unit] > few[unit] + SLACK[unit])
 const show = ({ calls, messages, commands, rows }: Cost): string => `${calls} calls, ${messages} messages, ${commands} commands, ${rows} rows`
 
+// With SHOW_COSTS set, it prints the cost of each call.
 describe('a call costs about as much beside 1,000 others as beside 10', () => {
+  const played = new Set<string>()
+
   it.each(Object.keys(SCENES))('%s', async crowd => {
     const [few, many] = await inMacrotask(() => [FEW, MANY].map(n => costsOf(SCENES[crowd], n)))
+    played.add(crowd)
     const known = GROWING[crowd] ?? {}
     const lines = [...few].map(([call, cost]) => ({ call, cost, beside: many.get(call) as Cost }))
-    if (process.env.SHOW_COSTS !== undefined) for (const { call, cost, beside } of lines) console.log(`COST ${crowd} | ${call}: ${Object.values(cost).join('/')} -> ${Object.values(beside).join('/')}`)
+    if (process.env.SHOW_COSTS !== undefined) for (const { call, cost, beside } of lines) console.log(`${call}: from ${show(cost)} to ${show(beside)}`)
     const growing = lines.filter(({ cost, beside }) => grows(cost, beside))
     expect(growing.filter(({ call }) => !(call in known)).map(({ call, cost, beside }) => `${call}: from ${show(cost)} to ${show(beside)}`)).toEqual([])
     expect(growing.map(({ call }) => call).sort(), 'remove a call that no longer grows from GROWING and limits.md').toEqual(Object.keys(known).sort())
   })
 
-  it('measures every method of every recipe', ({ skip, task }) => {
-    if (task.suite?.tasks.some(other => other !== task && other.result?.state !== 'pass') === true && process.env.SHOW_COSTS === undefined) skip()
+  it('measures every method of every recipe', async () => {
+    // The scenes that a filter has left out.
+    for (const [crowd, scene] of Object.entries(SCENES)) if (!played.has(crowd)) await inMacrotask(() => costsOf(scene, FEW))
     expect(Object.values(RECIPES).filter(name => ![...methods].some(method => method.startsWith(`${name}.`)))).toEqual([])
     expect([...methods].filter(method => !measured.has(method)).sort()).toEqual(UNMEASURED.toSorted())
   })
