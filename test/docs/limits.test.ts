@@ -122,7 +122,7 @@ const expected: ReadonlyArray<readonly [string, ...number[]]> = [
 ]
 
 it('the table of limits has the numbers of the code, and no other rows', () => {
-  const rows = [...page('reference/limits.md').matchAll(/^\| (?!\*\*|what \|)(.+?) \| (.+?) \|/gm)]
+  const rows = [...page('reference/limits.md').split('\n## ')[0].matchAll(/^\| (?!\*\*|what \|)(.+?) \| (.+?) \|/gm)]
   const found = rows.map(([, what, limit], i) => [what.slice(0, expected[i]?.[0].length), ...numbersIn(limit)])
   expect(found).toEqual(expected)
 })

@@ -512,7 +512,7 @@ describe('a call costs about as much beside 1,000 others as beside 10', () => {
     played.add(crowd)
     const known = GROWING[crowd] ?? {}
     const lines = [...few].map(([call, cost]) => ({ call, cost, beside: many.get(call) as Cost }))
-    if (process.env.SHOW_COSTS !== undefined) for (const { call, cost, beside } of lines) console.log(`${call}: from ${show(cost)} to ${show(beside)}`)
+    if (process.env.SHOW_COSTS !== undefined) for (const { call, cost, beside } of lines) console.warn(`${call}: from ${show(cost)} to ${show(beside)}`)
     const growing = lines.filter(({ cost, beside }) => grows(cost, beside))
     expect(growing.filter(({ call }) => !(call in known)).map(({ call, cost, beside }) => `${call}: from ${show(cost)} to ${show(beside)}`)).toEqual([])
     expect(growing.map(({ call }) => call).sort(), 'remove a call that no longer grows from GROWING and limits.md').toEqual(Object.keys(known).sort())
