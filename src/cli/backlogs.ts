@@ -2,11 +2,10 @@ import { systemClock } from '../base/async/clock.js'
 import { LinkedSignal } from '../base/async/signals.js'
 import { TaskLimit } from '../base/async/task-limit.js'
 import { InvalidArgumentError, NotAuthorizedError, RaftMeshError, UnavailableError } from '../errors.js'
-import { KvHandle } from '../handle/handle.js'
 import { listNames } from '../recipes/shared/list-names.js'
 import { durationText } from './duration-text.js'
 import type { Client, ClusterStats } from '../api/api.js'
-import type { Answer } from '../protocol/queries.js'
+import type { Answer, Query } from '../protocol/queries.js'
 
 /** Maximum numbers of queues that are read, read at a time, and named. */
 const MAX_READ = 1_000
@@ -14,6 +13,9 @@ const AT_ONCE = 16
 const MAX_NAMED = 5
 /** A status must come soon, also if the group is in trouble. */
 const LIMIT_MS = 3_000
+
+/** Every client has this method, although its public type lacks it. */
+interface Asking { ask: (query: Query<'backlogs'>, options: { signal: AbortSignal }) => Promise<Answer<'backlogs'>> }
 
 interface Backlog { queue: string, ready: number, oldestReadyFor: number, paused: boolean }
 
@@ -55,7 +57,7 @@ async function findCandidates (client: Client, signal: AbortSignal): Promise<Ans
   const list = async (limit: number): Promise<string[]> => await listNames(client, 'queue', { limit, consistency: 'stale', signal })
   if ((await list(1)).length === 0) return { queues: [], more: false }
   try {
-    if (client instanceof KvHandle) return await client.ask({ type: 'backlogs', limit: MAX_NAMED }, { signal })
+    return await (client as Client & Asking).ask({ type: 'backlogs', limit: MAX_NAMED }, { signal })
   } catch (error) {
     if (!(error instanceof InvalidArgumentError)) throw error
   }

@@ -78,9 +78,11 @@ export class GatheredWrites {
     this.#lastClusterId = clusterId ?? this.#lastClusterId
     const round = load.priority === 'cron' ? 'cron' : this.#round
     if (last === true) this.#round = `round ${++this.#alone}`
-    const isPlain = timeoutMs === undefined && attemptMs === undefined && forward === undefined && peer === undefined && absorbed === undefined
+    const isPlain = timeoutMs === undefined && attemptMs === undefined && forward === undefined && peer === undefined &&
+      absorbed === undefined
+    const kind = isPlain ? round : `${round} ${timeoutMs} ${attemptMs} ${forward} ${String(peer)} ${absorbed}`
     return this.#gatherer.call({ what, command, load, clusterId, claims }, {
-      kind: alone ? `alone ${++this.#alone}` : isPlain ? round : `${round} ${timeoutMs} ${attemptMs} ${forward} ${String(peer)} ${absorbed}`,
+      kind: alone ? `alone ${++this.#alone}` : kind,
       options: isPlain ? PLAIN : { timeoutMs, attemptMs, forward, peer, absorbed },
       size: command.byteLength + LENGTH_BYTES,
       signal

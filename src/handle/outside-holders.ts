@@ -5,7 +5,7 @@
  * An id counts if its holder names the group that the handle uses. A *bare* id, whose holder names no group, counts only if it is above
  * the last revision of every group that was absorbed. Any other id is treated as ended, and the lease of that number is left alone.
  *
- * A handle remembers that revision, and sends it with each write for a bare id. The leader refuses the write if the revision is out of date.
+ * A handle remembers that revision, and sends it with each write for a bare id. The leader refuses the write if that is out of date.
  */
 import { LeaseNotFoundError, LockLostError } from '../errors.js'
 import { readResultOf } from '../protocol/kv-results.js'

@@ -30,8 +30,7 @@ const LONG = { ttl: DAY }
 const GROWING: Record<string, Record<string, string>> = {
   'waiters of the lock': { lockState: 'the state of a lock in the command line and over HTTP' },
   'holders of the semaphore': {
-    'semaphore.tryAcquire, refused': 'a refused `tryAcquire`, or an `acquire` that waits',
-    'semaphore.acquire, waiting': 'a refused `tryAcquire`, or an `acquire` that waits',
+    'semaphore.acquire, waiting': 'an `acquire` that waits',
     'permit.release, with waiters': '`release` of a permit'
   },
   'candidates of the election': { 'election.observe': '`observe`' },

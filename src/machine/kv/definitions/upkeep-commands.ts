@@ -56,7 +56,7 @@ export const UPKEEP_COMMANDS: { readonly [T in Type]: CommandDefinition<CommandO
   },
   'line-join': {
     ...UPKEEP,
-    set: ({ uniform, brief }) => brief === true ? NEEDED_SETS.briefJoins : uniform === true ? NEEDED_SETS.uniformJoins : NEEDED_SETS.kvCommands,
+    set: ({ uniform, brief }) => NEEDED_SETS[brief === true ? 'briefJoins' : uniform === true ? 'uniformJoins' : 'kvCommands'],
     takesSpace: ({ value }) => value.length > SMALL_BYTES, obeysQuota: true, grantsLease: true, load: ONE_ITEM,
     uses: (uses, { prefix, value }) => { uses.joinsWaitQueue(prefix); uses.value(value) },
     write: (out, { claim, ttl, withValues, peer, prefix, value, uniform, brief }) => {
