@@ -1,7 +1,9 @@
 /** Two lone nodes hand out the same ids over HTTP, and merge. No id of the former group may act on the other group's holder. */
 import { expect, it, vi } from 'vitest'
+import { encode } from '../../src/handle/kv-operations.js'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { ALONE, Nodes, WAIT } from '../kinds/kinds.js'
+import type { KvHandle } from '../../src/handle/handle.js'
 import type { Kind } from '../../test/docs/either-kind.js'
 import type { HttpCaller, Init } from '../support/http-caller.js'
 
@@ -45,9 +47,15 @@ it.each(KINDS)('after a merge, an id over HTTP counts only with the group that h
   stays.node.client('/raft/none', { peers: gives.node.addresses() }).get('a').catch(() => {})
   await vi.waitFor(() => { expect([gives.cluster.clusterId, gives.cluster.members().length]).toEqual([stays.id, 2]) }, WAIT)
 
+  // The leader checks what a gateway remembers, also if a follower or a client passes the write on.
+  const revoke = encode({ type: 'revoke', leases: [lock], expired: false })
+  for (const handle of [stays.cluster, gives.cluster, gives.node.client(NS, { peers: stays.node.addresses() })]) {
+    await expect((handle as unknown as KvHandle).propose('revoke', revoke, { absorbed: 0 })).rejects.toThrow(/has absorbed another group/)
+  }
+
   const ack = { type: 'ack', item: { queue: 'mail', token, sequence } }
   const refused: Array<[number, string, Init['body']?]> = [
-    [404, `PUT /v1/leases/${lock}`], [404, `DELETE /v1/leases/${lock}`], [404, `PUT /v1/leases/${token}`],
+    [404, `DELETE /v1/leases/${lock}`], [404, `PUT /v1/leases/${lock}`], [404, `PUT /v1/leases/${token}`],
     [404, `PUT /v1/kv/mine?lease=${lease}`, 'x'],
     [409, 'POST /v1/queues/mail/progress', { token, item: sequence, progress: 1 }],
     [409, 'POST /v1/queues/mail/ack', { token, items: [sequence] }],

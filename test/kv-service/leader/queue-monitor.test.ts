@@ -126,7 +126,7 @@ describe('the monitor of queues', () => {
     await world.group.queues.read()
     await world.run(Promise.all(Array.from({ length: 1_001 }, async (_, i) => await client.queue(`a${i}`).configure({ maxAttempts: 1 }))))
     await world.run(client.queue('a0').delete())
-    const names = (await world.group.queues.read()).map(({ name }) => name)
+    const names = (await world.run(world.group.queues.read())).map(({ name }) => name)
     expect([names.length, names.includes('q'), names.includes('a0')]).toEqual([1_000, true, false])
   })
 
