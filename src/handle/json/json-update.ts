@@ -40,12 +40,13 @@ export async function updateJson<T> (
   for (let attempt = 1; ; attempt++) {
     const row = await turn.read({ signal, peer })
     linked.signal.throwIfAborted()
-    const { text, value } = await turn.compute(attempt, raceSignal(compute(row), linked.signal))
+    const { text, value } = await turn.compute(raceSignal(compute(row), linked.signal))
     const { succeeded } = await kv.txn({
       // Not the version: it begins at 1 again when the key is deleted and created anew.
       compare: [{ key, modRevision: row?.modRevision ?? 0 }],
       then: [{ type: 'set', key, value: text, ttl, lease: lease ?? (ttl === undefined ? row?.lease : undefined) }]
     }, { signal, forward, peer })
+    turn.end()
     if (succeeded) return value
     if (attempt === maxAttempts) {
       throw new ConflictError(`${showKey(key)} was changed by others during each of ${maxAttempts} attempts to update it: ` +

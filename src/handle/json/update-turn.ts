@@ -1,77 +1,98 @@
 import { byteString } from '../../base/bytes.js'
 import { isTransient } from '../../recipes/shared/waiting.js'
 import { WaitTurns } from '../../recipes/shared/wait-turns.js'
+import type { Timer } from '../../base/async/clock.js'
 import type { ReadOptions, Row } from '../../recipes/key-value.js'
 import type { RecipeContext } from '../../recipes/shared/context.js'
 
-/** How long a callback keeps its turn, in ms: at first, and at most when it has been overtaken. */
+/** How long an attempt keeps its turn, in ms: at first, and at most when it has been overtaken. */
 const KEPT_MS = { least: 250, most: 10_000 }
-/** Later attempts keep the turn only briefly again. Their callback probably waits for an update of the same key. */
+/** Later attempts keep the turn only briefly again. They lose to other processes, or wait for an update of the same key. */
 const PATIENT_ATTEMPTS = 3
 
-/** The last read of a key that the group has not answered. */
-interface Notes { failedRead: { readonly start: number, readonly error: unknown } }
+/** What the updates of a key tell those that wait behind them. */
+interface Notes {
+  /** The last read that the group has not answered. */
+  failedRead: { readonly start: number, readonly error: unknown }
+  /** The last callback has thrown. */
+  isRefusing: boolean
+}
 
 const turns = new WaitTurns<Notes>(1)
 /** Orders the starts of waits and reads. */
 let starts = 0
 
 /**
- * Lets the updates of one key through one handle run one after the other, so that they do not compete through the group.
+ * Lets the attempts to update one key through one handle run one after the other, so that they do not compete through the group.
  *
- * A turn saves attempts, and guards nothing: each write still compares. So a slow callback can pass its turn on and go on running. If it
- * is overtaken, it waits for a new turn, which it keeps for twice the time that it has needed.
+ * A turn saves attempts, and guards nothing: each write still compares. So a slow attempt can pass its turn on and go on running. If it
+ * is overtaken, the next attempt waits for a new turn, and keeps that for twice the time that the last one has needed.
  */
 export class UpdateTurn implements Disposable {
   /** Set while this update has the turn. */
-  #pass: (() => void) | undefined
+  #endTurn: (() => void) | undefined
+  #timer: Timer | undefined
   #notes: Partial<Notes> = {}
+  #attempts = 0
+  #startedAt = 0
   #neededMs = 0
 
   constructor (private readonly context: RecipeContext, private readonly key: Uint8Array, private readonly signal: AbortSignal) {}
 
-  /** Waits for the turn unless this update has it, and reads the key. */
+  /** Begins an attempt: waits for the turn, and reads the key. */
   async read (options: Pick<ReadOptions, 'signal' | 'peer'>): Promise<Row | undefined> {
-    if (this.#pass === undefined) await this.#wait()
+    const { clock, kv } = this.context
+    await this.#wait()
+    const keptMs = ++this.#attempts > PATIENT_ATTEMPTS ? 0 : Math.min(2 * this.#neededMs, KEPT_MS.most)
+    this.#startedAt = clock.now()
+    this.#timer = clock.setTimer(Math.max(KEPT_MS.least, keptMs), () => { this.#pass() })
     const start = ++starts
     try {
-      return (await this.context.kv.read(this.key, options)).row
+      return (await kv.read(this.key, options)).row
     } catch (error) {
       if (isTransient(error) && !this.signal.aborted && options.peer === undefined) this.#notes.failedRead = { start, error }
       throw error
     }
   }
 
-  /** Waits for the result of the callback, and passes the turn on if that takes long. */
-  async compute<T> (attempt: number, result: Promise<T>): Promise<T> {
-    const { clock } = this.context
-    const startedAt = clock.now()
-    const keptMs = attempt > PATIENT_ATTEMPTS ? 0 : Math.min(2 * this.#neededMs, KEPT_MS.most)
-    const timer = clock.setTimer(Math.max(KEPT_MS.least, keptMs), () => { this[Symbol.dispose]() })
+  /** Waits for the result of the callback. While callbacks throw, they run side by side, because they write nothing. */
+  async compute<T> (result: Promise<T>): Promise<T> {
+    if (this.#attempts === 1 && this.#notes.isRefusing === true) this.#pass()
     try {
-      return await result
-    } finally {
-      timer.cancel()
-      this.#neededMs = clock.now() - startedAt
+      const computed = await result
+      this.#notes.isRefusing = false
+      return computed
+    } catch (error) {
+      if (!this.signal.aborted) this.#notes.isRefusing = true
+      throw error
     }
   }
 
-  [Symbol.dispose] (): void {
-    this.#pass?.()
-    this.#pass = undefined
+  /** Ends an attempt. */
+  end (): void {
+    this.#neededMs = this.context.clock.now() - this.#startedAt
+    this.#pass()
+  }
+
+  [Symbol.dispose] (): void { this.#pass() }
+
+  #pass (): void {
+    this.#timer?.cancel()
+    this.#endTurn?.()
+    this.#endTurn = this.#timer = undefined
   }
 
   async #wait (): Promise<void> {
     const { context, signal, key } = this
     const start = ++starts
     this.#notes = await new Promise((resolve, reject) => {
-      const hold = (notes: Partial<Notes>): Promise<void> => new Promise(pass => {
-        this.#pass = pass
+      const hold = (notes: Partial<Notes>): Promise<void> => new Promise(endTurn => {
+        this.#endTurn = endTurn
         resolve(notes)
       })
       turns.run(context, signal, hold, byteString(key)).catch(reject)
     })
-    // A read of its own would have failed too. Otherwise a thousand updates would wait for a thousand timeouts.
+    // A read of its own would have failed too. Otherwise a thousand updates would take minutes to fail.
     const failed = this.#notes.failedRead
     if (failed !== undefined && failed.start > start) throw failed.error
   }

@@ -191,6 +191,39 @@ describe('update', () => {
     await expect(stuck).rejects.toThrow('enough')
   })
 
+  /** Returns how long one quick update takes, in simulated ms. */
+  async function quickUpdateMs (): Promise<number> {
+    const startedAt = world.clock.now()
+    await world.run(other.json<number>().update('n', increment))
+    return world.clock.now() - startedAt
+  }
+
+  it('goes on beside a call that loses each attempt to another process', async () => {
+    const losing = other.json<number>().update('n', async n => {
+      await pause(world.clock, 150)
+      await kv.set('n', '0')
+      return increment(n)
+    })
+    expect(await quickUpdateMs()).toBeLessThan(1_000)
+    await expect(world.run(losing)).rejects.toThrow(ConflictError)
+  })
+
+  it.each(['read', 'txn'] as const)('goes on beside a call whose %s gets no answer', async method => {
+    vi.spyOn(other, method).mockImplementationOnce(async () => await new Promise<never>(() => {}))
+    void other.json<number>().update('n', increment)
+    expect(await quickUpdateMs()).toBeLessThan(1_000)
+  })
+
+  it('runs callbacks side by side while they throw', async () => {
+    const soldOut = async (): Promise<never> => {
+      await pause(world.clock, 200)
+      throw new Error('sold out')
+    }
+    const ends = Promise.allSettled(Array.from({ length: 100 }, async () => await other.json().update('n', soldOut)))
+    expect(await quickUpdateMs()).toBeLessThan(100 * 200 / 4)
+    expect(new Set((await world.run(ends)).map(({ status }) => status))).toEqual(new Set(['rejected']))
+  })
+
   it('serves a callback that waits for another update', async () => {
     const view = other.json<number>()
     const withOther = async (own: string, inner: string): Promise<number> => await view.update(own, async n => {
@@ -209,8 +242,10 @@ describe('update', () => {
       await pause(world.clock, 10_000)
       throw new UnavailableError('no answer')
     })
-    const ends = await world.run(Promise.allSettled(Array.from({ length: 100 }, async () => await other.json().update('n', () => 1))))
-    expect([new Set(ends.map(({ status }) => status)), read.mock.calls.length]).toEqual([new Set(['rejected']), 1])
+    const startedAt = world.clock.now()
+    const ends = await world.run(Promise.allSettled(Array.from({ length: 500 }, async () => await other.json().update('n', () => 1))))
+    expect(new Set(ends.map(({ status }) => status))).toEqual(new Set(['rejected']))
+    expect(world.clock.now() - startedAt).toBeLessThan(3 * 10_000)
     read.mockRestore()
     expect(await mostAttempts(3, () => 0)).toBe(1)
   })
