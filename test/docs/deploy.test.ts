@@ -13,7 +13,7 @@ const STANDALONE = ['Containerfile', 'compose.yaml', 'kubernetes.yaml']
 
 describe('the files for deployments', () => {
   it('set only variables that exist', async () => {
-    for (const file of [...STANDALONE.map(name => `examples/deploy/${name}`), 'docs/operations.md', 'docs/guide/kubernetes.md']) {
+    for (const file of [...STANDALONE.map(name => `examples/deploy/${name}`), 'docs/operating/standalone-nodes.md', 'docs/operating/kubernetes.md']) {
       const names = [...(await readFile(root + file, 'utf8')).matchAll(/RAFTMESH_[A-Z_]+/g)].map(([name]) => name)
       expect(names.length).toBeGreaterThan(0)
       expect(names.filter(name => !known.has(name)), file).toEqual([])
@@ -43,7 +43,7 @@ describe('the files for deployments', () => {
   })
 
   it('have settings that a node accepts', async () => {
-    const page = await readFile(`${root}docs/operations.md`, 'utf8')
+    const page = await readFile(`${root}docs/operating/standalone-nodes.md`, 'utf8')
     const lines = /^```ini\n(RAFTMESH_[^]*?)^```$/m.exec(page)?.[1]?.trim().split('\n') ?? []
     const parsed = parseCommand(['start'], Object.fromEntries(lines.map(line => line.split(/=(.*)/s).slice(0, 2)))) as Parsed
     expect(parsed.list('namespace')).toEqual(['/raft/orders'])
@@ -73,7 +73,7 @@ describe.each(['kubernetes.yaml', 'app/kubernetes.yaml'])('the manifest %s', nam
   })
 
   it('has the times that the manual names', async () => {
-    const [manifest, page] = [await read(name), await readFile(`${root}docs/guide/kubernetes.md`, 'utf8')]
+    const [manifest, page] = [await read(name), await readFile(`${root}docs/operating/kubernetes.md`, 'utf8')]
     expect(page).toContain(`\`${/minReadySeconds: \d+/.exec(manifest)?.[0]}\``)
     expect(page).toContain(`| ${/-ready", "(\d+)"/.exec(manifest)?.[1]} s have passed |`)
   })

@@ -3,16 +3,17 @@ import { once } from 'node:events'
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { findFreePorts } from '../../../examples/shared/free-ports.js'
+import { page as docsPage } from '../../../test/docs/tables.js'
 import { programPath } from '../../../test/support/program.js'
 import type { ChildProcess } from 'node:child_process'
 
-/** Runs the procedures of docs/operations.md as they are written. Only paths, addresses and timeouts are others. */
-const page = await readFile(fileURLToPath(new URL('../../../docs/operations.md', import.meta.url)), 'utf8')
+/** Runs the procedures of these pages as they are written. Only paths, addresses and timeouts are others. */
+const page = ['standalone-nodes', 'rolling-update', 'replacing-a-node', 'lost-majority', '../reference/backups']
+  .map(name => docsPage(`operating/${name}.md`)).join('')
 
-const sectionOf = (heading: string): string => page.split(/^## /m).find(text => text.startsWith(`${heading}\n`)) ?? ''
+const sectionOf = (heading: string): string => page.split(/^##? /m).find(text => text.startsWith(`${heading}\n`)) ?? ''
 
 /** Returns the commands under a heading of the page, block by block. */
 function commands (heading: string): string[] {
@@ -113,7 +114,7 @@ async function setKeys (...keys: readonly string[]): Promise<void> {
   await Promise.all(machines.map(async ({ root }) => { await writeFile(join(root, 'etc/raftmesh/orders.key'), `${keys.join('\n')}\n`, { mode: 0o600 }) }))
 }
 
-describe('the page about operations', { timeout: 280_000 }, () => {
+describe('the pages on operating', { timeout: 280_000 }, () => {
   let [key, next] = ['', '']
 
   it('deploys three nodes for the first time', async () => {
@@ -160,7 +161,7 @@ describe('the page about operations', { timeout: 280_000 }, () => {
   })
 
   it('takes a backup, and restores it', async () => {
-    const [backup = '', restore = ''] = commands('Backup and restore').flatMap(block => block.split('\n'))
+    const [backup = '', restore = ''] = commands('Single files and programs').flatMap(block => block.split('\n'))
     const [first] = machines
     expect(await first.run(backup)).toMatch(/as of revision \d+ to orders\.backup .*sealed with key/)
     expect(await first.run(restore)).toContain('as /raft/restored')

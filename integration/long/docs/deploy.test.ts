@@ -17,7 +17,7 @@ import type { ChildProcessByStdio, SpawnOptions } from 'node:child_process'
 import type { AddressInfo } from 'node:net'
 import type { Readable, Writable } from 'node:stream'
 
-const pages = (await Promise.all(['operations.md', 'guide/kubernetes.md'].map(async name => await readFile(new URL(`../../../docs/${name}`, import.meta.url), 'utf8')))).join('')
+const pages = (await Promise.all(['operating/standalone-nodes.md', 'operating/kubernetes.md'].map(async name => await readFile(new URL(`../../../docs/${name}`, import.meta.url), 'utf8')))).join('')
 const block = (start: string): string => pages.slice(pages.indexOf(start)).split('```')[0]
 const CLI = programPath('src/cli/main.js')
 const NOBODY = 65_534

@@ -1,4 +1,4 @@
-/** Runs the section on PM2 of docs/operations.md with the real PM2, which it installs. */
+/** Runs docs/operating/pm2.md with the real PM2, which it installs. */
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -29,7 +29,7 @@ afterAll(async () => { await rm(tools, { recursive: true, force: true }) })
 
 /** Starts the program of the manual after `edit`. Returns its addresses, and the arguments of the command that reloads it. */
 async function startShop (edit: (code: string) => string): Promise<{ peers: string[], reload: string[] }> {
-  const section = /^### PM2\n[^]*?^## /m.exec(await readPage('operations.md'))?.[0] ?? ''
+  const section = await readPage('operating/pm2.md')
   const first = await findFreePorts()
   project = join(tools, String(first))
   await mkdir(project)

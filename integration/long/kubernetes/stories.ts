@@ -146,7 +146,7 @@ export const STORIES = {
   },
 
   async onDelete (set: Deployment) {
-    const page = readFileSync(join(set.root, 'docs/guide/kubernetes.md'), 'utf8')
+    const page = readFileSync(join(set.root, 'docs/operating/kubernetes.md'), 'utf8')
     const script = page.slice(page.indexOf('#!/bin/sh')).split('```')[0]
     // `kubectl exec POD -c CONTAINER -- …` needs a real kubelet.
     const kubectl = 'kubectl () { if [ "$1" = exec ]; then pod=$2; shift 5; "./$pod.exec" "$@"; else command kubectl "$@"; fi; }\n'
