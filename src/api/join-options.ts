@@ -197,7 +197,7 @@ export interface JoinOptions extends AbortOptions {
   /**
    * Lets this group merge with another established group of the same name, and decides about keys that both have set. Both groups merge
    * only if all of their members have this option. Without it, established groups are only reported, and groups that were founded a short
-   * while ago merge with `keep-both`. A group never merges with a restore or recovery of its own data. See docs/guide/two-groups.md.
+   * while ago merge with `keep-both`. A group never merges with a restore or recovery of its own data. See docs/reference/merges.md.
    */
   onSplit?: OnSplit | undefined
   /** Makes backups by itself. One of the members that have this option makes each. See docs/guide/backups.md. Default: none. */

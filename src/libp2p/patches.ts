@@ -1,6 +1,6 @@
 /**
  * All changes that raftmesh makes to the internals of libp2p and its modules, behind one switch: the option `patchLibp2p`. Workarounds
- * that a mesh depends on, such as the repeated identify, stay on.
+ * that a mesh depends on, such as the repeated identify and the guard of the moving averages, stay on.
  */
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { gateInbound } from './inbound-gate.js'

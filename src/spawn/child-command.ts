@@ -69,7 +69,7 @@ function programPath (): string {
   try {
     return createRequire(import.meta.url).resolve('#member-process')
   } catch {
-    throw notStarted('its program was not found. Keep raftmesh out of your bundle, and install it beside it: see docs/guide/installing.md')
+    throw notStarted('its program was not found. Keep raftmesh out of your bundle, and install it beside it: see docs/reference/platforms.md')
   }
 }
 
