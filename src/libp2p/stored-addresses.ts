@@ -1,5 +1,7 @@
-import type { RaftComponents } from './raft-components.js'
-import type { Address, Libp2pEvents, Peer, PeerId } from '@libp2p/interface'
+import type { Address, Libp2pEvents, Peer, PeerId, PeerStore } from '@libp2p/interface'
+import type { TypedEventTarget } from 'main-event'
+
+interface PeerStoreComponents { readonly peerStore: PeerStore, readonly events: TypedEventTarget<Libp2pEvents> }
 
 /** The addresses of a peer, and the signed record that is stored with them. Without one, the stored record stays. */
 export interface StoredAddresses { readonly addresses: Address[], readonly peerRecordEnvelope?: Uint8Array | undefined }
@@ -12,7 +14,7 @@ export interface StoredAddresses { readonly addresses: Address[], readonly peerR
  * each earlier write has sent its event by then. So the data has getters, which return the newest row.
  */
 export async function rewriteAddresses (
-  { peerStore, events }: Pick<RaftComponents, 'events' | 'peerStore'>, id: PeerId, choose: (stored: Peer | undefined) => StoredAddresses
+  { peerStore, events }: PeerStoreComponents, id: PeerId, choose: (stored: Peer | undefined) => StoredAddresses
 ): Promise<void> {
   let stored: Peer | undefined
   let chosen: StoredAddresses | undefined
@@ -40,7 +42,7 @@ export async function rewriteAddresses (
 }
 
 /** Returns the row of a peer, or undefined if the peer store has none. */
-export async function storedPeer (peerStore: Pick<RaftComponents['peerStore'], 'get'>, id: PeerId): Promise<Peer | undefined> {
+export async function storedPeer (peerStore: Pick<PeerStore, 'get'>, id: PeerId): Promise<Peer | undefined> {
   return await peerStore.get(id).catch((error: Error) => {
     if (error.name !== 'NotFoundError') throw error
     return undefined
