@@ -26,13 +26,24 @@ const timeoutSignal = {
   message: 'This ignores the Clock. base/async/signals.ts lists the ways to limit a wait.'
 }
 
+const impureGlobals = ['Date', 'performance', 'setTimeout', 'setInterval', 'setImmediate', 'queueMicrotask', 'process', 'crypto', 'fetch']
+
+/**
+ * A module that has no clock, chance, timer or I/O of its own. It may await the functions that it is given.
+ * @type {import('oxlint').OxlintOverride['rules']}
+ */
+const pureAsync = {
+  'no-restricted-globals': ['error', ...impureGlobals],
+  'no-restricted-properties': ['error', { object: 'Math', property: 'random', message: 'Randomness is handed in.' }]
+}
+
 /**
  * A pure module has no clock, chance, timer or promise: it must run the same, to the last byte, from the same inputs.
  * @type {import('oxlint').OxlintOverride['rules']}
  */
 const pure = {
-  'no-restricted-globals': ['error', 'Date', 'performance', 'setTimeout', 'setInterval', 'setImmediate', 'queueMicrotask', 'process', 'crypto', 'Promise', 'fetch'],
-  'no-restricted-properties': ['error', { object: 'Math', property: 'random', message: 'Randomness is handed in.' }],
+  ...pureAsync,
+  'no-restricted-globals': ['error', ...impureGlobals, 'Promise'],
   'eslint-js/no-restricted-syntax': ['error', privateNames, ...anyRealm,
     { selector: 'AwaitExpression', message: 'The core is synchronous.' },
     { selector: ':function[async=true]', message: 'The core is synchronous.' },
@@ -130,6 +141,9 @@ export default defineConfig({
       }
     },
     { files: ['src/**'], rules: { 'raftmesh/one-way-imports': 'error' } },
-    { files: ['src/raft/**/*.ts', 'src/formation/pure/**/*.ts', 'src/pool/planne*.ts', 'src/machine/kv/{rules,commands,definitions}/*.ts'], rules: pure }
+    { files: ['src/raft/**/*.ts', 'src/formation/pure/**/*.ts', 'src/pool/planne*.ts', 'src/machine/kv/{rules,commands,definitions}/*.ts'], rules: pure },
+    { files: ['src/lineage/**/*.ts'], excludeFiles: ['src/lineage/claims.ts'], rules: pure },
+    // These rules ask other members in the middle of a decision.
+    { files: ['src/lineage/claims.ts'], rules: pureAsync }
   ]
 })
