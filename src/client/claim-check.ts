@@ -1,7 +1,6 @@
 import { pause, untilSettled } from '../base/async/signals.js'
 import { peerIdOrNone } from '../net/peers/addresses.js'
 import { claimsGroup, declinedGroups, refusedSuccessor, successorOf } from '../lineage/successor.js'
-import type { ClientGroup } from './client-group.js'
 import type { ClientRouting } from './client-routing.js'
 import type { Clock } from '../base/async/clock.js'
 import type { Log } from '../base/log.js'
@@ -35,7 +34,14 @@ export interface ClaimCheckInit {
   readonly warn: (message: string) => void
 }
 
-type Group = Pick<ClientGroup, 'hexId' | 'members' | 'moveTo' | 'trusts'>
+/** The part of a client's group that a check uses. */
+interface Group {
+  /** Cluster id, hex. Undefined until a peer has named it. */
+  readonly hexId: string | undefined
+  readonly members: string[]
+  moveTo: (clusterId: string) => void
+  trusts: (peer: string) => boolean
+}
 
 /**
  * Checks the claim of another group to have taken over a client's group. Anybody can recover a copy of a group that still works, so the
