@@ -6,8 +6,8 @@ import { keysOfRowAt } from './quota-record.js'
 import { deleteKey } from './write-row.js'
 import type { KvRow } from '../commands/kv-types.js'
 import type { ItemTable } from '../commands/queue-codec.js'
-import type { StoredFailure } from './queue-extras.js'
-import type { QueueState } from './queue-state.js'
+import type { QueueExtras, StoredFailure } from './queue-extras.js'
+import type { QueueAccess } from './queue-rows.js'
 
 /**
  * The history of an item. The times are times of day by the leader's clock, or 0 if they are not known.
@@ -61,15 +61,18 @@ export function timelineOf ({ table, row, takenAt }: ItemRow, stored: Uint8Array
   return { ...before, readyAt: table === 'ready' || table === 'taken' ? time : before.readyAt, startedAt: takenAt ?? before.startedAt }
 }
 
-/** Timelines count as notes, so an ordinary queue reads none. Before set 10, only a program can have written these rows. */
-const hasTimelines = ({ extras, context }: QueueState): boolean => extras.notes > 0 && hasSet(context, NEEDED_SETS.itemTimes)
+/** The part of a queue's state that timelines use. */
+interface Rows extends QueueAccess { readonly extras: QueueExtras }
 
-export function readTimeline (queue: QueueState, sequence: number, item: ItemRow): Timeline {
+/** Timelines count as notes, so an ordinary queue reads none. Before set 10, only a program can have written these rows. */
+const hasTimelines = ({ extras, context }: Rows): boolean => extras.notes > 0 && hasSet(context, NEEDED_SETS.itemTimes)
+
+export function readTimeline (queue: Rows, sequence: number, item: ItemRow): Timeline {
   return timelineOf(item, hasTimelines(queue) ? queue.view.row(queue.keys.timeline(sequence))?.value : undefined)
 }
 
 /** Stores the timeline of an item that leaves its row. `stack`: that of a new failure. */
-export function saveTimeline (queue: QueueState, sequence: number, item: ItemRow, stack?: string): void {
+export function saveTimeline (queue: Rows, sequence: number, item: ItemRow, stack?: string): void {
   const { view, keys, context, extras } = queue
   if (!hasSet(context, NEEDED_SETS.itemTimes)) return
   const timeline = readTimeline(queue, sequence, item)
@@ -83,6 +86,6 @@ export function saveTimeline (queue: QueueState, sequence: number, item: ItemRow
   view.excused.keys += keysOfRowAt(view, key)
 }
 
-export function deleteTimeline (queue: QueueState, sequence: number): void {
+export function deleteTimeline (queue: Rows, sequence: number): void {
   if (hasTimelines(queue) && deleteKey(queue.view, queue.keys.timeline(sequence))) queue.extras.notes--
 }
