@@ -5,6 +5,7 @@ import { asError, ClosedError, UnavailableError } from '../../errors.js'
 import { chooseProviders } from '../../libp2p/kad.js'
 import { storedPeer } from '../../libp2p/stored-addresses.js'
 import { peerIdOf, usableConnections } from '../../wire/index.js'
+import { negotiate } from '../peers/probe.js'
 import { MAX_NAMED } from './dht-records.js'
 import { DHT_PROTOCOL } from './dht-protocol.js'
 import { distanceFrom, isNear, isWanted, NEAREST } from './distance.js'
@@ -17,7 +18,7 @@ import type { RaftComponents } from '../peers/raft-components.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Log } from '../../base/log.js'
 import type { Kad } from '../../libp2p/kad.js'
-import type { Connection, Libp2pEvents, PeerId, PeerInfo, Stream } from '@libp2p/interface'
+import type { Connection, Libp2pEvents, PeerId, PeerInfo } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
 /** Time between two looks at all peers, in ms. */
@@ -257,15 +258,8 @@ export class DhtPeers {
 
   /** Resolves with whether the peer serves the DHT. Rejects if it does not answer. */
   async #serves (connection: Connection): Promise<boolean> {
-    try {
-      const open = async (signal: AbortSignal): Promise<Stream> => await connection.newStream(this.init.kad.protocol, { signal })
-      const stream = await limited(this.init.clock, ANSWER_MS, this.#stopping.signal, open)
-      stream.abort(new Error('only a probe'))
-      return true
-    } catch (error) {
-      if (asError(error).name === 'UnsupportedProtocolError') return false
-      throw error
-    }
+    const { clock, kad } = this.init
+    return await limited(clock, ANSWER_MS, this.#stopping.signal, async signal => await negotiate(connection, kad.protocol, { signal }))
   }
 
   async #dial (peer: PeerId, addresses: readonly Multiaddr[] = []): Promise<Connection> {

@@ -1,4 +1,5 @@
-import type { Connection } from '@libp2p/interface'
+import { asError } from '../../errors.js'
+import type { Connection, NewStreamOptions } from '@libp2p/interface'
 
 /**
  * No node handles this protocol. The refusal is the cheapest response that every implementation of libp2p gives: a ping writes to the peer
@@ -13,10 +14,16 @@ export async function probe (connection: Connection, signal: AbortSignal): Promi
 
 /** Resolves with whether the peer handles a protocol. Undefined if the connection has closed or `signal` aborts. */
 export async function supports (connection: Connection, protocol: string, signal: AbortSignal): Promise<boolean | undefined> {
+  return await negotiate(connection, protocol, { signal, runOnLimitedConnection: true }).catch(() => undefined)
+}
+
+/** Opens a stream and aborts it. Resolves with whether the peer handles the protocol. Rejects if the peer does not respond. */
+export async function negotiate (connection: Connection, protocol: string, options: NewStreamOptions): Promise<boolean> {
   try {
-    (await connection.newStream(protocol, { signal, runOnLimitedConnection: true })).abort(new Error('only a probe'))
+    (await connection.newStream(protocol, options)).abort(new Error('only a probe'))
     return true
   } catch (error) {
-    return (error as Error).name === 'UnsupportedProtocolError' ? false : undefined
+    if (asError(error).name === 'UnsupportedProtocolError') return false
+    throw error
   }
 }
