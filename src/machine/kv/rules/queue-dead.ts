@@ -1,4 +1,3 @@
-import { equalBytes } from '../../../base/bytes.js'
 import { hasSet, NEEDED_SETS } from '../../../base/command-set.js'
 import { QUEUE_DEAD } from '../commands/queue-options.js'
 import { timeOf } from './clock.js'
@@ -7,7 +6,8 @@ import {
   decodeDeadPruning, decodeDeadRules, decodeExpiries, encodeDeadPruning, encodeDeadRules, encodeExpiries
 } from './queue-dead-rows.js'
 import { keepsItems } from './queue-finished-rows.js'
-import { decodeSequence, sequenceOf } from './queue-rows.js'
+import { decodeSequence } from './queue-rows.js'
+import { scanItems } from './queue-scan.js'
 import { deleteKey } from './write-row.js'
 import type { DeadRules } from '../commands/queue-options.js'
 import type { DeadPruning } from './queue-dead-rows.js'
@@ -111,14 +111,11 @@ export class DeadLetterRules {
 
   /** Adds the next dead letters to the order of deaths. */
   #addOlder (): void {
-    const [{ view, keys, counters }, state] = [this.rows, this.#state]
-    const span = { from: keys.item('dead', state.cursor), to: keys.item('dead', Math.max(state.cursor, counters.next)) }
-    const found = view.rows({ ...span, limit: MAX_PRUNED_ITEMS, withoutValues: true })
-    for (const { key, modRevision } of found) {
-      // A program may have written a longer key directly. Only the first bytes are in the range.
-      const sequence = sequenceOf(key.subarray(0, span.from.length)) ?? state.cursor
+    const [{ keys, counters }, state] = [this.rows, this.#state]
+    const found = scanItems(this.rows, 'dead', { from: state.cursor, to: Math.max(state.cursor, counters.next), limit: MAX_PRUNED_ITEMS })
+    for (const { row, sequence = state.cursor, isItem } of found) {
       state.cursor = sequence + 1
-      if (equalBytes(key, keys.item('dead', sequence))) this.rows.write(keys.death(modRevision, sequence), NOTHING)
+      if (isItem) this.rows.write(keys.death(row.modRevision, sequence), NOTHING)
     }
     if (found.length < MAX_PRUNED_ITEMS) state.cursor = 0
   }

@@ -12,6 +12,7 @@ import {
   decodeItem, decodeSequence, encodeSettings, MAX_COUNT, MAX_PURGED_ITEMS, MAX_QUEUE_ID, MAX_QUEUE_ITEMS, MAX_QUEUE_NAME, MAX_TAKE_BYTES,
   queueKeys, queueOfRow, sequenceOf, takenItem
 } from './queue-rows.js'
+import { scanItems } from './queue-scan.js'
 import { QueueState } from './queue-state.js'
 import { refundRate } from './queue-take.js'
 import { encodeTimeline, readTimeline, saveTimeline } from './queue-timeline.js'
@@ -268,13 +269,10 @@ export class Queue extends QueueState {
 
   /** Ends the delays of the first items of a range, but rewrites little more than {@link MAX_TAKE_BYTES}. */
   promoteRange ({ from, to }: CommandOf<'queue-promote'>): KvResult {
-    const span = { from: this.keys.item('delayed', from), to: this.keys.item('delayed', to) }
-    const rows = this.view.rows({ ...span, limit: MAX_PROMOTED_ITEMS, withoutValues: true })
+    const rows = scanItems(this, 'delayed', { from, to, limit: MAX_PROMOTED_ITEMS })
     let [count, bytes, next] = [0, 0, from]
-    for (const { key } of rows) {
+    for (const { sequence = next } of rows) {
       if (bytes >= MAX_TAKE_BYTES) break
-      // A program may have written a longer key directly. Only the first bytes are in the range.
-      const sequence = sequenceOf(key.subarray(0, span.from.length)) ?? next
       const size = this.promote(sequence, ({ due, dueWall }) => due + dueWall > 0)
       count += Number(size > 0)
       bytes += size
@@ -350,16 +348,13 @@ export class Queue extends QueueState {
     const { head } = this.counters
     const first = this.extras.levels.reduce((first, level) => Math.min(first, level.head), head)
     const from = table === 'ready' ? Math.min(Math.max(asked, first), to) : asked
-    const span = { from: this.keys.item(table, from), to: this.keys.item(table, to) }
-    const rows = from === to ? [] : this.view.rows({ ...span, limit: MAX_PURGED_ITEMS, withoutValues: true })
+    const rows = from === to ? [] : scanItems(this, table, { from, to, limit: MAX_PURGED_ITEMS })
     let [count, next] = [0, from]
-    for (const { key, lease } of rows) {
-      // A program may have written a longer key directly. Only the first bytes are in the range.
-      const sequence = sequenceOf(key.subarray(0, span.from.length)) ?? next
+    for (const { row, sequence = next, isItem } of rows) {
       next = Math.min(sequence + 1, to)
-      if (!equalBytes(key, this.keys.item(table, sequence))) continue
+      if (!isItem) continue
       this.delete(table, sequence)
-      if (table === 'taken') endTakeIfEmpty(this, lease)
+      if (table === 'taken') endTakeIfEmpty(this, row.lease)
       count++
     }
     if (rows.length < MAX_PURGED_ITEMS) next = to
