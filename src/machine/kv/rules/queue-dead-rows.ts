@@ -1,7 +1,7 @@
 import { Output } from '../commands/kv-bytes.js'
 import { QUEUE_DEAD } from '../commands/queue-options.js'
 import { readMarks, writeMarks } from './queue-ages.js'
-import { decodeRow, upTo } from './queue-extras.js'
+import { decodeOptions, decodeRow, upTo } from './queue-extras.js'
 import type { DeadRules } from '../commands/queue-options.js'
 import type { AgeMark } from './queue-ages.js'
 
@@ -24,8 +24,7 @@ export interface DeadPruning {
 export function encodeDeadRules (rules: DeadRules): Uint8Array { return QUEUE_DEAD.write(new Output(), rules).finish() }
 
 export function decodeDeadRules (value: Uint8Array | undefined): DeadRules {
-  const rules = decodeRow(value, input => QUEUE_DEAD.read(input))
-  return rules !== undefined && QUEUE_DEAD.allows(rules) ? { ...QUEUE_DEAD.defaults, ...rules } : QUEUE_DEAD.defaults
+  return decodeOptions(QUEUE_DEAD, value) ?? QUEUE_DEAD.defaults
 }
 
 export function encodeDeadPruning ({ cursor, head, needsMark, wake, marks }: DeadPruning): Uint8Array {

@@ -2,7 +2,7 @@ import { CodecError, readExactly } from '../../../base/codec.js'
 import { Input, Output } from '../commands/kv-bytes.js'
 import { MAX_FAILURE_MESSAGE, MAX_QUEUE_PRIORITY, MAX_WORKER_NAME } from '../commands/queue-codec.js'
 import { QUEUE_LIMITS } from '../commands/queue-options.js'
-import type { StoredLimits } from '../commands/queue-options.js'
+import type { OptionTable, OptionValues, StoredLimits } from '../commands/queue-options.js'
 
 /**
  * The rows of a queue that only commands of set 4 create: limits, extras and notes (see queue-rows.ts). Without these rows, a queue behaves
@@ -154,4 +154,12 @@ export function upTo (input: Input, most = MAX_NUMBER): number {
 export function decodeRow<T> (value: Uint8Array | undefined, read: (input: Input) => T): T | undefined {
   if (value === undefined) return undefined
   return readExactly(new Input(value, what => new CodecError(`a row of a queue is not valid: ${what}`)), read)
+}
+
+/** Decodes a row of options, with defaults for those that it lacks. Returns undefined if the row is missing or is not valid. */
+export function decodeOptions<Name extends string> (
+  table: OptionTable<Name>, value: Uint8Array | undefined
+): OptionValues<Name> | undefined {
+  const given = decodeRow(value, input => table.read(input))
+  return given !== undefined && table.allows(given) ? { ...table.defaults, ...given } : undefined
 }

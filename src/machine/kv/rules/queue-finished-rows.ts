@@ -3,7 +3,7 @@ import { MAX_WORKER_NAME } from '../commands/queue-codec.js'
 import { QUEUE_KEEP } from '../commands/queue-options.js'
 import { readResult, writeResult } from '../commands/result-codec.js'
 import { readMarks, writeMarks } from './queue-ages.js'
-import { decodeRow, upTo } from './queue-extras.js'
+import { decodeOptions, decodeRow, upTo } from './queue-extras.js'
 import { readTies, writeTies } from './queue-link-rows.js'
 import type { ItemResult } from '../commands/kv-types.js'
 import type { StoredKeep } from '../commands/queue-options.js'
@@ -40,10 +40,7 @@ export const keepsItems = ({ count, age }: StoredKeep): boolean => count > 0 || 
 
 export function encodeKeep (keep: StoredKeep): Uint8Array { return QUEUE_KEEP.write(new Output(), keep).finish() }
 
-export function decodeKeep (value: Uint8Array | undefined): StoredKeep | undefined {
-  const keep = decodeRow(value, input => QUEUE_KEEP.read(input))
-  return keep !== undefined && QUEUE_KEEP.allows(keep) ? { ...QUEUE_KEEP.defaults, ...keep } : undefined
-}
+export function decodeKeep (value: Uint8Array | undefined): StoredKeep | undefined { return decodeOptions(QUEUE_KEEP, value) }
 
 export function encodeFinishedCounters ({ first, next, erased, progress, wake, marks }: FinishedCounters): Uint8Array {
   const out = new Output().number(first).number(next - first).number(erased).number(progress).number(wake)
