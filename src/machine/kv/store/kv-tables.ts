@@ -367,7 +367,12 @@ export class KvTables {
     yield * out.end()
   }
 
-  /** Checks all rows and adds them to a snapshot, in key order. Returns the pieces that become full. */
+  /**
+   * Checks all rows and adds them to a snapshot, in key order. Returns the pieces that become full.
+   *
+   * It merges the pending cells as `#pages` does, but compares the bytes of keys. `#pages` makes a name and a cell for each stored row, and
+   * a snapshot needs neither.
+   */
   async * #encodeRows ({ snapshot, layers }: TableSnapshot, check: StateCheck, out: KvSnapshotWriter): AsyncGenerator<Uint8Array> {
     const span = { table: 'row', from: NOTHING } as const
     const pending = pendingCells(layers, span)
