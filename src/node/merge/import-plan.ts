@@ -1,3 +1,4 @@
+import { hasSet, NEEDED_SETS } from '../../base/command-set.js'
 import { QUEUE_KEEP } from '../../machine/kv/commands/queue-options.js'
 import { decodeNotes } from '../../machine/kv/rules/queue-extras.js'
 import { decodeKeep, keepsItems } from '../../machine/kv/rules/queue-finished-rows.js'
@@ -13,20 +14,18 @@ import type { Compare, KvCommand, KvRow, OpOf, QueuePush, TxnOp, UsedSequences }
 import type { Ties } from '../../machine/kv/rules/queue-link-rows.js'
 import type { Timeline } from '../../machine/kv/rules/queue-timeline.js'
 
-/** The features of the importing group, which depend on its command set. */
-export interface Abilities {
-  /** Whether this group has command set 7. Without it, `keep` and items with a key go to quarantine, and pending ids are lost. */
-  readonly keepsTies?: boolean
-  /** Whether this group has command set 4. Without it, rows with a ttl, delayed items and the limits of queues go to quarantine. */
-  readonly hasClock?: boolean
-  /** Whether this group has command set 12. Without it, `maxExpiries` and `keepDead` go to quarantine. */
-  readonly hasDeadRules?: boolean
-  /** Whether this group has command set 6. The ids of finished items are then imported after the last row. */
-  readonly keepsIds?: boolean
-}
-
 /** A page of the other group's rows, and what is needed to import it. */
-export interface ImportPart extends Abilities {
+export interface ImportPart {
+  /**
+   * Command set of the importing group. Rows that need a later set go to quarantine:
+   *
+   * - Set 4: rows with a ttl, delayed items and the limits of queues.
+   * - Set 7: `keep`, and items with a key. Before that set, pending ids are lost.
+   * - Set 12: `maxExpiries` and `keepDead`.
+   *
+   * From set 6 on, the ids of finished items are imported after the last row.
+   */
+  readonly commandSet: number
   /** Cluster id of the other group, hex. */
   readonly source: string
   readonly rows: readonly KvRow[]
@@ -111,7 +110,7 @@ export async function planImport (
   const pushes: QueuePush[] = []
   for (const row of rows) {
     const ttl = part.ttls?.get(row)
-    const kind: Kind = ttl !== undefined && part.hasClock !== true ? { type: 'quarantine' } : kindOf(row, part)
+    const kind: Kind = ttl !== undefined && !hasSet(part, NEEDED_SETS.kvCommands) ? { type: 'quarantine' } : kindOf(row, part)
     if (kind.type === 'push') pushes.push(kind.push)
     else if (kind.type === 'operation') then.push(await withFreePendingId(kind.op, own, compare))
     else if (kind.type === 'event') then.push(...appended(kind, row))
@@ -130,7 +129,7 @@ export async function planImport (
     }
   }
   const last = rows.at(-1)?.key ?? progress?.value.subarray(1) ?? new Uint8Array(0)
-  then.push(!more && part.keepsIds === true ? putProgress(key, IDS, QUEUE_ROWS) : putProgress(key, more ? MORE : DONE, last))
+  then.push(!more && hasSet(part, NEEDED_SETS.importedIds) ? putProgress(key, IDS, QUEUE_ROWS) : putProgress(key, more ? MORE : DONE, last))
   return { type: 'import', pushes, txn: { type: 'txn', compare, then, else: [] } }
 }
 
@@ -223,9 +222,10 @@ function kindOf (row: KvRow, part: ImportPart): Kind {
 
 /** `table` is the letter of the row: see queue-rows.ts. */
 function queueKind (row: KvRow, queue: string, table: string, part: ImportPart): Kind {
-  const { fullQueues, timings, hasClock = false, keepsTies = false } = part
+  const { fullQueues, timings } = part
+  const [hasClock, keepsTies] = [hasSet(part, NEEDED_SETS.kvCommands), hasSet(part, NEEDED_SETS.keyedJobs)]
   if (table === 's' || (table === 'l' && hasClock)) return { type: 'row' }
-  if (table === 'b') return { type: part.hasDeadRules === true ? 'row' : 'quarantine' }
+  if (table === 'b') return { type: hasSet(part, NEEDED_SETS.deadRules) ? 'row' : 'quarantine' }
   if (table === 'k') return { type: !isKeeping(row) ? 'ended' : keepsTies ? 'keep' : 'quarantine' }
   // The sequence of a finished item means another item in this group.
   if (table === 'f') return { type: 'quarantine' }

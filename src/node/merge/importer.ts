@@ -1,16 +1,17 @@
+import { hasSet, NEEDED_SETS } from '../../base/command-set.js'
 import { decodeKvResult, encodeKvCommand } from '../../machine/index.js'
 import { withDelays } from '../../machine/kv/definitions/dated-pushes.js'
 import { planIds, planImport, planSequences, progressKey, quarantineKey, readProgress } from './import-plan.js'
 import { readOtherClock, readRemainingTtls } from './other-expiries.js'
 import { readIds } from './other-ids.js'
 import { readItemTies, readItemTimings, usedSequences } from './other-items.js'
-import type { Abilities } from './import-plan.js'
 import type { ReadRows } from './other-expiries.js'
 import type { OnSplit } from '../../api/api.js'
 import type { KvCommand, KvResult, KvRow, QuotaLimits } from '../../machine/kv/commands/kv-types.js'
 
-/** With `hasClock`, `propose` must stamp the commands. `keepsIds` is true by default, and `keepsTies` follows it. */
-export interface ImporterPorts extends Abilities {
+export interface ImporterPorts {
+  /** Command set of this group. From set 4 on, `propose` must stamp the commands. */
+  readonly commandSet: number
   /** Cluster id of the other group, hex. */
   readonly source: string
   readonly read: ReadRows
@@ -27,7 +28,7 @@ const MAX_ROWS = 500
 
 /** Imports the whole state of another group, page by page. Goes on where an earlier leader has stopped. */
 export async function importState (ports: ImporterPorts, onSplit: OnSplit): Promise<void> {
-  const { source, read, own, propose, hasClock, hasDeadRules, wall, keepsIds = true, keepsTies = keepsIds } = ports
+  const { source, read, own, propose, commandSet, wall } = ports
   const now = await readOtherClock(read)
   const isQuarantined = async (key: Uint8Array): Promise<boolean> => await own(quarantineKey(source, key)) !== undefined
   const fullQueues = new Set<string>()
@@ -45,7 +46,7 @@ export async function importState (ports: ImporterPorts, onSplit: OnSplit): Prom
     const rows = page.rows.slice(0, maxRows)
     const more = page.more || rows.length < page.rows.length
     // The counters of a queue come before its items, so the items get sequences that the other group has never used.
-    const sequences = keepsTies ? usedSequences(rows) : []
+    const sequences = hasSet(ports, NEEDED_SETS.keyedJobs) ? usedSequences(rows) : []
     if (sequences.length > 0) {
       const result = await run(propose, planSequences(source, progress, sequences))
       if (!result.ok) throw refused(source, result.reason)
@@ -53,7 +54,7 @@ export async function importState (ports: ImporterPorts, onSplit: OnSplit): Prom
     const ttls = now === undefined ? undefined : await readRemainingTtls(read, rows, after, now)
     const timings = await readItemTimings(read, rows, now ?? 0)
     const ties = await readItemTies(read, rows)
-    const part = { source, rows, more, progress, fullQueues, ttls, timings, ties, hasClock, hasDeadRules, keepsIds, keepsTies }
+    const part = { source, rows, more, progress, fullQueues, ttls, timings, ties, commandSet }
     const command = await planImport(part, own, onSplit)
     const result = await run(propose, wall === undefined ? command : { ...command, txn: withDelays(command.txn, wall()) })
     if (!result.ok && result.reason !== 'queue-full') throw refused(source, result.reason)

@@ -271,11 +271,8 @@ export class Merger {
     const propose: ImporterPorts['propose'] = async commands => await group.propose(commands.map(this.init.stamp), { signal })
     const has = (needed: number): boolean => commandSetOf(group.status().configuration) >= needed
     await importState({
-      hasClock: has(NEEDED_SETS.kvCommands),
+      commandSet: commandSetOf(group.status().configuration),
       wall: has(NEEDED_SETS.dates) ? undefined : () => this.init.clock.wall(),
-      keepsIds: has(NEEDED_SETS.importedIds),
-      keepsTies: has(NEEDED_SETS.keyedJobs),
-      hasDeadRules: has(NEEDED_SETS.deadRules),
       source: other.facts.clusterId,
       propose,
       own: async key => await this.init.ownRow(key, signal),

@@ -1,6 +1,7 @@
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { describe, expect, it } from 'vitest'
+import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { KvMachine } from '../../../src/machine/kv/kv-machine.js'
 import { decodeKvCommand, encodeKvCommand, neededSet } from '../../../src/machine/kv/definitions/kv-command.js'
 import { decodeKvResult } from '../../../src/machine/kv/definitions/kv-result.js'
@@ -58,6 +59,7 @@ class Group {
   /** Returns the ports of the importer in this group when it is the winner. */
   ports (loser: Group, more: Partial<ImporterPorts> = {}): ImporterPorts {
     return {
+      commandSet: COMMAND_SET,
       source: SOURCE,
       read: async after => await loser.answer(after, 3),
       own: async key => await this.machine.row(key),
@@ -107,8 +109,8 @@ describe('the import of the ids of queues', () => {
   it('comes with the rules for dead letters, or puts them into quarantine without command set 12', async () => {
     const [{ winner, loser }, old, { deadRules, deadPruning }] = [await pair(), await Group.open(), queueKeys('a')]
     await loser.do({ type: 'queue-dead-rules', queue: 'a', maxExpiries: 3, count: 5 })
-    await importState(winner.ports(loser, { hasDeadRules: true }), 'keep-both')
-    await importState(old.ports(loser), 'keep-both')
+    await importState(winner.ports(loser, { commandSet: 12 }), 'keep-both')
+    await importState(old.ports(loser, { commandSet: 11 }), 'keep-both')
     const rules = await loser.machine.get(deadRules)
     expect([await winner.machine.get(deadRules), await old.machine.get(deadRules), await old.machine.get(quarantineKey(SOURCE, deadRules))]).toEqual([rules, undefined, rules])
     expect(await winner.machine.get(deadPruning)).toBeDefined()
@@ -119,7 +121,7 @@ describe('the import of the ids of queues', () => {
     await loser.do({ type: 'queue-keep', queue: 'a', count: 5 })
     await winner.do({ type: 'queue-keep', queue: 'a', count: 0 })
     await importState(winner.ports(loser), 'keep-both')
-    await importState(old.ports(loser, { keepsTies: false }), 'keep-both')
+    await importState(old.ports(loser, { commandSet: 6 }), 'keep-both')
     const setting = await loser.machine.get(keep)
     expect([await winner.machine.get(keep), await old.machine.get(keep), await old.machine.get(quarantineKey(SOURCE, keep))]).toEqual([setting, undefined, setting])
   })
@@ -178,7 +180,7 @@ describe('the import of the ids of queues', () => {
     const { propose } = winner.ports(loser)
     const sets: number[] = []
     await importState(winner.ports(loser, {
-      keepsIds: false,
+      commandSet: 1,
       propose: async commands => {
         sets.push(...commands.map(command => neededSet(decodeKvCommand(command))))
         return await propose(commands)
@@ -205,7 +207,7 @@ describe('the import of keys with a ttl', () => {
   it('gives them the time that they had left, on the clock of this group', async () => {
     const { winner, loser } = await expiring()
     const { propose } = winner.ports(loser)
-    await importState(winner.ports(loser, { hasClock: true, propose: async commands => await propose(commands.map(one => at(50, one))) }), 'keep-both')
+    await importState(winner.ports(loser, { propose: async commands => await propose(commands.map(one => at(50, one))) }), 'keep-both')
     const left = async (now: number): Promise<string[]> => {
       await winner.run(at(now, TICK))
       return KEYS.filter(key => winner.machine.rowNow(bytes(key)) !== undefined)
@@ -215,7 +217,7 @@ describe('the import of keys with a ttl', () => {
 
   it('puts them in quarantine if this group has no clock yet', async () => {
     const { winner, loser } = await expiring()
-    await importState(winner.ports(loser), 'keep-both')
+    await importState(winner.ports(loser, { commandSet: 3 }), 'keep-both')
     expect([await winner.get('a'), await quarantined(winner, 'a'), await winner.get('c')]).toEqual([undefined, 'v', 'v'])
   })
 })
@@ -415,13 +417,13 @@ describe('the import of items with a priority or a delay', () => {
   it('keeps the priority, the rest of the delay and the limits', async () => {
     const { winner, loser } = await scheduled()
     const { propose } = winner.ports(loser)
-    await importState(winner.ports(loser, { hasClock: true, propose: async commands => await propose(commands.map(one => at(50, one))) }), 'keep-both')
+    await importState(winner.ports(loser, { propose: async commands => await propose(commands.map(one => at(50, one))) }), 'keep-both')
     expect([await takeAt(winner, 60), await takeAt(winner, 650), await takeAt(winner, 655)]).toEqual([['p4', 'p3', 'p2', 'p1'], ['plain'], ['later']])
   })
 
   it('puts delayed items and limits in quarantine if this group lacks the command set', async () => {
     const { winner, loser } = await scheduled()
-    await importState(winner.ports(loser), 'keep-both')
+    await importState(winner.ports(loser, { commandSet: 3 }), 'keep-both')
     expect(await takeAt(winner, 9_000)).toEqual(['plain', 'p1', 'p2', 'p3', 'p4'])
     expect(await quarantined(winner, '\0queue/q/\0w\0\0\0\0\0\0\0\x02')).toContain('later')
   })
@@ -453,14 +455,14 @@ describe('the import of items with a key or a pending id', () => {
   it('puts them behind the items of their keys, and keeps their pending ids', async () => {
     const { winner, loser } = await tied()
     await winner.run(push('own', { key }))
-    await importState(winner.ports(loser, { hasClock: true }), 'keep-both')
+    await importState(winner.ports(loser), 'keep-both')
     await winner.run(push('twice', { pendingId }))
     expect(await rounds(winner)).toEqual([['own', 'once'], ['k1'], ['k2'], ['k3'], ['k4'], ['k5']])
   })
 
   it('puts items with a key in quarantine if this group lacks the command set', async () => {
     const { winner, loser } = await tied()
-    await importState(winner.ports(loser, { hasClock: true, keepsTies: false }), 'keep-both')
+    await importState(winner.ports(loser, { commandSet: 6 }), 'keep-both')
     expect(await rounds(winner)).toEqual([['once']])
     expect(await quarantined(winner, '\0queue/q/\0w\0\0\0\0\0\0\0\x02')).toContain('k2')
     expect(text((await linkInQuarantine(winner, 2))?.key)).toBe('k')
@@ -469,7 +471,7 @@ describe('the import of items with a key or a pending id', () => {
   it('keeps their order among ordinary items', async () => {
     const { winner, loser } = await pair()
     for (const [value, ties] of [['a', {}], ['b', { key }], ['c', {}]] as const) await loser.run(push(value, ties))
-    await importState(winner.ports(loser, { hasClock: true, read: async after => await loser.answer(after, 100) }), 'keep-both')
+    await importState(winner.ports(loser, { read: async after => await loser.answer(after, 100) }), 'keep-both')
     expect(await rounds(winner)).toEqual([['a', 'b', 'c']])
   })
 
@@ -477,7 +479,7 @@ describe('the import of items with a key or a pending id', () => {
     const { winner, loser } = await pair()
     await loser.run(push('other', { pendingId }))
     if (when === 'before') await winner.run(push('own', { pendingId }))
-    const ports = winner.ports(loser, { hasClock: true })
+    const ports = winner.ports(loser)
     const propose: ImporterPorts['propose'] = async commands => {
       if (text(commands[0])?.includes('other') === true) await winner.run(push('own', { pendingId }))
       return await ports.propose(commands)
@@ -490,7 +492,7 @@ describe('the import of items with a key or a pending id', () => {
     const { winner, loser } = await tied()
     const lease = [...loser.machine.leases().keys()][0]
     await loser.run({ type: 'queue-fail', queue: 'q', lease, sequence: 1, final: true, delay: 0, worker: '', message: 'no' })
-    await importState(winner.ports(loser, { hasClock: true }), 'keep-both')
+    await importState(winner.ports(loser), 'keep-both')
     expect(text((await linkInQuarantine(winner, 1))?.key)).toBe('k')
     expect(await linkInQuarantine(winner, 2)).toBeUndefined()
   })
@@ -499,7 +501,7 @@ describe('the import of items with a key or a pending id', () => {
     const { winner, loser } = await tied()
     const keys = queueKeys('q')
     await winner.run(push('own', {}))
-    await importState(winner.ports(loser, { hasClock: true }), 'keep-both')
+    await importState(winner.ports(loser), 'keep-both')
     expect(await winner.do({ type: 'queue-take', queue: 'q', limit: 10, visibility: 1_000 })).toMatchObject({ items: [1, 7, 8].map(sequence => ({ sequence })) })
     expect(decodeSequence(await winner.machine.get(keys.ambiguous) ?? bytes(''))).toBe(7)
     for (const table of ['delayed', 'taken'] as const) await winner.run({ type: 'queue-purge', queue: 'q', table, from: 0, to: 100 })
