@@ -29,11 +29,14 @@ export interface ComparisonPorts {
 /** Pauses between two requests to a member whose digest is not ready. */
 const POLL = { minMs: 20, maxMs: 10_000 }
 
+/** The result of a comparison, and the digests that it is based on. */
+export interface Comparison { readonly verification: Verification, readonly digests: Digests }
+
 /**
  * Compares this member's digest at a mark with those of all others. Each member does that for itself, and stops its own group if a majority
  * of the voters has another digest. So no member can stop another one.
  */
-export async function compareDigests (ports: ComparisonPorts, index: number, own: string, signal: AbortSignal): Promise<Verification> {
+export async function compareDigests (ports: ComparisonPorts, index: number, own: string, signal: AbortSignal): Promise<Comparison> {
   const { group } = ports
   const { configuration } = group.status()
   // At once, because a slow member must not keep this one serving.
@@ -43,7 +46,7 @@ export async function compareDigests (ports: ComparisonPorts, index: number, own
   }
   const digests = await gatherDigests({ ...ports, onDigest }, index, own, signal)
   signal.throwIfAborted()
-  return verdictOf(index, configuration, digests)
+  return { verification: verdictOf(index, configuration, digests), digests }
 }
 
 /** Resolves with the digests of the members that respond before `signal` aborts. `onDigest` gets those so far after each response. */

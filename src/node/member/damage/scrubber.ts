@@ -81,6 +81,8 @@ export class Scrubber implements Visited {
     if (this.#dispute !== undefined) {
       const { digests } = this.#dispute
       const left = new Set(allMembers(this.init.group.status().configuration).flatMap(member => digests.get(member) ?? []))
+      // A member that offers no digest is no party to the dispute.
+      left.delete('')
       if (left.size < 2) this.#dispute = undefined
     }
     return this.fingerprints?.dispute ?? this.#dispute?.message
@@ -191,11 +193,11 @@ export class Scrubber implements Visited {
       check.digest = ''
       throw error
     })
-    const verification = await compareDigests({
+    const { verification, digests } = await compareDigests({
       group, clock, log,
       ask: async (peer, index, signal) => (await peers.request(peer, { readDigest: { index } }, signal)).stateDigest
     }, index, check.digest, signal)
-    this.#noteDispute(verification)
+    this.#noteDispute(verification, digests)
     this.#endNeedlessDispute(verification)
     // A member without the digest of another one has compared nothing.
     if (verification.members.filter(({ digest }) => digest !== undefined).length >= Math.min(2, verification.members.length)) {
@@ -205,16 +207,13 @@ export class Scrubber implements Visited {
     return verification
   }
 
-  #noteDispute ({ index, members }: Verification): void {
+  #noteDispute ({ index, members }: Verification, digests: Digests): void {
     const { group, machine, node: { warn } } = this.init
-    const disputed = new Map(members.flatMap(({ peer, result, digest = '' }) => result === 'disputed' ? [[peer, digest]] : []))
+    const disputed = new Set(members.filter(({ result }) => result === 'disputed').map(({ peer }) => peer))
     this.#dispute = undefined
     if (disputed.size === 0) return
-    const digests = new Map(allMembers(group.status().configuration).flatMap(member => {
-      return disputed.has(peerOf(member)) ? [[member, disputed.get(peerOf(member)) as string]] : []
-    }))
     const message = `The states of ${group.namespace} at log index ${index} differ, and no majority of the voters agrees ` +
-      `(${[...disputed.keys()].join(', ')}). No member is set aside. Start the missing voters and run "raftmesh verify", or check ` +
+      `(${[...disputed].join(', ')}). No member is set aside. Start the missing voters and run "raftmesh verify", or check ` +
       (machine instanceof KvMachine ? 'the disks' : 'that the state machine is deterministic')
     this.#dispute = { message, digests }
     warn(message)
