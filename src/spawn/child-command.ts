@@ -69,7 +69,8 @@ function programPath (): string {
   try {
     return createRequire(import.meta.url).resolve('#member-process')
   } catch {
-    throw notStarted('its program was not found. Keep raftmesh out of your bundle, and install it beside it: see docs/reference/platforms.md')
+    throw notStarted('its program was not found. Keep raftmesh out of your bundle, and install it beside it: ' +
+      'see docs/reference/platforms.md')
   }
 }
 
