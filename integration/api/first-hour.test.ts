@@ -1,18 +1,47 @@
 /** The first steps of a new user, as the README and the guides show them. */
+import { once } from 'node:events'
 import { mkdtemp, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, expect, it, vi } from 'vitest'
+import { findFreePorts } from '../../examples/shared/free-ports.js'
 import { EncryptionKeyError, generateEncryptionKey, KeyRing } from '../../src/index.js'
 import { KINDS, withKind } from '../../test/docs/either-kind.js'
 import { blocksOf, filesOf } from '../../test/docs/page-files.js'
-import { compile, readPage, writeTutorialFiles } from '../long/docs/shop-project.js'
+import { compile, readApps, readPage, toJavaScript, writeTutorialFiles } from '../long/docs/shop-project.js'
 import { directory, useLinkedProject } from './linked-project.js'
-import { checkReadme, firstProgram, start } from './readme-programs.js'
+import { checkReadme, firstProgram, readme, start, withPorts } from './readme-programs.js'
 
 useLinkedProject()
 afterEach(() => { vi.unstubAllEnvs() })
 
-it('two processes of the README share its orders, and end at Ctrl-C', async () => { await checkReadme(directory) })
+it.each(['SIGINT', 'SIGTERM'] as const)('two processes of the README share its orders, and end at %s', async signal => {
+  await checkReadme(directory, signal)
+})
+
+it('a process of the README finishes its cron run at SIGTERM, and the job goes on after the restart', async () => {
+  const page = withPorts(await readme(), await findFreePorts())
+  // The run lasts until the signal has come, as when `node --watch` restarts the program in the middle of one.
+  const slowRun = `if (!process.env.IS_RESTARTED) {
+    const signalled = new Promise(resolve => process.once('SIGTERM', resolve))
+    console.log('run began')
+    await signalled
+    await sleep(100)
+  }
+  $&
+  console.log('run ended')`
+  await writeFile(join(directory, 'app.mjs'), firstProgram(page).replace('await orders.push(tick.toLocaleTimeString())', slowRun))
+  const lines = [...page.match(/^node app\.mjs .*$/mg) ?? []]
+  const programs = lines.map(line => start(directory, line))
+  const running = await Promise.any(programs.map(async ({ until }, i) => await until(/run began/).then(() => i)))
+
+  const closed = once(programs[running].child, 'close')
+  programs[running].child.kill('SIGTERM')
+  expect(await closed).toEqual([0, null])
+  await programs[running].until(/run ended/)
+
+  vi.stubEnv('IS_RESTARTED', 'yes')
+  await Promise.any([start(directory, lines[running]).until(/run ended/), programs[1 - running].until(/run began/)])
+})
 
 it('the tsconfig.json of the guide compiles a fenced transaction on a typed view', async () => {
   const app = `
@@ -28,27 +57,22 @@ it('the tsconfig.json of the guide compiles a fenced transaction on a typed view
 })
 
 it.each(KINDS)('the tsconfig.json of the guide compiles every block of the first five pages, with typed views and %s', async kind => {
-  const names = ['guide/quick-start.md', 'tutorial.md', 'guide/deploying.md', 'guide/monitoring.md', 'guide/backups.md']
-  const pages = await Promise.all(names.map(async name => withKind(await readPage(name), kind)))
-  const [quickStart, tutorial, [app, twoJoins, ...more], [metrics, ...others], [joining, ...restores]] = pages.map(blocksOf)
-  // Each block stands where its page puts it, so none needs a declaration that the reader lacks.
-  const withJoin = (code: string): string => app.replace(/^const cluster = [^]*?^\}\)\n/m, code)
-  const programs = [
-    quickStart.join(''), app, withJoin(twoJoins), withJoin(joining).replace(/^try \{/m, `${metrics}$&`), ...more, ...others, ...restores
-  ]
+  const [quickStart, page] = await Promise.all(['guide/quick-start.md', 'tutorial.md'].map(async name => withKind(await readPage(name), kind)))
+  const tutorial = blocksOf(page)
+  const programs = [...blocksOf(quickStart), ...(await readApps()).map(app => withKind(app, kind))]
   expect([...programs, ...tutorial].flatMap(code => code.match(/\.json\(\)|(?:[:<]| as) ?any\b|@ts-/g) ?? [])).toEqual([])
-  expect(await compile(directory, [...filesOf(pages[1]), ...programs.map((code, i): [string, string] => [`app-${i}.mts`, code])])).toBe('')
+  expect(await compile(directory, [...filesOf(page), ...programs.map((code, i): [string, string] => [`app-${i}.mts`, code])])).toBe('')
 })
 
 it.each([
   ['/raft/shop', '1', /filled the stock/],
-  ['/raft/mail,/raft/shop', '1', /filled the stock/],
+  ['/raft/audit,/raft/shop', '1', /filled the stock/],
   ['/raft/shop', '', /Error: .*bootstrap\.expect/],
   ['', '1', /it waits for other nodes to found a group/],
   ['/raft/shopping', '1', /it waits for other nodes to found a group/]
 ])('the program of the page on deploying with FOUND=%j and REPLICAS=%j prints %s', async (FOUND, REPLICAS, text) => {
   await writeTutorialFiles(directory, await readPage('tutorial.md'))
-  await writeFile(join(directory, 'app.mjs'), firstProgram(await readPage('guide/deploying.md')).replaceAll(/listen\(Number\(\w+\)\)/g, "listen(0, '127.0.0.1')"))
+  await writeFile(join(directory, 'app.mjs'), toJavaScript((await readApps())[0]).replaceAll(/listen\(Number\(\w+\)\)/g, "listen(0, '127.0.0.1')"))
   const env = { FOUND, REPLICAS, DATA_DIR: await mkdtemp(join(directory, 'laptop-data-')), LISTEN: '127.0.0.1:0', KEY: generateEncryptionKey() }
   for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value)
   expect((await start(directory, 'node app.mjs').until(/.*(filled the stock|to found a group|Error: ).*/))[0]).toMatch(text)
@@ -56,8 +80,8 @@ it.each([
 
 it('the program of the page on deploying opens no directory of the project unless it is told to', async () => {
   const page = await readPage('guide/deploying.md')
-  expect(firstProgram(page)).toMatch(/DATA_DIR = '\//)
-  expect(page).toMatch(/^FOUND=\/raft\/shop REPLICAS=1 DATA_DIR=\.\//m)
+  expect(blocksOf(page)[0]).toMatch(/DATA_DIR = '\//)
+  expect(page).toMatch(/^FOUND=\S+ REPLICAS=1 DATA_DIR=\.\//m)
 })
 
 it.each(['secret', 'pass word', ['a'], {}])('the key %j is refused with the remedy', key => {

@@ -5,7 +5,7 @@ import { directory, useLinkedProject } from './linked-project.js'
 useLinkedProject()
 
 describe('the quick start', () => {
-  it('forms one group of three, which continues after a crash', async () => {
+  it('forms two groups of three, which continue after a crash and serve a client', async () => {
     await checkQuickStart(directory)
   })
 })

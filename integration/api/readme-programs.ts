@@ -4,7 +4,9 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { expect } from 'vitest'
+import { findFreePorts } from '../../examples/shared/free-ports.js'
 import { withKind } from '../../test/docs/either-kind.js'
+import { blocksOf } from '../../test/docs/page-files.js'
 import type { Kind } from '../../test/docs/either-kind.js'
 import type { ChildProcess } from 'node:child_process'
 
@@ -56,8 +58,8 @@ export async function killPrograms (): Promise<void> {
   }))
 }
 
-/** Runs the two commands of the README in a directory that has raftmesh installed. Checks that they share the work, and end at Ctrl-C. */
-export async function checkReadme (directory: string): Promise<void> {
+/** Runs the two commands of the README in a directory that has raftmesh installed. Checks that they share the work, and end at a signal. */
+export async function checkReadme (directory: string, signal: NodeJS.Signals = 'SIGINT'): Promise<void> {
   const page = await readme()
   await writeFile(join(directory, 'app.mjs'), firstProgram(page))
   const commands = [...page.matchAll(/^(node app\.mjs \w+) (127\.0\.0\.1:\d+)(.*)$/mg)]
@@ -77,7 +79,7 @@ export async function checkReadme (directory: string): Promise<void> {
 
   // Unlike `exit`, `close` comes after the last output.
   const closed = programs.map(async ({ child }) => await once(child, 'close'))
-  for (const { child } of programs) child.kill('SIGINT')
+  for (const { child } of programs) child.kill(signal)
   expect(await Promise.all(closed)).toEqual([[0, null], [0, null]])
 
   const printed = await Promise.all(programs.map(async ({ until }) => (await until(/[^]*/))[0]))
@@ -88,28 +90,38 @@ export async function checkReadme (directory: string): Promise<void> {
   expect(ticks, 'no tick places two orders').toEqual([...new Set(ticks)])
 }
 
-/** Runs the quick start in a directory that has raftmesh installed, and checks what its page says about it. */
-export async function checkQuickStart (directory: string, kind: Kind = 'createNode'): Promise<void> {
-  const section = await readFile(new URL('../../docs/guide/quick-start.md', import.meta.url), 'utf8')
-  await writeFile(join(directory, 'app.mjs'), withKind(firstProgram(section), kind))
-  const lines = section.match(/^node app\.mjs .*$/mg) ?? []
+/** Replaces the ports 3001 to 3003 and 4001 to 4003 in a page by ports above `first`. */
+export function withPorts (page: string, first: number): string {
+  return page.replaceAll(/\b([34])00([123])\b/g, (_, use: string, last: string) => String(first + 3 * Number(use) + Number(last)))
+}
+
+/** Runs the client of the quick start, and checks that it prints what it has written, and exits. */
+export async function checkClient (directory: string): Promise<void> {
+  const client = start(directory, 'node client.mjs')
+  expect(await once(client.child, 'close')).toEqual([0, null])
+  await client.until(/^closed on Sunday$/m)
+}
+
+/** Runs the quick start in a directory that has raftmesh installed, and checks what its page says about it. Its ports are above `first`. */
+export async function checkQuickStart (directory: string, kind: Kind = 'createNode', first?: number): Promise<void> {
+  const page = withPorts(await readFile(new URL('../../docs/guide/quick-start.md', import.meta.url), 'utf8'), first ?? await findFreePorts())
+  const [app, client] = blocksOf(withKind(page, kind))
+  await writeFile(join(directory, 'app.mjs'), app)
+  await writeFile(join(directory, 'client.mjs'), client)
+  const lines = [...page.match(/^node app\.mjs .*$/mg) ?? []]
   expect(lines).toHaveLength(3)
 
-  const first = start(directory, lines[0] as string)
-  const [, address = ''] = await first.until(/others join with: (\S+)/)
-  const others = lines.slice(1).map(line => start(directory, line.replace('ADDRESS', address)))
+  const programs = lines.map(line => start(directory, line))
   // The last one to write sees all three keys if there is only one group. The code of a warning is in brackets too, but starts no line.
-  const seen = await Promise.all([first, ...others].map(async ({ until }) => (await until(/^\[[^]*?\]/m))[0]))
-  expect(Math.max(...seen.map(keys => keys.match(/seen\//g)?.length ?? 0))).toBe(3)
+  const seen = await Promise.all(programs.map(async ({ until }) => (await until(/^\[[^]*?\]/m))[0]))
+  expect(Math.max(...seen.map(keys => keys.match(/started\//g)?.length ?? 0))).toBe(3)
 
-  others[1]?.child.kill('SIGKILL')
-  await others[1]?.exit
-  const [, another = ''] = await (others[0] as Program).until(/others join with: (\S+)/)
-  const again = start(directory, (lines[2] as string).replace('ADDRESS', another))
-  await again.until(/(seen\/[^]*){3}\]/)
+  programs[2].child.kill('SIGKILL')
+  await once(programs[2].child, 'close')
+  programs[2] = start(directory, lines[2])
+  await programs[2].until(/(started\/[^]*){3}\]/)
+  await checkClient(directory)
 
-  // These have printed their output, so they already handle the signal.
-  const settled = [first, others[0] as Program]
-  for (const { child } of settled) child.kill('SIGINT')
-  for (const { exit } of settled) expect(await exit).toEqual([0, null])
+  for (const [i, { child }] of programs.entries()) child.kill(i === 0 ? 'SIGINT' : 'SIGTERM')
+  for (const { exit } of programs) expect(await exit).toEqual([0, null])
 }

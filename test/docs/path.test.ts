@@ -6,10 +6,10 @@ import { page } from './tables.js'
 const path = [...page('../README.md').matchAll(/^\d+\. \[[^\]]+\]\(docs\/([^)]+)\)/mg)].map(([, name]) => name)
 
 describe('the path from the README to production', () => {
-  it('has at most five pages and 6,000 words', () => {
+  it('has at most five pages and 4,200 words', () => {
     expect(path.length).toBeGreaterThan(1)
     expect(path.length).toBeLessThanOrEqual(5)
-    expect(path.flatMap(name => page(name).match(/\S+/g) ?? []).length).toBeLessThanOrEqual(6_000)
+    expect(path.flatMap(name => page(name).match(/\S+/g) ?? []).length).toBeLessThanOrEqual(4_200)
   })
 
   it('leads from each page to the next', () => {

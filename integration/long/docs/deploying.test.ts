@@ -5,12 +5,13 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { afterEach, expect, it, vi } from 'vitest'
 import { findFreePorts } from '../../../examples/shared/free-ports.js'
-import { firstProgram, killPrograms, start } from '../../api/readme-programs.js'
+import { killPrograms, start } from '../../api/readme-programs.js'
 import { runCli } from '../../support/cli-process.js'
 import { LocalNodes } from '../../support/local-nodes.js'
-import { readPage, writeShop } from './shop-project.js'
+import { readApps, readPage, toJavaScript, writeShop } from './shop-project.js'
 
 const WAIT = { timeout: 90_000, interval: 100 }
+const BOTH = '/raft/shop,/raft/audit'
 /** The reader's own work. It ends a moment after the process has got SIGTERM. */
 const SHIP = `async function ship (id, signal) {
   console.log('shipping', id)
@@ -29,7 +30,7 @@ it('replaces the processes of the page on deploying by probes and SIGTERM alone,
   const { directory } = nodes
   await writeShop(directory, (await readPage('tutorial.md')).replace(/^async function ship [^]*?^\}$/m, SHIP))
   const page = await readPage('guide/deploying.md')
-  const code = firstProgram(page)
+  const code = toJavaScript((await readApps())[0])
     .replace('listen(Number(PORT))', "listen(0, '127.0.0.1', () => console.log('probes', probes.address().port))")
     .replace('listen(Number(SHOP_PORT))', "listen(0, '127.0.0.1', () => console.log('customers', server.address().port))")
   await writeFile(join(directory, 'app.mjs'), code)
@@ -50,7 +51,7 @@ it('replaces the processes of the page on deploying by probes and SIGTERM alone,
     expect(await app.exit).toEqual([0, null])
   }
 
-  const alone = await run(peers[0], 0, '/raft/shop')
+  const alone = await run(peers[0], 0, BOTH)
   await alone.until(/RAFTMESH_WAITING/)
   expect([await alone.probe('/ready'), await alone.probe('/health')]).toEqual([503, 200])
   await terminate(alone)
@@ -62,7 +63,7 @@ it('replaces the processes of the page on deploying by probes and SIGTERM alone,
   expect(await Promise.all(forgetful.map(async ({ probe }) => await probe('/ready')))).toEqual([503, 503, 503])
   await Promise.all(forgetful.map(terminate))
 
-  const apps = [await run(peers[0], 1, '/raft/shop'), await run(peers[1], 2, '/raft/shop'), await run(peers[2], 3, '/raft/shop')]
+  const apps = [await run(peers[0], 1, BOTH), await run(peers[1], 2, BOTH), await run(peers[2], 3, BOTH)]
   await Promise.all(apps.map(untilReady))
   const client = (await nodes.add('client', { dataDir: undefined, bootstrap: peers })).client('/raft/shop', { encryptionKey })
   const queue = client.json().queue('orders')

@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import ts from 'typescript'
 import { filesOf } from '../../../test/docs/page-files.js'
+import { stagesOfApp } from '../../../test/docs/path-program.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 
@@ -29,11 +30,19 @@ export async function writeShop (directory: string, tutorial: string): Promise<v
 
 /** Writes the files of the tutorial into a directory, as JavaScript. `tutorial.test.ts` runs the compiler as the page says. */
 export async function writeTutorialFiles (directory: string, tutorial: string): Promise<void> {
-  const compilerOptions = { target: ts.ScriptTarget.ES2024, module: ts.ModuleKind.NodeNext }
   for (const [fileName, code] of filesOf(tutorial)) {
-    const text = fileName.endsWith('.mts') ? ts.transpileModule(code, { fileName, compilerOptions }).outputText : code
-    await writeFile(join(directory, fileName.replace(/\.mts$/, '.mjs')), text)
+    await writeFile(join(directory, fileName.replace(/\.mts$/, '.mjs')), fileName.endsWith('.mts') ? toJavaScript(code) : code)
   }
+}
+
+/** Removes the types from the code of an `.mts` file. */
+export function toJavaScript (code: string): string {
+  return ts.transpileModule(code, { fileName: 'app.mts', compilerOptions: { target: ts.ScriptTarget.ES2024, module: ts.ModuleKind.NodeNext } }).outputText
+}
+
+/** Returns `app.mts` as it is after the pages on deploying, on monitoring and on backups. */
+export async function readApps (): Promise<ReturnType<typeof stagesOfApp>> {
+  return stagesOfApp(await readPage('guide/deploying.md'), await readPage('guide/monitoring.md'), await readPage('guide/backups.md'))
 }
 
 /** Compiles files with the `tsconfig.json` of the guide, in a directory that has raftmesh. Resolves with the compiler's errors. */

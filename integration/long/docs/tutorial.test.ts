@@ -7,7 +7,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { findFreePorts } from '../../../examples/shared/free-ports.js'
 import { KINDS, withKind } from '../../../test/docs/either-kind.js'
 import { filesOf } from '../../../test/docs/page-files.js'
-import { checkQuickStart, killPrograms, start } from '../../api/readme-programs.js'
+import { checkQuickStart, killPrograms, start, withPorts } from '../../api/readme-programs.js'
 import { CLI, compile, linkPackage, readPage } from './shop-project.js'
 import type { Kind } from '../../../test/docs/either-kind.js'
 
@@ -16,8 +16,7 @@ let project: string
 let tutorial: string
 
 async function writeProject (kind: Kind): Promise<void> {
-  const first = await findFreePorts()
-  tutorial = (await readPage('tutorial.md')).replaceAll(/\b([34])00([123])\b/g, (_, kind: string, last: string) => String(first + 3 * Number(kind) + Number(last)))
+  tutorial = withPorts(await readPage('tutorial.md'), await findFreePorts())
   project = await mkdtemp(join(tmpdir(), 'raftmesh-tutorial-'))
   await linkPackage(project)
   expect(await compile(project, filesOf(withKind(tutorial, kind)))).toBe('')
@@ -53,7 +52,7 @@ async function nextReport (programs: readonly Program[]): Promise<void> {
 describe('the tutorial', () => {
   it.each(KINDS)('has a shop with %s that takes an order once, and goes on when a process is killed', async kind => {
     await writeProject(kind)
-    const lines = tutorial.match(/^node main\.mjs .*$/mg) ?? []
+    const lines = tutorial.match(/^node app\.mjs .*$/mg) ?? []
     expect(lines).toHaveLength(3)
     const programs = lines.map(line => start(project, line))
     const starts = await Promise.all(programs.map(async ({ until }) => (await until(/^running$/m)).input))
@@ -79,7 +78,7 @@ describe('the tutorial', () => {
     expect(await raftmesh('get')).toBe('98\n')
 
     for (const { child, exit } of [restarted, ...others]) {
-      child.kill('SIGINT')
+      child.kill(child === restarted.child ? 'SIGINT' : 'SIGTERM')
       expect(await exit).toEqual([0, null])
     }
   }, 240_000)

@@ -164,7 +164,7 @@ for (const [runtime, execPath, flags, isInstalled] of [['Bun', BUN, '', hasBun],
 
     it('runs the tutorial through a killed application, its restart and a shutdown', async () => {
       const [project, tutorial] = await createShop()
-      const lines = [...tutorial.match(/^node main\.mjs .*$/mg) ?? []]
+      const lines = [...tutorial.match(/^node app\.mjs .*$/mg) ?? []]
       const programs = lines.map(line => run(project, line))
       await Promise.all(programs.map(async ({ until }) => await until(/^running$/m)))
       const urls = [...tutorial.matchAll(/^curl -f -X PUT (\S+)$/mg)].map(([, url]) => url)
