@@ -1,4 +1,4 @@
-# Three standalone nodes with a disk each. docs/guide/kubernetes.md explains the settings.
+# Three standalone nodes with a disk each. docs/operating/kubernetes.md explains the settings.
 # Before: raftmesh keygen --out orders.key
 #         kubectl create secret generic orders-key --from-file=orders.key
 # Build the image from the Containerfile, push it to your registry, and put that registry before both image names below.
@@ -43,7 +43,7 @@ spec:
   podManagementPolicy: Parallel
   # A version that crashes within this time reaches only one pod.
   minReadySeconds: 30
-  # The strict choice: Kubernetes then replaces no pod by itself, and you run the script in docs/guide/kubernetes.md.
+  # The strict choice: Kubernetes then replaces no pod by itself, and you run the script in docs/operating/kubernetes.md.
   # updateStrategy: { type: OnDelete, rollingUpdate: null }
   selector: { matchLabels: { app: raftmesh } }
   template:

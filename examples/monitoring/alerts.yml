@@ -45,7 +45,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ or $labels.exported_namespace $labels.namespace }} is damaged on {{ $labels.instance }}, and is not repaired'
-          description: '"raftmesh status" on that node says what the repair waits for. See docs/guide/damage.md.'
+          description: '"raftmesh status" on that node says what the repair waits for. See docs/operating/damage.md.'
 
       - alert: RaftRepaired
         expr: increase(raft_repairs_total[60m]) > 0
@@ -60,7 +60,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} has less free disk space than its reserve'
-          description: Groups that need this node refuse writes. Delete data, or enlarge the disk. See docs/guide/disk-space.md.
+          description: Groups that need this node refuse writes. Delete data, or enlarge the disk. See docs/operating/disk-space.md.
 
       - alert: RaftTwoGroups
         expr: max by (namespace, exported_namespace) (raft_other_groups) > 0
@@ -68,7 +68,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: There are two groups with the name {{ or $labels.exported_namespace $labels.namespace }}
-          description: They share no data. See docs/guide/two-groups.md.
+          description: They share no data. See docs/operating/two-groups.md.
 
       - alert: RaftManyLeaderChanges
         expr: max by (namespace, exported_namespace) (increase(raft_leadership_changes_total[15m])) > 5

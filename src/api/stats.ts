@@ -69,7 +69,7 @@ export interface ClusterStats {
    * Whether the group was founded by the mode `auto` a short while ago. If it meets another group of the same name, it gives way by itself.
    */
   readonly provisional: boolean
-  /** Other groups under this namespace that this node knows of. There should be none: see docs/guide/two-groups.md. */
+  /** Other groups under this namespace that this node knows of. There should be none: see docs/operating/two-groups.md. */
   readonly otherGroups: readonly OtherGroup[]
   /**
    * Cluster ids of groups that are about to merge into this one. Until they have, this group cannot merge into another one. If such a group

@@ -193,7 +193,7 @@ export class ClientGroup {
   describeClaim (peer: PeerId): string {
     return `Peer ${peer.toString()} is in a group that claims to replace this client's group of ${this.#init.namespace}. The client ` +
       'follows only once its own group has ended, and not if that group has refused to give way. Try again, or make a new client to ' +
-      'use the other group. See docs/guide/two-groups.md'
+      'use the other group. See docs/operating/two-groups.md'
   }
 
   /** Whether the client is about to follow another group, and only waits whether its own members respond. */

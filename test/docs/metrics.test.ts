@@ -62,7 +62,7 @@ describe('the reference of the metrics', () => {
   })
 
   it('has every metric that another page names', () => {
-    const named = ['guide/monitoring.md', 'troubleshooting.md', 'guide/membership.md', 'guide/two-groups.md'].flatMap(path => page(path).match(/\braft_\w+/g) ?? [])
+    const named = ['guide/monitoring.md', 'troubleshooting.md', 'guide/membership.md', 'operating/two-groups.md'].flatMap(path => page(path).match(/\braft_\w+/g) ?? [])
     expect([...metrics.map(({ name }) => name), ...[...ofPools, ...ofWork].map(([name]) => name)]).toEqual(expect.arrayContaining(named))
   })
 })

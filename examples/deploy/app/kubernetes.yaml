@@ -1,4 +1,4 @@
-# An application whose three replicas each embed a node. docs/guide/kubernetes.md explains the settings.
+# An application whose three replicas each embed a node. docs/operating/kubernetes.md explains the settings.
 # Before: raftmesh keygen --out shop.key
 #         kubectl create secret generic shop-key --from-file=shop.key
 # Build the image from the Containerfile, push it to your registry, and put that registry before the image name below.

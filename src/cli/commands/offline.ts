@@ -64,7 +64,7 @@ export function recoveryWarning (namespace: string, facts: RecoveryFacts): strin
 
 /** Says what the nodes of the old group do if they return. */
 function outlook ({ role, decidesTogether }: RecoveryFacts): string[] {
-  const split = 'Two groups then serve this name, and both grant locks, until you choose one: see docs/guide/two-groups.md.'
+  const split = 'Two groups then serve this name, and both grant locks, until you choose one: see docs/operating/two-groups.md.'
   if (role === 'none') return ['By its own disk, this node is no member. If the old group returns, it keeps its data.', split]
   const join = 'Old nodes that return join the new group, and set their data aside.'
   const stays = 'But the old group stays if it works right now out of reach, or has removed this node.'

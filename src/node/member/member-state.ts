@@ -176,7 +176,7 @@ export class MemberState {
     if (this.state === 'joining') throw new NoLeaderError(`This node is still joining ${this.namespace}: ask a member`)
     throw new ForeignClusterError(`This node is in cluster ${hex(own)} of ${this.namespace}, ` +
       `and the request is for cluster ${hex(clusterId.subarray(0, own.byteLength))}: ` +
-      'two groups have this name. To use this group, make a new client; to make one group of the two, see docs/guide/two-groups.md')
+      'two groups have this name. To use this group, make a new client; to make one group of the two, see docs/operating/two-groups.md')
   }
 
   /**

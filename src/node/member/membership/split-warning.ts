@@ -8,7 +8,7 @@ export function splitWarning (namespace: string, clusterId: string, otherGroups:
   return `${otherGroups.length + 1} groups are named ${namespace}, and they share no data: this node is in cluster ${clusterId}, ` +
     `others are in ${others}. Groups that were founded a short while ago become one by themselves. Otherwise decide which group stays, ` +
     'and start each node of the other one again with --cluster and the id of that group: it sets its data aside and joins. ' +
-    'See docs/guide/two-groups.md'
+    'See docs/operating/two-groups.md'
 }
 
 function peersText (peers: readonly string[]): string {

@@ -39,7 +39,7 @@ const REJOIN_OR_RECOVER = 'If the group runs on other nodes now, run "raftmesh l
   'so that it joins as a new member. Use "raftmesh recover" only if the group runs nowhere, and its voters are gone for good'
 
 const RESTORE_VOTER = 'It listens at the address of a voter, and without that voter the group has no majority. ' +
-  'Put its data directory back, or recover the group on a node that has its data: see docs/operations.md#recovery'
+  'Put its data directory back, or recover the group on a node that has its data: see docs/operating/lost-majority.md'
 
 /** Says why a group does not serve a call, and what to do. It blames the majority only if that is missing. */
 export function explainVoters (facts: VoterFacts): string {

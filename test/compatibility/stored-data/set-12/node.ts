@@ -37,10 +37,12 @@ async function readContent (host: Host): Promise<object> {
   const earlier = await SET_11.readContent(host)
   const rows: string[] = []
   for await (const row of jobs.rows()) rows.push(describeRow(row))
+  // 0.4.0 answers with the number alone.
+  const absorbed = await internalsOf(jobs).ask({ type: 'absorbed' }) as number | { revision: number }
   const added = {
     rows,
     ancestors: await readAncestors(jobs),
-    absorbedRevision: await internalsOf(jobs).ask({ type: 'absorbed' }),
+    absorbedRevision: typeof absorbed === 'number' ? absorbed : absorbed.revision,
     leases: await readLeases(jobs),
     mail: { settings: await jobs.queue('mail').settings(), ...await readQueue(jobs.queue('mail')) },
     reminders: await readQueue(jobs.queue('reminders')),
