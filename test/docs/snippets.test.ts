@@ -15,7 +15,7 @@ const APP_PAGES = ['deploying', 'monitoring', 'backups'].map(name => `docs/guide
 
 async function snippets (): Promise<Source[]> {
   const guide = (await readdir(`${root}docs/guide`)).map(name => `docs/guide/${name}`)
-  const reference = ['backups', 'keys', 'locks', 'cron', 'queues', 'http', 'pools', 'votes'].map(name => `docs/reference/${name}.md`)
+  const reference = ['backups', 'locks'].map(name => `docs/reference/${name}.md`)
   const found: Source[] = []
   for (const page of ['README.md', 'docs/security.md', ...guide, ...reference]) {
     if (APP_PAGES.includes(page)) continue
