@@ -15,9 +15,9 @@ const APP_PAGES = ['deploying', 'monitoring', 'backups'].map(name => `docs/guide
 
 async function snippets (): Promise<Source[]> {
   const guide = (await readdir(`${root}docs/guide`)).map(name => `docs/guide/${name}`)
-  const reference = ['backups', 'locks'].map(name => `docs/reference/${name}.md`)
+  const others = ['security', 'reference/backups', 'reference/locks', 'operating/rotating-the-key'].map(name => `docs/${name}.md`)
   const found: Source[] = []
-  for (const page of ['README.md', 'docs/security.md', ...guide, ...reference]) {
+  for (const page of ['README.md', ...guide, ...others]) {
     if (APP_PAGES.includes(page)) continue
     for (const { line, code } of snippetsOf(await readFile(root + page, 'utf8'))) {
       // Helia is too large for a dependency. `integration/long/api/helia.test.ts` installs it, and compiles that snippet.

@@ -63,6 +63,17 @@ it('replaces the processes of the page on deploying by probes and SIGTERM alone,
   expect(await Promise.all(forgetful.map(async ({ probe }) => await probe('/ready')))).toEqual([503, 503, 503])
   await Promise.all(forgetful.map(terminate))
 
+  // A replica that has left one namespace must go on running, so that it can leave the other.
+  const scaled = [await run(peers[0], 5, BOTH), await run(peers[1], 6, BOTH), await run(peers[2], 7, BOTH)]
+  await writeFile(join(directory, 'shop.key'), encryptionKey, { mode: 0o600 })
+  const reach = ['--data', join(directory, 'data-7'), '--key-file', join(directory, 'shop.key')]
+  await Promise.all(scaled.map(untilReady))
+  for (const command of ['ready', 'leave']) {
+    for (const namespace of BOTH.split(',')) expect(await runCli([command, namespace, ...reach])).toMatchObject({ code: 0 })
+  }
+  expect(await scaled[2].probe('/health')).toBe(200)
+  await Promise.all(scaled.map(terminate))
+
   const apps = [await run(peers[0], 1, BOTH), await run(peers[1], 2, BOTH), await run(peers[2], 3, BOTH)]
   await Promise.all(apps.map(untilReady))
   const client = (await nodes.add('client', { dataDir: undefined, bootstrap: peers })).client('/raft/shop', { encryptionKey })
