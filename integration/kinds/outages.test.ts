@@ -54,7 +54,7 @@ describe.concurrent.each(KINDS)('with %s', kind => {
     await rm(join(nodes.directory, 'b'), { recursive: true })
     const emptied = await (await nodes.add('createNode', 'b', { listen: [address], logger: keepingWarnings([]) })).join(SHOP, PAIR)
     const { message } = await emptied.set('a', '2').then(() => new Error('written'), (error: Error) => error)
-    expect(message).toMatch(/the data of this node is gone.*docs\/operations\.md#recovery/)
+    expect(message).toMatch(/the data of this node is gone.*docs\/operating\/lost-majority\.md/)
     expect(message.match(/gave up after|Start the missing/g)).toHaveLength(1)
   })
 })
