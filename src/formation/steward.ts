@@ -34,6 +34,8 @@ export interface StewardPorts {
   readonly admit: (claim: JoinClaim, options: { signal?: AbortSignal }) => Promise<void>
   /** Returns the known trouble of nodes. Call `changed` when it changes. */
   readonly nodes?: () => NodeFacts | undefined
+  /** Returns whether this node has a connection to a member's node. */
+  readonly isConnected?: (member: MemberId) => boolean
   /** See {@link StewardView.sendsNoSnapshot}. */
   readonly sendsNoSnapshot?: () => boolean
   /** See {@link StewardView.newVoters}. */
@@ -287,8 +289,10 @@ export class Steward implements AsyncDisposable {
     // That pause is over. If this process is suspended from now on, the time must not count as silence of others.
     this.#checkLeading().plannedMs = 0
     const { status, health } = view
-    // The grace for a lost heartbeat is not for a member that this leader has never heard.
-    const counts = (member: MemberId): boolean => health.isActive(member) && (health.hasAnswered(member) || !health.isSilent(member))
+    // A member that this leader has never heard gets no grace for a lost heartbeat. Without a connection, it may have stopped earlier.
+    const mayAnswer = (member: MemberId): boolean =>
+      member === status.id || (!health.isSilent(member) && this.ports.isConnected?.(member) !== false)
+    const counts = (member: MemberId): boolean => health.isActive(member) && (health.hasAnswered(member) || mayAnswer(member))
     this.ports.onFaultTolerance(safetyAtLeader(view, counts, this.ports.nodes?.()))
     for (const member of [...this.#applications.keys()]) if (isCommittedMember(status, member)) this.#settle(member)
     return view

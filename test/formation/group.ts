@@ -9,7 +9,7 @@ export interface GroupShape {
   voters: string[]
   learners?: string[]
   outgoing?: string[]
-  silent?: string[]
+  silent?: string[], unheard?: string[]
   commit?: number
   match?: Record<string, number>
   state?: Record<string, ProgressView['state']>
@@ -55,7 +55,7 @@ export function statusOf (shape: GroupShape): RaftStatus {
     uncommittedBytes: 0,
     progress: members.map(member => ({
       member, state: shape.state?.[member] ?? 'replicate', match: shape.match?.[member] ?? commit, next: commit + 1,
-      recentlyActive: shape.silent?.includes(member) !== true, inflight: 0, learner: learners.includes(member), answered: shape.silent?.includes(member) === true ? 0 : 1
+      recentlyActive: shape.silent?.includes(member) !== true, inflight: 0, learner: learners.includes(member), answered: [...shape.silent ?? [], ...shape.unheard ?? []].includes(member) ? 0 : 1
     })),
     round: 0,
     termCommitted: shape.termCommitted ?? true

@@ -253,6 +253,18 @@ describe('Steward', () => {
     expect(tolerance).toBe(0)
   })
 
+  it.each([[true, 1], [false, 0]])('counts a voter that has yet to answer only if it is connected: %s', async (isConnected, expected) => {
+    group.shape = { voters: ['A.1', 'B.1', 'C.1'], unheard: ['A.1', 'C.1'] }
+    const measured: number[] = []
+    await using leader = new Steward({
+      clock, random: () => 0, group, records, admit: async () => {}, onProgress: () => {},
+      isConnected: member => member === 'C.1' && isConnected, onFaultTolerance: ({ faultTolerance }) => { measured.push(faultTolerance) }
+    })
+    leader.setLeading(true)
+    await clock.advance(1)
+    expect(new Set(measured)).toEqual(new Set([expected]))
+  })
+
   describe('in a quiet group', () => {
     it('has no timer while nothing is due', async () => {
       group.shape = { voters: ['A.1', 'B.1', 'C.1'], quiesced: true }
