@@ -9,7 +9,9 @@ export interface GroupShape {
   voters: string[]
   learners?: string[]
   outgoing?: string[]
-  silent?: string[], unheard?: string[]
+  silent?: string[]
+  /** Members that are not silent, but have yet to answer this leader. */
+  unheard?: string[]
   commit?: number
   match?: Record<string, number>
   state?: Record<string, ProgressView['state']>
