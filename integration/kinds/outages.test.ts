@@ -50,11 +50,13 @@ describe.concurrent.each(KINDS)('with %s', kind => {
     await shop.set('a', '1')
     const address = addressOf(b)
     await b.stop()
-    await vi.waitFor(() => { expect(waits(lines)).toEqual([expect.stringContaining('Start the missing voters')]) }, WAIT)
+    // On a busy machine, the node has warned of the slow founding, and gives no other such warning for a minute.
+    const timeout = WAIT.timeout + 60_000
+    await vi.waitFor(() => { expect(waits(lines)).toEqual([expect.stringContaining('Start the missing voters')]) }, { timeout })
     await rm(join(nodes.directory, 'b'), { recursive: true })
     const emptied = await (await nodes.add('createNode', 'b', { listen: [address], logger: keepingWarnings([]) })).join(SHOP, PAIR)
     const { message } = await emptied.set('a', '2').then(() => new Error('written'), (error: Error) => error)
     expect(message).toMatch(/the data of this node is gone.*docs\/operating\/lost-majority\.md/)
     expect(message.match(/gave up after|Start the missing/g)).toHaveLength(1)
-  })
+  }, 240_000)
 })
