@@ -118,7 +118,7 @@ export function groupOf (handle: Handle): string | undefined {
 /** The last views of each handle. Reports of progress are limited for each handle, so they need the same view each time. */
 const views = { named: new WeakMap<KvHandle, GroupView>(), bare: new WeakMap<KvHandle, GroupView>() }
 
-/** `absorbed`: for bare ids, the revision by which they are judged. */
+/** Returns the view of a handle for one group. For bare ids, `absorbed` is the revision that each write sends to the leader. */
 function viewOf (handle: KvHandle, clusterId: string | undefined, absorbed?: number): GroupView {
   const last = absorbed === undefined ? views.named : views.bare
   const known = last.get(handle)

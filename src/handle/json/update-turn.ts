@@ -5,12 +5,12 @@ import type { Timer } from '../../base/async/clock.js'
 import type { ReadOptions, Row } from '../../recipes/key-value.js'
 import type { RecipeContext } from '../../recipes/shared/context.js'
 
-/** How long an attempt keeps its turn, in ms: at first, and at most when it has been overtaken. */
+/** Limits of the time for which an attempt keeps its turn, in ms. A first attempt gets `least`. */
 const KEPT_MS = { least: 250, most: 10_000 }
-/** Later attempts keep the turn only briefly again. They lose to other processes, or wait for an update of the same key. */
+/** Last attempt that may keep its turn for longer. A longer turn does not help against other processes, or in a nested update. */
 const PATIENT_ATTEMPTS = 3
 
-/** What the updates of a key tell those that wait behind them. */
+/** State that the waiting updates of one key share. */
 interface Notes {
   /** The last read that the group has not answered. */
   failedRead: { readonly start: number, readonly error: unknown }
@@ -19,7 +19,7 @@ interface Notes {
 }
 
 const turns = new WaitTurns<Notes>(1)
-/** Orders the starts of waits and reads. */
+/** Counter that shows whether a read began after a wait. */
 let starts = 0
 
 /**
@@ -92,7 +92,7 @@ export class UpdateTurn implements Disposable {
       })
       turns.run(context, signal, hold, byteString(key)).catch(reject)
     })
-    // A read of its own would have failed too. Otherwise a thousand updates would take minutes to fail.
+    // A read has failed during this wait. If each waiting update tried again by itself, a thousand would take minutes to fail.
     const failed = this.#notes.failedRead
     if (failed !== undefined && failed.start > start) throw failed.error
   }

@@ -45,7 +45,7 @@ export class QueueMonitor {
   /** The monitored queues, with their backlogs if those are up to date. A queue keeps its slot until it is deleted. */
   readonly #backlogs = new Map<string, Backlog | undefined>()
   #mustList = true
-  /** Whether a queue has got no slot since the last listing. */
+  /** Whether the namespace has more queues than the monitor follows. */
   #hasOthers = false
   readonly #limits = new Map<string, KnownLimits>()
   /** The queues that have changed during the running reading. */

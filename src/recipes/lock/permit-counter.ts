@@ -5,7 +5,7 @@ import { WaitTurns } from '../shared/wait-turns.js'
 import type { Ticket } from './ticket.js'
 import type { RecipeContext, TicketCount } from '../shared/context.js'
 
-/** One caller of a handle asks at a time. Its answer also serves all those whose tickets existed by then. */
+/** One caller of a handle asks at a time. The other callers use that count if it includes their tickets. */
 const turns = new WaitTurns<{ last: TicketCount }>(1)
 
 /** Asks a member whether a semaphore has a free permit. That costs the same however many are held. */

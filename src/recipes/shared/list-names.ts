@@ -5,7 +5,7 @@ import type { Page, ReadOptions } from '../key-value.js'
 /** Default number of names in a list. */
 export const NAMES_PER_PAGE = 200
 
-/** Number of rows in a scan: many while the names have few rows each. A scan costs as much as dozens of rows. */
+/** Number of rows in a scan. After a page with several names, the next page is large, because a scan costs as much as dozens of rows. */
 const PAGE = { least: 8, most: 128 }
 
 /** The keys of a queue have a slash after its name. */
