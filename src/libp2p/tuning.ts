@@ -26,7 +26,7 @@ import type { Uint8ArrayList } from 'uint8arraylist'
  * 5. Between the socket and a stream of yamux, data passes three queues, with an event for each. Data now skips the queues that are empty.
  *
  * The protocols stay the same, so a tuned node works with any other. Each change first checks that the library's objects have the expected
- * form. If they don't, it leaves them alone. So a new version of a library can only be slower.
+ * form. If they don't, it leaves them alone.
  */
 
 type Factory<T extends (...args: never[]) => unknown> = ReturnType<T>

@@ -4,6 +4,7 @@ import { resolveRelay } from '../../src/api/relay.js'
 import { resolveClientOptions, resolveInit, resolveJoinOptions } from '../../src/api/options.js'
 import { presets } from '../../src/api/presets.js'
 import { COMMAND_SET } from '../../src/base/command-set.js'
+import { commands } from '../../src/cli/args.js'
 import { QUEUE_SETTINGS } from '../../src/machine/kv/commands/queue-options.js'
 import { newDefinition } from '../../src/recipes/cron/job.js'
 import { COMMAND_MAJOR, COMMAND_MINOR } from '../../src/wire/command/commands.js'
@@ -84,8 +85,9 @@ describe('the numbers in the manual are those of the code', () => {
     expect(Object.fromEntries(rows)).toEqual(presets)
   })
 
-  it('for the defaults of raftmesh start', () => {
-    const found = page('reference/command-line.md').matchAll(/^\| `--([\w-]+).*\(default ([\d.]+)\) \|$/mg)
+  it('for the defaults in the help of raftmesh start', () => {
+    const help = Object.entries(commands.start.options).map(([flag, { help }]) => `${flag} ${help}`).join('\n')
+    const found = help.matchAll(/^([\w-]+).*\(default ([\d.]+)\)$/mg)
     expect(Object.fromEntries([...found].map(([, flag, value]) => [flag, Number(value)]))).toEqual({
       'backup-keep': resolveJoinOptions({ backups: { to: 'backups' } }).backups?.keep.count,
       'relay-circuits': resolveRelay(true)?.maxCircuits,

@@ -340,7 +340,7 @@ const startOptions = withEnvironment({
   },
   'max-connections': { type: 'string', value: 'N', help: 'number of connections at which only members are accepted (default 4096)' },
   admission: { type: 'string', value: 'HOW', help: 'who may join: open, key or allow-list (default: key with --key-file, otherwise open)' },
-  'snapshot-interval': { type: 'string', value: 'MS', help: 'time between two snapshots (default 120000)' },
+  'snapshot-interval': { type: 'string', value: 'MS', help: 'time between two checks whether a snapshot is due (default 120000)' },
   'snapshot-threshold': { type: 'string', value: 'N', help: 'new log entries that make a snapshot worthwhile (default 8192)' },
   'snapshot-trailing': { type: 'string', value: 'N', help: 'log entries to keep behind a snapshot (default 10240)' },
   'snapshot-retain': { type: 'string', value: 'N', help: 'number of snapshots to keep (default 3)' },
