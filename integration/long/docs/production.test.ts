@@ -95,6 +95,8 @@ it('follows the five pages in one folder, and their final program runs alone on 
   const [, probes] = await laptop.until(/probes (\d+)/)
   await laptop.until(/reported at/)
   await vi.waitFor(async () => { expect((await fetch(`http://127.0.0.1:${probes}/ready`)).status).toBe(200) }, WAIT)
+  // The preStop hook must not take a missing check for a passed one.
+  expect((await fetch(`http://127.0.0.1:${probes}/safe-to-stop`)).status).toBe(404)
   expect(await order(1, 17)).toBe(200)
   await laptop.until(/shipping 17/)
   await checkClient(project)
@@ -136,7 +138,7 @@ it.each(KINDS)('deploys, watches, backs up and restores the shop with the comman
 
   await Promise.all(replicas.map(terminate))
   for (const number of [1, 2, 3]) await rename(join(project, `data-${number}`), join(project, `old-${number}`))
-  for (const namespace of NAMESPACES) await run(`npx raftmesh restore --from /mnt/backups --namespace ${namespace}`)
+  await run(commands(await readPage('operating/restoring.md'), 'raftmesh restore'))
   await startReplica(1).until(/reported at/)
   for (const number of [2, 3]) startReplica(number)
   await vi.waitFor(async () => { expect(await run(commands(deploying, 'raftmesh ready'))).toMatch(/may fail +1 voters/) }, WAIT)
