@@ -1,10 +1,16 @@
 import { describeNode, listNodes } from '../../../net/peers/describe-node.js'
 import { isOfPool } from './chosen-group.js'
-import type { NamespaceFormationInit } from './namespace-formation.js'
+import type { MemberView } from '../member-state.js'
+import type { ResolvedJoinOptions } from '../../../api/options.js'
+import type { NodeContext } from '../../context/node-context.js'
 import type { Rollout } from '../../context/internals.js'
 import type { Survey } from '../../../formation/index.js'
 
-type Parts = Pick<NamespaceFormationInit, 'member' | 'node' | 'options'>
+interface Parts {
+  readonly member: MemberView
+  readonly node: NodeContext
+  readonly options: ResolvedJoinOptions
+}
 
 /**
  * Judges a namespace that does not serve. A node is excused if nobody knows a group, or if it has its data and too few voters run. It is
