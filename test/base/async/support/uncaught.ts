@@ -2,10 +2,11 @@ import { setImmediate } from 'node:timers/promises'
 
 /** Runs `act`, and returns the errors that nobody has caught until two turns of the event loop later. */
 export async function uncaughtErrors (act: () => void): Promise<unknown[]> {
-  const errors: unknown[] = []
+  // In a worker thread, Node 24.16 emits the event twice for one error.
+  const errors = new Set<unknown>()
   const before = process.listeners('uncaughtException')
   process.removeAllListeners('uncaughtException')
-  process.on('uncaughtException', error => { errors.push(error) })
+  process.on('uncaughtException', error => { errors.add(error) })
   try {
     act()
     for (let turn = 0; turn < 2; turn++) await setImmediate()
@@ -13,5 +14,5 @@ export async function uncaughtErrors (act: () => void): Promise<unknown[]> {
     process.removeAllListeners('uncaughtException')
     for (const listener of before) process.on('uncaughtException', listener)
   }
-  return errors
+  return [...errors]
 }
