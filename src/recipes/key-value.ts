@@ -165,12 +165,12 @@ export interface ItemOptions {
   id?: string | undefined
   /**
    * A second kind of id, in at most 255 bytes. Pushing it again adds nothing while its item waits for its first take. It is free again once
-   * that item is taken or removed. All members need command set 7.
+   * that item is taken or removed. All members need the fourth 0.1.0 or later.
    */
   pendingId?: string | undefined
   /**
    * Items with the same key, of at most 255 bytes, are handled one at a time and in the order of their pushes. An item is `delayed` until
-   * those before it are acknowledged, removed or dead. All members need command set 7.
+   * those before it are acknowledged, removed or dead. All members need the fourth 0.1.0 or later.
    */
   key?: string | undefined
   /** Items with a higher priority are taken first. Default 0, at most 255. */

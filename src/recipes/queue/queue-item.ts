@@ -29,7 +29,7 @@ export interface ReleaseOptions extends AbortOptions {
   untried?: boolean | undefined
   /**
    * Time in ms for which the item waits in the group before anybody can take it again. Later items of its `key` wait too. Default 0.
-   * Until the group has command set 13, this call waits in its place, for at most a minute, and then releases the item.
+   * While a member is older than 0.5.0, this call itself waits, for at most a minute, and then releases the item.
    */
   delay?: Duration | undefined
 }

@@ -40,13 +40,13 @@ export interface QueueEntryDetails extends QueueEntry {
    * item waits only for its key.
    */
   readonly dueIn: number | undefined
-  /** Name of the consumer that holds a taken item: its `worker`, or its peer id. Missing if it was taken without command set 6. */
+  /** Name of the consumer that holds a taken item: its `worker`, or its peer id. It may be missing with nodes of 0.1.0. */
   readonly holder?: string | undefined
   /** Time in ms since a taken item was taken, by the time of day of this machine and of the leader. Missing like `holder`. */
   readonly age?: number | undefined
   /** The last progress that the holder of a taken item has reported in this attempt. */
   readonly progress?: unknown
-  /** Time of the push in ms since 1970, by the leader's clock. Missing if that was before command set 10, or in a merged group. */
+  /** Time of the push in ms since 1970, by the leader's clock. Missing if a member ran 0.1.0 then, or in a merged group. */
   readonly pushedAt?: number | undefined
   /** Time at which it last became ready: at its push, or after a delay, a failure or the item before it. */
   readonly readyAt?: number | undefined

@@ -362,7 +362,7 @@ export class Queue {
    * Changes the given settings for all users of the queue. They apply to existing items, too. `null` restores the default. `keep` and
    * `keepDead` are replaced as a whole.
    *
-   * @throws MembershipError for `maxExpiries` or `keepDead`, until the group has command set 12. Nothing has changed then
+   * @throws MembershipError for `maxExpiries` or `keepDead`, while a member is older than 0.4.0. Nothing has changed then
    */
   async configure (
     settings: Changes<Removable<Omit<QueueSettings, 'keep' | 'keepDead'> & Record<'keep' | 'keepDead', KeepSetting<Duration>>>>,
@@ -421,7 +421,7 @@ export class Queue {
    * Ends the delay of an item, or its wait for a date or a retry, by its sequence, its id or its pending id. It still waits for earlier
    * items with its key. Resolves with false if no such item waits for a time. An unknown id costs as much as in `remove`.
    *
-   * @throws MembershipError until the group has command set 12
+   * @throws MembershipError while a member is older than 0.4.0
    */
   async promote (item: ItemName, options: WriteOptions = {}): Promise<boolean> {
     checkOptions(options, WRITE, 'the options of promote')
