@@ -17,7 +17,7 @@ export class MutatedTree {
     const directory = join(root, `dist/mutants/${slot}`)
     await rm(directory, { recursive: true, force: true })
     await mkdir(directory, { recursive: true })
-    for (const part of ['src', 'test/simulation', 'test/linearizability', 'test/machine']) {
+    for (const part of ['src', 'test', 'integration', 'examples']) {
       await cp(join(root, 'dist', part), join(directory, part), { recursive: true, filter: from => !UNUSED.test(basename(from)) })
     }
     return new MutatedTree(directory)
