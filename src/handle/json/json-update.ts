@@ -2,6 +2,7 @@ import { raceSignal } from 'race-signal'
 import { checkInteger, checkOptions } from '../../base/arguments.js'
 import { backoffMs } from '../../base/async/backoff.js'
 import { LinkedSignal, pause } from '../../base/async/signals.js'
+import { rethrowFor } from '../../base/caller-stack.js'
 import { ConflictError } from '../../errors.js'
 import { showKey } from '../../api/validate.js'
 import { checkFunction } from './json-codec.js'
@@ -52,6 +53,6 @@ export async function updateJson<T> (
       throw new ConflictError(`${showKey(key)} was changed by others during each of ${maxAttempts} attempts to update it: ` +
         'nothing was written; try again later, or raise maxAttempts')
     }
-    await pause(clock, backoffMs(attempt - 1, CONTENTION, random), linked.signal)
+    await pause(clock, backoffMs(attempt - 1, CONTENTION, random), linked.signal).catch(rethrowFor(options))
   }
 }

@@ -1,4 +1,5 @@
 import { byteString } from '../../base/bytes.js'
+import { rethrowFor } from '../../base/caller-stack.js'
 import { isTransient } from '../../recipes/shared/waiting.js'
 import { WaitTurns } from '../../recipes/shared/wait-turns.js'
 import type { Timer } from '../../base/async/clock.js'
@@ -42,7 +43,7 @@ export class UpdateTurn implements Disposable {
   /** Begins an attempt: waits for the turn, and reads the key. */
   async read (options: Pick<ReadOptions, 'signal' | 'peer'>): Promise<Row | undefined> {
     const { clock, kv } = this.context
-    await this.#wait()
+    await this.#wait().catch(rethrowFor(options))
     const keptMs = ++this.#attempts > PATIENT_ATTEMPTS ? 0 : Math.min(2 * this.#neededMs, KEPT_MS.most)
     this.#startedAt = clock.now()
     this.#timer = clock.setTimer(Math.max(KEPT_MS.least, keptMs), () => { this.#pass() })
