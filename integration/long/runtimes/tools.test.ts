@@ -265,7 +265,10 @@ describe.skipIf(process.platform !== 'linux')('a single executable with raftmesh
     bun: async () => { await run('npm', tool('bun'), 'build', '--compile', '--compile-autoload-package-json', 'main.cjs', '--outfile', 'bun-app') }
   }
 
-  describe.each(['node', 'bun'] as const)('of %s', runtime => {
+  // postject cannot change a Node that loads its code from a shared library, as that of conda-forge does.
+  const isShared = Reflect.get(process.config.variables, 'node_shared') === true
+
+  for (const runtime of ['node', 'bun'] as const) describe.skipIf(runtime === 'node' && isShared)(`of ${runtime}`, () => {
     beforeAll(async () => {
       await install('npm')
       await writeFile(join(projectOf('npm'), 'main.cjs'), MAIN)
