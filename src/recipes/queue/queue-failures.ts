@@ -28,7 +28,7 @@ export interface QueueFailure {
    * true for the error of a handler whose `signal` was aborted by an outage or a shutdown.
    */
   readonly expired: boolean
-  /** The stack of the error, cut to 2,048 bytes. Only the last failure has it, and only in `get` and in lists. All members need 0.2.0 or later. */
+  /** The stack of the error, cut to 2,048 bytes. Only the last failure has it, and only in `get` and in lists. Needs 0.2.0 or later. */
   readonly stack?: string | undefined
 }
 
