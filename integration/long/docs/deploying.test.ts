@@ -29,7 +29,7 @@ it('replaces the processes of the page on deploying by probes and SIGTERM alone,
   await using nodes = await LocalNodes.start([])
   const { directory } = nodes
   await writeShop(directory, (await readPage('tutorial.md')).replace(/^async function ship [^]*?^\}$/m, SHIP))
-  const page = await readPage('guide/deploying.md')
+  const page = await readPage('troubleshooting.md')
   const code = toJavaScript((await readApps())[0])
     .replace('listen(Number(PORT))', "listen(0, '127.0.0.1', () => console.log('probes', probes.address().port))")
     .replace('listen(Number(SHOP_PORT))', "listen(0, '127.0.0.1', () => console.log('customers', server.address().port))")
@@ -56,10 +56,10 @@ it('replaces the processes of the page on deploying by probes and SIGTERM alone,
   expect([await alone.probe('/ready'), await alone.probe('/health')]).toEqual([503, 200])
   await terminate(alone)
 
-  // The first deploy lacks FOUND. The page quotes the warning, and says to restart with it.
+  // The first deploy lacks FOUND. The page on troubleshooting quotes the warning, and says to restart with it.
   const forgetful = [await run(peers[0], 1), await run(peers[1], 2), await run(peers[2], 3)]
   const warnings = await Promise.all(forgetful.map(async ({ until }) => (await until(/.*RAFTMESH_WAITING.*/))[0]))
-  expect(warnings.join('\n')).toContain(/the warning says\s`(.+?)`/.exec(page)![1])
+  expect(warnings.join('\n')).toContain(/may found the group: `(.+?)`/.exec(page)![1])
   expect(await Promise.all(forgetful.map(async ({ probe }) => await probe('/ready')))).toEqual([503, 503, 503])
   await Promise.all(forgetful.map(terminate))
 
@@ -68,9 +68,11 @@ it('replaces the processes of the page on deploying by probes and SIGTERM alone,
   await writeFile(join(directory, 'shop.key'), encryptionKey, { mode: 0o600 })
   const reach = ['--data', join(directory, 'data-7'), '--key-file', join(directory, 'shop.key')]
   await Promise.all(scaled.map(untilReady))
-  for (const command of ['ready', 'leave']) {
-    for (const namespace of BOTH.split(',')) expect(await runCli([command, namespace, ...reach])).toMatchObject({ code: 0 })
-  }
+  const passes = async (...args: string[]): Promise<void> => { expect(await runCli([...args, ...reach])).toMatchObject({ code: 0 }) }
+  await passes('ready')
+  await passes('leave', '/raft/shop')
+  await vi.waitFor(async () => { expect(await scaled[2].probe('/ready'), 'it takes no orders any more').toBe(503) }, WAIT)
+  await passes('leave', '/raft/audit')
   expect(await scaled[2].probe('/health')).toBe(200)
   await Promise.all(scaled.map(terminate))
 
