@@ -179,6 +179,8 @@ it.each(KINDS)('%s adds an optional pool, drops it, and adds it again', async ki
   await replicas.roll(withPool, [2])
   const opened = pools.get(replicas.all[2])!.open('acme', { create: false })
   const listed = pools.get(replicas.all[2])!.list()
+  // A wrong call does not wait for the directory.
+  await expect(pools.get(replicas.all[2])!.find('no name')).rejects.toMatchObject({ name: 'InvalidNamespaceError' })
   await replicas.roll(withPool, [1, 0])
   expect(await listed).toMatchObject([{ name: 'acme' }])
   expect(await (await opened).getText('plan')).toBe('gold')

@@ -176,13 +176,11 @@ export class Pool implements PoolApi {
   clientAt (name: string, location: Location): Client { return this.#handles.clientAt(name, location) }
 
   async find (name: string, options?: AbortOptions): Promise<PoolPlacement | undefined> {
-    await this.#whenServing(options)
-    return await this.#open.find(name, options)
+    return await this.#open.find(name, options, this.#whenServing)
   }
 
   async list (options?: PoolListOptions): Promise<PoolPlacement[]> {
-    await this.#whenServing(options)
-    return await this.#open.list(options)
+    return await this.#open.list(options, this.#whenServing)
   }
 
   async drain (node: PeerId | string, options?: PoolDrainOptions): Promise<void> { await this.#open.drain(node, options) }
@@ -226,8 +224,7 @@ export class Pool implements PoolApi {
   }
 
   async delete (name: string, options?: PoolDeleteOptions): Promise<boolean> {
-    await this.#whenServing(options)
-    const existed = await this.#open.delete(name, options)
+    const existed = await this.#open.delete(name, options, this.#whenServing)
     await this.#handles.forget(name)
     return existed
   }
@@ -270,9 +267,9 @@ export class Pool implements PoolApi {
   }
 
   /** Lets a program's calls on an optional pool wait for its directory. Those of an operator, such as `status`, time out. */
-  async #whenServing (options: AbortOptions | undefined): Promise<void> {
+  readonly #whenServing = async ({ signal }: AbortOptions): Promise<void> => {
+    if (this.options.directory.optional === true) await this.member?.whenStarted({ signal })
     this.#checkOpen()
-    if (this.options.directory.optional === true) await this.member?.whenStarted({ signal: options?.signal })
   }
 
   #checkOpen (): void {
