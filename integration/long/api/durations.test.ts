@@ -240,6 +240,11 @@ const OPTIONS: Record<string, Array<[option: string, use: Use]>> = {
     const [item] = await client.queue(name).pop()
     await isDelayed(name, item.fail(new Error('later'), { delay }))
   }]],
+  'recipes/queue/queue-item.ts': [['delay', async (delay, name) => {
+    await client.queue(name).push('')
+    const [item] = await client.queue(name).pop()
+    await isDelayed(name, item.release({ delay }))
+  }]],
   'recipes/queue/queue-lookup.ts': [['wait', async (wait, name) => {
     const { sequence } = await client.queue(name).push('')
     await waits(async signal => await client.queue(name).get(sequence, { wait, signal }))
