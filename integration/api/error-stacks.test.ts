@@ -48,6 +48,22 @@ describe.each(KINDS)('with %s', kind => {
     for (const call of calls) expect(await firstCallerWithThen(call), String(call)).toEqual(['firstCaller'])
   })
 
+  it('an update has the line if its handle closes during the callback, and keeps the reason of its own signal', async () => {
+    await using nodes = await Nodes.create()
+    const node = await nodes.add(kind, 'a', LOOPBACK)
+    const cluster = await node.join(NAMESPACE, ALONE)
+    const blocksAfter = (end: () => unknown) => async (): Promise<never> => {
+      await end()
+      return await new Promise(() => {})
+    }
+    for (const handle of [node.client(NAMESPACE), cluster]) {
+      const [giveUp, reason] = [new AbortController(), new ClosedError('The program gives up')]
+      await expect(handle.json().update('key', blocksAfter(() => { giveUp.abort(reason) }), { signal: giveUp.signal })).rejects.toBe(reason)
+      const update: Call = async () => await handle.json().update('key', blocksAfter(async () => { await handle.close() }))
+      expect(await callersIn(firstCaller(update))).toEqual(['firstCaller'])
+    }
+  })
+
   it('each caller of a node, a member, a client and a session finds its own line', async () => {
     await using nodes = await Nodes.create()
     const node = await nodes.add(kind, 'a', LOOPBACK)

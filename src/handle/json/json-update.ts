@@ -2,7 +2,7 @@ import { raceSignal } from 'race-signal'
 import { checkInteger, checkOptions } from '../../base/arguments.js'
 import { backoffMs } from '../../base/async/backoff.js'
 import { LinkedSignal, pause } from '../../base/async/signals.js'
-import { rethrowFor } from '../../base/caller-stack.js'
+import { forCaller } from '../../base/caller-stack.js'
 import { ConflictError } from '../../errors.js'
 import { showKey } from '../../api/validate.js'
 import { checkFunction } from './json-codec.js'
@@ -38,21 +38,26 @@ export async function updateJson<T> (
   }
   using linked = new LinkedSignal([signal, context.signal])
   using turn = new UpdateTurn(context, key, linked.signal)
-  for (let attempt = 1; ; attempt++) {
-    const row = await turn.read({ signal, peer })
-    linked.signal.throwIfAborted()
-    const { text, value } = await turn.compute(raceSignal(compute(row), linked.signal))
-    const { succeeded } = await kv.txn({
-      // Not the version: it begins at 1 again when the key is deleted and created anew.
-      compare: [{ key, modRevision: row?.modRevision ?? 0 }],
-      then: [{ type: 'set', key, value: text, ttl, lease: lease ?? (ttl === undefined ? row?.lease : undefined) }]
-    }, { signal, forward, peer })
-    turn.end()
-    if (succeeded) return value
-    if (attempt === maxAttempts) {
-      throw new ConflictError(`${showKey(key)} was changed by others during each of ${maxAttempts} attempts to update it: ` +
-        'nothing was written; try again later, or raise maxAttempts')
+  try {
+    for (let attempt = 1; ; attempt++) {
+      const row = await turn.read({ signal, peer })
+      linked.signal.throwIfAborted()
+      const { text, value } = await turn.compute(raceSignal(compute(row), linked.signal))
+      const { succeeded } = await kv.txn({
+        // Not the version: it begins at 1 again when the key is deleted and created anew.
+        compare: [{ key, modRevision: row?.modRevision ?? 0 }],
+        then: [{ type: 'set', key, value: text, ttl, lease: lease ?? (ttl === undefined ? row?.lease : undefined) }]
+      }, { signal, forward, peer })
+      turn.end()
+      if (succeeded) return value
+      if (attempt === maxAttempts) {
+        throw new ConflictError(`${showKey(key)} was changed by others during each of ${maxAttempts} attempts to update it: ` +
+          'nothing was written; try again later, or raise maxAttempts')
+      }
+      await pause(clock, backoffMs(attempt - 1, CONTENTION, random), linked.signal)
     }
-    await pause(clock, backoffMs(attempt - 1, CONTENTION, random), linked.signal).catch(rethrowFor(options))
+  } catch (error) {
+    // The errors of requests have the caller's line already, and those of the callback stay as they are.
+    throw error === linked.signal.reason ? forCaller(error, options) : error
   }
 }
