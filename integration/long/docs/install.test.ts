@@ -86,8 +86,8 @@ describe.each(['git', 'tarball'] as const)('an install from %s into an empty fol
     // `--no` keeps npx from fetching a package of that name if the install has no command.
     const raftmesh = async (...args: string[]): Promise<string> => await run(app, 'npx', '--no', '--', 'raftmesh', ...args)
     expect(await raftmesh('--version')).toBe(`${manifest.version}\n`)
-    // This command loads the binary of LevelDB, and reads what the quick start has stored.
-    expect(await raftmesh('inspect', '--data', './a')).toContain('/raft/demo')
+    // This command loads the binary of LevelDB, and reads what the example of the README has stored.
+    expect(await raftmesh('inspect', '--data', './data/a')).toContain('/raft/shop')
   })
 
   it('serves the dashboard from the command line', async () => {
