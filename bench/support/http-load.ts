@@ -54,11 +54,12 @@ export async function measureHttp (url: string, api: HttpApi, options: LoadOptio
       if (paced === undefined) throw new Error('wrk cannot send at a fixed rate: pass the Go program for HTTP')
       return await paced.measure({ ...options, url, method, file, value, expected, certFile })
     }
-    // wrk takes only whole seconds.
+    // The script ends the run. This limit is for a server that does not respond.
+    const limitMs = REQUEST_TIMEOUT_MS + warmupMs + measureMs
     const { stdout } = await promisify(execFile)('wrk', [
-      '--threads', '1', '--connections', String(concurrency), '--duration', `${Math.ceil((warmupMs + measureMs) / 1_000)}s`,
+      '--threads', '1', '--connections', String(concurrency), '--duration', `${Math.ceil(limitMs / 1_000)}s`,
       '--timeout', `${REQUEST_TIMEOUT_MS / 1_000}s`, '--script', sourcePath('peers/load/wrk.lua'), url,
-      '--', method, file, value, String(valueBytes), String(warmupMs / 1_000), expected
+      '--', method, file, value, String(valueBytes), String(warmupMs / 1_000), String(measureMs / 1_000), expected
     ])
     return JSON.parse(stdout.trim().split('\n').at(-1) ?? '') as HttpMeasurement
   } finally {

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { readFile, rm } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { expect, it, onTestFinished } from 'vitest'
@@ -81,6 +82,18 @@ it.runIf(hasGo && hasWrk()).each([
   expect(values.length).toBeGreaterThan(load.keys)
   expect(new Set(values.map(({ length }) => length))).toEqual(new Set([load.valueBytes]))
   expect(gzipSync(Buffer.concat(values)).length).toBeGreaterThan(values.length * load.valueBytes)
+})
+
+it.runIf(hasWrk())('the HTTP load measures a server whose first responses take longer than the measurement', async () => {
+  let started: Promise<void> | undefined
+  const server = createServer((_, response) => { void (started ??= pause(2_000)).then(() => response.end()) }).listen(0, '127.0.0.1')
+  onTestFinished(() => { server.close() })
+  await once(server, 'listening')
+  const load = { operation: 'write', keys: 10, valueBytes: 8, concurrency: 2, warmupMs: 200, measureMs: 500 } as const
+  const { operations, errors, wrk } = await measureHttp(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, RAFTMESH_HTTP, load)
+  expect(errors).toEqual({})
+  expect(operations).toBeGreaterThan(0)
+  expect(operations).toBeLessThan(wrk?.requests ?? 0)
 })
 
 it('with --key, the parts callers and locks also measure raftmesh without a key', async () => {
