@@ -95,8 +95,11 @@ describe('a follower with a frozen disk', () => {
       const triangle = new Triangle({ namespaces: [namespace, other] })
       const busy = (node: SimNode): ReturnType<typeof hostOf> => node.hosts.get(other.name) as ReturnType<typeof hostOf>
       triangle.await('the other group forms', async () => await busy(triangle.leader).cluster.set('k', 'v'))
+      const followers = (): SimNode[] => triangle.world.nodes.filter(node => !node.isClient && !busy(node).leading && !hostOf(node).leading)
+      // A later hand-over would wake the idle group.
+      triangle.until('the leaders are balanced', () => followers().length === 1)
       wait(triangle, 10_000)
-      const victim = [triangle.between, triangle.cutOff].find(node => !busy(node).leading) as SimNode
+      const [victim] = followers()
       victim.disk.stall(10_000)
       triangle.await('the other group writes', async () => await busy(triangle.leader).cluster.set('k', 'w'))
       untilAllSay(triangle, 0, stalled(victim))
