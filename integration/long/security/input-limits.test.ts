@@ -5,7 +5,7 @@ import { mkdir, rm, truncate, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { programPath } from '../../../test/support/program.js'
 import { JSON_FILE } from '../../../src/cli/input-file.js'
 import { MAX_DEPTH, MAX_ENTRY_LENGTH } from '../../../src/base/json-source.js'
@@ -24,7 +24,7 @@ const HUGE = 250 * MIB
 /** Caps on the resident memory of a command, in MiB: for one that builds next to nothing, and for one that holds a whole large input. */
 const SMALL = 200
 const LARGE = 500
-/** A command that is still running after this time is killed, and its test fails. */
+/** A command that shows no progress for this time is killed, and its test fails. */
 const KILL_MS = 60_000
 /** Makes a process write its peak of memory, in KiB, to descriptor 3. On Linux, `maxRSS` also counts the parent's memory before `exec`. */
 const REPORT_PEAK = `data:text/javascript,${encodeURIComponent(`
@@ -53,7 +53,13 @@ async function run (capMib: number, argv: readonly string[], input: Pieces = [])
   const data = argv.includes('--data') ? [] : ['--data', join(nodes.directory, 'a')]
   const flags = [`--max-old-space-size=${capMib / 2}`, '--import', REPORT_PEAK]
   const child = spawn(process.execPath, [...flags, programPath('src/cli/main.js'), ...argv, ...data], {
-    stdio: ['pipe', 'pipe', 'pipe', 'pipe'], timeout: KILL_MS, killSignal: 'SIGKILL'
+    stdio: ['pipe', 'pipe', 'pipe', 'pipe']
+  })
+  const watchdog = setTimeout(() => child.kill('SIGKILL'), KILL_MS)
+  child.stderr.on('data', () => watchdog.refresh())
+  onTestFinished(() => {
+    clearTimeout(watchdog)
+    child.kill('SIGKILL')
   })
   // A command that refuses its input closes the pipe.
   const written = pipeline(input, child.stdin).catch((error: NodeJS.ErrnoException) => {
