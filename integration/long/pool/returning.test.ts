@@ -7,7 +7,7 @@ import { generateEncryptionKey } from '../../../src/index.js'
 import { POOL, PoolNodes } from '../../../test/support/pool-nodes.js'
 import type { Cluster, RaftNode } from '../../../src/index.js'
 import type { RaftService } from '../../../src/node/service/raft-service.js'
-import type { Pool } from '../../../src/pool/pool.js'
+import type { ResolvedPoolOptions } from '../../../src/pool/options.js'
 import type { PoolNode } from '../../../test/support/pool-nodes.js'
 
 const TIMEOUT = 180_000
@@ -22,7 +22,9 @@ const engineOf = (node: RaftNode): NonNullable<RaftService['parts']['node']['eng
 }
 
 /** A group may give the vote of a stopped node to the target of a move. The pool then replaces that node's copy, so none would return. */
-function keepVotesOfSilentNodes ({ pool }: PoolNode): void { (pool as Pool).options.optionsOf('idle').join.replaceAfter = '1h' }
+function keepVotesOfSilentNodes ({ pool }: PoolNode): void {
+  (Reflect.get(pool, 'options') as ResolvedPoolOptions).optionsOf('idle').join.replaceAfter = '1h'
+}
 
 /** Stops node a, moves the other two copies of a tenant from b and c to d and e, and waits until its group is quiet. */
 async function moveWithoutA (nodes: PoolNodes): Promise<void> {
