@@ -51,7 +51,8 @@ type Pieces = Iterable<string | Uint8Array> | AsyncIterable<Uint8Array>
 /** Runs the command line under a cap on memory. Returns its exit code and what it printed. */
 async function run (capMib: number, argv: readonly string[], input: Pieces = []): Promise<string> {
   const data = argv.includes('--data') ? [] : ['--data', join(nodes.directory, 'a')]
-  const flags = [`--max-old-space-size=${capMib / 2}`, '--import', REPORT_PEAK]
+  // On a large machine, Node 24 lets the young generation alone grow to 192 MiB.
+  const flags = [`--max-old-space-size=${capMib / 2}`, '--max-semi-space-size=16', '--import', REPORT_PEAK]
   const child = spawn(process.execPath, [...flags, programPath('src/cli/main.js'), ...argv, ...data], {
     stdio: ['pipe', 'pipe', 'pipe', 'pipe']
   })
