@@ -72,7 +72,7 @@ spec:
         # Kubernetes lets the group read secrets. The node accepts only a key that nobody else can read.
         # The random secret closes the HTTP API to sidecars and forwarded ports.
         - name: key
-          image: raftmesh:0.5.0
+          image: raftmesh:0.6.0
           command:
             - sh
             - -ec
@@ -85,7 +85,7 @@ spec:
             - { name: key, mountPath: /run/raftmesh }
       containers:
         - name: raftmesh
-          image: raftmesh:0.5.0
+          image: raftmesh:0.6.0
           env:
             - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: RAFTMESH_NAMESPACE, value: /raft/orders }
