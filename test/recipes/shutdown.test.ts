@@ -116,13 +116,35 @@ it('a node that has drained acquires nothing, and its calls end when it stops', 
   await world.run(endWork(work, 0))
   await world.run(other.queue('q').push('job'))
   own.sent.clear()
-  const calls = [waiting, outcomeOf(own.queue('q').pop()), outcomeOf(own.lock('x'))]
+  const calls = [waiting, outcomeOf(own.queue('q').pop({ wait: 60_000 })), outcomeOf(own.lock('x'))]
   await world.run((await world.run(own.cron.run('x', () => {}))).closed)
   await world.advance(5_000)
   expect([[...own.sent.keys()], await settled(Promise.race(calls))]).toEqual([[], false])
   own.close()
   expect(await world.run(Promise.all(calls))).toEqual(['ClosedError', 'ClosedError', 'ClosedError'])
   expect(await world.run(outcomeOf(own.cron.run('x', () => {})))).toBe('ClosedError')
+})
+
+it.each([undefined, 0, 1, 3_000])('a pop with the wait %s returns no items after a drain, on time but never at once', async wait => {
+  await world.run(endWork(work, 0))
+  await world.run(other.queue('q').push('job'))
+  const popping = own.queue('q').pop({ wait })
+  await world.advance(Math.max(50, (wait ?? 0) - 50))
+  expect(await settled(popping)).toBe(false)
+  await world.advance(100)
+  expect(await settled(popping)).toBe(true)
+  expect(await popping).toEqual([])
+})
+
+it('a drain does not prolong the wait of a pop, whose signal still ends it', async () => {
+  const caller = new AbortController()
+  const [popping, aborted] = [own.queue('q').pop({ wait: 5_000 }), outcomeOf(own.queue('q').pop({ wait: 5_000, signal: caller.signal }))]
+  await world.advance(3_000)
+  await world.run(endWork(work, 0))
+  caller.abort()
+  await world.advance(2_000)
+  expect(await settled(popping)).toBe(true)
+  expect([await popping, await aborted]).toEqual([[], 'AbortError'])
 })
 
 it('the end of the background work refuses a campaign in flight, and lets a request have its lock', async () => {
@@ -152,7 +174,7 @@ it('a shutdown ends although the group responds to nothing, and does not spend i
   const graceMs = 60_000
   await world.run(own.election('x').campaign('me', LONG))
   world.slowness = 1e9
-  const calls = Promise.all([own.lock('x', LONG), own.queue('q').pop(), own.cron.run('x', () => {})].map(outcomeOf))
+  const calls = Promise.all([own.lock('x', LONG), own.queue('q').pop({ wait: graceMs }), own.cron.run('x', () => {})].map(outcomeOf))
   const startedAt = world.clock.now()
   expect(await shutDown(graceMs)).toEqual({ finished: true, abandoned: 0 })
   expect(world.clock.now() - startedAt).toBeLessThan(3_000)
