@@ -6,7 +6,7 @@ import { keyInGroup } from '../shared/granting-group.js'
 import { retryForRoom, retryTransient } from '../shared/waiting.js'
 import { callCronHandler } from './handler-scope.js'
 import { fromBase64 } from './job.js'
-import { attemptsOf, encodeRecord, jobKey, runKey, seen, workerKey } from './rows.js'
+import { attemptsOf, decodeRecord, encodeRecord, jobKey, progressKey, runKey, seen, workerKey } from './rows.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { turnToStart } from '../shared/handler-starts.js'
@@ -33,8 +33,8 @@ export interface AttemptInit {
 
 const MAX_ERROR = 1_000
 /**
- * Runs that have lost this many workers take turns in a process. So a run that kills its process does not use up the `maxExpiries` of
- * its neighbours. One loss proves little, because every run of a killed process has one.
+ * Runs that have lost this many workers take turns in a process, if their jobs have `maxExpiries`. So a run that kills its process does
+ * not use up the limits of its neighbours. One loss proves little, because every run of a killed process has one.
  */
 const SUSPECT_LOSSES = 2
 
@@ -63,6 +63,7 @@ export class Attempt {
   abort (reason: unknown): void { this.#over.abort(reason) }
 
   async #runAsSuspect (): Promise<void> {
+    if (!await this.#hasLimit()) return await this.#run()
     const { context: { clock }, lease, closing } = this.init
     const suspects = suspectsByClock.get(clock) ?? new TaskLimit(1)
     suspectsByClock.set(clock, suspects)
@@ -72,6 +73,16 @@ export class Attempt {
       hasBegun = true
       await this.#run()
     }, waiting.signal).catch((error: unknown) => { if (hasBegun) throw error })
+  }
+
+  /** Reads whether the job has `maxExpiries`. Older versions may have dropped it from either of its two rows. */
+  async #hasLimit (): Promise<boolean> {
+    const { context, job, lease: { signal } } = this.init
+    const limits = await Promise.all(([['job', jobKey(job)], ['progress', progressKey(job)]] as const).map(async ([type, key]) => {
+      const value = await retryTransient(context, signal, async () => await context.kv.get(key, { signal }))
+      return value === undefined ? undefined : decodeRecord(type, value)?.maxExpiries
+    }))
+    return limits.some(limit => limit !== undefined)
   }
 
   async #run (): Promise<void> {

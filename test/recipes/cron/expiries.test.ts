@@ -178,3 +178,22 @@ it('does not end the run of a healthy job that shares its process with one that 
   }
   expect(await firstRun()).toMatchObject({ state: 'done', attempt: 3 })
 })
+
+it.each([[0, 0, 2], [0, 9, 2], [9, 0, 2], [9, 9, 1]])('after two losses each, of jobs with maxExpiries %i and %i, %i run at once', async (j, k, expected) => {
+  await add({ maxExpiries: j })
+  await add({ name: 'k', maxExpiries: k })
+  const running: number[] = []
+  for (let round = 0; round < 3; round++) {
+    const client = world.client()
+    running.push(0)
+    await world.run(Promise.all(['j', 'k'].map(async name => await world.work(client, name, async () => {
+      running[round]++
+      await new Promise(() => {})
+    }, { ttl: 1_000 }))))
+    await world.until(() => running[round] > 0)
+    await world.advance(20_000)
+    client.process.kill()
+    await world.advance(5_000)
+  }
+  expect(running).toEqual([2, 2, expected])
+})
