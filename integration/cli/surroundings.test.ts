@@ -2,11 +2,13 @@
 import { execFile, spawn } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
-import { copyFile, readFile, rm, writeFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { copyFile, open, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { connect } from 'node:tls'
 import { promisify } from 'node:util'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { temporaryDirectory } from '../../test/storage/support.js'
 import { CliNode, launchCli, runCli } from '../support/cli-process.js'
 
@@ -86,13 +88,42 @@ it('lets a program put its item back for later, also over HTTP, and explains mis
   }
 })
 
-it('lets a program go on that gets warnings after the reader of its standard error has ended', async () => {
-  const program = `
+describe('a program that gets warnings', () => {
+  const args = (end = ''): string[] => ['--input-type=module', '-e', `
     const { emitWarning } = await import(${JSON.stringify(new URL('../../dist/src/base/warn.js', import.meta.url).href)})
     for await (const _ of process.stdin);
-    for (let n = 0; n < 5; n++) await new Promise(resolve => setTimeout(resolve, 10, emitWarning('trouble', 'RAFTMESH_WAITING')))`
-  const child = spawn(process.execPath, ['--input-type=module', '-e', program])
-  await once(child.stderr.destroy(), 'close')
-  child.stdin.end()
-  expect(await once(child, 'exit')).toEqual([0, null])
+    for (let n = 0; n < 5; n++) await new Promise(resolve => setTimeout(resolve, 10, emitWarning('trouble', 'RAFTMESH_WAITING')))
+    ${end}`]
+
+  it('goes on after the reader of its standard error has ended', async () => {
+    const child = spawn(process.execPath, args())
+    await once(child.stderr.destroy(), 'close')
+    child.stdin.end()
+    expect(await once(child, 'exit')).toEqual([0, null])
+  })
+
+  it.runIf(existsSync('/dev/full')).each([
+    ['goes on', '', 0],
+    ['still hears of its own failed writes', "process.stderr.on('error', () => process.exit(7)).write('own')", 7]
+  ])('%s with its standard error on a full disk', async (_, end, code) => {
+    await using full = await open('/dev/full', 'w')
+    expect(await once(spawn(process.execPath, args(end), { stdio: ['ignore', 'ignore', full.fd] }), 'exit')).toEqual([code, null])
+  })
+})
+
+it('ends a watch quietly when its reader has ended, but not a command that runs a program', async () => {
+  const node = new CliNode(join(await temporaryDirectory(), 'a'), ALONE)
+  await node.addresses()
+  await node.run('ready')
+  const watch = launchCli(['watch', '/raft/a', '--from', '1', '--data', node.dataDir])
+  const lock = launchCli(['lock', '/raft/a', 'l', '--data', node.dataDir, '--', 'sh', '-c', 'exit 9'])
+  const ends = Promise.all([once(watch, 'exit'), text(watch.stderr!), once(lock, 'exit')])
+  for (const stream of [watch.stdout, lock.stdout, lock.stderr]) stream!.destroy()
+  try {
+    expect(await node.run('set', '/raft/a', 'k', 'v')).toMatchObject({ code: 0 })
+    expect(await ends).toEqual([[0, null], '', [9, null]])
+  } finally {
+    for (const child of [watch, lock]) child.kill('SIGKILL')
+    await node.kill()
+  }
 })

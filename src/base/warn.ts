@@ -13,15 +13,20 @@ export function warnOnce (code: string, message: string): void {
   emitWarning(escapeLine(message), code)
 }
 
-/** Emits a warning of the process. Node prints it, and would end the process if the reader of its standard error has gone. */
+/** Emits a warning of the process, which Node prints. */
 export function emitWarning (message: string, code: string | undefined, type = 'RaftMeshWarning'): void {
-  if (!process.stderr.listeners('error').includes(ignoreLostReader)) process.stderr.on('error', ignoreLostReader)
+  guardStandardError()
   process.emitWarning(message, { type, code })
 }
 
-/** Leaves other errors as they would be without this listener. */
-function ignoreLostReader (error: NodeJS.ErrnoException): void {
-  if (error.code !== 'EPIPE' && process.stderr.listenerCount('error') === 1) throw error
+const ignore = (): void => {}
+
+/**
+ * Keeps a failed write to standard error from ending the process, as on a full disk or without a reader. Call it before each write,
+ * because a console ignores only some of these errors. The guard stays: a pipe reports its error at any later time.
+ */
+export function guardStandardError (): void {
+  if (!process.stderr.listeners('error').includes(ignore)) process.stderr.on('error', ignore)
 }
 
 /** Warns of a secret that is long enough, but has only white space. `what` names it, such as "The secret of the gateway". */

@@ -3,6 +3,7 @@ import { withSummary } from '../base/print-as.js'
 import { systemClock } from '../base/async/clock.js'
 import { Repeater } from '../base/async/repeater.js'
 import { escapeEntry } from '../base/escape-line.js'
+import { guardStandardError } from '../base/warn.js'
 import { Callers } from './callers.js'
 import { describeConnection } from './connection.js'
 import { dashboardFiles } from './dashboard-files.js'
@@ -165,4 +166,7 @@ function isIdentified ({ callers }: GatewayContext, { request, connection }: Exc
 }
 
 /** Errors that nobody expected, for the log of the process. */
-function report (error: unknown): void { console.error(escapeEntry(format('raftmesh gateway:', error))) }
+function report (error: unknown): void {
+  guardStandardError()
+  console.error(escapeEntry(format('raftmesh gateway:', error)))
+}

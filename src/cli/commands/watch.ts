@@ -1,20 +1,24 @@
 import { escapeLine } from '../../base/escape-line.js'
-import { textField, toJson } from '../output.js'
+import { printPieces, textField, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
 import type { Command, DataContext, Parsed } from '../command.js'
 import type { KeyValue, WatchEvent } from '../../recipes/key-value.js'
 
-/** Prints changes until it is interrupted, which is its normal end. */
+/** Prints changes until it is interrupted or its reader has gone. Both are normal ends. */
 export async function runWatch (client: Pick<KeyValue, 'watch'>, parsed: Parsed, { signal, output, json }: DataContext): Promise<number> {
   const revision = parsed.number('from')
   try {
     await using watch = await client.watch({ prefix: parsed.text('prefix') ?? '', signal, ...(revision === undefined ? {} : { revision }) })
-    for await (const event of watch) output.out(json ? toJson(plain(event)) : line(event))
+    await printPieces(output, linesOf(watch, json))
   } catch (error) {
     if (!signal.aborted) throw error
   }
   return 0
+}
+
+async function * linesOf (events: AsyncIterable<WatchEvent>, json: boolean): AsyncGenerator<Uint8Array> {
+  for await (const event of events) yield Buffer.from(json ? escapeLine(toJson(plain(event))) : line(event))
 }
 
 function line (event: WatchEvent): string {

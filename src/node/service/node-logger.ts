@@ -7,7 +7,7 @@ import { escapeEntry, escapeLine } from '../../base/escape-line.js'
 import { resolveName } from '../../api/node-name.js'
 import { LogLimit } from '../../wire/stream/log-limit.js'
 import { ProcessWarnings } from './process-warnings.js'
-import { emitWarning } from '../../base/warn.js'
+import { emitWarning, guardStandardError } from '../../base/warn.js'
 import type { WarningKind } from './process-warnings.js'
 import type { Logger } from '../../api/logger.js'
 import type { Failure, Log, WriteLine } from '../../base/log.js'
@@ -86,6 +86,8 @@ export class NodeLogger implements ComponentLogger {
   }
 
   #write (level: keyof Logger, line: string): void {
+    // The logger may be a console.
+    if (level === 'warn' || level === 'error') guardStandardError()
     try {
       // One string, because pino wants an object before the message, and console prints it better after the message.
       const result: unknown = this.#logger[level](line)
