@@ -85,6 +85,41 @@ describe('the retention of scheduled backups', () => {
       .toEqual([[expect.stringMatching(/of-40 .* deletes none/), expect.anything()]])
   })
 
+  it('catches up by the default after refused deletions and a restart', async () => {
+    const bucket = await openBucket()
+    bucket.guard = ({ isDeletion }, response) => isDeletion && refuse(response, 403, 'AccessDenied')
+    await using nodes = await LocalNodes.start(['a'])
+    const [store, backups] = [openBackupStore(bucket.url), { to: bucket.url, every: '1s' }]
+    const before = await nodes.all[0].join(NS, { ...FOUND, backups })
+    await expect.poll(() => before.stats().backups?.state, POLL).toBe('current')
+    await addOldBackups(store, NS, idOf(before), 24)
+    for (let round = 0; round < 2; round++) expect(await oldAfterPruning(before, store)).toBe(24)
+    await nodes.all.pop()?.stop()
+
+    bucket.guard = () => false
+    const cluster = await (await nodes.add('a')).join(NS, { preset: 'local', backups })
+    await expect.poll(async () => await store.list(), POLL).toHaveLength(24)
+    await expect.poll(() => cluster.stats().backups?.state, POLL).toBe('current')
+  })
+
+  it('is failing while the rule is unknown, also in an unchanged group, until a node has keep', async () => {
+    await using nodes = await LocalNodes.start(['a'])
+    const backups = { to: join(nodes.directory, 'backups'), every: '1s' }
+    const store = openBackupStore(backups.to)
+    const before = await nodes.all[0].join(NS, { ...FOUND, backups })
+    await expect.poll(() => before.stats().backups?.state, POLL).toBe('current')
+    await addOldBackups(store, NS, idOf(before), 30)
+    await nodes.all.pop()?.stop()
+
+    const cluster = await (await nodes.add('a')).join(NS, { preset: 'local', backups })
+    await expect.poll(() => cluster.stats().backups?.state, POLL).toBe('failing')
+    expect(cluster.stats().backups?.lastFailure?.message).toMatch(/deletes none.*--backup-keep/)
+    expect(await oldAfterPruning(cluster, store)).toBe(30)
+    await (await nodes.add('b')).join(NS, { preset: 'local', bootstrap: { mode: 'join' }, backups: { ...backups, keep: 24 } })
+    await expect.poll(() => cluster.stats().backups?.state, POLL).toBe('current')
+    await expect.poll(async () => await store.list(), POLL).toHaveLength(24)
+  })
+
   it('begins anew in a restored group, which leaves the backups and the rule of the old one', async () => {
     await using nodes = await LocalNodes.start(['a'])
     const to = join(nodes.directory, 'backups')

@@ -3,7 +3,7 @@ import { copyOf } from '../../base/bytes.js'
 import { warnOnce } from '../../base/warn.js'
 import { InvalidArgumentError, messageOf } from '../../errors.js'
 import { openBackup } from '../backup-file.js'
-import { catalogOf, isUnusable, newestFirst } from './catalog.js'
+import { catalogOf, isUnusable, newestFirst, scheduledIn } from './catalog.js'
 import { chooseGroup } from './choice.js'
 import { folderOf, groupPrefixOf, newPathOf, parsePath, prefixOf } from './layout.js'
 import { manualMarkerOf } from './markers.js'
@@ -39,6 +39,8 @@ export interface KeyOptions extends BackupProgressOptions, TargetOptions { reado
 export interface AddOptions extends KeyOptions {
   /** Whether a person or a program has asked for this backup, and not the schedule. */
   readonly isManual?: boolean
+  /** Whether a member without `keep` makes this backup. Its name then says so. */
+  readonly isUnderDefault?: boolean
 }
 
 export interface PruneOptions extends KeyOptions {
@@ -46,8 +48,8 @@ export interface PruneOptions extends KeyOptions {
   readonly sparesManual?: boolean
 }
 
-/** The facts about a group from which a pruning chooses its rule. `count`: the number of backups that the rule applies to. */
-export interface PrunedGroup { readonly rule: StoredRule | undefined, readonly count: number }
+/** The facts about a group from which a pruning chooses its rule. `backups`: those that it applies to, the newest first. */
+export interface PrunedGroup { readonly rule: StoredRule | undefined, readonly backups: readonly StoredBackup[] }
 
 /** One namespace, or the namespaces of a pool without the pool's own. Neither: all. */
 export interface BackupSelection extends AbortOptions { readonly namespace?: string | undefined, readonly pool?: string | undefined }
@@ -83,7 +85,7 @@ export class BackupStore {
       const calledAt = new Date().toISOString()
       const { name, manifest: { storedBytes, origin }, pieces } = await peek(source, keys)
       const { namespace, clusterId, createdAt } = name
-      const path = newPathOf(name)
+      const path = newPathOf(name, options.isUnderDefault)
       // The stream of a handle takes its snapshot now, and dates it by this clock. Any other stream is a file of unknown age.
       const isRunning = !isManual || (calledAt <= createdAt && createdAt <= new Date().toISOString())
       if (isManual || origin !== undefined) {
@@ -185,8 +187,8 @@ export class BackupStore {
     const [groups, files] = [groupsOf(all), all.filter(({ path }) => path.startsWith(folder))]
     const modified = new Map(files.map(file => [file.path, file.modifiedAt]))
     const group = groupIn(groups, clusterId)
-    const backups = group.backups.filter(({ path }) => !sparesManual || !modified.has(manualMarkerOf(path)))
-    const retention = choose({ rule: ruleIn(group.markers), count: backups.length })
+    const backups = sparesManual ? scheduledIn(group) : group.backups
+    const retention = choose({ rule: ruleIn(group.markers), backups })
     this.#forgetAdded()
     // A backup is old only if the nodes' clocks and the target's agree on that. A file that was just added shows the target's time.
     const targetNow = files.findLast(file => this.#added.has(file.path))?.modifiedAt ?? Infinity

@@ -1,5 +1,6 @@
 import { BackupError, EncryptionKeyError } from '../../errors.js'
 import { parsePath } from './layout.js'
+import { manualMarkerOf } from './markers.js'
 import { historyOf } from './rivalry.js'
 import { isLiving, judge } from './standing.js'
 import type { StoredBackup } from './layout.js'
@@ -66,6 +67,11 @@ export function listingOf (namespace: string, files: readonly GroupFiles[]): Nam
 
 /** Returns the name by which a person chooses a backup. */
 export const nameOf = ({ path }: Pick<StoredBackup, 'path'>): string => path.slice(path.lastIndexOf('/') + 1)
+
+/** Returns the backups of a group that were not made by hand, the newest first. */
+export function scheduledIn ({ backups, markers }: GroupFiles): StoredBackup[] {
+  return backups.filter(backup => !markers.has(manualMarkerOf(nameOf(backup))))
+}
 
 /** Returns whether an error is about one backup or its key, and not about the target. */
 export const isUnusable = (error: unknown): error is Error => error instanceof BackupError || error instanceof EncryptionKeyError

@@ -40,6 +40,8 @@ export interface BackupMaker {
   readonly barrier: (signal: AbortSignal) => Promise<unknown>
   readonly make: (signal: AbortSignal) => Promise<MadeBackup>
   readonly prune: (signal: AbortSignal) => Promise<void>
+  /** Returns whether a pruning is left from before this member's start. An unchanged group would never get to it. */
+  readonly hasBacklog?: () => boolean
   /** `isThorough`: the file is also read and checked. */
   readonly exists: (file: Pick<BackupRecord, 'path' | 'bytes'>, signal: AbortSignal, isThorough?: boolean) => Promise<boolean>
   /**
@@ -254,7 +256,8 @@ export class BackupSchedule implements ScheduledBackups {
     const request = this.#request
     try {
       await this.#audit(maker, signal)
-      if (this.#alarms.unpruned !== undefined && this.#idleMs() > 0) await this.#prune(maker, signal)
+      const hasBacklog = this.#validRecord?.maker === this.init.self && maker.hasBacklog?.() === true
+      if ((hasBacklog || this.#alarms.unpruned !== undefined) && this.#idleMs() > 0) await this.#prune(maker, signal)
       if (this.#idleMs() > 0) return this.#idleMs()
       const reports = await this.#exchange(true, signal)
       if (this.#idleMs() > 0) return 0

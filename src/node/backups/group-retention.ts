@@ -1,10 +1,13 @@
+import { scheduledIn } from '../../backup/store/catalog.js'
 import { groupIn } from '../../backup/store/event-markers.js'
+import { isMadeUnderDefault } from '../../backup/store/layout.js'
 import { describeKeep, isLower, unionOf } from '../../backup/store/retention.js'
 import { ruleIn, ruleMarkerOf } from '../../backup/store/stored-rule.js'
 import { warnOnce } from '../../base/warn.js'
+import { BackupError } from '../../errors.js'
 import type { ResolvedBackupOptions } from '../../api/backup-options.js'
 import type { KeyOptions, PrunedGroup } from '../../backup/store/backup-store.js'
-import type { BackupStore, Retention } from '../../backup/store/index.js'
+import type { BackupStore, Retention, StoredBackup } from '../../backup/store/index.js'
 import type { JudgedGroup } from '../../backup/store/standing.js'
 import type { TargetOptions } from '../../backup/store/target.js'
 import type { Log } from '../../base/log.js'
@@ -25,12 +28,24 @@ export interface GroupRetentionInit {
 export class GroupRetention {
   /** The marker in which this member has stored or found its rule. */
   #marker: string | undefined
-  /** Number of backups that this member has made since it last pruned. */
-  #unpruned = 0
+  /** Undefined until the first listing. */
+  #hasBacklog: boolean | undefined
 
   constructor (private readonly init: GroupRetentionInit) {}
 
-  onBackup (): void { this.#unpruned++ }
+  /** Whether this member has started with more backups than the default and no rule, and has not pruned since. */
+  get hasBacklog (): boolean { return this.#hasBacklog === true }
+
+  onListing (groups: readonly JudgedGroup[]): void {
+    const { clusterId, options: { keep: { count = 1 }, isKeepGiven } } = this.init
+    const group = groupIn(groups, clusterId)
+    this.#hasBacklog ??= !isKeepGiven && ruleIn(group.markers)?.keep === undefined && scheduledIn(group).length > count
+  }
+
+  /** Stores a scheduled backup. See `BackupStore.add`. */
+  async add (stream: AsyncIterable<Uint8Array>, how: KeyOptions = {}): Promise<StoredBackup> {
+    return await this.init.store.add(stream, { ...how, isUnderDefault: !this.init.options.isKeepGiven })
+  }
 
   /**
    * Returns whether {@link storeRule} has work to do. A member stores its rule once, or members that disagree would write markers for ever.
@@ -54,28 +69,39 @@ export class GroupRetention {
     if (before !== undefined && isLower(keep, before, everyMs)) this.#warnOfLowering(before)
   }
 
-  /** Deletes old scheduled backups. See `BackupStore.prune`. */
+  /**
+   * Deletes old scheduled backups. See `BackupStore.prune`.
+   *
+   * @throws BackupError if this member has no `keep`, and cannot know which backups its user wants
+   */
   async prune (how: KeyOptions = {}): Promise<void> {
     const { store, namespace, clusterId, options: { keep, isKeepGiven, everyMs } } = this.init
     let stored: Retention | undefined
+    let doubt: string | undefined
     const deleted = await store.pruneBy(namespace, clusterId, group => {
       stored = group.rule?.keep
-      return isKeepGiven ? keep : this.#withoutKeep(group)
+      if (isKeepGiven) return keep
+      if (stored !== undefined) return unionOf(stored, keep)
+      doubt = this.#doubtAbout(group)
+      // The leftovers of interrupted writes are removed in any case.
+      return doubt === undefined ? keep : { count: group.backups.length }
     }, { ...how, sparesManual: true })
-    this.#unpruned = 0
+    this.#hasBacklog = false
+    if (doubt !== undefined) {
+      this.#warn(doubt)
+      throw new BackupError(`The backups ${doubt}`)
+    }
     // Another member may have stored a higher rule after this one has joined.
     if (isKeepGiven && deleted.length > 0 && stored !== undefined && isLower(keep, stored, everyMs)) this.#warnOfLowering(stored)
   }
 
-  /** Returns what a member with the default keeps. */
-  #withoutKeep ({ rule, count }: PrunedGroup): Retention {
-    const { keep } = this.init.options
-    const { count: usual = 1 } = keep
-    if (rule?.keep !== undefined) return unionOf(rule.keep, keep)
-    if (count <= usual + (rule === undefined ? SURPLUS + this.#unpruned : 0)) return keep
+  /** Returns why the default must not be applied to a group without a readable rule. Undefined if it may be. */
+  #doubtAbout ({ rule, backups }: PrunedGroup): string | undefined {
+    const { count: usual = 1 } = this.init.options.keep
+    if (rule === undefined ? countLeftByOthers(backups) <= usual + SURPLUS : backups.length <= usual) return undefined
     const cause = rule === undefined ? 'no rule of retention is stored with them' : `the name of their marker ${rule.marker} is damaged`
-    this.#warn(`are more than the default of ${usual}, and ${cause}. So this node deletes none. To store a rule, give a node ${OPTION}`)
-    return { count }
+    return `are more than the default of ${usual}, and ${cause}. So this node deletes none. ` +
+      `To store a rule, give it ${OPTION}: ${usual} for the default, or more to keep more`
   }
 
   #warnOfLowering (before: Retention): void {
@@ -90,4 +116,13 @@ export class GroupRetention {
     log('the backups of %s %s', namespace, predicate)
     warnOnce('RAFTMESH_RETENTION', `The backups of ${owner} in ${store.location} ${predicate}`)
   }
+}
+
+/**
+ * Returns the number of backups up to the newest one whose maker may have had a `keep`. Earlier backups count even if
+ * they were made under the default, because that maker has kept them.
+ */
+function countLeftByOthers (newestFirst: readonly StoredBackup[]): number {
+  const position = newestFirst.findIndex(backup => !isMadeUnderDefault(backup))
+  return position === -1 ? 0 : newestFirst.length - position
 }

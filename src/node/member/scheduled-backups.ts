@@ -87,8 +87,7 @@ function makerOf (parts: MemberParts, open: BackedUpGroup, options: ResolvedBack
       const poolSettings = parts.options.poolSettings?.()
       const reader = { ...snapshot, poolSettings, close: (): void => {} }
       const stream = backupStream({ namespace, keys, takeSnapshot: async () => reader, requestedAt: at })
-      const stored = await store.add(stream, { keys, signal, onProgress, onActivity: onProgress })
-      retention.onBackup()
+      const stored = await retention.add(stream, { keys, signal, onProgress, onActivity: onProgress })
       return { at, settings, index: stored.index, revision: stored.revision, bytes: stored.bytes, path: store.locate(stored) }
     } finally {
       snapshot.close?.()
@@ -98,6 +97,7 @@ function makerOf (parts: MemberParts, open: BackedUpGroup, options: ResolvedBack
   const barrier: BackupMaker['barrier'] = async signal => await operations.barrier({ timeoutMs: requestMs, signal })
   const checkStanding = async (caller: AbortSignal): Promise<string | undefined> => {
     let groups = await use(async (signal, onActivity) => await store.groups(namespace, { signal, onActivity }), caller)
+    retention.onListing(groups)
     if (retention.needsStoring(groups)) {
       await use(async (signal, onActivity) => {
         await retention.storeRule(groups, { signal, onActivity })
@@ -128,6 +128,7 @@ function makerOf (parts: MemberParts, open: BackedUpGroup, options: ResolvedBack
     basis: () => hashOf(to, keys?.current.id),
     onBasis: keys && (listener => keys.onChange(listener)),
     make: async signal => await queue.run(make, signal),
+    hasBacklog: () => retention.hasBacklog,
     prune: async caller => {
       if (open.isInDoubt) throw new UnavailableError('another voter contradicts the state of this member, so its backups may be wrong')
       await use(async (signal, onActivity) => { await retention.prune({ keys, signal, onActivity }) }, caller)

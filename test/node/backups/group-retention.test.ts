@@ -39,9 +39,14 @@ async function add (count: number, daysAgo = 0, group = { namespace: NS, cluster
   for (let left = count; left > 0; left--) await store.add(sampleBackup({ ...group, index: ++lastIndex, createdAt: Date.now() - daysAgo * DAY }))
 }
 
+async function backUp (member: GroupRetention, count = 1): Promise<void> {
+  for (let left = count; left > 0; left--) await member.add(sampleBackup({ namespace: NS, index: ++lastIndex }))
+}
+
 /** Does what a member does when it looks at its target. */
 async function look (member: GroupRetention, namespace = NS): Promise<void> {
   const groups = await store.groups(namespace)
+  member.onListing(groups)
   if (member.needsStoring(groups)) await member.storeRule(groups)
 }
 
@@ -59,6 +64,11 @@ async function join (keep?: BackupKeep, group = { namespace: NS, clusterId: A })
 async function leftBy (member: GroupRetention, clusterId = A): Promise<number> {
   await member.prune()
   return (await store.list({ namespace: NS })).filter(backup => backup.clusterId === clusterId).length
+}
+
+async function leftInDoubtBy (member: GroupRetention): Promise<number> {
+  await expect(member.prune()).rejects.toThrow(/deletes none.*--backup-keep/)
+  return (await store.list({ namespace: NS })).length
 }
 
 const pathOf = (name: string): string => target.locate(groupPrefixOf(NS, A) + name)
@@ -88,33 +98,54 @@ describe('a member without keep', () => {
   it('prunes after members have stopped between a backup and its pruning', async () => {
     await add(26)
     const member = await join()
-    await add(1)
-    member.onBackup()
+    await backUp(member)
     expect([await leftBy(member), warnings]).toEqual([24, []])
   })
 
-  it('catches up after a time in which it could not delete', async () => {
+  it.each(['it', 'another member'])('catches up after a time in which %s could not delete', async who => {
     const member = await join()
     await add(24)
     const remove = vi.spyOn(target, 'remove').mockRejectedValue(new Error('no right to delete'))
     for (let period = 0; period < 10; period++) {
-      await add(1)
-      member.onBackup()
+      await backUp(member)
       await expect(member.prune()).rejects.toThrow('no right to delete')
     }
     remove.mockRestore()
-    expect([await leftBy(member), warnings]).toEqual([24, []])
+    expect([await leftBy(who === 'it' ? member : await join()), rules(), warnings]).toEqual([24, [], []])
     await add(3)
-    expect(await leftBy(member)).toBe(27)
+    expect(await leftInDoubtBy(member)).toBe(27)
+  })
+
+  it('deletes none of its own backups that an earlier release has kept during a rollback', async () => {
+    await backUp(await join(), 24)
+    await add(3)
+    await backUp(await join(), 30)
+    expect(await leftInDoubtBy(await join())).toBe(57)
+  })
+
+  it('deletes none of its own backups that a later rule keeps', async () => {
+    await backUp(await join(), 40)
+    await join(35)
+    expect(await leftBy(await join())).toBe(35)
+  })
+
+  it('has a backlog only if it starts with too many backups and no rule, and until it prunes', async () => {
+    await backUp(await join(), 24)
+    const early = await join()
+    await backUp(early)
+    await look(early)
+    const members = [early, await join(), await join(3), await join()]
+    expect(members.map(member => member.hasBacklog)).toEqual([false, true, false, false])
+    await members[1].prune()
+    expect(members[1].hasBacklog).toBe(false)
   })
 
   it('deletes none of many backups without a rule, and warns once, until a rule is stored', async () => {
     await add(40)
     const member = await join()
     for (const count of [41, 42]) {
-      await add(1)
-      member.onBackup()
-      expect(await leftBy(member)).toBe(count)
+      await backUp(member)
+      expect(await leftInDoubtBy(member)).toBe(count)
     }
     expect(warnings).toEqual([expect.stringMatching(/^RAFTMESH_RETENTION: .*anna .*no rule .* deletes none.*--backup-keep/)])
     await join(24)
@@ -214,7 +245,7 @@ describe('the markers of rules', () => {
       files.set(pathOf(name), [])
       await add(25)
       const member = await join()
-      expect([await leftBy(member), warnings]).toEqual([25, [expect.stringContaining(`${name} is damaged`)]])
+      expect([await leftInDoubtBy(member), warnings]).toEqual([25, [expect.stringContaining(`${name} is damaged`)]])
       await look(owner)
       expect(await leftBy(member)).toBe(24)
     })
@@ -241,6 +272,13 @@ describe('a pool', () => {
 
   it('does not take a short age for a missing unit', () => {
     expect([resolveBackupOptions(inPool('20m')).keep, warnings]).toEqual([{ age: 1_200_000 }, []])
+  })
+
+  it('prunes what was made under the default, and not under a keep whose rule was never stored', async () => {
+    await backUp(memberOf(inPool()), 31)
+    expect(await leftBy(memberOf(inPool()))).toBe(24)
+    await backUp(memberOf(inPool('30d')), 7)
+    expect(await leftInDoubtBy(memberOf(inPool()))).toBe(31)
   })
 
   it('gives one warning for all its namespaces', async () => {
