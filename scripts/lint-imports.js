@@ -30,7 +30,7 @@ export function objectionTo (file, specifier) {
   const fence = fences.find(({ path, only }) => imported.startsWith(path) && !only.some(allowed => file.startsWith(allowed)))
   if (fence !== undefined) return fence.why
   if (from.layer === to.layer) return to.room > from.room ? 'its room is above this one' : undefined
-  const isUsed = ['errors.ts', 'base', ...layers[from.layer]?.uses ?? []].includes(to.layer)
+  const isUsed = ['secrets.ts', 'errors.ts', 'base', ...layers[from.layer]?.uses ?? []].includes(to.layer)
   const isBelow = order.indexOf(to.layer) < order.indexOf(from.layer)
   return isUsed && isBelow ? undefined : `${from.layer} does not use ${to.layer}`
 }

@@ -2,7 +2,7 @@
 // The folders of src/ in the order in which they may import each other. scripts/lint-imports.js checks every import against this file.
 
 /**
- * The layers, the lowest first. A layer may import `errors.ts`, `base/` and the layers in its `uses`.
+ * The layers, the lowest first. A layer may import `secrets.ts`, `errors.ts`, `base/` and the layers in its `uses`.
  *
  * `rooms` lists the folders of a layer, the lowest first. A file may import from its own room and from those before it. `.` is the layer's
  * own folder. An entry point, such as `index.ts`, is a room of its own.
@@ -10,6 +10,7 @@
  * @type {Record<string, { uses: string[], rooms?: string[] }>}
  */
 export const layers = {
+  'secrets.ts': { uses: [] },
   'errors.ts': { uses: [] },
   'raft': { uses: [] },
   'base': { uses: ['raft'], rooms: ['async', '.', 'memory', 'load'] },

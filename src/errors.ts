@@ -2,6 +2,7 @@
  * The errors that raftmesh throws. Each has a `name`, which stays the same when a peer sends the error on, and a message that says what
  * happened, to what, and what to do next.
  */
+import { hideSecrets } from './secrets.js'
 
 /**
  * The outcome of a write whose promise was rejected.
@@ -19,10 +20,32 @@ export class RaftMeshError extends Error {
   static override readonly name: string = 'RaftMeshError'
   readonly outcome: Outcome = 'refused'
   constructor (message: string, options?: ErrorOptions) {
-    super(message, options)
+    super(withoutSecrets(message), options)
+    if (this.cause !== undefined) this.cause = withoutSecrets(this.cause)
     this.name = new.target.name
     createdErrors++
     if (blamesArgument(this)) captureDeepStack(this, new.target)
+  }
+}
+
+/** Maximum number of causes that are searched for secrets. Causes may form a cycle. */
+const MAX_CAUSES = 4
+
+/** Returns a message or a cause without secrets. An error that shows one is replaced and not changed, because it may be the program's. */
+function withoutSecrets<T> (value: T, causes = MAX_CAUSES): T {
+  if (typeof value === 'string') return hideSecrets(value) as T
+  try {
+    if (!isError(value) || value instanceof RaftMeshError || causes === 0) return value
+    const [message, cause] = [withoutSecrets(value.message), withoutSecrets(value.cause, causes - 1)]
+    // Node's errors have the value in a field too, such as `path` or `input`.
+    const fields = Object.entries(value).map(([name, field]) => [name, withoutSecrets(field, 0)] as const)
+    const isSame = fields.every(([name, field]) => Object.is(field, Reflect.get(value, name)))
+    if (isSame && message === value.message && cause === value.cause) return value
+    const own = { name: value.name, message, stack: withoutSecrets(value.stack), ...cause === undefined ? {} : { cause } }
+    return Object.assign(new Error(message), Object.fromEntries(fields), own) as T
+  } catch {
+    // A getter of the cause has thrown. That must not replace the error that is being created.
+    return value
   }
 }
 

@@ -10,6 +10,7 @@ import {
   authorize, checkPolicy, deauthorize, decodePolicy, emptyPolicy, encodePolicy, EVERYBODY, isRole, isTokenName, setRole
 } from './policy.js'
 import { MAX_PREFIX, prefixOfScope, SCOPES } from './scopes.js'
+import { hideSecrets } from '../secrets.js'
 import type { GroupPolicy, Role, RoleOptions } from '../api/api.js'
 import type { Policy } from './policy.js'
 import type { Configuration, MemberChange, MemberId } from '../raft/types.js'
@@ -62,7 +63,7 @@ export function checkEdit ({ op, peer, prefix, role, clusterId }: PolicyEdit): v
       throw new InvalidArgumentError(`The prefix of a role has ${prefix.byteLength} bytes, at most ${MAX_PREFIX} are allowed`)
     }
     if (role !== '' && !isRole(role)) {
-      throw new InvalidArgumentError(`This version does not know the role "${role.slice(0, 40)}": upgrade this node`)
+      throw new InvalidArgumentError(`This version does not know the role "${hideSecrets(role).slice(0, 40)}": upgrade this node`)
     }
     return
   }

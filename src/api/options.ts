@@ -13,6 +13,7 @@ import { resolveBackupOptions } from './backup-options.js'
 import { checkAddress } from './address.js'
 import { FORMS, parseSwitch } from '../base/values.js'
 import { FOR_POOL, hooksIn } from './pool-hooks.js'
+import { rememberSecret } from '../secrets.js'
 import type { PoolHooks } from './pool-hooks.js'
 import type {
   AdmissionFunction, BootstrapOptions, ClientOptions, HistoryOptions, JoinOptions, LimitOptions, OnSplit, Preset, RaftInit, SnapshotOptions,
@@ -354,6 +355,7 @@ function checkOperatorToken (token: unknown): string | undefined {
   if (token !== undefined && (typeof token !== 'string' || token.length < TOKEN_LENGTH)) {
     throw new InvalidArgumentError(`operatorToken must be a secret of at least ${TOKEN_LENGTH} characters`)
   }
+  rememberSecret(token)
   warnIfBlank(token, 'The operatorToken')
   return token
 }

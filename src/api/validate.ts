@@ -1,5 +1,6 @@
 import { InvalidArgumentError } from '../errors.js'
 import { checkBoolean, checkInteger, checkOptions, checkSize, describe } from '../base/arguments.js'
+import { hideSecrets } from '../secrets.js'
 import type { QuotaOptions } from './quota.js'
 import type { QuotaLimits } from '../machine/index.js'
 
@@ -43,6 +44,7 @@ const MAX_KEY_SHOWN = 64
 
 /** Returns the beginning of a key as a quoted string, for error messages. */
 export function showKey (key: Uint8Array): string {
-  const shown = new TextDecoder().decode(key.subarray(0, MAX_KEY_SHOWN))
+  const head = hideSecrets(new TextDecoder().decode(key.subarray(0, 2 * MAX_KEY_SHOWN)))
+  const shown = Buffer.from(head).toString('utf8', 0, MAX_KEY_SHOWN)
   return `${JSON.stringify(shown)}${key.byteLength > MAX_KEY_SHOWN ? '…' : ''}`
 }

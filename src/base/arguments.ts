@@ -4,6 +4,7 @@ import { InvalidArgumentError } from '../errors.js'
 import { isBytes, isSignal, localBytes } from './realms.js'
 import { FORMS, parseDuration, parseSize } from './values.js'
 import { warnOnce } from './warn.js'
+import { hideSecrets } from '../secrets.js'
 import type { AbortOptions } from './async/signals.js'
 
 /**
@@ -169,9 +170,16 @@ export function checkBoolean (value: unknown, fallback: boolean, what: string): 
   return value
 }
 
+/** Returns the beginning of a text for a message. It hides secrets first, because a part of one could not be recognized later. */
+export function shorten (text: string, length: number): string {
+  const head = text.slice(0, length + 1_000)
+  const shown = hideSecrets(head)
+  return shown.length > length || head.length < text.length ? `${shown.slice(0, length)}…` : shown
+}
+
 /** Describes any value for an error message, in a few words. */
 export function describe (value: unknown): string {
-  if (typeof value === 'string') return `"${value.length > 60 ? `${value.slice(0, 60)}…` : value}"`
+  if (typeof value === 'string') return `"${shorten(value, 60)}"`
   if (isBytes(value)) return `${value.byteLength} bytes`
   if (typeof value === 'object' && value !== null) return Array.isArray(value) ? 'an array' : 'an object'
   return String(value)

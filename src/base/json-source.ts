@@ -1,5 +1,6 @@
 import { describe } from './arguments.js'
 import { InvalidArgumentError } from '../errors.js'
+import { HIDDEN, hideSecrets } from '../secrets.js'
 
 /** The fields of an object. Each has the source text of its value, without the white space between tokens. */
 export type SourceFields = Map<string, string>
@@ -169,7 +170,8 @@ export class JsonSource {
 
   #expected (what: string, line = this.#line): never {
     const token = this.#match(WORD).slice(0, 20) || this.#text.charAt(this.#at)
-    const found = token === '' ? 'the end of the file' : JSON.stringify(token)
+    const isSecret = hideSecrets(this.#text.slice(this.#at, this.#at + 200)).startsWith(HIDDEN)
+    const found = token === '' ? 'the end of the file' : JSON.stringify(isSecret ? HIDDEN : token)
     throw new InvalidArgumentError(`Line ${line} is not JSON: expected ${what}, found ${found}`)
   }
 

@@ -1,4 +1,5 @@
 import { escapeLine } from './escape-line.js'
+import { hideSecretsInLog } from '../secrets.js'
 
 /** Maximum number of warnings with one code. Their texts may contain what a program passes, so there could be any number of them. */
 const MAX_WARNINGS = 100
@@ -16,7 +17,7 @@ export function warnOnce (code: string, message: string): void {
 /** Emits a warning of the process, which Node prints. */
 export function emitWarning (message: string, code: string | undefined, type = 'RaftMeshWarning'): void {
   guardStandardError()
-  process.emitWarning(message, { type, code })
+  process.emitWarning(hideSecretsInLog(message), { type, code })
 }
 
 const ignore = (): void => {}

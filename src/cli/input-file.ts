@@ -4,6 +4,7 @@ import { dirname } from 'node:path'
 import { InvalidArgumentError, messageOf, TooLargeError } from '../errors.js'
 import { MAX_VALUE_BYTES } from '../base/size-limits.js'
 import { decodeText } from '../base/text-file.js'
+import { MIN_SECRET_LENGTH } from '../secrets.js'
 
 /** The path that stands for standard input or output, where a command accepts them. */
 export const STANDARD_STREAM = '-'
@@ -18,9 +19,6 @@ export const JSON_FILE = { bytes: 64 * 1024 * 1024, depth: 32, fields: 100, valu
 export function unreadable (what: string, cause: unknown): InvalidArgumentError {
   return new InvalidArgumentError(`Cannot read ${what}: ${messageOf(cause)}`, { cause })
 }
-
-/** Shorter values are neither keys nor tokens. */
-const MIN_SECRET_LENGTH = 16
 
 /**
  * Refuses the path of a file with a secret if it may be the secret itself. Every other error about a file prints the path.

@@ -3,6 +3,7 @@ import { InvalidArgumentError, isError, messageOf, RaftMeshError, TooLargeError 
 import { fitAdvice } from '../api/advice.js'
 import { escapeLine } from '../base/escape-line.js'
 import { UsageError } from './usage-error.js'
+import { hideSecretsInLog } from '../secrets.js'
 
 /** Where a command prints: results to `out`, progress and errors to `err`. Each call prints one line, and escapes line breaks in it. */
 export interface Output {
@@ -74,15 +75,15 @@ export function errorLines (error: unknown, json: boolean): string[] {
 
 /** Formats an error on one line: its message, and that of its cause if it adds something. */
 export function errorText (error: unknown): string {
-  if (!isError(error)) return messageOf(error)
+  if (!isError(error)) return hideSecretsInLog(messageOf(error))
   const { cause } = error
   const more = isError(cause) && !error.message.includes(cause.message) ? ` (${cause.message})` : ''
   // The message of a JSON error quotes the text, which may have several lines.
-  return fitAdvice(`${error.message}${more}`, 'cli').replaceAll('\n', ' ')
+  return fitAdvice(hideSecretsInLog(error.message + more), 'cli').replaceAll('\n', ' ')
 }
 
 /** Returns a warning about the input of a command, as a line for standard error. */
 export function warningLine (message: string, json: boolean): string {
-  const fitted = fitAdvice(message, 'cli')
+  const fitted = fitAdvice(hideSecretsInLog(message), 'cli')
   return json ? toJson({ level: 'warn', message: fitted }) : `raftmesh: warning: ${fitted}`
 }

@@ -2,6 +2,7 @@ import { Console } from 'node:console'
 import { fstatSync, writeFileSync } from 'node:fs'
 import { Writable } from 'node:stream'
 import { escapeLine, escapeText } from '../base/escape-line.js'
+import { hideSecretsInLog } from '../secrets.js'
 import type { Output } from './output.js'
 
 export interface Streams { readonly stdout: Writable & { readonly isTTY?: boolean, readonly fd?: number }, readonly stderr: Writable }
@@ -20,7 +21,7 @@ export function streamOutput ({ stdout, stderr }: Streams, onLost: (error: Error
   let written = Promise.resolve(true)
   return {
     out: line => { lines.log(escapeLine(line)) },
-    err: line => { lines.error(escapeLine(line)) },
+    err: line => { lines.error(escapeLine(hideSecretsInLog(line))) },
     data: (bytes, end = '\n') => {
       if (!sink.listeners('error').includes(onError)) sink.on('error', onError)
       const piece = stdout.isTTY === true ? `${escapeText(bytes)}\n` : Buffer.concat([bytes, Buffer.from(end)])

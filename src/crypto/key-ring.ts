@@ -119,11 +119,19 @@ export class KeyRing {
 
   #require (id: string): EncryptionKey {
     const key = this.#keys.get(id)
-    if (key === undefined) throw new EncryptionKeyError(`This key ring has no key ${id}, only ${this.ids}: add the key first`)
-    return key
+    if (key !== undefined) return key
+    if (mayShowAsId(id)) throw new EncryptionKeyError(`This key ring has no key ${id}, only ${this.ids}: add the key first`)
+    throw new EncryptionKeyError(`This key ring needs the id of a key, and has ${this.ids}. The value is not shown, because it may be ` +
+      'the key itself: pass the id that ring.add(key) returns, or new KeyRing(key).current.id')
   }
 
   #changed (): void { for (const listener of this.#listeners) listener() }
+}
+
+/** Returns whether a value is an id, perhaps with a mistake, or is too small to be a secret. */
+function mayShowAsId (id: unknown): boolean {
+  if (typeof id !== 'string') return id === undefined || id === null || typeof id === 'number'
+  return id.trim().length <= 2 * KEY_ID_BYTES + 2
 }
 
 /** Returns a new random secret as base64url text, for a file or a setting. */

@@ -6,6 +6,7 @@ import {
 } from '../errors.js'
 import { fitAdvice } from '../api/advice.js'
 import { json } from './reply.js'
+import { hideSecrets } from '../secrets.js'
 import type { Reply } from './reply.js'
 
 /** An error with the HTTP status and headers of its response. */
@@ -13,7 +14,7 @@ export class HttpError extends Error {
   constructor (
     readonly status: number, name: string, message: string, readonly headers: Readonly<Record<string, string>> = {}
   ) {
-    super(message)
+    super(hideSecrets(message))
     this.name = name
   }
 }

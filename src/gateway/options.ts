@@ -3,6 +3,7 @@ import { checkBoolean, checkNumber, checkOptions, checkSize, describe } from '..
 import { InvalidArgumentError } from '../errors.js'
 import { checkNamespace } from '../api/validate.js'
 import { warnIfBlank } from '../base/warn.js'
+import { rememberSecret } from '../secrets.js'
 import type { InNumbers } from '../base/values.js'
 import type { GatewayLimits, GatewayOptions, RaftNode } from '../api/api.js'
 
@@ -33,6 +34,7 @@ export function resolveGatewayOptions (options: GatewayOptions = {}): ResolvedGa
     throw new InvalidArgumentError(`The secret of the gateway must have at least ${MIN_SECRET} characters: ` +
       'create one with "raftmesh keygen" or "openssl rand -base64 32"')
   }
+  rememberSecret(secret)
   warnIfBlank(secret, 'The secret of the gateway')
   checkNames(namespaces, 'namespaces')
   checkNames(pools, 'pools')

@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 import { InvalidArgumentError } from '../errors.js'
 import { hasNames, pathEncodingQuery, PathParams, percentDecode, positionsIn } from './endpoint.js'
+import { hideSecrets } from '../secrets.js'
 import type { Endpoint, ParamPositions } from './endpoint.js'
 
 interface ParsedQuery {
@@ -56,7 +57,7 @@ function parametersOf ({ search, searchParams }: URL): Record<string, string> {
   }
   const found: Record<string, string> = {}
   for (const [name, value] of searchParams) {
-    if (Object.hasOwn(found, name)) throw new InvalidArgumentError(`The parameter ${name.slice(0, 40)} is there twice`)
+    if (Object.hasOwn(found, name)) throw new InvalidArgumentError(`The parameter ${hideSecrets(name).slice(0, 40)} is there twice`)
     found[name] = value
   }
   return found

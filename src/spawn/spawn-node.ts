@@ -3,6 +3,7 @@ import { checkOptions } from '../base/arguments.js'
 import { forCaller } from '../base/caller-stack.js'
 import { exitIfCopy } from './child-command.js'
 import { Child } from './child.js'
+import { rememberSecret } from '../secrets.js'
 import type { SpawnedNode, SpawnNodeOptions } from './types.js'
 
 // At the import, so that a copy of the application ends before it opens its ports and windows.
@@ -25,6 +26,7 @@ export async function spawnNode (options: SpawnNodeOptions = {}): Promise<Spawne
   // The child checks the names.
   checkOptions(options, Object.keys(options ?? {}), 'the options of spawnNode')
   options.signal?.throwIfAborted()
+  rememberSecret(options.operatorToken)
   const child = new Child()
   try {
     // Loaded while the child loads its own modules.

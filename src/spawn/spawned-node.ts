@@ -26,6 +26,7 @@ import { PipedPool } from './piped-pool.js'
 import { REPORT_MS } from './protocol.js'
 import { without } from './values.js'
 import { printAs, withSummary } from '../base/print-as.js'
+import { rememberSecret } from '../secrets.js'
 import type { Child } from './child.js'
 import type { MemberSide } from './member-side.js'
 import type { PipedHandleInit } from './piped-handle.js'
@@ -181,6 +182,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   }
 
   async serveHttp (options?: HttpServerOptions): Promise<HttpServer> {
+    rememberSecret(options?.secret)
     const url = await this.#calls.call('serveHttp', [options])
     const close = async (): Promise<void> => { if (!this.#hasEnded) await this.#calls.call('closeHttp', [url]) }
     return withSummary('HttpServer', ['url'], { url, close, [Symbol.asyncDispose]: close })

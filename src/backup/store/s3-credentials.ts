@@ -5,6 +5,7 @@ import { tryDecodeText } from '../../base/text-file.js'
 import { filePath } from '../../base/typed-path.js'
 import { BackupStoreError } from '../../errors.js'
 import { firstSet } from './s3-address.js'
+import { rememberSecret } from '../../secrets.js'
 import type { Variables } from './s3-address.js'
 
 export interface Credentials {
@@ -45,6 +46,8 @@ function credentialsOf (get: (name: string) => string | undefined, source: strin
   }
   const keys = { accessKeyId: value('AWS_ACCESS_KEY_ID', true), secretAccessKey: value('AWS_SECRET_ACCESS_KEY', true) }
   const sessionToken = value('AWS_SESSION_TOKEN', false)
+  rememberSecret(keys.secretAccessKey)
+  rememberSecret(sessionToken)
   return { keys: sessionToken === '' ? keys : { ...keys, sessionToken }, source }
 }
 

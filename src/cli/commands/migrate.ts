@@ -7,6 +7,7 @@ import { keyRing } from '../key-file.js'
 import { printLines, table, toJson } from '../output.js'
 import { dataDirOf } from '../data-dir.js'
 import { stopped } from '../shared-options.js'
+import { hideSecrets } from '../../secrets.js'
 import type { Command, Parsed, RunContext } from '../command.js'
 import type { Output } from '../output.js'
 import type { MachineKind, Migrated, MigrationProgress, MigrationReport, NamespaceMigration } from '../../offline/migrate.js'
@@ -60,7 +61,9 @@ async function readReport (path: string): Promise<MigrationReport> {
     const advice = 'write it with "raftmesh migrate --data DIR --json > FILE"'
     if (text === '') throw new InvalidArgumentError(`The report ${path} is empty: ${advice}`)
     if (text.startsWith('peer ')) throw new InvalidArgumentError(`The report ${path} was made without --json: ${advice}`)
-    throw new InvalidArgumentError(`The report ${path} is not JSON: ${advice}, and add nothing to it`, { cause })
+    // The cause quotes a part of the file.
+    const options = hideSecrets(text) === text ? { cause } : {}
+    throw new InvalidArgumentError(`The report ${path} is not JSON: ${advice}, and add nothing to it`, options)
   }
   const { checkReport } = await import('../../offline/migration/report.js')
   return checkReport(value, `The file ${path}`)

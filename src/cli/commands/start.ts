@@ -18,6 +18,7 @@ import { keyFile } from '../shared-options.js'
 import { watchLeaderless } from '../leaderless.js'
 import { systemClock } from '../../base/async/clock.js'
 import { fitAdvice } from '../../api/advice.js'
+import { hideSecretsInLog } from '../../secrets.js'
 import type { BootstrapOptions, Cluster, JoinOptions, Preset } from '../../api/api.js'
 import type { Command, OptionSpec, Parsed, RunContext } from '../command.js'
 import type { Output } from '../output.js'
@@ -239,8 +240,9 @@ type Tell = (event: string, fields: Record<string, unknown>, text: () => string[
 function teller (output: Output, json: boolean): Tell {
   return (event, fields, text) => {
     const fitted = Object.entries(fields).map(([name, value]) => [name, typeof value === 'string' ? fitAdvice(value, 'cli') : value])
-    if (json) output.out(toJson({ level: levelOf(event, fields), event, time: new Date().toISOString(), ...Object.fromEntries(fitted) }))
-    else for (const line of text()) output.out(fitAdvice(line, 'cli'))
+    const log = (line: string): void => { output.out(hideSecretsInLog(line)) }
+    if (json) log(toJson({ level: levelOf(event, fields), event, time: new Date().toISOString(), ...Object.fromEntries(fitted) }))
+    else for (const line of text()) log(fitAdvice(line, 'cli'))
   }
 }
 

@@ -8,6 +8,7 @@ import { resolveName } from '../../api/node-name.js'
 import { LogLimit } from '../../wire/stream/log-limit.js'
 import { ProcessWarnings } from './process-warnings.js'
 import { emitWarning, guardStandardError } from '../../base/warn.js'
+import { hideSecretsInLog } from '../../secrets.js'
 import type { WarningKind } from './process-warnings.js'
 import type { Logger } from '../../api/logger.js'
 import type { Failure, Log, WriteLine } from '../../base/log.js'
@@ -90,7 +91,7 @@ export class NodeLogger implements ComponentLogger {
     if (level === 'warn' || level === 'error') guardStandardError()
     try {
       // One string, because pino wants an object before the message, and console prints it better after the message.
-      const result: unknown = this.#logger[level](line)
+      const result: unknown = this.#logger[level](hideSecretsInLog(line))
       if (isPromise(result)) result.then(undefined, (error: unknown) => { this.#onLoggerFailed(error) })
     } catch (error) {
       this.#onLoggerFailed(error)
@@ -117,11 +118,11 @@ function checkLogger (logger: Logger): Logger {
     `but ${describe(logger)} lacks ${missing.join(', ')}`)
 }
 
-/** Writes to libp2p's logger, which prints its values unchanged. So a line with control characters is formatted and escaped here. */
+/** Writes to libp2p's logger, which prints its values unchanged. So a line with control characters or secrets is formatted here. */
 function writeDebug (debug: WriteLine & { readonly enabled?: boolean }, format: string, values: readonly unknown[]): void {
   const line = debug.enabled === true ? formatLine(format, values) : ''
-  if (line === '' || escapeLine(line) === line) debug(format, ...values)
-  else debug('%s', escapeEntry(line))
+  if (line === '' || escapeLine(hideSecretsInLog(line)) === line) debug(format, ...values)
+  else debug('%s', escapeEntry(hideSecretsInLog(line)))
 }
 
 /** Fills in a format of libp2p's logger. */
