@@ -400,7 +400,7 @@ export const formation = [
       name: 'two-promises',
       bug: 'A node promises two sets of founders at once',
       find: 'return this.promise === undefined && proposal.attempt',
-      replace: 'if (proposal.attempt > this.#record.floor) this.#record = released(this.#record)\n    return proposal.attempt',
+      replace: 'if (proposal.attempt > this.#record.floor) this.#record = withoutPromise(this.#record)\n    return proposal.attempt',
       caughtBy: 'test/formation/core-rules.test.ts'
     }
   ]),

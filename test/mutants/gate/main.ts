@@ -19,6 +19,7 @@ import { withTable } from './table.js'
 
 const USAGE = `npm run test:mutants -- [options]
   --only NAME  only this bug; may be given again
+  --sample     only the first bug of each suite, and the first that a test catches
   --jobs J     at a time (2), at most one for each core
   --write      record the catchers in test/mutants/catchers.json and README.md`
 
@@ -32,14 +33,24 @@ interface Options { readonly chosen: readonly Mutant[], readonly jobs: number, r
 function parseOptions (args: readonly string[]): Options {
   let values
   try {
-    values = parseArgs({ args: [...args], options: { only: { type: 'string', multiple: true }, jobs: { type: 'string' }, write: { type: 'boolean' } } }).values
+    values = parseArgs({
+      args: [...args],
+      options: { only: { type: 'string', multiple: true }, sample: { type: 'boolean' }, jobs: { type: 'string' }, write: { type: 'boolean' } }
+    }).values
   } catch (error) {
     throw new UsageError((error as Error).message)
   }
-  const { only, jobs, write } = values
+  const { only, sample, jobs, write } = values
   const unknown = only?.find(name => !mutants.some(m => m.name === name))
   if (unknown !== undefined) throw new UsageError(`there is no mutant '${unknown}': choose from\n  ${mutants.map(m => m.name).join('\n  ')}`)
-  return { chosen: mutants.filter(m => only?.includes(m.name) ?? true), jobs: Math.min(count('--jobs', jobs, 2, 1), availableParallelism()), write: write === true }
+  const named = mutants.filter(m => only?.includes(m.name) ?? true)
+  return { chosen: sample === true ? sampleOf(named) : named, jobs: Math.min(count('--jobs', jobs, 2, 1), availableParallelism()), write: write === true }
+}
+
+/** Each suite loads other modules, so these bugs show that the copy of the sources is complete. */
+function sampleOf (all: readonly Mutant[]): Mutant[] {
+  const kinds = all.map(({ caughtBy }) => caughtBy.endsWith('.test.ts') ? 'test' : caughtBy)
+  return all.filter((_, i) => kinds.indexOf(kinds[i]) === i)
 }
 
 /** Runs the chosen bugs. Returns the exit code. */
