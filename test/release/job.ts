@@ -8,13 +8,17 @@ export interface Job {
   /** Unique among all jobs. */
   readonly name: string
   readonly command: readonly string[]
+  /** Further arguments that differ from run to run, such as a fresh seed. A result outlasts them. */
+  readonly runArguments?: readonly string[]
+  /** The sources with which it starts. Without them, its result depends on every file. */
+  readonly entries?: readonly string[]
   readonly env?: Readonly<Record<string, string>>
   /** Nothing runs beside it, because it judges times or prepares the other jobs. */
   readonly isAlone?: boolean
 }
 
 export interface Outcome {
-  readonly result: 'passed' | 'skipped' | 'failed'
+  readonly result: 'passed' | 'failed'
   readonly seconds: number
   /** CPU time of the job and of the processes that it has waited for. */
   readonly cpuSeconds: number
@@ -35,13 +39,15 @@ const GRACE_MS = 10_000
 const SHELL = 'exec 3<&0 </dev/null; (read _ <&3; kill 0) & trap : TERM; "$@" 3<&-; status=$?; echo; times; exit $status'
 const AGAIN = /^ *(?:Again: )?((?:npm run test:|npx vitest run ).*)$/gm
 
+const commandOf = ({ command, runArguments = [] }: Job): string[] => [...command, ...runArguments]
+
 /** Runs a job in `cwd`, with its output in the file `log`. Resolves with undefined if `signal` has ended it before any failure. */
 export async function runJob (job: Job, cwd: string, log: string, signal: AbortSignal): Promise<Outcome | undefined> {
   const began = performance.now()
   const output = openSync(log, 'w')
   const env = { ...process.env, NO_COLOR: '1', ...job.env }
   // In a process group of its own, so that the nodes of a test end with it.
-  const child = spawn('sh', ['-c', SHELL, 'sh', ...job.command], { cwd, env, detached: true, stdio: ['pipe', output, output] })
+  const child = spawn('sh', ['-c', SHELL, 'sh', ...commandOf(job)], { cwd, env, detached: true, stdio: ['pipe', output, output] })
   closeSync(output)
   let [printed, hasHung] = [0, false]
   const timers = [setInterval(() => {
@@ -79,10 +85,10 @@ function judge (job: Job, hasPassed: boolean, seconds: number, output: string): 
   const skipped = all(/SKIPPED: (.*)/g)
   const printed = all(AGAIN)
   const variables = Object.entries(job.env ?? {}).map(([name, value]) => `${name}=${value} `).join('')
-  const again = hasPassed ? [] : (printed.length > 0 ? printed : [job.command.join(' ')]).map(line => variables + line)
+  const again = hasPassed ? [] : (printed.length > 0 ? printed : [commandOf(job).join(' ')]).map(line => variables + line)
   const times = [...(output.trimEnd().split('\n').at(-1) ?? '').matchAll(/(\d+)m([\d.]+)s/g)]
   const cpuSeconds = times.reduce((sum, [, minutes, rest]) => sum + 60 * Number(minutes) + Number(rest), 0)
-  return { result: hasPassed ? skipped.length > 0 ? 'skipped' : 'passed' : 'failed', seconds, cpuSeconds, skipped, again }
+  return { result: hasPassed ? 'passed' : 'failed', seconds, cpuSeconds, skipped, again }
 }
 
 function signalGroup (pid: number | undefined, name: NodeJS.Signals): void {

@@ -3,6 +3,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { SPAWNED } from '../../integration/support/test-lists.js'
 import { TESTED_RELEASE } from '../compatibility/old-programs/last-release.js'
+import { mutants } from '../mutants/index.js'
 import type { Job } from './job.js'
 
 /** The part of a file of integration/long/. The first pattern that fits counts. */
@@ -28,8 +29,24 @@ const SOAKS: Readonly<Record<string, Job['env']>> = {
 
 const SIMULATION_MINUTES = '8'
 
-const vitest = (...args: string[]): string[] =>
-  ['node', 'node_modules/vitest/vitest.mjs', 'run', '--reporter=verbose', '--reporter=./dist/test/release/reporter.js', ...args]
+/** It compares all tests of today with those of the last release. */
+const SELECTION = 'old-programs/last-release.test.ts'
+
+type Run = Pick<Job, 'command' | 'runArguments' | 'entries'>
+
+/** Without `tests`, the result depends on every file. */
+const vitest = (args: readonly string[], tests?: readonly string[]): Run => ({
+  command: ['node', 'node_modules/vitest/vitest.mjs', 'run', '--reporter=verbose', '--reporter=./dist/test/release/reporter.js', ...args],
+  entries: tests && ['vitest.config.ts', 'test/release/reporter.ts', ...tests]
+})
+
+const program = (source: string, args: readonly string[], tests: readonly string[] = []): Run => ({
+  command: ['node', '--enable-source-maps', `dist/${source.replace(/ts$/, 'js')}`, ...args],
+  entries: [source, ...tests]
+})
+
+const testsIn = (folder: string): string[] => readdirSync(folder, { recursive: true, encoding: 'utf8' })
+  .filter(file => file.endsWith('.test.ts') && !file.includes('node_modules'))
 
 /** Makes what several jobs need. Every choice of jobs begins with it. */
 export const PREPARE: Job = { part: 'prepare', name: 'prepare', command: ['node', 'dist/test/release/prepare.js'], isAlone: true }
@@ -39,39 +56,42 @@ export interface OldFiles { readonly folder: string, readonly files: readonly st
 
 /** Returns all jobs of a release's proof, in the order in which they start. */
 export function allJobs (root: string, { folder, files }: OldFiles): Job[] {
-  const whole = (part: string, command: string[], isAlone = false): Job => ({ part, name: part, command, isAlone })
-  const faults = (...args: string[]): string[] => ['node', 'dist/integration/faults/main.js', ...args, '--seed', String(randomInt(1, 2 ** 31))]
-  const simulation = ['node', '--enable-source-maps', 'dist/test/simulation/runner/main.js', '--jobs', '1']
-  const long = readdirSync(join(root, 'integration/long'), { recursive: true, encoding: 'utf8' })
-    .filter(file => file.endsWith('.test.ts') && !file.includes('node_modules'))
+  const whole = (part: string, run: Run, isAlone = false): Job => ({ part, name: part, ...run, isAlone })
+  const faults = (...args: string[]): Run =>
+    ({ ...program('integration/faults/main.ts', args), runArguments: ['--seed', String(randomInt(1, 2 ** 31))] })
+  const simulation = (...args: string[]): Run => program('test/simulation/runner/main.ts', ['--jobs', '1', ...args])
+  const integration = testsIn(join(root, 'integration')).filter(file => !file.startsWith('long/')).map(file => `integration/${file}`)
+  const catchers = mutants.map(({ caughtBy }) => caughtBy).filter(name => name.endsWith('.test.ts'))
+  const long = testsIn(join(root, 'integration/long'))
     .sort((a, b) => Number(EARLY.test(b)) - Number(EARLY.test(a)) || a.localeCompare(b, 'en'))
     .map((file): Job => ({
       part: PARTS.find(([, files]) => files.test(file))![0],
       name: `integration/long/${file}`,
-      command: vitest('--project', 'long', `integration/long/${file}`),
-      env: file === 'old-programs/last-release.test.ts' ? { NO_OLD_FILES: '1' } : SOAKS[file],
+      ...vitest(['--project', 'long', `integration/long/${file}`], file === SELECTION ? undefined : [`integration/long/${file}`]),
+      env: file === SELECTION ? { NO_OLD_FILES: '1' } : SOAKS[file],
       isAlone: ALONE.test(file)
     }))
   const old = files.map((file): Job => ({
     part: 'old-programs',
     name: `${TESTED_RELEASE}/${file}`,
-    command: ['node', 'dist/test/release/old-file.js', folder, file],
+    ...program('test/release/old-file.ts', [file]),
+    runArguments: [folder],
     env: SOAKS[file.replace('integration/long/', '')],
     isAlone: ALONE.test(file)
   }))
   const jobs = [
     PREPARE,
-    whole('integration', vitest('--project', 'integration'), true),
+    whole('integration', vitest(['--project', 'integration'], integration), true),
     whole('shop', faults('--shop', '--minutes', '2'), true),
-    whole('lint', ['npm', 'run', 'lint']),
-    whole('unit', vitest('--project', 'unit', '--project', 'simulation')),
-    { part: 'simulation', name: 'fixed-seeds', command: simulation },
-    { part: 'simulation', name: 'fresh-seeds', command: [...simulation, '--minutes', SIMULATION_MINUTES] },
-    whole('mutants', ['node', '--enable-source-maps', 'dist/test/mutants/gate/main.js', '--jobs', '1']),
+    whole('lint', { command: ['npm', 'run', 'lint'] }),
+    whole('unit', vitest(['--project', 'unit', '--project', 'simulation'])),
+    { part: 'simulation', name: 'fixed-seeds', ...simulation() },
+    { part: 'simulation', name: 'fresh-seeds', ...simulation('--minutes', SIMULATION_MINUTES) },
+    whole('mutants', program('test/mutants/gate/main.ts', ['--jobs', '1'], catchers)),
     whole('faults', faults('--minutes', '2')),
     ...long,
     ...old,
-    ...SPAWNED.map(file => ({ part: 'spawned', name: `spawned/${file}`, command: vitest('--project', 'spawned', file) }))
+    ...SPAWNED.map(file => ({ part: 'spawned', name: `spawned/${file}`, ...vitest(['--project', 'spawned', file], [file]) }))
   ]
   return [...jobs.filter(job => job.isAlone === true), ...jobs.filter(job => job.isAlone !== true)]
 }

@@ -8,16 +8,17 @@ import { selectFiles } from '../compatibility/old-programs/selection.js'
 import { hasCommit, root } from '../compatibility/old-version.js'
 import { count } from '../simulation/runner/arguments.js'
 import { tryLock } from '../support/file-lock.js'
+import { Inputs } from './inputs.js'
 import { allJobs, chooseJobs, PREPARE } from './jobs.js'
 import { prove } from './prove.js'
-import { Results, revisionOf, watchRevision } from './results.js'
+import { readTree, Results, revisionOf, watchRevision } from './results.js'
 import { hasSpareCpu } from './schedule.js'
 import type { Job } from './job.js'
 
 const USAGE = `npm run test:release -- [options]
   --only PART      only this part, or the jobs whose names begin with this path; may be given again
-  --fresh          forget the results that the chosen jobs have on this revision
-  --allow-skipped  pass although checks were skipped for a missing tool
+  --fresh          forget the results of the chosen jobs
+  --allow-skipped  pass although checks were skipped that a release needs
   --jobs N         at most so many jobs at a time (two for each core)`
 
 /** Variables that choose other code, seeds or lengths for a test, or settings for a node. */
@@ -59,7 +60,7 @@ async function parseOptions (): Promise<{ jobs: Job[], isAll: boolean, atOnce: n
 
 const { jobs, isAll, atOnce, isFresh, allowsSkipped } = await parseOptions()
 const [revision, hasChanged] = [revisionOf(root), watchRevision(root)]
-const results = new Results(join(root, '.release', `${revision}-node${process.versions.node}`))
+const results = new Results(join(root, '.release', `node${process.versions.node}`), new Inputs(readTree(root)))
 const lock = await tryLock(join(root, '.release', 'lock'))
 if (lock === undefined) {
   process.stderr.write('test:release already runs in this clone: wait for it, or interrupt it\n')

@@ -1,4 +1,4 @@
-/** The job of one test file of the last release. Its arguments are a folder for the release's project, and the file. */
+/** The job of one test file of the last release. Its arguments are the file, and a folder for the release's project. */
 import { existsSync } from 'node:fs'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -7,7 +7,7 @@ import { TESTED_RELEASE } from '../compatibility/old-programs/last-release.js'
 import { makeProject } from '../compatibility/old-programs/project.js'
 import { waitForLock } from '../support/file-lock.js'
 
-const [folder, file] = process.argv.slice(2)
+const [file, folder] = process.argv.slice(2)
 const project = join(folder, TESTED_RELEASE)
 
 /** The first job makes the project, and the others wait for that. */
@@ -29,8 +29,7 @@ async function prepareProject (): Promise<void> {
 
 try {
   await prepareProject()
-  const skipped = await runFile(project, file)
-  if (skipped !== undefined) process.stdout.write(`SKIPPED: ${skipped}\n`)
+  for (const test of await runFile(project, file)) process.stdout.write(`SKIPPED: ${test}\n`)
 } catch (error) {
   process.stdout.write(`${(error as Error).stack}\nAgain: npm run test:old-programs -- -t 'pass ${file}'\n`)
   process.exitCode = 1

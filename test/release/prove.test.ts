@@ -3,8 +3,9 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, w
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { Inputs } from './inputs.js'
 import { prove } from './prove.js'
-import { Results, revisionOf, watchRevision } from './results.js'
+import { readTree, Results, revisionOf, watchRevision } from './results.js'
 import type { Job } from './job.js'
 import type { ProofOptions } from './prove.js'
 
@@ -17,11 +18,14 @@ const job = (name: string, script = 'true', more: Partial<Job> = {}): Job =>
   ({ part: name.split('/')[0], name, command: ['sh', '-c', `echo ${name} >> started; ${script}`], ...more })
 const started = (): string[] => existsSync(join(root, 'started')) ? readFileSync(join(root, 'started'), 'utf8').trim().split('\n') : []
 
+const resultsOn = (files: Record<string, string>): Results =>
+  new Results(join(root, 'results'), new Inputs(new Map(Object.entries(files).map(([file, text]) => [file, Buffer.from(text)]))))
+
 async function run (jobs: Job[], options: Partial<ProofOptions> = {}): Promise<{ hasPassed: boolean, output: string }> {
   const lines: string[] = []
   const hasPassed = await prove(jobs, {
     root,
-    results: new Results(join(root, 'results')),
+    results: resultsOn({}),
     limits: { jobs: 1, hasRoom: async () => true },
     allowsSkipped: false,
     objection: () => undefined,
@@ -52,6 +56,28 @@ describe.skipIf(process.platform === 'win32')('the proof of a release', () => {
     expect(await run(jobs, { allowsSkipped: true })).toEqual({ hasPassed: true, output: expect.stringMatching(/^long +with skipped checks/m) })
     writeFileSync(join(root, 'tool'), '')
     expect((await run(jobs)).hasPassed).toBe(true)
+  })
+
+  it('passes with a skip that a machine may cause, unless the job also fails or skips another check', async () => {
+    const skips = 'echo "SKIPPED: network namespaces > can delay both directions"'
+    const passed = { hasPassed: true, output: expect.stringContaining('(allowed for a kernel without netem)') }
+    expect([await run([job('a', skips)]), await run([job('a', skips)]), started()]).toEqual([passed, passed, ['a']])
+    expect((await run([job('b', `${skips}; echo "SKIPPED: network namespaces > can limit the bandwidth"`)])).hasPassed).toBe(false)
+    expect((await run([job('c', `${skips}; exit 1`)])).hasPassed).toBe(false)
+  })
+
+  it('repeats only the jobs that a change concerns, and remembers a failure if its mend is undone', async () => {
+    const jobs = [job('a', 'true', { entries: ['test/a.ts'] }), job('b', 'test -e go', { entries: ['test/b.ts'] })]
+    const passesWith = async (changes: Record<string, string>): Promise<boolean> =>
+      (await run(jobs, { results: resultsOn({ 'test/a.ts': '', 'test/b.ts': '', ...changes }) })).hasPassed
+    expect(await passesWith({})).toBe(false)
+    writeFileSync(join(root, 'go'), '')
+    expect(await passesWith({ 'README.md': 'new' })).toBe(false)
+    expect(await passesWith({ 'test/b.ts': 'mended' })).toBe(true)
+    expect(await passesWith({})).toBe(false)
+    expect(started()).toEqual(['a', 'b', 'b'])
+    expect(await passesWith({ 'src/index.ts': 'new' })).toBe(true)
+    expect(started().slice(3)).toEqual(['a', 'b'])
   })
 
   it('ends its processes when it is interrupted, and resumes without a second try of a failure', async () => {
@@ -115,5 +141,7 @@ describe.skipIf(process.platform === 'win32')('the proof of a release', () => {
     expect([revisionOf(root), hasChanged()]).toEqual([clean, true])
     mkdirSync(join(root, 'src'))
     expect(new Set([clean, after('a', 'second'), after('src/b', 'first'), after('src/b', 'second')]).size).toBe(4)
+    rmSync(join(root, 'a'))
+    expect([...readTree(root)].map(String)).toEqual(['.gitignore,ignored', 'src/b,second'])
   })
 })

@@ -2,6 +2,7 @@ import { duration } from '../simulation/runner/totals.js'
 import { table } from '../support/table.js'
 import { runJob } from './job.js'
 import { schedule } from './schedule.js'
+import { excuseOf } from './skips.js'
 import type { Job, Outcome } from './job.js'
 import type { Results } from './results.js'
 import type { Limits } from './schedule.js'
@@ -17,14 +18,19 @@ export interface ProofOptions {
   readonly signal: AbortSignal
 }
 
+/** Returns the result of a job, or `skipped` if it has passed without a check that a release needs. */
+function verdictOf (outcome: Outcome | undefined): Outcome['result'] | 'skipped' | undefined {
+  return outcome?.result === 'passed' && outcome.skipped.some(check => excuseOf(check) === undefined) ? 'skipped' : outcome?.result
+}
+
 /**
- * Runs the jobs that have no result yet, prints the table of all, and returns whether they have passed. A failure stays a failure on its
- * revision, or a second try could hide a fault. Jobs that skipped a check run again, because the tool may be there now.
+ * Runs the jobs that have no result yet, prints the table of all, and returns whether they have passed. A failure lasts as long as a
+ * success, or a second try could hide a fault. Jobs that skipped a needed check run again, because the tool may be there now.
  */
 export async function prove (jobs: readonly Job[], options: ProofOptions): Promise<boolean> {
   const { root, results, limits, allowsSkipped, print } = options
   const settled = ['passed', 'failed', ...allowsSkipped ? ['skipped'] : []]
-  const due = jobs.filter(job => !settled.includes(results.get(job)?.result ?? ''))
+  const due = jobs.filter(job => !settled.includes(verdictOf(results.get(job)) ?? ''))
   const objected = new AbortController()
   const signal = AbortSignal.any([options.signal, objected.signal])
   const began = performance.now()
@@ -42,19 +48,22 @@ export async function prove (jobs: readonly Job[], options: ProofOptions): Promi
     }
     results.set(job, outcome)
     const times = `${outcome.seconds.toFixed(0)} s, ${outcome.cpuSeconds.toFixed(0)} s of CPU time`
-    print(`[${++done}/${jobs.length}, ${duration(performance.now() - began)}] ${outcome.result} ${job.name}: ${times}`)
+    print(`[${++done}/${jobs.length}, ${duration(performance.now() - began)}] ${verdictOf(outcome)} ${job.name}: ${times}`)
   }, limits, signal)
 
   for (const job of jobs) {
     const outcome = results.get(job)
-    for (const check of outcome?.skipped ?? []) print(`Skipped in ${job.name}: ${check}`)
+    for (const check of outcome?.skipped ?? []) {
+      const excuse = excuseOf(check)
+      print(`Skipped in ${job.name}: ${check}${excuse === undefined ? '' : ` (allowed for ${excuse})`}`)
+    }
     if (outcome?.result === 'failed') print(`The output of ${job.name} is in ${results.logOf(job)}`)
   }
   const rows = [...new Set(jobs.map(({ part }) => part))]
     .flatMap(part => rowsOf(part, jobs.filter(job => job.part === part).map(job => results.get(job))))
   print(`\n${table(['part', 'result', 'time', 'CPU time', 'to repeat a failure'], rows)}\n`)
   print(`This run took ${duration(performance.now() - began)}. Jobs run side by side, so their times add up to more.`)
-  const all = jobs.map(job => results.get(job)?.result)
+  const all = jobs.map(job => verdictOf(results.get(job)))
   if (all.includes(undefined) && !objected.signal.aborted) print('It was interrupted. The same command resumes it, without --fresh.')
   if (all.includes('skipped') && !allowsSkipped) {
     print('Checks were skipped. Install their tools, which docs/internals/testing.md lists, and resume. Or pass --allow-skipped.')
@@ -66,7 +75,7 @@ function rowsOf (part: string, outcomes: ReadonlyArray<Outcome | undefined>): st
   const ended = outcomes.filter(outcome => outcome !== undefined)
   const counts = {
     failed: ended.filter(({ result }) => result === 'failed').length,
-    'with skipped checks': ended.filter(({ result }) => result === 'skipped').length,
+    'with skipped checks': ended.filter(outcome => verdictOf(outcome) === 'skipped').length,
     'not run': outcomes.length - ended.length
   }
   const problems = Object.entries(counts).filter(([, count]) => count > 0)

@@ -2,14 +2,27 @@ import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, lstatSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Inputs } from './inputs.js'
 import type { Job, Outcome } from './job.js'
 
 const git = (root: string, ...args: string[]): string => execFileSync('git', args, { cwd: root, encoding: 'utf8', maxBuffer: 2 ** 30 })
 
+const listFiles = (root: string, ...flags: string[]): string[] => git(root, 'ls-files', '-z', ...flags).split('\0').filter(file => file !== '')
+
+// A new file at the top is no source, and may be the output of this run.
+const untrackedFiles = (root: string): string[] => listFiles(root, '--others', '--exclude-standard').filter(file => file.includes('/'))
+
+/** Returns the content of a clone's files by their paths, whether they are committed or not. */
+export function readTree (root: string): Map<string, Buffer> {
+  return new Map([...listFiles(root), ...untrackedFiles(root)]
+    .filter(file => statSync(join(root, file), { throwIfNoEntry: false })?.isFile() === true)
+    .map(file => [file, readFileSync(join(root, file))]))
+}
+
 /** Returns a function that tells whether the code in a clone has changed since this call, even if the change was undone. */
 export function watchRevision (root: string): () => boolean {
   const state = (): string => {
-    const files = git(root, 'ls-files', '-z').split('\0').filter(file => file !== '')
+    const files = listFiles(root)
     return [revisionOf(root), ...files.map(file => statSync(join(root, file), { throwIfNoEntry: false })?.mtimeMs)].join()
   }
   const first = state()
@@ -19,8 +32,7 @@ export function watchRevision (root: string): () => boolean {
 /** Returns a name for the code in a clone: its commit, and a digest of the changes if there are any. */
 export function revisionOf (root: string): string {
   const commit = git(root, 'rev-parse', '--short=12', 'HEAD').trim()
-  // A new file at the top is no source, and may be the output of this run.
-  const untracked = git(root, 'ls-files', '--others', '--exclude-standard', '-z').split('\0').filter(file => file.includes('/'))
+  const untracked = untrackedFiles(root)
   const diff = git(root, 'diff', '--binary', 'HEAD')
   if (diff === '' && untracked.length === 0) return commit
   const hash = createHash('sha256').update(diff)
@@ -28,9 +40,11 @@ export function revisionOf (root: string): string {
   return `${commit}-changed-${hash.digest('hex').slice(0, 8)}`
 }
 
-/** The outcomes and logs of the jobs of one revision, in a directory. They let an interrupted run resume. */
+/** The outcomes and logs of jobs, in a directory. A job has one of each for every state of its inputs. */
 export class Results {
-  constructor (readonly directory: string) { mkdirSync(directory, { recursive: true }) }
+  readonly #digests = new Map<Job, string>()
+
+  constructor (readonly directory: string, private readonly inputs: Inputs) { mkdirSync(directory, { recursive: true }) }
 
   logOf (job: Job): string { return this.#fileOf(job, 'log') }
 
@@ -46,5 +60,9 @@ export class Results {
 
   delete (job: Job): void { rmSync(this.#fileOf(job, 'json'), { force: true }) }
 
-  #fileOf ({ name }: Job, extension: string): string { return join(this.directory, `${name.replaceAll('/', '_')}.${extension}`) }
+  #fileOf (job: Job, extension: string): string {
+    const digest = this.#digests.get(job) ?? this.inputs.digestOf(job)
+    this.#digests.set(job, digest)
+    return join(this.directory, `${job.name.replaceAll('/', '_')}.${digest}.${extension}`)
+  }
 }

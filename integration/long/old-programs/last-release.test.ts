@@ -47,7 +47,7 @@ function defineTests (): void {
   for (const file of process.env.ALL_OLD_FILES === '1' ? files : distinct) {
     it(`pass ${file}`, async ({ signal, skip }) => {
       const skipped = await runFile(directory, file, signal)
-      if (skipped !== undefined) skip(skipped)
+      if (skipped.length > 0) skip(`these tests did not run: ${skipped.join('; ')}`)
     })
   }
 }
