@@ -20,7 +20,10 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: '20.20'
+          # The version on which a release is proved.
+          node-version: '24'
+          # npm 12 needs 24.15 or later.
+          check-latest: true
           cache: npm
       - name: Install the tools that the runner lacks
         run: |
@@ -30,10 +33,10 @@ jobs:
           npm install --global bun@1.5 deno@2.9
           sudo apt-get update && sudo apt-get install --yes nftables strace wrk
       - run: npm ci
-      # Some tests change their user, which only root may do. The tests of npm 12 get Node 24 with conda.
+      # Some tests change their user, which only root may do.
       - run: |
           sudo git config --system safe.directory '*'
-          sudo env "PATH=$PATH:$CONDA/bin" npm run test:release
+          sudo env "PATH=$PATH" npm run test:release
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

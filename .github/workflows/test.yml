@@ -16,7 +16,8 @@ jobs:
   ci:
     name: npm test on Node 20, test:risks on Node 24
     runs-on: ubuntu-latest
-    timeout-minutes: 45
+    # The script may take 45 minutes.
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
         with:
