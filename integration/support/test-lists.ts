@@ -25,6 +25,7 @@ export const SLOW = [
   'test/machine/kv/rules/quota.test.ts',
   'test/machine/kv/store/encoded-items.test.ts',
   'test/machine/members.test.ts',
+  'test/mutants/build.test.ts',
   'test/node/merge/importer.test.ts',
   'test/offline/migrate.test.ts',
   'test/recipes/clean-up.test.ts',
@@ -32,6 +33,7 @@ export const SLOW = [
   'test/recipes/lock/long-wait-queue.test.ts',
   'test/recipes/queue/queue-consumer.test.ts',
   'test/recipes/retention.test.ts',
+  'test/release/inputs.test.ts',
   'test/release/prove.test.ts',
   'test/simulation/core.test.ts',
   'test/simulation/mutants.test.ts',
@@ -120,8 +122,18 @@ const MAIN_JOB = ['integration/api/quick-start.test.ts', 'integration/faults/sho
 /** Returns the time after which `npm test` names a file as too slow, in ms. It is twice the aim, because a busy machine takes that long. */
 export const budgetOf = (file: string): number => 2 * (MAIN_JOB.includes(file) ? 20_000 : file.startsWith('integration/') ? 5_000 : 3_000)
 
+/** These check a rule for all calls, options or files of a kind, so a change anywhere can break them. */
+const COMPLETENESS = [
+  'api/caller-lines.test.ts',
+  'api/durations.test.ts',
+  'api/public-objects.test.ts',
+  'api/released-sources.test.ts',
+  'generated-code.test.ts'
+]
+
 /** The slow tests in integration/long/ that guard the greatest risks. `npm run test:risks` runs them before every change lands. */
 export const RISKS = [
+  ...COMPLETENESS,
   'api/released-api.test.ts',
   'api/sessions.test.ts',
   'cli/job-control.test.ts',

@@ -1,6 +1,7 @@
-import { readdirSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { SLOW } from '../../integration/support/test-lists.js'
+import { MACHINE_SKIPS } from '../release/skips.js'
 import { root } from './program.js'
 import { namesIn, page, rowsOf } from './tables.js'
 
@@ -12,6 +13,15 @@ it.each([['test', 1], ['integration', 2], ['integration/long', 3]])('the table o
   const named = rows.flatMap(row => namesIn(row[column]))
   expect(named.filter(name => !tests.some(file => file.startsWith(name)))).toEqual([])
   expect(tests.filter(file => file.includes('/') && !named.some(name => file.startsWith(name)))).toEqual([])
+})
+
+it('lists the skips that a machine may cause', () => {
+  expect(rowsOf(page('internals/testing.md'), 'machine').map(([cause]) => cause)).toEqual(MACHINE_SKIPS.map(({ cause }) => cause))
+})
+
+it('runs the nightly workflow on the Node that a release needs', () => {
+  const [, major] = /must pass on that commit, on Node (\d+)/.exec(readFileSync(`${root}CONTRIBUTING.md`, 'utf8')) ?? []
+  expect(readFileSync(`${root}.github/workflows/long-tests.yml`, 'utf8')).toContain(`node-version: '${major}'`)
 })
 
 it('has a test of each subject in `npm test`', () => {
