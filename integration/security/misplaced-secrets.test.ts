@@ -174,6 +174,15 @@ describe('a secret in the wrong place of the command line', () => {
     expect(showing.length).toBeGreaterThan(Object.keys(places).length * 0.7)
   })
 
+  it('is not suspected in the name after which a listing goes on', async () => {
+    await using node = await createNode({ dataDir: 'listing', listen: ['127.0.0.1:0'], logger })
+    await (await node.join(NS, { bootstrap: { mode: 'expect', expect: 1 } })).ready()
+    const names = ['a', 'b'].map(text => text + hash('sha256', text, 'base64url'))
+    for (const name of names) await run(['queue', 'push', NS, name, 'item', '--data=listing'])
+    await run(['queue', 'ls', NS, '--limit=1', '--data=listing'])
+    expect(said.join()).toContain(`--after="${names[0]}"`)
+  })
+
   it('is not repeated if its file is taken for another', async () => {
     await using node = await createNode({ dataDir: 'files', listen: ['127.0.0.1:0'], logger })
     await (await node.join(NS, { bootstrap: { mode: 'expect', expect: 1 } })).set('a', '1')

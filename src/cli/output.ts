@@ -8,7 +8,8 @@ import { hideSecretsInLog } from '../secrets.js'
 /** Where a command prints: results to `out`, progress and errors to `err`. Each call prints one line, and escapes line breaks in it. */
 export interface Output {
   readonly out: (line: string) => void
-  readonly err: (line: string) => void
+  /** Hides what may be a secret, unless the line is a part of the result. */
+  readonly err: (line: string, options?: { isResult: boolean }) => void
   /**
    * Prints stored data: escaped on a terminal, and unchanged into a pipe or a file. There, `end` follows it, which is a line end unless
    * given. Default: `out`.

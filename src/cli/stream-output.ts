@@ -21,7 +21,7 @@ export function streamOutput ({ stdout, stderr }: Streams, onLost: (error: Error
   let written = Promise.resolve(true)
   return {
     out: line => { lines.log(escapeLine(line)) },
-    err: line => { lines.error(escapeLine(hideSecretsInLog(line))) },
+    err: (line, options) => { lines.error(escapeLine(options?.isResult === true ? line : hideSecretsInLog(line))) },
     data: (bytes, end = '\n') => {
       if (!sink.listeners('error').includes(onError)) sink.on('error', onError)
       const piece = stdout.isTTY === true ? `${escapeText(bytes)}\n` : Buffer.concat([bytes, Buffer.from(end)])

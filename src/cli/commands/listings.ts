@@ -59,7 +59,7 @@ const listing = <Entry> ({ kind, heads, read, cells, warning, advice }: Listing<
   else if (entries.length > 0) printLines(output, table([heads, ...entries.map(entry => cells(entry).map(String))]))
   const notes = [...entries.map(entry => warning?.(entry)), advice?.(entries, parsed.positionals[0])]
   if (!json) for (const line of notes) if (line !== undefined) output.err(line)
-  if (!json && next !== undefined) output.err(`There are more ${kind}s: go on with --after=${toJson(next)}`)
+  if (!json && next !== undefined) output.err(`There are more ${kind}s: go on with --after=${toJson(next)}`, { isResult: true })
   return 0
 }
 
