@@ -58,6 +58,28 @@ function plan (scene: Scene): string[] | undefined {
   return planFor(scene)?.changes.map(({ op, member }) => `${op} ${member}`)
 }
 
+describe('steward plan: a namespace of a pool', () => {
+  const options = { isPlaced: true }
+  const voters = ['A.1', 'B.1', 'C.1']
+
+  it.each<[string, Scene]>([
+    ['a voter', { voters, learners: ['D.1'], silent: ['C.1'] }],
+    ['a member that has lost its vote', { voters, learners: ['D.1', 'E.1', 'F.1'], silent: ['F.1'] }]
+  ])('gives no vote while %s is down', (_, scene) => {
+    expect(plan(scene)).toContain('add-voter D.1')
+    expect(plan({ ...scene, options }) ?? []).toEqual([])
+  })
+
+  it('gives a missing vote while all members are up', () => {
+    expect(plan({ voters: ['A.1', 'B.1'], learners: ['C.1'], options })).toEqual(['add-voter C.1'])
+  })
+
+  it('shrinks to survive another failure', () => {
+    const silent = ['D.1', 'E.1']
+    expect(plan({ voters: [...voters, ...silent], silent, options })).toEqual(['add-learner D.1', 'add-learner E.1'])
+  })
+})
+
 describe('steward plan: new members', () => {
   it('makes room in a full group by removing the learner that has been absent longest', () => {
     const full = { voters: ['A.1'], learners: ['B.1', 'C.1', 'D.1'], candidates: [], silent: ['B.1', 'C.1'], options: { maxMembers: 4 } }

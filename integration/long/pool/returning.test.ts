@@ -2,12 +2,12 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { expect, it, vi } from 'vitest'
 import { runCli } from '../../support/cli-process.js'
 import { IS_SPAWNED } from '../../support/node-kind.js'
+import { stewardDefaults } from '../../../src/formation/steward.js'
 import { serveHttp } from '../../../src/gateway/index.js'
 import { generateEncryptionKey } from '../../../src/index.js'
 import { POOL, PoolNodes } from '../../../test/support/pool-nodes.js'
 import type { Cluster, RaftNode } from '../../../src/index.js'
 import type { RaftService } from '../../../src/node/service/raft-service.js'
-import type { ResolvedPoolOptions } from '../../../src/pool/options.js'
 import type { PoolNode } from '../../../test/support/pool-nodes.js'
 
 const TIMEOUT = 180_000
@@ -21,31 +21,69 @@ const engineOf = (node: RaftNode): NonNullable<RaftService['parts']['node']['eng
   return engine
 }
 
-/** A group may give the vote of a stopped node to the target of a move. The pool then replaces that node's copy, so none would return. */
-function keepVotesOfSilentNodes ({ pool }: PoolNode): void {
-  (Reflect.get(pool, 'options') as ResolvedPoolOptions).optionsOf('idle').join.replaceAfter = '1h'
+const holdersOf = (nodes: PoolNodes): string[] =>
+  [...nodes.running.values()].filter(({ node }) => node.raft.namespaces().includes(TENANT)).map(({ name }) => name).sort()
+const votersOn = (node: PoolNode): string[] => copyOn(node).members().filter(({ voter }) => voter).map(({ peer }) => peer.toString())
+
+/** Creates a tenant on a, b and c, adds the nodes d and e, and stops a. */
+async function stopHolder (nodes: PoolNodes): Promise<void> {
+  await (await nodes.get('a').pool.open('idle')).set('plan', 'free')
+  await nodes.settled()
+  for (const name of ['d', 'e']) await nodes.add(name)
+  await vi.waitFor(() => { expect(nodes.get('b').node.raft.joined(POOL)?.members().filter(({ voter }) => voter)).toHaveLength(5) }, WAIT)
+  await nodes.settled()
+  expect(holdersOf(nodes)).toEqual(['a', 'b', 'c'])
+  await nodes.stop('a')
+  await nodes.until(status => status.nodes.some(({ state }) => state !== 'up'))
+}
+
+async function drain (nodes: PoolNodes, name: string): Promise<void> {
+  const { pool } = nodes.get('d')
+  await pool.drain(name)
+  await vi.waitFor(async () => { expect(holdersOf(nodes), JSON.stringify(await pool.status())).not.toContain(name) }, WAIT)
 }
 
 /** Stops node a, moves the other two copies of a tenant from b and c to d and e, and waits until its group is quiet. */
 async function moveWithoutA (nodes: PoolNodes): Promise<void> {
-  nodes.running.forEach(keepVotesOfSilentNodes)
-  await (await nodes.get('a').pool.open('idle')).set('plan', 'free')
-  await nodes.settled()
-  for (const name of ['d', 'e']) keepVotesOfSilentNodes(await nodes.add(name))
-  await vi.waitFor(() => { expect(nodes.get('b').node.raft.joined(POOL)?.members().filter(({ voter }) => voter)).toHaveLength(5) }, WAIT)
-  await nodes.settled()
-  const holders = [...nodes.running.values()].filter(({ node }) => node.raft.namespaces().includes(TENANT))
-  expect(holders.map(({ name }) => name).sort()).toEqual(['a', 'b', 'c'])
-  await nodes.stop('a')
-  await nodes.until(status => status.nodes.some(({ state }) => state === 'down'))
-  for (const name of ['b', 'c']) {
-    await nodes.get('d').pool.drain(name)
-    await vi.waitFor(async () => {
-      expect(nodes.get(name).node.raft.namespaces(), JSON.stringify(await nodes.get('d').pool.status())).not.toContain(TENANT)
-    }, WAIT)
-  }
+  await stopHolder(nodes)
+  for (const name of ['b', 'c']) await drain(nodes, name)
   await vi.waitFor(() => { expect(['d', 'e'].map(name => copyOn(nodes.get(name)).stats().quiesced)).toEqual([true, true]) }, WAIT)
 }
+
+it.skipIf(IS_SPAWNED)('a stopped node keeps its copy and its vote before repairAfter, however long another move takes', async () => {
+  await using nodes = await PoolNodes.start(['a', 'b', 'c'], { repairAfter: '1h' })
+  const stopped = nodes.get('a').peer
+  await stopHolder(nodes)
+  // The target stays a learner until a group outside a pool would have given it the silent member's vote.
+  let delay: Promise<void> | undefined
+  for (const copy of ['b', 'c'].map(name => copyOn(nodes.get(name)))) {
+    const replace = copy.replace.bind(copy)
+    vi.spyOn(copy, 'replace').mockImplementation(async (...args) => {
+      await (delay ??= pause(stewardDefaults.replaceMs + 2 * stewardDefaults.stableMs))
+      return await replace(...args)
+    })
+  }
+  await drain(nodes, 'b')
+  expect(delay).toBeDefined()
+  expect(holdersOf(nodes)).toEqual(['c', expect.stringMatching(/^[de]$/)])
+  expect(votersOn(nodes.get('c'))).toContain(stopped)
+
+  await nodes.add('a')
+  await nodes.settled()
+  await vi.waitFor(async () => { expect(await copyOn(nodes.get('a')).getText('plan')).toBe('free') }, WAIT)
+}, TIMEOUT)
+
+it.each([['after repairAfter', '1s', false], ['when it is drained', '1h', true]] as const)(
+  'a stopped node loses its copy and its vote %s', async (_, repairAfter, isDrained) => {
+    await using nodes = await PoolNodes.start(['a', 'b', 'c'], { repairAfter })
+    const stopped = nodes.get('a').peer
+    await stopHolder(nodes)
+    if (isDrained) await nodes.get('d').pool.drain(stopped)
+    await vi.waitFor(() => {
+      expect(holdersOf(nodes)).toHaveLength(3)
+      expect(votersOn(nodes.get('c')).sort()).toEqual(holdersOf(nodes).map(name => nodes.get(name).peer).sort())
+    }, WAIT)
+  }, TIMEOUT)
 
 it.skipIf(IS_SPAWNED).each([['with', generateEncryptionKey()], ['without', undefined]])(
   'a copy follows a quiet leader that it does not know and whose greeting it has missed, %s a key', async (_, encryptionKey) => {

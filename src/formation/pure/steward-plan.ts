@@ -26,6 +26,8 @@ export interface StewardOptions extends HealthOptions {
   readonly needsRoom?: boolean | undefined
   /** Whether a voter that is short of disk space gives its vote to a learner. Only together with `needsRoom`. */
   readonly relieves?: boolean | undefined
+  /** Whether a pool chooses the members. While one of them is down, only the pool gives votes. */
+  readonly isPlaced?: boolean | undefined
 }
 
 /** A node that has sent a signed join request. */
@@ -241,12 +243,20 @@ function dropDoubles ({ status, health }: StewardView): Plan | undefined {
 }
 
 /**
+ * Returns whether the leader may give votes by itself. In a pool, the target of a move would take the place of a member
+ * that is down, which would lose its copy before `repairAfter`.
+ */
+function mayPromote ({ status, health, options }: StewardView): boolean {
+  return options.isPlaced !== true || membersOf(status).every(member => health.isActive(member))
+}
+
+/**
  * Gives the vote of a silent member to a learner that has joined since. A platform that starts a replacement after the end of the old node
  * goes on as soon as it serves, so the group cannot wait. A user who has raised `replaceMs` wants that wait.
  */
 function promoteReplacement (view: StewardView): Plan | undefined {
   const { status: { configuration: { voters } }, health, options } = view
-  if (options.replaceMs > DEFAULT_REPLACE_MS) return undefined
+  if (options.replaceMs > DEFAULT_REPLACE_MS || !mayPromote(view)) return undefined
   for (const heir of heirsOf(view)) {
     const gone = voters.find(voter => health.wasGoneBefore(voter, heir))
     if (gone === undefined) continue
@@ -287,7 +297,7 @@ function votersThatOldOnesCarry (view: StewardView, keep: readonly MemberId[]): 
   const isOld = (member: MemberId): boolean => health.isActive(member) && (health.runningFor(member) >= OLD_MS ||
     awaited?.has(member) === true || isAppointed(record, member) || (voters.includes(member) && newVoters?.has(member) !== true))
   const isCarried = (members: readonly MemberId[]): boolean => faultTolerance(members, isOld) >= 0
-  const ready = readyLearners(view).sort((a, b) => Number(isOld(b)) - Number(isOld(a)))
+  const ready = mayPromote(view) ? readyLearners(view).sort((a, b) => Number(isOld(b)) - Number(isOld(a))) : []
   for (;; ready.pop()) {
     const after = chooseVoters(view, keep, ready)
     const grows = after.length > voters.length && after.length !== 3

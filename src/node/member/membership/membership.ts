@@ -322,7 +322,8 @@ export class Membership {
     const { group, health, host: { access, formation, node, node: { clock, random }, options } } = this
     const { maxVoters, minVoters, replaceMs, removeMs, keepsVotes, isBookkeeping } = options
     // The votes in a pool's namespaces follow their placements. Those in its directory do not.
-    const space = { needsRoom: keepsVotes, relieves: isBookkeeping !== undefined }
+    const isDirectory = isBookkeeping !== undefined
+    const inPool = { needsRoom: keepsVotes, relieves: isDirectory, isPlaced: keepsVotes === true && !isDirectory }
     const onNodeFacts = (): void => { this.#madeSteward?.changed() }
     node.health?.watch(onNodeFacts)
     this.stops.add(() => node.health?.unwatch(onNodeFacts))
@@ -338,7 +339,7 @@ export class Membership {
       newVoters: () => keepsVotes === true ? undefined : this.#seniority.newVoters(clock.now()),
       onFaultTolerance: safety => { health.measured(safety, activePeers(group)) },
       onProgress: detail => { formation.report('membership', detail) }
-    }, { maxVoters, minVoters, replaceMs, removeMs, ...space })
+    }, { maxVoters, minVoters, replaceMs, removeMs, ...inPool })
   }
 
   #isConnected (member: MemberId): boolean {
