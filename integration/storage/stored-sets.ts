@@ -68,3 +68,22 @@ export function testFixtureSet ({ commandSet, data, readContent }: FixtureSet): 
     })
   })
 }
+
+/** Checks what no read shows: the order of deaths, the count of expiries, and that a run may start during a pause. */
+export async function expectRulesOfSet12 (jobs: raftmesh.Cluster): Promise<void> {
+  const mail = jobs.queue('mail')
+  const [item] = await mail.pop()
+  expect(item).toMatchObject({ id: 'expired', attempts: 2 })
+  await jobs.leases.revoke(item.token)
+  await expect.poll(async () => (await mail.list('dead')).map(({ id }) => id), POLL).toEqual(['second', 'expired'])
+
+  await expect(jobs.semaphore('printers', 3).tryAcquire()).rejects.toThrow(/permits/)
+  const printers = jobs.semaphore('printers', 2)
+  expect(await printers.tryAcquire()).toBeDefined()
+  expect(await printers.tryAcquire()).toBeUndefined()
+
+  const worker = await jobs.cron.run('invoices', () => {})
+  await expect.poll(async () => await jobs.cron.history('invoices'), POLL).toMatchObject([{ state: 'done' }])
+  expect(await jobs.cron.list()).toContainEqual(expect.objectContaining({ name: 'invoices', paused: true }))
+  await worker.close()
+}

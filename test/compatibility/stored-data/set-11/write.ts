@@ -19,6 +19,8 @@ export interface Writer { readonly checkout: string, readonly raftmesh: Raftmesh
 export interface FixturePlan extends FixtureSet {
   /** Fills the namespaces, which `node` has just founded. */
   readonly writeContent: (writer: Writer, host: Host, node: RaftNode) => Promise<void>
+  /** The writers of further data directories, by the name of their fixture. */
+  readonly others?: Readonly<Record<string, (writer: Writer, dataDir: string) => Promise<void>>>
 }
 
 type Job = Writer & FixturePlan
@@ -40,12 +42,14 @@ export async function makeFixtures (moduleUrl: string, plan: FixturePlan): Promi
   if (fixtureOfChild === undefined) await writeAll(job, moduleUrl)
   else if (fixtureOfChild === 'restored') await writeRestored(job)
   else if (fixtureOfChild === 'recovered') await writeRecovered(job)
+  else if (plan.others?.[fixtureOfChild] !== undefined) await plan.others[fixtureOfChild](job, join(plan.data, fixtureOfChild))
   else await writeAlone(job, fixtureOfChild)
 }
 
-async function writeAll ({ checkout, raftmesh, data, readContent }: Job, moduleUrl: string): Promise<void> {
+async function writeAll ({ checkout, raftmesh, data, readContent, others = {} }: Job, moduleUrl: string): Promise<void> {
   await rm(data, { recursive: true, force: true })
   await mkdir(join(data, 'backups'), { recursive: true })
+  for (const fixture of Object.keys(others)) await writeInChild(moduleUrl, [checkout, fixture], [join(data, fixture)])
   for (const fixture of FIXTURES) {
     const dataDirs = [fixture, ...fixture === 'recovered' ? LOST : []].map(name => join(data, name))
     if (fixture !== 'backups') await writeInChild(moduleUrl, [checkout, fixture], dataDirs)

@@ -16,7 +16,7 @@ const DAY_MS = 24 * 60 * 60_000
 /** The leader shares its ticks if more than 100 entries are due. */
 const BACKLOG = 120
 
-async function until (what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+export async function until (what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
   const deadline = performance.now() + 60_000
   while (!await holds()) {
     if (performance.now() > deadline) throw new Error(`Waited a minute for ${what}`)
