@@ -129,6 +129,8 @@ export async function upgradeUnderWork (release: Release, moreWork?: Work): Prom
       await Promise.all([writer.written(10), progress()])
     }
     expect(await asNew(mesh.node('a')).call('verify', KV)).toMatchObject({ ok: true, members: NAMES.map(() => ({ result: 'equal' })) })
+    // If the versions computed different fingerprints, a member would repair itself, and the states would be equal all the same.
+    for (const node of mesh.nodes) expect((await node.call('stats', { namespace: KV })).repairs).toBeUndefined()
   }
 
   await progress()

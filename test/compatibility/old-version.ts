@@ -27,7 +27,10 @@ export const SET_11_RELEASE = 'afcfc12'
 /** Version 0.4.0, with format 6 and command set 12. All later versions support it too. */
 export const SET_12_RELEASE = '2f12903'
 
-export const LAST_RELEASE = SET_12_RELEASE
+/** Version 0.5.0, with format 6 and command set 13. All later versions support it too. */
+export const SET_13_RELEASE = 'd09683c'
+
+export const LAST_RELEASE = SET_13_RELEASE
 
 /** The last commit with format 2 of the data directory, or the commit or tag in `UPGRADE_FROM`. */
 export const OLDER_COMMIT = process.env.UPGRADE_FROM ?? '39b0141'
@@ -39,7 +42,8 @@ export const CHECKOUT_VARIABLES: ReadonlyMap<string, string> = new Map([
   [SET_7_RELEASE, 'SET_7_CHECKOUT'],
   [SET_10_RELEASE, 'SET_10_CHECKOUT'],
   [SET_11_RELEASE, 'SET_11_CHECKOUT'],
-  [SET_12_RELEASE, 'SET_12_CHECKOUT']
+  [SET_12_RELEASE, 'SET_12_CHECKOUT'],
+  [SET_13_RELEASE, 'SET_13_CHECKOUT']
 ])
 
 /** The commits of all releases, oldest first. */

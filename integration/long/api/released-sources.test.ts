@@ -33,7 +33,9 @@ const SNIPPET_EXCEPTIONS: Exceptions = {
   "b6c138e shop.mjs of docs/tutorial.md + 39: Argument of type 'string | undefined'": "is JavaScript, and Node's types say that request.url may be missing",
   'b6c138e main.mjs of docs/tutorial.md + 15: No overload': "is JavaScript, and gives Node's listen() a port as text",
   "b6c138e shop.test.mjs of docs/tutorial.md + 20: Object is possibly 'undefined'": UNCHECKED_INDEX,
-  "afcfc12 docs/operations.md:295 + 8: Type 'string | undefined'": UNCHECKED_INDEX
+  "afcfc12 docs/operations.md:295 + 8: Type 'string | undefined'": UNCHECKED_INDEX,
+  "d09683c docs/operating/pm2.md:8 + 8: Type 'string | undefined'": UNCHECKED_INDEX,
+  "d09683c docs/operating/pm2.md:8 + 11: Property 'code'": 'is JavaScript, and its release types that event with a plain Error too'
 }
 
 /** Helia is too large for a dependency, so the packages of its snippet have the type `any` here. `helia.test.ts` installs them. */

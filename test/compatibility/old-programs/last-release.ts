@@ -1,8 +1,8 @@
 /** Lists where the tests of the last release do not run as they were written, and why. */
-import { root, SET_12_RELEASE } from '../old-version.js'
+import { root, SET_13_RELEASE } from '../old-version.js'
 
 /** The release to which these lists belong. When a newer one takes its place, it needs fixed programs in `programs/`. */
-export const TESTED_RELEASE = SET_12_RELEASE
+export const TESTED_RELEASE = SET_13_RELEASE
 
 const FRAMES = 'builds or reads frames with internal encoders'
 const TRANSPORT = 'builds a peer from internal classes of the transport'
@@ -29,6 +29,7 @@ export const EXCLUDED: Readonly<Record<string, string>> = {
   'integration/long/pool/planner-size.test.ts': 'tests the internal planner',
   'integration/long/simulation/': 'assembles nodes from internal classes',
   'integration/long/storage/expiring-keys.test.ts': 'drives the internal state machine',
+  'integration/long/storage/power-cuts.test.ts': 'drives the internal store',
   'integration/long/cli/long-timeouts.test.ts': 'replaces an internal module with a mock',
   'integration/long/wire/mdns.test.ts': 'replaces a dependency with a mock, which does not reach the build',
   'integration/faults/judge.test.ts': TOOLS,
@@ -39,6 +40,7 @@ export const EXCLUDED: Readonly<Record<string, string>> = {
   'integration/long/bench/': TOOLS,
   'integration/long/faults/namespace-network.test.ts': TOOLS,
   'integration/long/networks/routed-network.test.ts': TOOLS,
+  'integration/long/runtimes/ci-script.test.ts': TOOLS,
   'integration/api/bundled-programs.test.ts': 'checks the build of its own repository',
   'integration/api/public-api.test.ts': 'needs the build of its own tools. released-api.test.ts of today makes the comparison',
   'integration/long/api/caller-lines.test.ts': 'needs the build of its own tools. public-objects.test.ts of today makes the comparison',
@@ -46,9 +48,12 @@ export const EXCLUDED: Readonly<Record<string, string>> = {
   'integration/long/api/helia.test.ts': PACKS,
   'integration/long/docs/install.test.ts': PACKS,
   'integration/long/docs/libp2p-versions.test.ts': PACKS,
+  'integration/long/docs/lowest-versions.test.ts': PACKS,
+  'integration/long/docs/npm-versions.test.ts': PACKS,
   'integration/long/runtimes/tools.test.ts': PACKS,
   'integration/long/api/public-objects.test.ts': OTHER_COMMIT,
   'integration/long/api/released-': OTHER_COMMIT,
+  'integration/long/backups/stored-rule.test.ts': OTHER_COMMIT,
   'integration/long/membership/claimed-clients-upgrade.test.ts': OTHER_COMMIT,
   'integration/long/membership/old-group.test.ts': OTHER_COMMIT,
   'integration/long/old-programs/': OTHER_COMMIT,
@@ -75,6 +80,12 @@ export const EDITS: readonly Edit[] = [
     from: "'node_modules/raftmesh', path), { recursive: true })",
     to: "'node_modules/raftmesh', path), { recursive: true, dereference: true })",
     reason: 'the project only links to the build, and a copied link would find another version of Nest'
+  },
+  {
+    file: 'integration/long/kubernetes/images.ts',
+    from: "[version, 'next']",
+    to: "['0.5.0', 'next']",
+    reason: "the release's manifest names the image by its own version, but the project has today's package.json"
   }
 ]
 
