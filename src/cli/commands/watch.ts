@@ -1,24 +1,29 @@
+import { LinkedSignal } from '../../base/async/signals.js'
 import { escapeLine } from '../../base/escape-line.js'
-import { printPieces, textField, toJson } from '../output.js'
+import { printData, textField, toJson } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
 import type { Command, DataContext, Parsed } from '../command.js'
 import type { KeyValue, WatchEvent } from '../../recipes/key-value.js'
 
 /** Prints changes until it is interrupted or its reader has gone. Both are normal ends. */
-export async function runWatch (client: Pick<KeyValue, 'watch'>, parsed: Parsed, { signal, output, json }: DataContext): Promise<number> {
+export async function runWatch (client: Pick<KeyValue, 'watch'>, parsed: Parsed, context: DataContext): Promise<number> {
+  const { output, json } = context
+  const lost = new AbortController()
+  using ended = new LinkedSignal([context.signal, lost.signal])
+  const { signal } = ended
   const revision = parsed.number('from')
   try {
     await using watch = await client.watch({ prefix: parsed.text('prefix') ?? '', signal, ...(revision === undefined ? {} : { revision }) })
-    await printPieces(output, linesOf(watch, json))
+    for await (const event of watch) {
+      printData(output, Buffer.from(json ? escapeLine(toJson(plain(event))) : line(event)))
+      // Not awaited: while a reader pauses, the group could compact the changes that are still to be printed.
+      void output.flush?.().then(isTaken => { if (!isTaken) lost.abort() })
+    }
   } catch (error) {
     if (!signal.aborted) throw error
   }
   return 0
-}
-
-async function * linesOf (events: AsyncIterable<WatchEvent>, json: boolean): AsyncGenerator<Uint8Array> {
-  for await (const event of events) yield Buffer.from(json ? escapeLine(toJson(plain(event))) : line(event))
 }
 
 function line (event: WatchEvent): string {

@@ -1,5 +1,7 @@
 import '../../../src/base/polyfill.js'
+import { once } from 'node:events'
 import { describe, expect, it } from 'vitest'
+import { defer } from '../../../src/base/async/deferred.js'
 import { parseCommand } from '../../../src/cli/args.js'
 import { runWatch } from '../../../src/cli/commands/watch.js'
 import { CompactedError } from '../../../src/errors.js'
@@ -56,6 +58,20 @@ describe('raftmesh watch', () => {
     const key = utf8('a\n9 del b')
     const odd: WatchEvent[] = [{ type: 'set', revision: 4, key, row: { key, value: utf8('\x1b[2Jü\u2028\t'), createRevision: 4, modRevision: 4, version: 1, lease: 0 } }]
     expect((await run(['watch', '/raft/t'], interrupt, odd)).lines).toEqual(['4 set a\\n9 del b \\u001b[2Jü\\u2028\\t'])
+  })
+
+  it('reads on while its reader pauses, and ends when that has gone', async () => {
+    const [flushed, lines] = [defer<boolean>(), [] as string[]]
+    const watch = async ({ signal }: WatchOptions = {}): Promise<Watch> => Object.assign((async function * () {
+      yield * events
+      flushed.resolve(false)
+      await once(signal!, 'abort')
+      signal!.throwIfAborted()
+    })(), { [Symbol.asyncDispose]: async () => {} }) as unknown as Watch
+    const output = { out: (line: string) => { lines.push(line) }, err: () => {}, flush: async () => await flushed.promise }
+    const context = { signal: new AbortController().signal, json: false, output }
+    expect(await runWatch({ watch }, parseCommand(['watch', '/raft/t']) as Parsed, context)).toBe(0)
+    expect(lines).toEqual(['4 set a 1', '6 del a'])
   })
 
   it('fails when the watch fails', async () => {
