@@ -136,6 +136,11 @@ it.each([undefined, 0, 1, 3_000])('a pop with the wait %s returns no items after
   expect(await popping).toEqual([])
 })
 
+it('a lock with a wait blames the shutdown after a drain, and not the group', async () => {
+  await world.run(endWork(work, 0))
+  await expect(world.run(own.lock('x', { wait: 500 }))).rejects.toThrow('is not acquired: this node is shutting down')
+})
+
 it('a drain does not prolong the wait of a pop, whose signal still ends it', async () => {
   const caller = new AbortController()
   const [popping, aborted] = [own.queue('q').pop({ wait: 5_000 }), outcomeOf(own.queue('q').pop({ wait: 5_000, signal: caller.signal }))]

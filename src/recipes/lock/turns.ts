@@ -27,7 +27,7 @@ export interface TurnRequest extends TurnRule { readonly value: Uint8Array }
 
 /** Joins the wait queue and waits for this participant's turn. If the caller gives up, by `signal` or `wait`, the ticket is given up. */
 export async function takeTurn (
-  { clock, whyUnserved }: RecipeContext, queue: WaitQueue, turn: TurnRequest, { wait: given, ttl, signal }: TurnOptions
+  { clock, whyUnserved, work }: RecipeContext, queue: WaitQueue, turn: TurnRequest, { wait: given, ttl, signal }: TurnOptions
 ): Promise<Ticket> {
   const wait = given === undefined ? undefined : checkWait(given, 'wait')
   signal?.throwIfAborted()
@@ -40,6 +40,7 @@ export async function takeTurn (
   }
 
   using joinLimit = limited(Math.max(wait ?? 0, JOIN_TIMEOUT_MS), () => {
+    if (work?.refuses(queue.isRole) === true) return new UnavailableError(`${what} is not acquired: this node is shutting down`)
     const problem = `${what} is not acquired: the group did not respond in time, so it is unknown whether others hold it`
     const why = whyUnserved?.() ?? ''
     return new UnavailableError(why === '' ? problem : `${problem}. ${why}`)
