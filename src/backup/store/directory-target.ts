@@ -1,5 +1,5 @@
 import { createReadStream } from 'node:fs'
-import { open, readdir, rename, rm, stat } from 'node:fs/promises'
+import { open, readdir, rename, stat, unlink } from 'node:fs/promises'
 import { randomBytes } from 'node:crypto'
 import { dirname, join, resolve } from 'node:path'
 import { BackupStoreError, messageOf } from '../../errors.js'
@@ -73,7 +73,10 @@ export class DirectoryTarget implements Target {
   }
 
   async remove (path: string): Promise<void> {
-    await rm(this.locate(path), { force: true }).catch((cause: unknown) => { throw this.#failure('delete', cause) })
+    // After EPERM, `rm` would try the file as a directory, and report ENOTDIR.
+    await unlink(this.locate(path)).catch((cause: unknown) => {
+      if (codeOf(cause) !== 'ENOENT') throw this.#failure('delete', cause)
+    })
   }
 
   async removeLeftovers (prefix: string, options: TargetOptions): Promise<void> {
