@@ -70,6 +70,8 @@ export class ClientFinder implements PeerFinder {
   #tracker: MemberTracker | undefined
   /** The members, as the last peer that follows a leader has named them. */
   #members: PeerId[] = []
+  /** Peer id of the leader, as the last regular exchange has named it. */
+  #leader: string | undefined
   /** Peers that were still joining the group when they responded last. */
   readonly #joiners = new Set<string>()
   readonly #onConnect = (event: CustomEvent<PeerId>): void => { this.#met(event.detail) }
@@ -174,9 +176,11 @@ export class ClientFinder implements PeerFinder {
     if (!this.group.trusts(peer)) throw new Error(`${peer.toString()} is not trusted any more`)
     const list = await this.#exchange(peer, EXCHANGE_MS, this.#closing.signal)
     if (list?.leader === undefined) throw new Error(`${peer.toString()} follows no leader`)
-    // A request to a node that is gone would wait for its dial, perhaps for most of its timeout.
+    // A request to a node that is gone would wait for its dial, and one to a former leader may get no response.
     const next = this.routing.pick()
-    if (next === undefined || !this.#isConnected(next)) this.routing.prefer(peer)
+    const former = this.#leader === list.leader ? undefined : this.#leader
+    this.#leader = list.leader
+    if (next === undefined || !this.#isConnected(next) || (former !== undefined && next.toString() !== list.leader)) this.routing.prefer(peer)
   }
 
   #addSelf (): void {
@@ -277,6 +281,7 @@ export class ClientFinder implements PeerFinder {
     const members = others.filter(({ member }) => member).map(({ id }) => id)
     if (peerList?.leader !== undefined && members.length > 0) {
       this.#members = members
+      this.#leader ??= peerList.leader
       // Reads and watches go to every known member in turn, and would dial a former one for ever.
       this.routing.keepOnly(known => known.equals(this.node.self) || this.#isConnected(known) || others.some(({ id }) => id.equals(known)))
     }
