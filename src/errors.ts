@@ -76,6 +76,8 @@ export interface ErrorFacts {
   readonly missing?: string | undefined
   /** The peer that refuses a key has no group, promise or data of the namespace. */
   readonly isBlank?: boolean | undefined
+  /** Tells the sender of a request how to go on: see `Failure.hint` in command.proto. */
+  readonly hint?: string | undefined
 }
 
 const FACTS = new WeakMap<Error, ErrorFacts>()
@@ -256,9 +258,9 @@ const FATAL: readonly string[] = [StorePoisonedError.name, GroupFailedError.name
  * the peer's own service: another peer may still serve the request.
  */
 export function errorFromWire (name: string, message: string, leader?: string, facts: ErrorFacts = {}): RaftMeshError {
-  const { missing, isBlank } = facts
+  const { missing, isBlank, hint } = facts
   const error = errorNamed(name, message, leader)
-  return (missing ?? isBlank) === undefined ? error : withFacts(error, { missing, isBlank })
+  return (missing ?? isBlank ?? hint) === undefined ? error : withFacts(error, { missing, isBlank, hint })
 }
 
 function errorNamed (name: string, message: string, leader: string | undefined): RaftMeshError {

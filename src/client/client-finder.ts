@@ -180,6 +180,7 @@ export class ClientFinder implements PeerFinder {
     const next = this.routing.pick()
     const former = this.#leader === list.leader ? undefined : this.#leader
     this.#leader = list.leader
+    if (former !== undefined) this.routing.deposed(former)
     if (next === undefined || !this.#isConnected(next) || (former !== undefined && next.toString() !== list.leader)) this.routing.prefer(peer)
   }
 

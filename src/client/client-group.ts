@@ -1,5 +1,6 @@
 import { fromString } from 'uint8arrays/from-string'
 import { NamespaceDeletedError, NoLeaderError } from '../errors.js'
+import { DEFAULT_PRESET, presets } from '../api/presets.js'
 import { hex } from '../base/bytes.js'
 import { claimsGroup } from '../lineage/successor.js'
 import { RequestLostError } from '../wire/index.js'
@@ -53,6 +54,8 @@ export class ClientGroup {
   isDeleted = false
   /** A peer has reported that a group of this name was deleted, before the client had met a group. Other peers may have a newer one. */
   isNameDeleted = false
+  /** Election timeout of the group in ms, as a member has named it last. */
+  electionMs: number = presets[DEFAULT_PRESET].election
   readonly #init: ClientGroupInit
   #id: Uint8Array | undefined
   #hexId: string | undefined
@@ -128,7 +131,7 @@ export class ClientGroup {
   }
 
   /** Takes a peer's list of the members of its group. Returns false if the peer is in another group than this client. */
-  met ({ clusterId, configurationIndex, peers }: PeerList, from: PeerId): boolean {
+  met ({ clusterId, configurationIndex, electionMs, peers }: PeerList, from: PeerId): boolean {
     if (clusterId.byteLength === 0) return true
     if (this.id === undefined) this.#bind(clusterId)
     if (this.id === undefined || Buffer.compare(this.id, clusterId) !== 0) return false
@@ -139,6 +142,7 @@ export class ClientGroup {
     if (members.size === 0) return true
     this.#configurationIndex = configurationIndex
     this.#members = members
+    this.electionMs = electionMs ?? this.electionMs
     this.#init.onChange?.()
     return true
   }

@@ -4,6 +4,7 @@ import {
   asError, BusyError, EncryptionKeyError, ForeignClusterError, NamespaceDeletedError, NoLeaderError, NotLeaderError, RaftMeshError,
   StoreCorruptError, StoreIOError, UnavailableError, UnknownNamespaceError
 } from '../errors.js'
+import { LeftCopies } from './left-copies.js'
 import { OutageWatch } from './outage-watch.js'
 import { SearchSteps } from './search-steps.js'
 import { peerIdOrNone, peerOfAddress } from '../net/peers/addresses.js'
@@ -13,10 +14,10 @@ import { ClaimCheck } from './claim-check.js'
 import { ClientGroup, NotFormedError, trustedPeers } from './client-group.js'
 import { ClientRouting } from './client-routing.js'
 import { deletedError } from '../protocol/deletion.js'
-import { peerTimeout, requireField } from '../protocol/requests.js'
-import { causeIn, checkSameGroup, HandleClosedError, NoPeerError, RANK, rankOf, retryRequest } from '../protocol/retry.js'
+import { mayMove, peerTimeout, requireField } from '../protocol/requests.js'
+import { causeIn, checkSameGroup, HandleClosedError, NoPeerError, PeerLeftError, RANK, rankOf, retryRequest } from '../protocol/retry.js'
 import { Witnesses } from '../protocol/witnesses.js'
-import { RequestLostError, UnreachableError } from '../wire/index.js'
+import { hasHint, RequestLostError, UnreachableError } from '../wire/index.js'
 import type { ResolvedClientOptions } from '../api/options.js'
 import type { BacklogContext } from '../handle/backlog.js'
 import type { FormingNotice } from '../net/peers/forming-notice.js'
@@ -90,6 +91,8 @@ export interface ClientInit {
 const FORMING_POLL_MS = 250
 /** How long to wait before the client tries again to connect to the same leader, in ms. */
 const FOLLOW_AGAIN_MS = 5_000
+/** Shortest time between two searches while the known peers are silent or have no leader, in ms. */
+const SEARCH_AGAIN_MS = 2_000
 
 /** Longest pause of a refused long poll for each one that pauses, in ms. */
 const REFUSED_POLL_MS = 10
@@ -128,6 +131,9 @@ export interface ClientRequestOptions extends AbortOptions {
   readonly explain?: (error: unknown, peer: PeerId) => unknown
 }
 
+/** A request with all its attempts. */
+interface Sending<T> { readonly action: Action, readonly read: Read<T>, left?: LeftCopies }
+
 /** Sends a client's requests: finds the peers, chooses one for each request, and tries again until one of them has served it. */
 export class ClientRequests {
   readonly routing: ClientRouting
@@ -143,6 +149,7 @@ export class ClientRequests {
   /** Number of requests that wait for a group of which a peer has said that it is forming. */
   #awaitingGroup = 0
   #refusedPolls = 0
+  #searchedAt = -Infinity
 
   /** `onShortcut` is called when the client turns from a member that forwards its requests to the leader. */
   constructor (private readonly init: ClientInit, private readonly onShortcut?: () => void) {
@@ -152,7 +159,8 @@ export class ClientRequests {
     // Each watch and lease of the program adds a listener.
     setMaxListeners(0, this.#closing.signal)
     this.#outage = init.outages && new OutageWatch({ namespace, clock, log: init.log, notice: init.outages })
-    this.routing = new ClientRouting(clock, random, peer => this.#group.trusts(peer))
+    const isSilent = (peer: PeerId): boolean => port.watch?.isSilent(peer, this.#group.electionMs) === true
+    this.routing = new ClientRouting(clock, random, peer => this.#group.trusts(peer), isSilent)
     this.#group = new ClientGroup({
       namespace, port, clusterId, trusts, binding: options.binding, claims: this.#makeClaimCheck(),
       onChange: () => { this.routing.dropUntrusted() }
@@ -199,9 +207,10 @@ export class ClientRequests {
     }
     const timeoutMs = (options.timeoutMs ?? requestMs) + waitMs
     if (this.#mustCheckMembers && action !== STATE) await this.#checkMembersKnowTokens(what, { signal, at })
+    const sending: Sending<T> = { action, read }
     const attempt: Attempt<T> = remainingMs => {
       const startedAt = this.init.clock.now()
-      return this.#attempt(action, read, remainingMs, options).catch((error: unknown) => {
+      return this.#attempt(sending, remainingMs, options).catch((error: unknown) => {
         const failure = at === undefined ? this.#forGroup(error, write) : error
         this.#noteFailure(failure, startedAt, options)
         options.onFailedAttempt?.(failure as Error)
@@ -259,7 +268,7 @@ export class ClientRequests {
     const meet = async (remainingMs: number): Promise<void> => {
       const peer = await this.#find(remainingMs, signal, at)
       try {
-        if (this.#group.id === undefined) await this.#meetGroup(peer, Math.min(remainingMs, attemptMs), signal)
+        if (this.#group.id === undefined) await this.#meetGroup(peer, Math.min(remainingMs, attemptMs), options)
       } catch (error) {
         if (!(error instanceof NotFormedError)) throw error
         if (forming === undefined) this.#awaitingGroup++
@@ -276,7 +285,8 @@ export class ClientRequests {
   }
 
   /** Sends one request to one peer. The routing learns from the response, or from its absence, which peer to use next. */
-  async #attempt<T> (action: Action, read: Read<T>, remainingMs: number, options: ClientRequestOptions): Promise<T> {
+  async #attempt<T> (sending: Sending<T>, remainingMs: number, options: ClientRequestOptions): Promise<T> {
+    const { action, read } = sending
     const { signal, write = false, waitMs = 0, anyone = false, at, overdueMs } = options
     this.#checkOpen()
     this.#finder.used?.()
@@ -289,8 +299,8 @@ export class ClientRequests {
     const peer = known ?? await this.#find(remainingMs, signal, at)
     if (this.#group.id === undefined) {
       const startedAt = this.init.clock.now()
-      await this.#meetGroup(peer, Math.min(remainingMs, this.init.options.attemptMs), signal)
-      return await this.#attempt(action, read, startedAt + remainingMs - this.init.clock.now(), options)
+      await this.#meetGroup(peer, Math.min(remainingMs, this.init.options.attemptMs), options)
+      return await this.#attempt(sending, startedAt + remainingMs - this.init.clock.now(), options)
     }
     checkSameGroup(this.init.namespace, options.clusterId, this.clusterId)
     const { attemptMs, keys, accessToken } = this.init.options
@@ -303,7 +313,7 @@ export class ClientRequests {
         namespace: this.init.namespace, clusterId: this.#group.id, forwarded: false, timeoutMs: peerTimeout(timeoutMs), ...action
       }
       if (accessToken !== undefined) body.accessToken = accessToken
-      const sent = this.init.port.request(peer, body, { timeoutMs, connectMs: Math.min(timeoutMs, attemptMs), signal, keys })
+      const sent = this.#send(sending, peer, body, { timeoutMs, connectMs: Math.min(timeoutMs, attemptMs), signal, keys }, options)
       const response = await (overdueMs === undefined ? sent : this.#avoidIfOverdue(peer, sent, Math.min(overdueMs, attemptMs)))
       const answer = read(response, peer)
       this.routing.served(peer, anyone !== false)
@@ -337,6 +347,40 @@ export class ClientRequests {
       if (!mayBeDone || (!write && this.#closing.signal.aborted)) this.#checkOpen()
       throw options.explain?.(error, peer) ?? error
     }
+  }
+
+  /** Sends a copy of a request. If that is safe, the wait for it ends on evidence that another peer would do better. */
+  #send (sending: Sending<unknown>, peer: PeerId, body: RequestBody, limits: SendOptions, options: ClientRequestOptions): Promise<Response> {
+    const { port, clock } = this.init
+    if (port.watch === undefined || options.at !== undefined) return port.request(peer, body, limits)
+    const isMovable = mayMove(body, options.write === true)
+    if (isMovable && this.routing.size > 1) body.movable = true
+    const sentAt = clock.now()
+    const sent = sending.left?.at(peer) ?? port.request(peer, body, limits)
+    return port.watch.during(peer, sending.left?.race(sent) ?? sent, () => {
+      if (!this.#shouldLeave(peer, (options.anyone ?? false) === false ? sentAt : Infinity) || !isMovable) return undefined
+      sending.left ??= new LeftCopies()
+      sending.left.add(peer, sent)
+      return new PeerLeftError(peer, this.routing.isSilent(peer), sent)
+    })
+  }
+
+  /** Returns whether a peer is silent or was deposed after `sentAt`, and another one can be used. Searches for one if there is none. */
+  #shouldLeave (peer: PeerId, sentAt: number): boolean {
+    const { routing } = this
+    if (this.signal.aborted || !(routing.isSilent(peer) || routing.isDeposedSince(peer, sentAt))) return false
+    if (routing.hasBetterThan(peer)) return true
+    if (routing.isSilent(peer)) this.#searchAgain()
+    return false
+  }
+
+  /** Looks for peers besides the known ones, which do not serve. Many requests may call it at once. */
+  #searchAgain (): void {
+    const now = this.init.clock.now()
+    if (now - this.#searchedAt < SEARCH_AGAIN_MS || this.signal.aborted) return
+    this.#searchedAt = now
+    this.#finder.search()
+    this.#askProgram()
   }
 
   /** Delays a long poll that was refused. The more polls are refused, the longer each one waits, so their rate hardly grows. */
@@ -373,9 +417,14 @@ export class ClientRequests {
   }
 
   /** The first peer that responds decides which group this client belongs to. */
-  async #meetGroup (peer: PeerId, timeoutMs: number, signal: AbortSignal | undefined): Promise<void> {
+  async #meetGroup (peer: PeerId, timeoutMs: number, { signal, at }: ClientRequestOptions): Promise<void> {
     try {
-      await this.#group.learn(peer, { timeoutMs, signal, keys: this.init.options.keys })
+      const learning = this.#group.learn(peer, { timeoutMs, signal, keys: this.init.options.keys })
+      // `false`: the caller's own request has not been sent.
+      const whyLeave = (): Error | undefined => at === undefined && this.#shouldLeave(peer, Infinity)
+        ? new RequestLostError(`peer ${peer.toString()} has gone silent`, false)
+        : undefined
+      await (this.init.port.watch?.during(peer, learning, whyLeave) ?? learning)
       this.routing.served(peer)
       // The client needs the addresses of the other members before this one fails.
       if (peer.toString() !== this.init.self) this.#finder.refresh(peer)
@@ -403,7 +452,10 @@ export class ClientRequests {
   #learn (peer: PeerId, error: unknown, signal: AbortSignal | undefined): void {
     if (!(error instanceof RaftMeshError) || signal?.aborted === true) return
     this.routing.note(peer, error.message)
-    if (error instanceof NotLeaderError) {
+    if (hasHint(error, 'no-leader')) {
+      if (this.routing.leaderless(peer)) this.#searchAgain()
+    } else if (error instanceof NotLeaderError) {
+      if (error.leader !== undefined) this.routing.hasLeader(peer)
       if (error.leader !== undefined && error.leader !== peer.toString()) this.#follow(error.leader, peer)
       else this.routing.noLeader(peer)
     } else if (error instanceof UnknownNamespaceError || error instanceof ForeignClusterError) this.routing.failed(peer, true)

@@ -16,6 +16,8 @@ const BUSY_MS = 1_000
 const DISTRUST_MS = 30_000
 /** How long the response of a peer in another group counts. The client asks that peer again much earlier, if it is still there. */
 const FOREIGN_MS = 30_000
+/** How long other members are preferred to one that has said that it has no leader. */
+const LEADERLESS_MS = 5_000
 
 interface PeerRecord {
   readonly id: PeerId
@@ -34,6 +36,10 @@ interface PeerRecord {
   busyUntil: number
   /** Gets no polls of watches before this time, see {@link DISTRUST_MS}. */
   distrustedUntil: number
+  /** When it has said last that it has no leader, unless it has shown one since. */
+  leaderlessAt: number
+  /** When the client has heard that another member leads in its place. */
+  deposedAt: number
   /** Number of renewals whose response is overdue, and is still waited for. */
   overdue: number
   /** Whether its group claims to have taken over the client's group. It gets no requests then. */
@@ -65,12 +71,18 @@ export class ClientRouting {
   /** The last refusal of another group since the client's own group responded. */
   #foreign: { readonly refusal: ForeignClusterError, readonly until: number } | undefined
 
-  /** `trusts`: whether a peer may be used at all. */
-  constructor (private readonly clock: Clock, random: () => number, private readonly trusts: (peer: PeerId) => boolean = () => true) {
+  /** `trusts`: whether a peer may be used at all. `isSilent`: see `PeerWatching.isSilent`. */
+  constructor (
+    private readonly clock: Clock, random: () => number, private readonly trusts: (peer: PeerId) => boolean = () => true,
+    readonly isSilent: (peer: PeerId) => boolean = () => false
+  ) {
     this.#turn = Math.floor(random() * MAX_PEERS)
   }
 
   get leader (): PeerId | undefined { return this.#leaderRecord?.id }
+
+  /** Number of known peers. */
+  get size (): number { return this.#records.size }
 
   /** Adds a peer that may serve the namespace. */
   add (id: PeerId): void {
@@ -125,6 +137,7 @@ export class ClientRouting {
     record.serving = true
     record.claims = false
     record.failures = 0
+    record.leaderlessAt = -Infinity
     record.restsUntil = 0
     record.problem = undefined
     if (!poll) this.#current = record
@@ -172,6 +185,7 @@ export class ClientRouting {
     const record = this.#ensure(leader)
     if (record === undefined) return
     record.claims = false
+    record.leaderlessAt = -Infinity
     this.#leaderRecord = record
     this.#wake()
   }
@@ -181,13 +195,44 @@ export class ClientRouting {
     if (this.#leaderRecord?.key === id.toString()) this.#leaderRecord = undefined
   }
 
+  /**
+   * The peer has given a request back, because it has no leader. It gets no rest, since an election may end at any moment. Returns whether
+   * it has said so before.
+   */
+  leaderless (id: PeerId): boolean {
+    const record = this.#records.get(id.toString())
+    if (record === undefined) return false
+    const before = record.leaderlessAt
+    this.#turnFrom(record)
+    record.leaderlessAt = this.clock.now()
+    return record.leaderlessAt - before < LEADERLESS_MS
+  }
+
+  /** The peer has named a leader. */
+  hasLeader (id: PeerId): void {
+    const record = this.#records.get(id.toString())
+    if (record !== undefined) record.leaderlessAt = -Infinity
+  }
+
+  /** Another member leads in the place of this peer. */
+  deposed (peer: string): void {
+    const record = this.#records.get(peer)
+    if (record !== undefined) record.deposedAt = this.clock.now()
+  }
+
+  isDeposedSince (id: PeerId, time: number): boolean { return (this.#records.get(id.toString())?.deposedAt ?? -Infinity) > time }
+
+  /** Returns whether the next request would go to another peer, which is not silent. */
+  hasBetterThan (id: PeerId): boolean {
+    const next = this.pick()
+    return next !== undefined && !next.equals(id) && !this.isSilent(next)
+  }
+
   /** The peer did not respond, or could not serve the request. `gone`: it does not host the namespace. */
   failed (id: PeerId, gone = false): void {
     const record = this.#records.get(id.toString())
     if (record === undefined) return
-    if (this.#leaderRecord === record) this.#leaderRecord = undefined
-    if (this.#current === record) this.#current = undefined
-    if (this.#watching === record) this.#watching = undefined
+    this.#turnFrom(record)
     record.serving = record.serving && !gone
     record.hosting = record.hosting && !gone
     record.failures++
@@ -228,23 +273,24 @@ export class ClientRouting {
 
   /**
    * Returns the peer for the next request: the leader, or else the peer that served last, one that served before, or one that may serve.
-   * Undefined if no peer is known, or all of them have failed a moment ago.
+   * A silent peer comes last. Undefined if no peer is known, or all of them have failed a moment ago.
    */
   pick (): PeerId | undefined {
     const now = this.clock.now()
-    return this.#best(record => record.restsUntil <= now)
+    const isReady = (record: PeerRecord): boolean => record.restsUntil <= now
+    return this.#bestHeard(isReady, now) ?? this.#best(isReady)
   }
 
   /** Like `pick`, for a long poll: avoids peers that are busy, unless all are. */
   pickToWait (): PeerId | undefined {
     const now = this.clock.now()
-    return this.#best(record => Math.max(record.restsUntil, record.busyUntil) <= now) ?? this.pick()
+    return this.#bestHeard(record => Math.max(record.restsUntil, record.busyUntil) <= now, now) ?? this.pick()
   }
 
   /** Like `pick`, for a renewal: avoids peers that owe a response to an earlier one, unless all do. */
   pickToRenew (): PeerId | undefined {
     const now = this.clock.now()
-    return this.#best(record => record.restsUntil <= now && record.overdue === 0) ?? this.pick()
+    return this.#bestHeard(record => record.restsUntil <= now && record.overdue === 0, now) ?? this.pick()
   }
 
   /** Returns each of the members in turn, for requests that any of them can serve. This takes load off the leader. */
@@ -252,17 +298,27 @@ export class ClientRouting {
     const now = this.clock.now()
     const isReady = (record: PeerRecord): boolean => Math.max(record.restsUntil, record.busyUntil, record.distrustedUntil) <= now
     const members = [...this.#records.values()].filter(record =>
-      (record.serving || record.hosting || record === this.#leaderRecord) && isReady(record))
+      (record.serving || record.hosting || record === this.#leaderRecord) && isReady(record) && this.#isSound(record, now))
     return members.length === 0 ? this.pickToWait() : members[this.#turn++ % members.length]?.id
   }
 
   /** Like `pickAny`, but stays with one member until that fails, or {@link pickAnother} is called. */
   pickSame (): PeerId | undefined {
+    if (this.#watching !== undefined && this.isSilent(this.#watching.id)) this.pickAnother()
     this.#watching ??= this.#records.get(this.pickAny()?.toString() ?? '')
     return this.#watching?.id
   }
 
   pickAnother (): void { this.#watching = undefined }
+
+  #isSound ({ id, leaderlessAt }: PeerRecord, now: number): boolean { return now - leaderlessAt >= LEADERLESS_MS && !this.isSilent(id) }
+
+  /** Returns the best peer that is not silent. Those without a leader come after the others, and take turns. */
+  #bestHeard (ready: (record: PeerRecord) => boolean, now: number): PeerId | undefined {
+    return this.#best(record => ready(record) && this.#isSound(record, now)) ?? [...this.#records.values()]
+      .filter(record => !record.claims && ready(record) && !this.isSilent(record.id))
+      .sort((a, b) => a.leaderlessAt - b.leaderlessAt)[0]?.id
+  }
 
   #best (ready: (record: PeerRecord) => boolean): PeerId | undefined {
     if (this.#leaderRecord !== undefined && ready(this.#leaderRecord)) return this.#leaderRecord.id
@@ -308,7 +364,8 @@ export class ClientRouting {
       if (!this.trusts(id)) return undefined
       if (this.#records.size >= MAX_PEERS) this.#dropWorst()
       record = {
-        id, key, serving: false, hosting: false, claims: false, failures: 0, restsUntil: 0, busyUntil: 0, distrustedUntil: 0, overdue: 0
+        id, key, serving: false, hosting: false, claims: false, failures: 0, restsUntil: 0, busyUntil: 0, distrustedUntil: 0, overdue: 0,
+        leaderlessAt: -Infinity, deposedAt: -Infinity
       }
       this.#records.set(key, record)
     }
@@ -317,6 +374,10 @@ export class ClientRouting {
 
   #drop (record: PeerRecord): void {
     this.#records.delete(record.key)
+    this.#turnFrom(record)
+  }
+
+  #turnFrom (record: PeerRecord): void {
     if (this.#watching === record) this.#watching = undefined
     if (this.#leaderRecord === record) this.#leaderRecord = undefined
     if (this.#current === record) this.#current = undefined

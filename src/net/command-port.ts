@@ -2,8 +2,9 @@ import { raceSignal } from 'race-signal'
 import { ClosedError } from '../errors.js'
 import { LinkedSignal, whenAborted } from '../base/async/signals.js'
 import { neverFree, onAnswered, RequestLostError } from '../wire/index.js'
-import { peerTimeout, QUEUED_PART } from '../protocol/requests.js'
+import { nodeRequest, peerTimeout, QUEUED_PART } from '../protocol/requests.js'
 import { HandleClosedError } from '../protocol/retry.js'
+import { PeerWatch } from './peer-watch.js'
 import { WriteWindows } from './write-windows.js'
 import type { CommandPort, SendOptions } from '../protocol/requests.js'
 import type { Deadlines } from '../base/async/signals.js'
@@ -11,8 +12,12 @@ import type { KeyRing } from '../crypto/index.js'
 import type { CommandConnection, CommandConnections, RequestBody, Response } from '../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
 
+/** It asks for nothing, and every version refuses it at once. */
+const PROBE = nodeRequest(4_000, {})
+
 /** Sends requests to peers over the node's command streams, each with a timeout. */
 export class CommandStreams implements CommandPort {
+  readonly watch: PeerWatch
   readonly #windows: WriteWindows
 
   constructor (
@@ -22,9 +27,18 @@ export class CommandStreams implements CommandPort {
     /** Returns the keys of a namespace that this node hosts. */
     private readonly hostedKeys: (namespace: string) => KeyRing | undefined = () => undefined,
     /** See `IdleConnections.checkSilent`. */
-    private readonly checkSilent: (peer: PeerId) => Promise<unknown> | undefined = () => undefined
+    private readonly checkSilent: (peer: PeerId) => Promise<unknown> | undefined = () => undefined,
+    /** Returns the bytes that the sockets to a peer have received. They show life while large requests are ahead of a probe. */
+    socketBytes: (peer: PeerId) => number = () => 0
   ) {
+    const { clock } = deadlines
     this.#windows = new WriteWindows(deadlines)
+    this.watch = new PeerWatch({
+      clock,
+      // This node is never silent to itself.
+      received: peer => peer.equals(self) ? clock.now() : socketBytes(peer) + (connections.opened(peer.toString())?.bytesReceived ?? 0),
+      probe: peer => { this.#request(peer, PROBE, { timeoutMs: PROBE.timeoutMs }).catch(() => { /* The bytes of a refusal count too. */ }) }
+    })
   }
 
   request (peer: PeerId, body: RequestBody, options: SendOptions): Promise<Response> {

@@ -14,6 +14,15 @@ export interface CommandPort {
   /** Returns the round trip to a peer in ms, or 0 if it is short or unknown. */
   roundTripMs?: (peer: PeerId) => number
   request: (peer: PeerId, body: RequestBody, options: SendOptions) => Promise<Response>
+  /** Absent if the port reaches only one node, so that a request has nowhere else to go. */
+  readonly watch?: PeerWatching
+}
+
+export interface PeerWatching {
+  /** Returns whether a peer has sent no byte for about this election timeout, although it was probed. */
+  isSilent: (peer: PeerId, electionMs: number) => boolean
+  /** Watches a peer, and settles like its `response`. Calls `whyLeave` a few times a second, and rejects if that returns an error. */
+  during: <T>(peer: PeerId, response: Promise<T>, whyLeave: () => Error | undefined) => Promise<T>
 }
 
 /** Longest timeout that a peer can ask for, in ms. */
@@ -31,6 +40,11 @@ export interface SendOptions {
   readonly connectMs?: number
   readonly signal?: AbortSignal
   readonly keys?: KeyRing
+}
+
+/** Returns whether a request may go to another peer while one still has it. Checks and snapshots are too much work to begin twice. */
+export function mayMove ({ verify, readSnapshot }: Partial<RequestBody>, isWrite: boolean): boolean {
+  return !isWrite && verify === undefined && readSnapshot === undefined
 }
 
 /** Returns a request to the node itself, and not to one of its namespaces. */

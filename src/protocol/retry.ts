@@ -6,6 +6,7 @@ import {
 } from '../errors.js'
 import { RequestLostError, UnreachableError } from '../wire/stream/errors.js'
 import type { Clock } from '../base/async/clock.js'
+import type { PeerId } from '@libp2p/interface'
 
 const RETRY = { minMs: 5, maxMs: 250 }
 /** Number of attempts that may fail because of the encryption key. */
@@ -138,6 +139,19 @@ export function refusalOf (error: unknown, options: Pick<RetryOptions, 'what' | 
 
 /** No peer is known that may serve the namespace, or all of them failed a moment ago. */
 export class NoPeerError extends UnavailableError { static override readonly name: string = 'UnavailableError' }
+
+/** The caller has stopped waiting for a peer, and goes to another one. The request may still get its `response`. */
+export class PeerLeftError extends RequestLostError {
+  static override readonly name: string = 'RequestLostError'
+  readonly #response: Promise<unknown>
+
+  constructor (peer: PeerId, isSilent: boolean, response: Promise<unknown>) {
+    super(`peer ${peer.toString()} ${isSilent ? 'has gone silent' : 'did not answer, and is no longer the way to the leader'}`, true)
+    this.#response = response
+  }
+
+  get response (): Promise<unknown> { return this.#response }
+}
 
 /** This member hears no leader. Another member must serve the request, so it must not be repeated here. */
 export class CutOffError extends NoLeaderError { static override readonly name: string = 'NoLeaderError' }

@@ -15,6 +15,7 @@ import { VoterReadiness } from './voter-readiness.js'
 import { checkBuiltIn } from './machine-kind.js'
 import { Membership } from './membership/membership.js'
 import { retentionFor } from './quota-retention.js'
+import { MovableRequests } from './requests/movable-requests.js'
 import { Throttle } from './requests/throttle.js'
 import { SharedReads } from './requests/shared-reads.js'
 import { SharedEntries } from './requests/shared-writes.js'
@@ -73,6 +74,7 @@ export class OpenGroup {
   #throttle: Throttle | undefined
   #entries: SharedEntries | undefined
   #reads: SharedReads | undefined
+  #movable: MovableRequests | undefined
   /** Whether the log was closed at the last change of leader or configuration. */
   #wasLogClosed = false
   #isRecordingKind = false
@@ -204,6 +206,7 @@ export class OpenGroup {
     })
   }
 
+  get movable (): MovableRequests { return this.#movable ??= this.#stops.of(new MovableRequests(this.host)) }
   get reads (): SharedReads { return this.#reads ??= new SharedReads(this.group, this.#pace) }
   get #pace (): RoundPacerInit { return { clock: this.host.node.clock, nextTurn: (this.host.node.engine as Engine).nextTurn } }
 
@@ -288,6 +291,7 @@ export class OpenGroup {
     else if (member.leader !== undefined) logInfo(log, 'there is no leader, in term %d', term)
     member.follow(leader === undefined ? undefined : peerPart(leader), role === 'leader')
     host.route.follows(member.leader)
+    this.#movable?.onLeader(term)
     member.updateRole(group)
     this.membership.onLeader()
     this.#progressWatch?.changed()

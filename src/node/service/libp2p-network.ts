@@ -7,6 +7,7 @@ import { DirectPaths } from '../../net/peers/direct-paths.js'
 import { Introductions } from '../../net/peers/introductions.js'
 import { watchProgramStreams } from '../../net/peers/program-streams.js'
 import { PeerDialer } from '../../net/peers/peer-dialer.js'
+import { bytesReceived } from '../../libp2p/bytes-received.js'
 import { findKads } from '../../libp2p/kad.js'
 import { guardAverages } from '../../libp2p/moving-average.js'
 import { MeshArrival } from '../../net/dht/mesh-arrival.js'
@@ -83,7 +84,8 @@ export class Libp2pNetwork implements NodeNetwork {
     const connections = this.#connections = new CommandConnections(dialling, { ...requests, dialTimeoutMs })
     const self = { peer: peerId.toString() }
     const port = this.port = new CommandStreams(
-      connections, deadlines, peerId, async body => await serve(body, self), init.hostedKeys, peer => this.idle?.checkSilent(peer))
+      connections, deadlines, peerId, async body => await serve(body, self), init.hostedKeys, peer => this.idle?.checkSilent(peer),
+      peer => components.connectionManager.getConnections(peer).reduce((sum, connection) => sum + (bytesReceived(connection) ?? 0), 0))
     const addresses = this.addresses = new AddressKeeper(components, clock, log)
     const bootstrapPeers = (): string[] => init.entryPoints?.().flatMap(({ peer }) => peer ?? []) ?? []
     this.introductions = dialer.introducer = new Introductions({
@@ -158,6 +160,7 @@ export class Libp2pNetwork implements NodeNetwork {
   }
 
   async closeRequests (): Promise<void> {
+    this.port.watch.stop()
     await this.server.close()
     await this.#connections.close()
   }

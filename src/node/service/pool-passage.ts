@@ -41,7 +41,9 @@ export interface PoolPassageInit {
 }
 
 /** Fields that concern only the way of a request to this node. */
-const ENVELOPE = new Set(['id', 'namespace', 'timeoutMs', 'clusterId', 'operatorToken', 'passTo', 'forwarded', 'relayed', 'origin'])
+const ENVELOPE = new Set([
+  'id', 'namespace', 'timeoutMs', 'clusterId', 'operatorToken', 'passTo', 'forwarded', 'relayed', 'movable', 'origin'
+])
 /** Maximum number of backups whose member is remembered. */
 const MAX_SNAPSHOTS = 256
 /** Part of the caller's timeout that a member may work on a long request. */

@@ -105,6 +105,7 @@ export class CommandConnection implements AsyncDisposable {
   get open (): boolean { return this.#closeReason === undefined }
   /** Round trip to the peer in ms, or 0 if it is short or unknown. */
   get roundTripMs (): number { return this.#framed.roundTripMs }
+  get bytesReceived (): number { return this.#framed.counts.bytesIn }
   get inflight (): number { return this.#pending.size }
   /** Number of requests so far. */
   get requests (): number { return this.#lastId }

@@ -18,7 +18,9 @@ import type { CommandConnection, CommandConnections, RequestBody, Response } fro
 export function simulatedNetwork (world: World, node: SimNode, components: RaftComponents, deadlines: Deadlines): NodeNetwork {
   const { network: links, alive: life } = node
   const { routers } = world.mesh
-  const connections = { opened: (peer: string) => new SimConnection(world, node, peer) } as unknown as CommandConnections
+  const byPeer = new Map<string, SimConnection>()
+  const opened = (peer: string): unknown => byPeer.get(peer) ?? byPeer.set(peer, new SimConnection(world, node, peer)).get(peer)
+  const connections = { opened } as unknown as CommandConnections
   const log = components.logger.forComponent('raft')
   const addresses = new AddressKeeper(components, life.clock, log)
   const routing = new DhtRouting({ components, addresses, clock: life.clock, kad: undefined, peers: undefined, bootstrapPeers: () => [], log, warn: () => {} })
@@ -45,6 +47,10 @@ export function simulatedNetwork (world: World, node: SimNode, components: RaftC
 
 class SimConnection implements Pick<CommandConnection, 'request' | 'roundTripMs'> {
   readonly roundTripMs = 0
+  /** Each response counts as a byte. */
+  bytesReceived = 0
+  /** Resets the requests that a silent cut has swallowed. A stream has no gaps, so they end when a later response arrives. */
+  private readonly swallowed: Array<(sent: boolean) => void> = []
 
   constructor (private readonly world: World, private readonly node: SimNode, private readonly peer: string) {}
 
@@ -74,9 +80,14 @@ class SimConnection implements Pick<CommandConnection, 'request' | 'roundTripMs'
       if (!world.mesh.open(node, to)) {
         // In a silent cut, there is never a response.
         if (world.mesh.isLoud(node, to)) reset(false)
+        else this.swallowed.push(reset)
         return
       }
-      this.deliver(to, asReceived(body), keys, reset, answer => { end(() => { settleWith(answer, resolve, reject) }) })
+      this.deliver(to, asReceived(body), keys, reset, answer => {
+        this.bytesReceived++
+        for (const resetEarlier of this.swallowed.splice(0)) resetEarlier(true)
+        end(() => { settleWith(answer, resolve, reject) })
+      })
     })
   }
 
@@ -88,6 +99,7 @@ class SimConnection implements Pick<CommandConnection, 'request' | 'roundTripMs'
       if (!there.alive) return
       if (world.mesh.open(to, node)) node.life?.after(world.mesh.delay(to, node), () => { answered(answer) })
       else if (world.mesh.isLoud(to, node)) reset(true)
+      else this.swallowed.push(reset)
     }
     // If the other process dies during the request, the connection is reset.
     const release = there.onDeath(() => { reset(true) })
@@ -95,6 +107,7 @@ class SimConnection implements Pick<CommandConnection, 'request' | 'roundTripMs'
       if (!world.mesh.open(node, to)) {
         release()
         if (world.mesh.isLoud(node, to)) reset(true)
+        else this.swallowed.push(reset)
         return
       }
       const host = to.hosts.get(body.namespace)

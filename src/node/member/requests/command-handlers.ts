@@ -18,6 +18,7 @@ import { deletedError, mayHideDeletion } from '../../../protocol/deletion.js'
 import { memberList } from '../../../protocol/group-view.js'
 import { isFirstHop } from '../../../protocol/leader-call.js'
 import { PendingWrite } from '../../../protocol/pending-write.js'
+import { mayBeStale } from '../../../protocol/queries.js'
 import { decodeQuery, encodeResponse } from '../../../protocol/query-codec.js'
 import { bothRefused, partitionInTurns } from '../../../protocol/refused-items.js'
 import { MAX_TIMEOUT_MS, requireField } from '../../../protocol/requests.js'
@@ -28,13 +29,15 @@ import { DAMAGED } from '../damage/comparison.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { LeaveOptions } from './leaving.js'
 import type { MemberParts } from './member-parts.js'
+import type { MovableRequests } from './movable-requests.js'
 import type { Scrubber } from '../damage/scrubber.js'
 import type { BackupSchedule } from '../../backups/backup-schedule.js'
 import type { ClusterStats } from '../../../api/api.js'
 import type { NodeContext } from '../../context/node-context.js'
 import type { DrainProgress } from '../../../pool/drain-progress.js'
 import type { RequestOptions } from '../../../protocol/leader-call.js'
-import type { Query } from '../../../protocol/queries.js'
+import type { QuerySender } from '../../../kv-service/local/member-queries.js'
+import type { Answer as QueryAnswer, Query, QueryType } from '../../../protocol/queries.js'
 import type { Proposed } from '../../../protocol/proposed.js'
 import type { Request, Response } from '../../../wire/index.js'
 
@@ -42,7 +45,9 @@ import type { Request, Response } from '../../../wire/index.js'
 export interface RequestHost extends MemberParts {
   readonly cluster: { stats: () => ClusterStats }
   readonly merger: { witness: () => Answer['groupFacts'] }
-  readonly openGroup: { readonly scrubber: Scrubber, openBackups: () => BackupSchedule | undefined } | undefined
+  readonly openGroup: {
+    readonly scrubber: Scrubber, readonly movable: MovableRequests, openBackups: () => BackupSchedule | undefined
+  } | undefined
   /** Set while this member has stopped because its data is damaged. */
   readonly damagedIncarnation?: string | undefined
   leave: (options: LeaveOptions) => Promise<void>
@@ -55,7 +60,8 @@ type Incoming = Omit<Request, 'id'>
 type Answer = Omit<Response, 'id'>
 /** The fields that say what a request asks for. The others say who asks, and where. */
 type Field = Exclude<keyof Incoming,
-  'accessToken' | 'clusterId' | 'forPool' | 'forwarded' | 'namespace' | 'operatorToken' | 'origin' | 'passTo' | 'relayed' | 'timeoutMs'>
+  'accessToken' | 'clusterId' | 'forPool' | 'forwarded' | 'movable' | 'namespace' | 'operatorToken' | 'origin' | 'passTo' | 'relayed' |
+  'timeoutMs'>
 type Body<F extends Field> = NonNullable<Request[F]>
 
 /** The parts of this node that serve requests which are for no single namespace. */
@@ -178,7 +184,7 @@ const NAMESPACE_ROUTES: { readonly [F in Exclude<Field, keyof typeof NODE_ROUTES
   updateWaits: QUERY, pollWaits: QUERY,
   barrier: {
     state: 'member', right: reader('ask for a barrier'),
-    serve: async ({ host, options }) => ({ index: await host.operations.latest(options) })
+    serve: async call => ({ index: await whileLed(call, false, async options => await call.host.operations.latest(options)) })
   },
   members: { state: 'member', right: anybody, serve: members },
   changeMembers: { state: 'member', right: mayChangeMembers, serve: changeMembers },
@@ -398,6 +404,18 @@ function withLeaderHint ({ member: { leading, leader } }: RequestHost, body: Ans
   return leading || leader === undefined ? body : { leader: leader.toString(), ...body }
 }
 
+/** Serves a request that needs a leader. If its sender can go elsewhere, it ends when this member has none. */
+function whileLed<T> ({ host, request, options }: Call, isWrite: boolean, serve: (options: RequestOptions) => Promise<T>): Promise<T> {
+  return request.movable === true && host.openGroup !== undefined ? host.openGroup.movable.run(isWrite, options, serve) : serve(options)
+}
+
+function ask<K extends QueryType> (call: Call, query: Query<K>, sender: QuerySender): Promise<QueryAnswer<K>> {
+  const serve = (options: RequestOptions): Promise<QueryAnswer<K>> => call.host.queries.ask(query, options, sender)
+  if (mayBeStale(query)) return serve(call.options)
+  const { signal } = sender
+  return whileLed(signal === undefined ? call : { ...call, options: { ...call.options, signal } }, false, serve)
+}
+
 async function proposeToMachine ({ host, by, options }: Call, command: Uint8Array): Promise<Answer> {
   const { access } = host
   if (host.options.machine === undefined) {
@@ -442,10 +460,11 @@ function answerToWrite (host: RequestHost, { index, result, refused }: Proposed)
   return withLeaderHint(host, { proposed: { index, result: result as Uint8Array<ArrayBuffer>, refused: refused?.slice() ?? [] } })
 }
 
-async function answerQuery ({ host, by, peer, sender, request, options }: Call): Promise<Answer> {
+async function answerQuery (call: Call): Promise<Answer> {
+  const { host, by, peer, sender, request } = call
   const query = decodeQuery(request) ?? refuseUnknown(host, request)
   host.kv.checkBuiltIn(query.type)
-  if (query.type === 'rowsOf') return await answerMany(host, query, options, by)
+  if (query.type === 'rowsOf') return await answerMany(call, query)
   if ('key' in query) checkKey(query.key, host.options.limits)
   const { access } = host
   const needs = rightsForQuery(query)
@@ -457,12 +476,13 @@ async function answerQuery ({ host, by, peer, sender, request, options }: Call):
   check()
   // Only for a long poll, because a peer's signal is created when it is read.
   const signal = 'waitMs' in query ? sender.signal : undefined
-  const found = await host.queries.ask(query, options, { by, signal, check })
+  const found = await ask(call, query, { by, signal, check })
   return withLeaderHint(host, encodeResponse(query.type, found))
 }
 
 /** Reads many keys. Those that the peer may not read, or that are not valid, are refused alone. */
-async function answerMany (host: RequestHost, query: Query<'rowsOf'>, options: RequestOptions, by: string): Promise<Answer> {
+async function answerMany (call: Call, query: Query<'rowsOf'>): Promise<Answer> {
+  const { host, by } = call
   const { access } = host
   access.checkUnread(by, 'read', () => query.keys.length <= SMALL_READ_KEYS)
   const holdsAll = access.holdsAll(by, 'read')
@@ -479,7 +499,7 @@ async function answerMany (host: RequestHost, query: Query<'rowsOf'>, options: R
       throw new UnavailableError('The rights of the caller have changed during a read: try again', { cause })
     }
   }
-  const found = await host.queries.ask({ ...query, keys }, options, { by, check })
+  const found = await ask<'rowsOf'>(call, { ...query, keys }, { by, check })
   // Large values may not all fit into the response. It then ends before the refusals that come later.
   const count = found.rows.length + found.refused.length
   const own = count === keys.length ? refused : refused.filter(({ position }, i) => position - i <= count)
@@ -582,12 +602,13 @@ async function join ({ host: { access, member, node, operations }, peer, options
   return { joined: await operations.admit(signed, options) }
 }
 
-async function exchangePeers ({ host: { formation, member, peers }, peer }: Call): Promise<Answer> {
+async function exchangePeers ({ host: { formation, member, options, peers }, peer }: Call): Promise<Answer> {
   return {
     peerList: {
       peers: await peers.known(peer),
       clusterId: member.groupId ?? new Uint8Array(0),
       configurationIndex: member.group?.status().committedConfigurationIndex ?? 0,
+      electionMs: Math.ceil(options.timings.electionMs),
       missingPath: member.groupId === undefined ? formation.missingPath : undefined,
       ...(member.leader === undefined ? {} : { leader: member.leader.toString() })
     }

@@ -4,8 +4,8 @@ import {
 import { peerIdOf, RequestLostError } from '../../../wire/index.js'
 import { bounded } from '../../../base/async/signals.js'
 import { allMembers, peerPart } from '../../../protocol/group-view.js'
-import { peerTimeout, requireField } from '../../../protocol/requests.js'
-import { CutOffError } from '../../../protocol/retry.js'
+import { mayMove, peerTimeout, requireField } from '../../../protocol/requests.js'
+import { CutOffError, PeerLeftError } from '../../../protocol/retry.js'
 import type { Log } from '../../../base/log.js'
 import type { LeaderCall, RequestOptions } from '../../../protocol/leader-call.js'
 import type { MemberView } from '../member-state.js'
@@ -80,9 +80,10 @@ export class LeaderRoute {
   ): Promise<Response> {
     const { member: { namespace, groupId }, node, options: { timings } } = this.init
     const isIndirect = peer === this.#intermediary
+    const isMovable = mayMove(action, write)
     const sent = node.port.request(peer, {
       namespace, clusterId: groupId, forwarded: true, timeoutMs: peerTimeout(timeoutMs),
-      ...(isIndirect ? { relayed: true } : {}),
+      ...(isIndirect ? { relayed: true, movable: isMovable } : {}),
       ...(origin === undefined ? {} : { origin }),
       ...action
     }, { timeoutMs, signal, connectMs: timings.electionMs })
@@ -90,24 +91,29 @@ export class LeaderRoute {
     if (!isIndirect && action.listen === undefined && action.waitForItems === undefined && action.verify === undefined) this.#expect(sent)
     if (write) this.#writes++
     try {
-      // A write must not be sent twice, so it waits for its response to the end.
       const late = (): Error => new UnavailableError(`${peer.toString()} did not answer in time`)
-      const check = (): void => {
-        const leader = this.#leader
-        if (leader === undefined || leader.equals(peer) || action.verify !== undefined) return
-        throw new NotLeaderError(`${peer.toString()} did not answer, and does not lead ${namespace} any more`, leader.toString())
-      }
-      const response = write || isIndirect ? await sent : await this.whileHeard(sent, { ms: timeoutMs, late, check })
+      const whyLeave = (): Error | undefined => this.#whyLeave(peer, isIndirect, sent)
+      const watched = (isMovable ? node.port.watch?.during(peer, sent, whyLeave) : undefined) ?? sent
+      const response = write || isIndirect ? await watched : await this.whileHeard(watched, { ms: timeoutMs, late })
       if (!isIndirect) this.reached()
       return response
     } catch (error) {
-      if (signal?.aborted !== true) this.refused(peer, error)
+      // The way to the leader has changed already if the leader was left.
+      if (signal?.aborted !== true && (isIndirect || !(error instanceof PeerLeftError))) this.refused(peer, error)
       if (error instanceof CutOffError) throw new NoLeaderError(error.message, { cause: error })
       throw error
     } finally {
       if (write && --this.#writes === 0) this.#onWritesAnswered?.()
     }
   }
+
+  /** An intermediary notices a new leader by itself, so it is left only for its own silence. */
+  #whyLeave (peer: PeerId, isIndirect: boolean, sent: Promise<Response>): Error | undefined {
+    const isSilent = this.#isSilent(peer)
+    return (isIndirect ? isSilent : this.peer?.equals(peer) === false) ? new PeerLeftError(peer, isSilent, sent) : undefined
+  }
+
+  #isSilent (peer: PeerId): boolean { return this.init.node.port.watch?.isSilent(peer, this.#graceMs) === true }
 
   /** Resolves once all forwarded writes have their responses, or after `ms`. Call it only once, when the member is closed. */
   async whenWritesAnswered (ms: number): Promise<void> {
@@ -134,6 +140,7 @@ export class LeaderRoute {
     }
     this.#intermediary = undefined
     this.#lost = false
+    this.#searchAgainAt = -Infinity
   }
 
   /** A request to `peer` failed. */
@@ -143,6 +150,7 @@ export class LeaderRoute {
       if (!isAway && !(error instanceof NotLeaderError)) return
       this.init.log('%p does not serve this member any more: %s', peer, (error as Error).message)
       this.#intermediary = undefined
+      this.#searchAgainAt = Math.min(this.#searchAgainAt, this.init.node.clock.now() + this.#graceMs / 4)
       return
     }
     if (isAway) this.#failed()

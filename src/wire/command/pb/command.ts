@@ -498,6 +498,7 @@ export interface Request {
   origin?: string
   clusterId?: Uint8Array
   relayed?: boolean
+  movable?: boolean
   propose?: Propose
   get?: Get
   scan?: Scan
@@ -602,6 +603,11 @@ export namespace Request {
         if (obj.relayed != null) {
           w.uint32(56)
           w.bool(obj.relayed)
+        }
+
+        if (obj.movable != null) {
+          w.uint32(72)
+          w.bool(obj.movable)
         }
 
         if (obj.propose != null) {
@@ -942,6 +948,10 @@ export namespace Request {
             }
             case 7: {
               obj.relayed = reader.bool()
+              break
+            }
+            case 9: {
+              obj.movable = reader.bool()
               break
             }
             case 10: {
@@ -1869,6 +1879,7 @@ export interface Failure {
   leader?: string
   missing?: string
   isBlank?: boolean
+  hint?: string
 }
 
 export namespace Failure {
@@ -1906,6 +1917,11 @@ export namespace Failure {
           w.bool(obj.isBlank)
         }
 
+        if (obj.hint != null) {
+          w.uint32(58)
+          w.string(obj.hint)
+        }
+
         if (opts.lengthDelimited !== false) {
           w.ldelim()
         }
@@ -1939,6 +1955,10 @@ export namespace Failure {
             }
             case 6: {
               obj.isBlank = reader.bool()
+              break
+            }
+            case 7: {
+              obj.hint = reader.string()
               break
             }
             default: {
@@ -7410,6 +7430,7 @@ export interface PeerList {
   leader?: string
   configurationIndex: number
   missingPath?: string
+  electionMs?: number
 }
 
 export namespace PeerList {
@@ -7447,6 +7468,11 @@ export namespace PeerList {
         if (obj.missingPath != null) {
           w.uint32(762)
           w.string(obj.missingPath)
+        }
+
+        if (obj.electionMs != null) {
+          w.uint32(40)
+          w.uint32(obj.electionMs)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -7489,6 +7515,10 @@ export namespace PeerList {
             }
             case 95: {
               obj.missingPath = reader.string()
+              break
+            }
+            case 5: {
+              obj.electionMs = reader.uint32()
               break
             }
             default: {

@@ -1,0 +1,8 @@
+import { factsOf, withFacts } from '../../errors.js'
+
+/** See `Failure.hint` in command.proto. */
+type Hint = 'no-leader'
+
+export const withHint = <E extends Error>(error: E, hint: Hint): E => withFacts(error, { ...factsOf(error), hint })
+
+export const hasHint = (error: unknown, hint: Hint): boolean => factsOf(error).hint === hint
