@@ -12,13 +12,13 @@ const EMPTY = new Uint8Array(0)
 /** The last entry before a block. */
 type Position = Pick<Entry, 'index' | 'term'>
 
-/** Packs the log of a backup into blocks. Entries that are no commands become empty, because a backup has no members. */
+/** Packs the log of a backup into blocks. It keeps only the commands, because a backup has no members and no open requests. */
 export async function * encodeLog (log: AsyncIterable<readonly Entry[]>): AsyncGenerator<Uint8Array> {
   let block: Entry[] = []
   let bytes = 0
   for await (const page of log) {
     for (const entry of page) {
-      block.push(entry.kind === 'command' ? entry : { ...entry, kind: 'noop', data: EMPTY })
+      block.push(entry.kind === 'command' ? { ...entry, note: undefined } : { ...entry, kind: 'noop', data: EMPTY })
       bytes += entry.data.length
       if (block.length < BLOCK_ENTRIES && bytes < BLOCK_BYTES) continue
       yield encodeBlock(block)

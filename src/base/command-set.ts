@@ -24,8 +24,9 @@ import type { Configuration } from '../raft/types.js'
  *     Expiries that are no attempts, a limit for dead letters, the promotion of items, and runs of a paused cron job.
  * 13. Releases of items with a delay. The fingerprint of the key-value machine in snapshots, and the mark that begins it anew.
  *     Joins of a wait queue that list only a few tickets. Leaders check the absorbed revision that a write names.
+ * 14. Notes of log entries, with the ids of their writes.
  */
-export const COMMAND_SET = 13
+export const COMMAND_SET = 14
 
 /** The first command set that has each of these features. */
 export const NEEDED_SETS = {
@@ -33,7 +34,8 @@ export const NEEDED_SETS = {
   dates: 6, sparedClock: 6, timedRates: 6, claimedTakes: 6, refundedRates: 6, cronRewind: 6, importedIds: 6,
   followedJobs: 7, keyedJobs: 7, givingUp: 7, machineKind: 8, sequenceFloor: 9, itemTimes: 10, errorStacks: 10,
   uncountedTimes: 11, recoveryVerdicts: 11, ancestors: 12, absorbedRevisions: 12, claimedGrants: 12, uniformJoins: 12, sharedTicks: 12,
-  deadRules: 12, promotions: 12, pausedRuns: 12, delayedReleases: 13, fingerprints: 13, briefJoins: 13, absorbedChecks: 13
+  deadRules: 12, promotions: 12, pausedRuns: 12, delayedReleases: 13, fingerprints: 13, briefJoins: 13, absorbedChecks: 13,
+  writeIds: 14
 } as const
 
 /** Returns the command set that a configuration requires, or that a message of a node names. Nodes that know only set 1 name none. */

@@ -181,7 +181,8 @@ export class ClientFinder implements PeerFinder {
     const former = this.#leader === list.leader ? undefined : this.#leader
     this.#leader = list.leader
     if (former !== undefined) this.routing.deposed(former)
-    if (next === undefined || !this.#isConnected(next) || (former !== undefined && next.toString() !== list.leader)) this.routing.prefer(peer)
+    const isOutdated = former !== undefined && next?.toString() !== list.leader
+    if (next === undefined || !this.#isConnected(next) || isOutdated) this.routing.prefer(peer)
   }
 
   #addSelf (): void {

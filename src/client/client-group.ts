@@ -9,6 +9,7 @@ import { hasMarker, mayHideDeletion } from '../protocol/deletion.js'
 import { requireField } from '../protocol/requests.js'
 import { factsIn } from '../protocol/witnesses.js'
 import type { ClaimCheck } from './claim-check.js'
+import type { CommittedIndex } from './committed-index.js'
 import type { ForeignClusterError } from '../errors.js'
 import type { GroupBinding } from '../api/pool-hooks.js'
 import type { ResolvedClientOptions } from '../api/options.js'
@@ -28,6 +29,8 @@ export interface ClientGroupInit {
   readonly trusts?: (peer: string) => boolean
   /** Called when a trusted peer has named the members. Peers that were members before may not be trusted any more. */
   readonly onChange?: () => void
+  /** Gets the index that each list of the group's members carries. */
+  readonly committed?: CommittedIndex
   /** Checks the claim of another group to have taken over this one. Default: the client follows at once. */
   readonly claims?: ClaimCheck | undefined
 }
@@ -131,10 +134,11 @@ export class ClientGroup {
   }
 
   /** Takes a peer's list of the members of its group. Returns false if the peer is in another group than this client. */
-  met ({ clusterId, configurationIndex, electionMs, peers }: PeerList, from: PeerId): boolean {
+  met ({ clusterId, committed, configurationIndex, electionMs, peers }: PeerList, from: PeerId): boolean {
     if (clusterId.byteLength === 0) return true
     if (this.id === undefined) this.#bind(clusterId)
     if (this.id === undefined || Buffer.compare(this.id, clusterId) !== 0) return false
+    if (this.trusts(from)) this.#init.committed?.heard(this.hexId, committed)
     // An older list may contain a member that has been removed since. That member may even be the one that sent it.
     if (configurationIndex < this.#configurationIndex || !this.trusts(from)) return true
     const members = new Set(peers.filter(({ member }) => member).map(({ peer }) => peer))

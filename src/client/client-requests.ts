@@ -4,11 +4,12 @@ import {
   asError, BusyError, EncryptionKeyError, ForeignClusterError, NamespaceDeletedError, NoLeaderError, NotLeaderError, RaftMeshError,
   StoreCorruptError, StoreIOError, UnavailableError, UnknownNamespaceError
 } from '../errors.js'
+import { CommittedIndex } from './committed-index.js'
 import { LeftCopies } from './left-copies.js'
 import { OutageWatch } from './outage-watch.js'
 import { SearchSteps } from './search-steps.js'
 import { peerIdOrNone, peerOfAddress } from '../net/peers/addresses.js'
-import { limited, pause } from '../base/async/signals.js'
+import { bounded, limited, pause } from '../base/async/signals.js'
 import { commandSetOf, NEEDED_SETS } from '../base/command-set.js'
 import { ClaimCheck } from './claim-check.js'
 import { ClientGroup, NotFormedError, trustedPeers } from './client-group.js'
@@ -16,8 +17,9 @@ import { ClientRouting } from './client-routing.js'
 import { deletedError } from '../protocol/deletion.js'
 import { mayMove, peerTimeout, requireField } from '../protocol/requests.js'
 import { causeIn, checkSameGroup, HandleClosedError, NoPeerError, PeerLeftError, RANK, rankOf, retryRequest } from '../protocol/retry.js'
+import { RepeatedWrite, WriteSender } from '../protocol/repeated-write.js'
 import { Witnesses } from '../protocol/witnesses.js'
-import { hasHint, RequestLostError, UnreachableError } from '../wire/index.js'
+import { hasHint, neverFree, RequestLostError, UnreachableError } from '../wire/index.js'
 import type { ResolvedClientOptions } from '../api/options.js'
 import type { BacklogContext } from '../handle/backlog.js'
 import type { FormingNotice } from '../net/peers/forming-notice.js'
@@ -25,7 +27,7 @@ import type { CurrentGroup } from '../net/peers/own-join.js'
 import type { CommandPort, SendOptions } from '../protocol/requests.js'
 import type { Attempt } from '../protocol/retry.js'
 import type { Clock } from '../base/async/clock.js'
-import type { Join, RequestBody, Response } from '../wire/index.js'
+import type { Join, Propose, RequestBody, Response } from '../wire/index.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { LoadCounters } from '../base/load/work-queue.js'
 import type { OutageNotice } from '../base/outage-notice.js'
@@ -107,7 +109,7 @@ export type Read<T> = (response: Response, peer: PeerId) => T
 const STATE: Action = { stats: {} }
 
 export interface ClientRequestOptions extends AbortOptions {
-  /** True: never sent again once its outcome is unknown, because it could happen twice. */
+  /** True: it could happen twice. So it is not sent again once its outcome is unknown, unless it has an id. */
   readonly write?: boolean
   /** How long the peer may wait for an event before it responds, in ms. It is added to the timeout. */
   readonly waitMs?: number
@@ -115,7 +117,7 @@ export interface ClientRequestOptions extends AbortOptions {
   readonly anyone?: boolean | 'same'
   /** Default: the timeout of the client's options. */
   readonly timeoutMs?: number
-  /** How long a write that was sent waits for that peer, in ms. Its outcome is then unknown. Default: until the timeout. */
+  /** How long a write without an id waits for that peer, in ms. Its outcome is then unknown. Default: until the timeout. */
   readonly attemptMs?: number
   /** For a renewal: the client avoids a member that has not responded after this many ms, but accepts its response until the timeout. */
   readonly overdueMs?: number
@@ -132,13 +134,24 @@ export interface ClientRequestOptions extends AbortOptions {
 }
 
 /** A request with all its attempts. */
-interface Sending<T> { readonly action: Action, readonly read: Read<T>, left?: LeftCopies }
+interface Sending<T> {
+  readonly action: Action
+  readonly read: Read<T>
+  readonly copies: RepeatedWrite | undefined
+  /** The log index in the response to a write, or 0. */
+  index: number
+  left?: LeftCopies
+}
 
 /** Sends a client's requests: finds the peers, chooses one for each request, and tries again until one of them has served it. */
 export class ClientRequests {
   readonly routing: ClientRouting
   readonly #finder: PeerFinder
   readonly #group: ClientGroup
+  readonly #committed: CommittedIndex
+  readonly #sender: WriteSender
+  /** The request for a fresh {@link #committed}. Writes share it, so they keep their order. */
+  #refreshing: Promise<void> | undefined
   readonly #closing = new AbortController()
   /** Paces the calls of the option `findPeers`. */
   #lookups: SearchSteps | undefined
@@ -161,8 +174,10 @@ export class ClientRequests {
     this.#outage = init.outages && new OutageWatch({ namespace, clock, log: init.log, notice: init.outages })
     const isSilent = (peer: PeerId): boolean => port.watch?.isSilent(peer, this.#group.electionMs) === true
     this.routing = new ClientRouting(clock, random, peer => this.#group.trusts(peer), isSilent)
+    this.#sender = new WriteSender(init)
+    const committed = this.#committed = new CommittedIndex(clock)
     this.#group = new ClientGroup({
-      namespace, port, clusterId, trusts, binding: options.binding, claims: this.#makeClaimCheck(),
+      namespace, port, clusterId, trusts, committed, binding: options.binding, claims: this.#makeClaimCheck(),
       onChange: () => { this.routing.dropUntrusted() }
     })
     this.#finder = init.finder(this.routing, this.#group)
@@ -207,17 +222,21 @@ export class ClientRequests {
     }
     const timeoutMs = (options.timeoutMs ?? requestMs) + waitMs
     if (this.#mustCheckMembers && action !== STATE) await this.#checkMembersKnowTokens(what, { signal, at })
-    const sending: Sending<T> = { action, read }
+    // A client that is tied to one member needs no ids, because that member repeats its writes.
+    const repeats = action.propose !== undefined && at === undefined && this.init.port.watch !== undefined && this.init.followsNode !== true
+    const copies = repeats ? new RepeatedWrite(this.#sender, `${what} in ${this.init.namespace}`) : undefined
+    const sending: Sending<T> = { action, read, copies, index: 0 }
     const attempt: Attempt<T> = remainingMs => {
       const startedAt = this.init.clock.now()
       return this.#attempt(sending, remainingMs, options).catch((error: unknown) => {
         const failure = at === undefined ? this.#forGroup(error, write) : error
         this.#noteFailure(failure, startedAt, options)
         options.onFailedAttempt?.(failure as Error)
-        throw failure
+        throw copies === undefined ? failure : copies.failed(failure)
       })
     }
-    return await this.#retry(what, attempt, timeoutMs, options)
+    const retried = this.#retry(what, attempt, timeoutMs, options)
+    return await (copies?.outcome(retried, () => sending.index) ?? retried)
   }
 
   #noteFailure (error: unknown, startedAt: number, { at, signal, anyone = false }: ClientRequestOptions): void {
@@ -286,7 +305,9 @@ export class ClientRequests {
 
   /** Sends one request to one peer. The routing learns from the response, or from its absence, which peer to use next. */
   async #attempt<T> (sending: Sending<T>, remainingMs: number, options: ClientRequestOptions): Promise<T> {
-    const { action, read } = sending
+    const { action, read, copies } = sending
+    const { clock, options: { attemptMs, keys, accessToken } } = this.init
+    const endsAt = clock.now() + remainingMs
     const { signal, write = false, waitMs = 0, anyone = false, at, overdueMs } = options
     this.#checkOpen()
     this.#finder.used?.()
@@ -298,23 +319,34 @@ export class ClientRequests {
     const known = overdueMs === undefined ? this.#pick(waitMs > 0, anyone, at) : this.routing.pickToRenew()
     const peer = known ?? await this.#find(remainingMs, signal, at)
     if (this.#group.id === undefined) {
-      const startedAt = this.init.clock.now()
-      await this.#meetGroup(peer, Math.min(remainingMs, this.init.options.attemptMs), options)
-      return await this.#attempt(sending, startedAt + remainingMs - this.init.clock.now(), options)
+      await this.#meetGroup(peer, Math.min(remainingMs, attemptMs), options)
+      return await this.#attempt(sending, endsAt - clock.now(), options)
     }
-    checkSameGroup(this.init.namespace, options.clusterId, this.clusterId)
-    const { attemptMs, keys, accessToken } = this.init.options
-    // A read that gets no response is sent to another peer. A write that has been sent must not be sent again, so it waits until the
-    // timeout, unless its caller can repeat it.
+    if (copies?.needsIndex === true && (this.#refreshing !== undefined || !this.#committed.isFresh(this.clusterId))) {
+      await this.#refreshIndex(peer, endsAt - clock.now(), signal)
+      this.#checkOpen()
+    }
+    if (copies?.mustWait(peer.toString()) === true) {
+      await copies.turn(endsAt - clock.now(), signal)
+      return await this.#attempt(sending, endsAt - clock.now(), options)
+    }
+    const { clusterId } = this
+    checkSameGroup(this.init.namespace, options.clusterId, clusterId)
+    const once = copies?.begin({ peer: peer.toString(), clusterId, committed: this.#committed.of(clusterId) })
+    // A read that gets no response is sent to another peer. A write stays at a peer that is only slow, or an overload would feed itself.
     const readMs = overdueMs === undefined ? attemptMs + waitMs : Infinity
-    const timeoutMs = Math.min(remainingMs, write ? options.attemptMs ?? Infinity : readMs)
+    const writeMs = once === undefined ? options.attemptMs ?? Infinity : endsAt - clock.now()
+    const timeoutMs = Math.min(remainingMs, write ? writeMs : readMs)
     try {
       const body: RequestBody = {
         namespace: this.init.namespace, clusterId: this.#group.id, forwarded: false, timeoutMs: peerTimeout(timeoutMs), ...action
       }
+      if (once !== undefined) body.propose = { ...action.propose as Propose, once }
       if (accessToken !== undefined) body.accessToken = accessToken
       const sent = this.#send(sending, peer, body, { timeoutMs, connectMs: Math.min(timeoutMs, attemptMs), signal, keys }, options)
       const response = await (overdueMs === undefined ? sent : this.#avoidIfOverdue(peer, sent, Math.min(overdueMs, attemptMs)))
+      sending.index = response.proposed?.index ?? 0
+      this.#committed.written(clusterId, sending.index)
       const answer = read(response, peer)
       this.routing.served(peer, anyone !== false)
       if (at === undefined) this.#outage?.served(anyone === false)
@@ -349,8 +381,21 @@ export class ClientRequests {
     }
   }
 
+  /** Asks a peer for a recent index. If that peer refuses, the write goes on without one, and meets the refusal itself. */
+  async #refreshIndex (peer: PeerId, remainingMs: number, signal: AbortSignal | undefined): Promise<void> {
+    this.#refreshing ??= this.#askForGroup(peer, this.init.options.attemptMs, {}).catch((error: unknown) => {
+      if (!(error instanceof RequestLostError || error instanceof UnreachableError)) return
+      this.#learn(peer, error, undefined)
+      throw error
+    }).finally(() => { this.#refreshing = undefined })
+    const late = (): Error => new RequestLostError(`peer ${peer.toString()} did not answer in time`, false)
+    await bounded(this.#refreshing, { deadlines: this.#sender.deadlines, ms: remainingMs, signal, late })
+  }
+
   /** Sends a copy of a request. If that is safe, the wait for it ends on evidence that another peer would do better. */
-  #send (sending: Sending<unknown>, peer: PeerId, body: RequestBody, limits: SendOptions, options: ClientRequestOptions): Promise<Response> {
+  #send (
+    sending: Sending<unknown>, peer: PeerId, body: RequestBody, limits: SendOptions, options: ClientRequestOptions
+  ): Promise<Response> {
     const { port, clock } = this.init
     if (port.watch === undefined || options.at !== undefined) return port.request(peer, body, limits)
     const isMovable = mayMove(body, options.write === true)
@@ -359,6 +404,7 @@ export class ClientRequests {
     const sent = sending.left?.at(peer) ?? port.request(peer, body, limits)
     return port.watch.during(peer, sending.left?.race(sent) ?? sent, () => {
       if (!this.#shouldLeave(peer, (options.anyone ?? false) === false ? sentAt : Infinity) || !isMovable) return undefined
+      if (body.propose !== undefined) neverFree(body.propose.command)
       sending.left ??= new LeftCopies()
       sending.left.add(peer, sent)
       return new PeerLeftError(peer, this.routing.isSilent(peer), sent)
@@ -417,19 +463,14 @@ export class ClientRequests {
   }
 
   /** The first peer that responds decides which group this client belongs to. */
-  async #meetGroup (peer: PeerId, timeoutMs: number, { signal, at }: ClientRequestOptions): Promise<void> {
+  async #meetGroup (peer: PeerId, timeoutMs: number, options: ClientRequestOptions): Promise<void> {
     try {
-      const learning = this.#group.learn(peer, { timeoutMs, signal, keys: this.init.options.keys })
-      // `false`: the caller's own request has not been sent.
-      const whyLeave = (): Error | undefined => at === undefined && this.#shouldLeave(peer, Infinity)
-        ? new RequestLostError(`peer ${peer.toString()} has gone silent`, false)
-        : undefined
-      await (this.init.port.watch?.during(peer, learning, whyLeave) ?? learning)
+      await this.#askForGroup(peer, timeoutMs, options)
       this.routing.served(peer)
       // The client needs the addresses of the other members before this one fails.
       if (peer.toString() !== this.init.self) this.#finder.refresh(peer)
     } catch (err) {
-      this.#learn(peer, err, signal)
+      this.#learn(peer, err, options.signal)
       this.#checkOpen()
       if (!(err instanceof NamespaceDeletedError)) throw err
       // Another peer may have a newer group of this name.
@@ -437,6 +478,15 @@ export class ClientRequests {
       this.routing.failed(peer, true)
       throw new UnknownNamespaceError(err.message, { cause: err })
     }
+  }
+
+  async #askForGroup (peer: PeerId, timeoutMs: number, { signal, at }: ClientRequestOptions): Promise<void> {
+    const learning = this.#group.learn(peer, { timeoutMs, signal, keys: this.init.options.keys })
+    // `false`: the caller's own request has not been sent.
+    const whyLeave = (): Error | undefined => at === undefined && this.#shouldLeave(peer, Infinity)
+      ? new RequestLostError(`peer ${peer.toString()} has gone silent`, false)
+      : undefined
+    await (this.init.port.watch?.during(peer, learning, whyLeave) ?? learning)
   }
 
   #pick (waits: boolean, anyone: boolean | 'same', at?: PeerId | Multiaddr): PeerId | undefined {

@@ -1,12 +1,13 @@
+import type { RepeatedWrite } from './repeated-write.js'
 import type { LeaseClaim } from '../base/lease-claim.js'
 import type { GroupHandle } from '../engine/index.js'
-import type { RequestBody, Response } from '../wire/index.js'
+import type { RequestBody, Response, WriteId } from '../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
 
 /** How a member carries out a request of its own program or of a peer. */
 export interface RequestOptions {
   readonly timeoutMs: number
-  /** How long a write that was sent waits for that peer, in ms. Its outcome is then unknown. Default: until the timeout. */
+  /** How long a write without an id waits for that peer, in ms. Its outcome is then unknown. Default: until the timeout. */
   readonly attemptMs?: number
   readonly signal?: AbortSignal
   /** Reject with `NotMemberError` as soon as this node is not a member, because the caller can send the request to the members itself. */
@@ -19,6 +20,8 @@ export interface RequestOptions {
   readonly absorbed?: number | undefined
   /** Cluster id of this member's group when a peer's request arrived. The peer has chosen that group, so no other one serves it. */
   readonly arrivedIn?: string | undefined
+  /** The id with which the write of a peer has come. */
+  readonly once?: WriteId | undefined
   /** See `RetryOptions.failsIfBusy`. */
   readonly failsIfBusy?: boolean
   /** False: reject with `NotLeaderError` on a follower, and forward nothing. */
@@ -53,10 +56,12 @@ export interface LeaderCall<T> {
   readonly what: string
   /** True: never tried again once its outcome is unknown, because it could happen twice. */
   readonly write: boolean
+  /** Lets a write be repeated all the same, if its group takes ids. */
+  readonly copies?: RepeatedWrite | undefined
   /** Carries it out on this member, which leads the group. `ms`: the time that is left. */
   readonly here: (group: GroupHandle, ms: number) => Promise<T>
-  /** The same operation as a request to the leader. */
-  readonly action: RequestAction
+  /** The same operation as a request to the leader. A function is called for each attempt. */
+  readonly action: RequestAction | (() => RequestAction)
   /** Reads the leader's response. */
   readonly read: (response: Response, peer: PeerId) => T
 }

@@ -12,6 +12,9 @@ export function outdatedError (feature: string, namespace: string, peers: readon
     `or do not respond: ${peers.join(', ')}. Upgrade and start them, or remove them`)
 }
 
+/** Begins the refusal of a request of a newer version. Older versions send this text, so it must never change. */
+export const UNKNOWN_REQUEST = 'The request holds nothing that this version knows'
+
 /** The member that has refused a write. */
 export interface Refuser { readonly namespace: string, readonly peer: PeerId | undefined }
 

@@ -35,7 +35,7 @@ export class PendingWrite {
 
   /** `refused` has the positions in the bundle as it came. */
   private constructor (
-    content: Uint8Array | readonly PendingCommand[], readonly isBundle: boolean, private readonly refused: readonly RefusedItem[]
+    content: Uint8Array | readonly PendingCommand[], readonly isBundle: boolean, readonly refused: readonly RefusedItem[]
   ) {
     if (isBytes(content)) this.#bytes = content
     else this.#commands = content
@@ -105,7 +105,7 @@ export class PendingWrite {
 
   /** Returns the outcome of the whole write. `done`: the response to {@link bytes}. There is none if no command was left to send. */
   settle (done: Proposed = { index: 0, result: this.bytes }): Proposed {
-    return this.refused.length === 0 ? done : { ...done, refused: bothRefused(this.refused, done.refused) }
+    return this.refused.length === 0 || done.isRecorded === true ? done : { ...done, refused: bothRefused(this.refused, done.refused) }
   }
 
   get #isSmall (): boolean { return this.bytes.byteLength <= SMALL_BUNDLE.bytes && this.commands.length <= SMALL_BUNDLE.commands }
@@ -125,8 +125,7 @@ function commandsIn (bundle: Uint8Array): PendingCommand[] {
 
 /** Turns the results of a bundle that `check` refuses into refusals of their commands. */
 export function checkResults (proposed: Proposed, check: Check<Uint8Array>): Proposed {
-  const { index, result } = proposed
-  const { accepted, refused } = partition(decodeBundle(result), check)
+  const { accepted, refused } = partition(decodeBundle(proposed.result), check)
   if (refused.length === 0) return proposed
-  return { index, result: encodeBundle(accepted), refused: bothRefused(proposed.refused ?? NONE, refused) }
+  return { ...proposed, result: encodeBundle(accepted), refused: bothRefused(proposed.refused ?? NONE, refused) }
 }

@@ -6,4 +6,6 @@ export interface Proposed {
   readonly result: Uint8Array
   /** Commands of a bundle that were refused before they got into the log. `result` has those of the others. */
   readonly refused?: readonly RefusedItem[] | undefined
+  /** This is the complete outcome of an earlier copy of the write. */
+  readonly isRecorded?: boolean | undefined
 }

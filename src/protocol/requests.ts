@@ -43,8 +43,8 @@ export interface SendOptions {
 }
 
 /** Returns whether a request may go to another peer while one still has it. Checks and snapshots are too much work to begin twice. */
-export function mayMove ({ verify, readSnapshot }: Partial<RequestBody>, isWrite: boolean): boolean {
-  return !isWrite && verify === undefined && readSnapshot === undefined
+export function mayMove ({ propose, verify, readSnapshot }: Partial<RequestBody>, isWrite: boolean): boolean {
+  return isWrite ? propose?.once !== undefined : verify === undefined && readSnapshot === undefined
 }
 
 /** Returns a request to the node itself, and not to one of its namespaces. */

@@ -104,14 +104,16 @@ export function rankOf (error: RaftMeshError, isLate = false): number {
   return error instanceof ForeignClusterError || error instanceof EncryptionKeyError ? RANK.foreign : RANK.member
 }
 
+/** Returns the message for an unknown outcome. It includes the reason, because `cause` is lost when a member sends an error to a client. */
+export function lostResponse (what: string, reason: Error): string {
+  return `The response to ${what} was lost (${reason.message}): it may have happened or may still happen. ` +
+    'Read the data to find out, or repeat it if that does no harm'
+}
+
 /** Returns the error if another attempt is safe and can help. Otherwise throws the error for the caller. */
 function checkAgain (error: unknown, { write, signal, what }: Pick<RetryOptions, 'what' | 'write' | 'signal'>): RaftMeshError {
   if (!(error instanceof RaftMeshError)) throw error
-  if (error instanceof RequestLostError && error.sent && write) {
-    // The message includes the reason, because `cause` is lost when a member sends this error to a client.
-    throw new UnknownOutcomeError(`The response to ${what} was lost (${error.message}): it may have happened or may still happen. ` +
-      'Read the data to find out, or repeat it if that does no harm', { cause: error })
-  }
+  if (error instanceof RequestLostError && error.sent && write) throw new UnknownOutcomeError(lostResponse(what, error), { cause: error })
   // A caller that aborted gets the reason of its signal, unless the outcome of its write is unknown.
   if (signal?.aborted === true) throw write && error.outcome === 'unknown' ? error : signal.reason
   if (write && error.outcome === 'unknown') throw error

@@ -10,12 +10,17 @@ import type { Entry, EntryKind } from './types.js'
  * The tag holds the kind (bits 0-1) and says how term and time are given, since the entries of one batch mostly share both:
  * bit 2, the term is that of the entry before; bits 3-4, the time is given in full (0), as that of the entry before (1), or as ms
  * after it (2). The block has no checksum: each medium brings its own.
+ *
+ * A command with a note is packed as a `noop` with the data: 3, length of the note, note, command. So an older version can read the block,
+ * and stops at the command set before it. It would take a new tag for damage.
  */
 export class BlockError extends Error {
   override readonly name = 'BlockError'
 }
 
 const KINDS: readonly EntryKind[] = ['command', 'noop', 'config']
+/** First byte of a command with a note. Marks have the lower numbers. */
+const NOTED = 3
 const KIND_MASK = 0b11
 const SAME_TERM = 0b100
 const TIME_MASK = 0b11000
@@ -45,7 +50,8 @@ export function encodeBlock (entries: readonly Entry[], allocate = (length: numb
       throw new BlockError(`entry ${i} of the block has index ${entry.index}, where ${firstIndex + i} (1 or more) belongs`)
     }
     if (entry.term < term || entry.term === 0) throw new BlockError(`term ${entry.term} at index ${entry.index} follows term ${term}`)
-    size += 1 + varintSize(entry.data.length) + entry.data.length
+    const length = packedLength(entry)
+    size += 1 + varintSize(length) + length
     if (entry.term !== term) size += varintSize(checked(entry.term, 'term'))
     if (entry.time !== time) size += varintSize(checked(entry.time, 'time') > time ? entry.time - time : entry.time)
     term = entry.term
@@ -58,16 +64,27 @@ export function encodeBlock (entries: readonly Entry[], allocate = (length: numb
   for (let i = 0; i < entries.length; i++) {
     const entry = entries[i]
     const timeForm = entry.time === time ? TIME_SAME : entry.time > time ? TIME_LATER : TIME_FULL
-    out[offset++] = kindCode(entry.kind) | (entry.term === term ? SAME_TERM : 0) | timeForm
+    const { note } = entry
+    out[offset++] = kindCode(note === undefined ? entry.kind : 'noop') | (entry.term === term ? SAME_TERM : 0) | timeForm
     if (entry.term !== term) offset = writeVarint(out, offset, entry.term)
     if (timeForm !== TIME_SAME) offset = writeVarint(out, offset, timeForm === TIME_LATER ? entry.time - time : entry.time)
-    offset = writeVarint(out, offset, entry.data.length)
+    offset = writeVarint(out, offset, packedLength(entry))
+    if (note !== undefined) {
+      out[offset++] = NOTED
+      offset = writeVarint(out, offset, note.length)
+      out.set(note, offset)
+      offset += note.length
+    }
     out.set(entry.data, offset)
     offset += entry.data.length
     term = entry.term
     time = entry.time
   }
   return out
+}
+
+function packedLength ({ data, note }: Entry): number {
+  return note === undefined ? data.length : 1 + varintSize(note.length) + note.length + data.length
 }
 
 /** The reverse. Each entry's data is a view of `bytes`. Throws {@link BlockError} on anything that {@link encodeBlock} can't have made. */
@@ -91,10 +108,18 @@ export function decodeBlock (bytes: Uint8Array): Entry[] {
     else if (i === 0 || timeForm === TIME_MASK) throw new BlockError(`entry ${index} has the invalid tag ${tag}`)
     else if (timeForm === TIME_LATER) time += reader.varint()
     if (!Number.isSafeInteger(time)) throw new BlockError(`the time of entry ${index} is over 2^53`)
-    entries.push({ index, term, kind, time, data: reader.bytes(reader.varint()) })
+    const data = reader.bytes(reader.varint())
+    entries.push(kind === 'noop' && data[0] === NOTED ? notedCommand(index, term, time, data) : { index, term, kind, time, data })
   }
   reader.end()
   return entries
+}
+
+function notedCommand (index: number, term: number, time: number, packed: Uint8Array): Entry {
+  const reader = new BlockReader(packed)
+  reader.byte()
+  const note = reader.bytes(reader.varint())
+  return { index, term, kind: 'command', time, data: reader.rest(), note }
 }
 
 /** The header of a block, which can be read without unpacking the block. */
@@ -147,6 +172,8 @@ class BlockReader {
     this.#offset = end
     return view
   }
+
+  rest (): Uint8Array { return this.bytes(this.#bytes.length - this.#offset) }
 
   end (): void {
     if (this.#offset !== this.#bytes.length) {

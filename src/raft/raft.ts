@@ -219,14 +219,14 @@ export class Raft implements Core {
     continueTransfer(s)
   }
 
-  propose (data: readonly Uint8Array[], time: number): Proposed {
+  propose (data: readonly Uint8Array[], time: number, notes?: ReadonlyArray<Entry['note']>): Proposed {
     assert(data.length > 0, 'a proposal needs at least one command')
-    return this.#append('command', data, time)
+    return this.#append('command', data, time, notes)
   }
 
   mark (time: number, data: Uint8Array = MARK): Proposed { return this.#append('noop', [data], time) }
 
-  #append (kind: EntryKind, data: readonly Uint8Array[], time: number): Proposed {
+  #append (kind: EntryKind, data: readonly Uint8Array[], time: number, notes?: ReadonlyArray<Entry['note']>): Proposed {
     const s = this.#s
     if (!s.isLeader) return { ok: false, reason: 'not-leader', detail: 'this member does not lead the group' }
     if (this.closed) return { ok: false, reason: 'closed', detail: 'the configuration in force closes the log' }
@@ -234,7 +234,7 @@ export class Raft implements Core {
       return { ok: false, reason: 'transferring', detail: `leadership is being handed to '${s.transfer.target}'` }
     }
     let bytes = 0
-    for (let i = 0; i < data.length; i++) bytes += dataBytes(data[i])
+    for (let i = 0; i < data.length; i++) bytes += dataBytes(data[i], notes?.[i])
     const { uncommittedBytes } = s.log
     const { maxUncommittedBytes } = s.options
     if (uncommittedBytes > 0 && uncommittedBytes + bytes > maxUncommittedBytes) {
@@ -243,7 +243,7 @@ export class Raft implements Core {
     }
     // Many groups are quiet again before a heartbeat is due.
     wakeToWork(s)
-    for (let i = 0; i < data.length; i++) appendOwn(s, kind, data[i], time)
+    for (let i = 0; i < data.length; i++) appendOwn(s, kind, data[i], time, notes?.[i])
     return { ok: true, index: s.log.lastIndex, term: s.term }
   }
 

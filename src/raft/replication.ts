@@ -20,9 +20,10 @@ export function startLeading (s: RaftState): void {
 }
 
 /** Appends an entry to the leader's log. Its time is never before that of the last entry, even if the leader's clock went back. */
-export function appendOwn (s: RaftState, kind: EntryKind, data: Uint8Array, time: number): void {
+export function appendOwn (s: RaftState, kind: EntryKind, data: Uint8Array, time: number, note?: Uint8Array): void {
   const index = s.log.lastIndex + 1
-  s.log.append({ index, term: s.term, kind, time: Math.max(Math.floor(time), s.log.lastTime), data })
+  const [term, at] = [s.term, Math.max(Math.floor(time), s.log.lastTime)]
+  s.log.append(note === undefined ? { index, term, kind, time: at, data } : { index, term, kind, time: at, data, note })
   if (kind === 'config') {
     s.configurations.append(index, decodeConfiguration(data))
     s.tracker.configure(s.configuration, index, s.ticks, true)

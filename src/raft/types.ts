@@ -26,6 +26,8 @@ export interface Entry {
   /** Wall-clock time of the leader in ms, never before that of the previous entry. A state machine may use no other time. */
   readonly time: number
   readonly data: Uint8Array
+  /** Only with a command: bytes that are stored and replicated with it, but are not for the state machine. */
+  readonly note?: Uint8Array | undefined
 }
 
 /**
@@ -332,8 +334,8 @@ export interface Core {
   step: (message: Message) => void
   /** One tick. `now`: the engine's monotonic ms, used for lease reads and nothing else. */
   tick: (now: number) => void
-  /** Appends one entry for each of `data`, all or none. The result's index is that of the last one. */
-  propose: (data: readonly Uint8Array[], time: number) => Proposed
+  /** Appends one entry for each of `data`, all or none. The result's index is that of the last one. `notes[i]` is for `data[i]`. */
+  propose: (data: readonly Uint8Array[], time: number, notes?: ReadonlyArray<Entry['note']>) => Proposed
   /**
    * Appends a new configuration. It is a joint one if more than one voter changes. `expectedIndex`: refuse the change unless the present
    * configuration is the one at this index. `policy` and `commandSet` replace those of the group. `changes` may then be empty.

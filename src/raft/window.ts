@@ -2,8 +2,8 @@ import type { Entry } from './types.js'
 
 /** Bytes that an entry counts in addition to its data, so that a limit in bytes also limits the number of empty entries. */
 const ENTRY_OVERHEAD = 32
-export const entryBytes = (entry: Entry): number => entry.data.length + ENTRY_OVERHEAD
-export const dataBytes = (data: Uint8Array): number => data.length + ENTRY_OVERHEAD
+export const entryBytes = (entry: Entry): number => dataBytes(entry.data, entry.note)
+export const dataBytes = (data: Uint8Array, note?: Uint8Array): number => data.length + (note?.length ?? 0) + ENTRY_OVERHEAD
 
 const DROPPED = undefined
 

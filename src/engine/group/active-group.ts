@@ -40,7 +40,7 @@ import type { GroupCounters } from '../loop/types.js'
 import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { SnapshotSendQueue } from '../snapshots/snapshot-send-queue.js'
 import type { GroupEventQueue } from './group-events.js'
-import type { ShrinkOptions } from './group-handle.js'
+import type { Note, ShrinkOptions } from './group-handle.js'
 import type { SnapshotHost, Trimmable } from './group-snapshots.js'
 import type { Patience } from './liveness-checks.js'
 import type { ProposalResult } from './proposals.js'
@@ -216,12 +216,12 @@ export class ActiveGroup {
 
   // Calls. GroupHandle describes them.
 
-  propose (commands: readonly Uint8Array[], signal?: AbortSignal, waitMs?: number): Promise<ProposalResult[]> {
+  propose (commands: readonly Uint8Array[], signal?: AbortSignal, waitMs?: number, note?: Note): Promise<ProposalResult[]> {
     const refusal = this.#writeRefusal()
     if (refusal !== undefined) return Promise.reject(refusal)
     if (commands.length === 0) return Promise.resolve([])
     this.requestTurn()
-    return this.#proposals.enqueue(commands, signal, waitMs === undefined ? Infinity : this.#host.clock.now() + waitMs)
+    return this.#proposals.enqueue(commands, signal, waitMs === undefined ? Infinity : this.#host.clock.now() + waitMs, note)
   }
 
   get confirmedReadIndex (): number { return this.#reads.confirmedIndex }
@@ -570,7 +570,7 @@ export class ActiveGroup {
   #applied (entries: readonly Entry[], results: readonly Uint8Array[]): void {
     const { index, term } = entries[entries.length - 1]
     this.#counters.applied += entries.length
-    this.#init.onApplied?.(entries, this.#softState.leader === undefined ? undefined : this.#softState.term)
+    this.#init.onApplied?.(entries, this.#softState.leader === undefined ? undefined : this.#softState.term, results)
     if (this.#softState.role === 'leader') this.#latency.add(entries, this.#softState.term, this.#host.clock.wall())
     this.#core.applied(index)
     // A node may have thousands of busy groups. And entries that stay for seconds reach V8's old generation.

@@ -13,7 +13,10 @@ export interface ConfigurationOptions extends WaitOptions {
   readonly commandSet?: number
 }
 
-export interface ProposeOptions extends WaitOptions { readonly waitMs?: number }
+/** The note for the first entry of a proposal: see `Entry.note`. The proposal is refused unless this member leads in `term`. */
+export interface Note { readonly bytes: Uint8Array, readonly term: number }
+
+export interface ProposeOptions extends WaitOptions { readonly waitMs?: number, readonly note?: Note | undefined }
 
 export interface ShrinkOptions extends WaitOptions {
   /** Last entry that may be removed. */

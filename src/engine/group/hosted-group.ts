@@ -66,9 +66,9 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
   get applyLagMs (): number { return this.#active?.applyLag.oldestMs(this.#host.clock.now()) ?? 0 }
   get closed (): boolean { return this.#peek(core => core.closed) }
 
-  propose (commands: readonly Uint8Array[], { signal, waitMs }: ProposeOptions = {}): Promise<ProposalResult[]> {
+  propose (commands: readonly Uint8Array[], { signal, waitMs, note }: ProposeOptions = {}): Promise<ProposalResult[]> {
     if (this.#isOver) return Promise.reject(endedError(this.namespace, this.failure))
-    return this.wake().propose(commands, signal, waitMs)
+    return this.wake().propose(commands, signal, waitMs, note)
   }
 
   readIndex ({ signal, lease }: WaitOptions & { lease?: boolean } = {}): Promise<number> {

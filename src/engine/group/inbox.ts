@@ -7,7 +7,7 @@ const MAX_BEGINNING_BYTES = 256 << 10
 const bytesOf = (message: Message): number => {
   if (message.type !== 'append') return 0
   let bytes = 0
-  for (const entry of message.entries) bytes += entry.data.length
+  for (const entry of message.entries) bytes += entry.data.length + (entry.note?.length ?? 0)
   return bytes
 }
 

@@ -1,10 +1,11 @@
 import { BusyError, ClosedError, NotLeaderError, UnknownOutcomeError } from '../../errors.js'
 import { Fifo } from '../../base/async/fifo.js'
 import { RecentAmount } from '../../base/recent-amount.js'
-import { refusalError } from './refusals.js'
+import { notLeader, refusalError } from './refusals.js'
 import { abortReason } from '../../base/async/signals.js'
 import { dataBytes } from '../../raft/window.js'
 import { WaitingCall } from './waiting-call.js'
+import type { Note } from './group-handle.js'
 import type { Core, Entry } from '../../raft/types.js'
 
 /** The log index of one command, and what the state machine returned for it. */
@@ -31,6 +32,7 @@ class Proposal extends WaitingCall<ProposalResult[]> {
   bytes = 0
   /** Monotonic time after which it is refused if it is still queued. */
   appendBy = Infinity
+  note: Note | undefined
   readonly results: ProposalResult[] = []
 
   constructor (
@@ -51,6 +53,9 @@ class Proposal extends WaitingCall<ProposalResult[]> {
     }
   }
 }
+
+/** Writes that go to the core together. `notes` has a gap for each command without one. */
+interface Batch { batch: Proposal[], commands: readonly Uint8Array[], notes: ReadonlyArray<Entry['note']>, bytes: number }
 
 /**
  * The writes that wait for commit, by log index.
@@ -92,13 +97,15 @@ export class Proposals {
    * Queues a write for the next turn. (This and `HostedGroup.propose` are not `async`, because one more promise would cost
    * more than everything else.)
    */
-  enqueue (commands: readonly Uint8Array[], signal: AbortSignal | undefined, appendBy = Infinity): Promise<ProposalResult[]> {
+  enqueue (commands: readonly Uint8Array[], signal: AbortSignal | undefined, appendBy = Infinity, note?: Note): Promise<ProposalResult[]> {
     if (signal?.aborted === true) return Promise.reject(abortReason(signal))
     // The size of this write does not count, or small writes would always take the room that a large one needs.
     if (this.#queue.length >= this.#maxQueued || this.#queuedBytes >= this.#maxQueuedBytes) return Promise.reject(this.#busy())
     return new Promise((resolve, reject) => {
       const proposal = new Proposal(commands, signal, this.#namespace, resolve, reject)
       proposal.appendBy = appendBy
+      proposal.note = note
+      proposal.bytes = note?.bytes.length ?? 0
       for (const command of commands) proposal.bytes += dataBytes(command)
       this.#queuedBytes += proposal.bytes
       this.#queue.push(proposal)
@@ -122,9 +129,9 @@ export class Proposals {
     const windowBytes = Math.min(WINDOW_BYTES + (this.#recent?.sum(now, this.#roundTripMs) ?? 0), MAX_WINDOW_BYTES, this.#maxQueuedBytes)
     let appended = 0
     while (this.#queue.length > 0) {
-      const { batch, commands, bytes } = this.#nextBatch(now, unapplied, windowBytes)
+      const { batch, commands, notes, bytes } = this.#nextBatch(core, now, unapplied, windowBytes)
       if (batch.length === 0) break
-      const proposed = core.propose(commands, wallMs)
+      const proposed = core.propose(commands, wallMs, notes)
       if (proposed.ok) {
         appended += this.#recordIndexes(batch, proposed.index - commands.length + 1, proposed.term)
         unapplied += bytes
@@ -189,12 +196,15 @@ export class Proposals {
     this.#queuedBytes = 0
   }
 
-  #nextBatch (now: number, unapplied: number, windowBytes: number): { batch: Proposal[], commands: readonly Uint8Array[], bytes: number } {
+  #nextBatch (core: Core, now: number, unapplied: number, windowBytes: number): Batch {
     const batch: Proposal[] = []
     const commands: Uint8Array[] = []
+    const notes: Uint8Array[] = []
     let bytes = 0
     while (this.#queue.first !== undefined) {
       const proposal = this.#queue.first
+      const { note } = proposal
+      if (note !== undefined && note.term !== core.term) proposal.fail(notLeader(this.#namespace, core.leader))
       if (this.#isWanted(proposal, now)) {
         // A write of any size fits into an empty window. No later write overtakes it, so the window becomes empty.
         if (unapplied + bytes > 0 && unapplied + bytes + proposal.bytes > windowBytes) break
@@ -202,12 +212,13 @@ export class Proposals {
         if (batch.length > 0 && isFull) break
         bytes += proposal.bytes
         batch.push(proposal)
+        if (note !== undefined) notes[commands.length] = note.bytes
         for (const command of proposal.commands) commands.push(command)
       }
       this.#queue.shift()
       this.#queuedBytes -= proposal.bytes
     }
-    return { batch, commands, bytes }
+    return { batch, commands, notes, bytes }
   }
 
   /** Returns whether a queued write must still be appended. Refuses it if it has waited too long. */

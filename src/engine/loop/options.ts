@@ -132,7 +132,7 @@ export interface GroupInit {
   /** Missing for a state machine without a fingerprint. */
   readonly fingerprints?: FingerprintPorts | undefined
   /** Called with each applied page of entries. `liveTerm`: the present term, if this member knows its leader. It must not throw. */
-  readonly onApplied?: (entries: readonly Entry[], liveTerm: number | undefined) => void
+  readonly onApplied?: (entries: readonly Entry[], liveTerm: number | undefined, results: readonly Uint8Array[]) => void
 }
 
 /** How the fingerprints of members travel with their messages. None of these may throw. */

@@ -14,6 +14,7 @@ import type { PollLimit } from '../../net/peers/poll-limit.js'
 import type { RaftComponents } from '../../net/peers/raft-components.js'
 import type { Silences } from '../../net/peers/silences.js'
 import type { ProcessPauses } from './process-pauses.js'
+import type { WriteMemory } from './write-memory.js'
 import type { Scrubs } from './scrubs.js'
 import type { StopWindow } from './stop-window.js'
 import type { Answer, Query, QueryType } from '../../protocol/queries.js'
@@ -105,6 +106,7 @@ export interface NodeContext {
   readonly outages: OutageNotice
   /** Limits the memory of the key-value machines of all namespaces together. */
   readonly kvBudgets: KvBudgets
+  readonly writeMemory: WriteMemory
   /** Lets this node load a few namespaces at a time. The first ones then work while the others are still loading. */
   readonly openings: TaskLimit
   /** Lets the namespaces of this node form a few at a time. */

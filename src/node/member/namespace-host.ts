@@ -128,6 +128,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     this.machineKind = options.machine && new MachineKindGuard(namespace, options.machine, node)
     const route = this.route = new LeaderRoute({
       member, node, options, log,
+      takesIds: () => this.operations.committed !== undefined,
       onLost: () => {
         this.kv.wakeWatches()
         member.wake()

@@ -16,6 +16,7 @@ import { checkBuiltIn } from './machine-kind.js'
 import { Membership } from './membership/membership.js'
 import { retentionFor } from './quota-retention.js'
 import { MovableRequests } from './requests/movable-requests.js'
+import { RecentWrites } from './requests/recent-writes.js'
 import { Throttle } from './requests/throttle.js'
 import { SharedReads } from './requests/shared-reads.js'
 import { SharedEntries } from './requests/shared-writes.js'
@@ -83,7 +84,7 @@ export class OpenGroup {
 
   private constructor (
     private readonly host: GroupHost, readonly group: GroupHandle, readonly machine: KvMachine | MachineAdapter,
-    readonly storage: GroupStorage, private readonly uptime: GroupUptime, notes: ComparisonNotes
+    readonly storage: GroupStorage, private readonly uptime: GroupUptime, readonly writes: RecentWrites, notes: ComparisonNotes
   ) {
     const { member, node, peers, log } = host
     this.#stops.add(uptime)
@@ -109,6 +110,7 @@ export class OpenGroup {
     const lastReading = machine instanceof KvMachine ? await readStoredClock(storage) : undefined
     const uptime = new GroupUptime(node, timings.electionMs)
     await uptime.load(storage)
+    const writes = new RecentWrites(node.writeMemory)
     host.isMachineUsed = true
     const clusterId = storage.identity?.clusterId as Uint8Array
     // Before the group is open, so that no unsealed frame of a peer reaches the engine.
@@ -128,10 +130,13 @@ export class OpenGroup {
               isInDoubt: () => open?.isInDoubt ?? notes.contradicting.length > 0
             }
           : undefined,
-        onApplied: (entries, liveTerm) => { if (open !== undefined) open.#noteWork(entries, liveTerm) },
+        onApplied: (entries, liveTerm, results) => {
+          writes.applied(entries, results)
+          if (open !== undefined) open.#noteWork(entries, liveTerm)
+        },
         retention: machine instanceof KvMachine ? () => retentionFor(machine.quota, options) : undefined,
         limits: { maxUncommittedBytes: limits.uncommitted, maxAppendBytes: limits.append }
-      }), machine, storage, uptime, notes)
+      }), machine, storage, uptime, writes, notes)
     } finally {
       if (open === undefined) node.keyRings?.close(clusterId)
     }

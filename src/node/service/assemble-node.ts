@@ -18,6 +18,7 @@ import { NodeNames } from '../../net/peers/node-names.js'
 import { PeerExchange } from '../../net/peers/peer-exchange.js'
 import { PollLimit, SCANS, SHARED_WAITS, WAITS_PER_POLL } from '../../net/peers/poll-limit.js'
 import { Silences } from '../../net/peers/silences.js'
+import { WriteMemory } from '../context/write-memory.js'
 import { Scrubs } from '../context/scrubs.js'
 import { ProcessPauses } from '../context/process-pauses.js'
 import { StopWindow } from '../context/stop-window.js'
@@ -35,6 +36,7 @@ import type { BackupTargetsInit } from '../backups/backup-targets.js'
 import type { NodeHealthInit } from '../health/node-health.js'
 import type { NodeContext } from '../context/node-context.js'
 import type { NodeNamesInit } from '../../net/peers/node-names.js'
+import type { WriteMemoryLimits } from '../context/write-memory.js'
 import type { ScrubLimits } from '../context/scrubs.js'
 import type { DataDisk } from '../space/node-space.js'
 
@@ -60,6 +62,7 @@ export interface InnerLimits {
   readonly engine?: Partial<EngineOptions>
   readonly kv?: ConstructorParameters<typeof KvBudgets>[0]
   readonly scrubs?: ScrubLimits
+  readonly writes?: WriteMemoryLimits
 }
 
 const INNER_LIMITS: InnerLimits = { openings: 32, inquiries: 16, policySpacingMs: 1_000 }
@@ -146,6 +149,7 @@ export class AssembledNode {
         warn(message, 'waiting')
       }),
       kvBudgets: new KvBudgets(inner.kv),
+      writeMemory: new WriteMemory(clock, inner.writes),
       backupReceivers: new Map(),
       forming: new FormingSlots(clock, rendezvous),
       inquiries: new TaskLimit(inner.inquiries),

@@ -76,8 +76,8 @@ export class PoolPassage {
     const { response, peer } = await client.passOn(action, { signal, at, waitMs, timeoutMs: timeoutMs - waitMs, write: isWrite(action) })
     const { snapshotPart } = response
     if (snapshotPart !== undefined && action.readSnapshot?.id === undefined) this.#noteSnapshot(snapshotPart.manifest, peer)
-    // The caller must not go to the leader, where it has no rights.
-    return { ...response, leader: undefined }
+    // The caller must not go to the leader, where it has no rights. It must make no ids either, because this node does that.
+    return { ...response, leader: undefined, peerList: response.peerList && { ...response.peerList, committed: undefined } }
   }
 
   #poolFor (name: string, peer: string, token: string | undefined): PassingPool {

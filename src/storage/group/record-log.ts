@@ -176,9 +176,9 @@ export class RecordLog {
       if (epoch !== this.#epoch) return await this.read(from, maxBytes)
       if (block === undefined) break
       for (const entry of block.slice(Math.max(from - record.first, 0), record.count)) {
-        if (entries.length > 0 && bytes + entry.data.length > maxBytes) return entries
+        bytes += entry.data.length + (entry.note?.length ?? 0)
+        if (entries.length > 0 && bytes > maxBytes) return entries
         entries.push(entry)
-        bytes += entry.data.length
       }
     }
     return entries

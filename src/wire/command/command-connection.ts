@@ -5,7 +5,7 @@ import {
 import { RequestLostError } from '../stream/errors.js'
 import { FramedStream } from '../stream/framed-stream.js'
 import {
-  COMMAND_MAJOR, COMMAND_MINOR, checkCommandHello, decodeCommandFrame, encodeCommandHello, isRenewal, limitFactor, requestBytes
+  COMMAND_MAJOR, COMMAND_MINOR, checkCommandHello, decodeCommandFrame, encodeCommandHello, isRenewal, limitFactor, onWire, requestBytes
 } from './commands.js'
 import { COMMAND_BOX_OVERHEAD, CommandSeal, CommandFrameBuilder } from './command-seal.js'
 import { Outbox } from './outbox.js'
@@ -255,7 +255,7 @@ export class CommandConnection implements AsyncDisposable {
       const { request, keys } = 'cancels' in i ? i.cancels : i
       const commands = builder.commandsFor(request.namespace, keys?.current)
       if ('cancels' in i) commands.cancels.push(request.id)
-      else commands.requests.push(request)
+      else commands.requests.push(onWire(request))
     }
     return builder.build(this.#seal, [], (box, { key, commands: { requests } }) => {
       const name = boxName(box.namespace, key.id, box.sequence)

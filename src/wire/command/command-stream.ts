@@ -8,6 +8,7 @@ import {
   COMMAND_MAJOR, COMMAND_MINOR, checkCommandHello, decodeCommandFrame, encodeCommandHello, failureOf, requestBytes, responseBytes
 } from './commands.js'
 import { FramedStream } from '../stream/framed-stream.js'
+import { withHint } from './hints.js'
 import { Outbox } from './outbox.js'
 import type { FrameSource } from '../stream/framed-stream.js'
 import type { PartialFrames } from '../stream/partial-frames.js'
@@ -195,7 +196,7 @@ export class CommandStream {
       // A write whose result is too large has happened, so it must not count as refused.
       const error = body.proposed === undefined
         ? new TooLargeError(`${what}: request less data at a time`)
-        : new UnknownOutcomeError(`${what}: the write may have happened, so read the data to find out`)
+        : withHint(new UnknownOutcomeError(`${what}: the write may have happened, so read the data to find out`), 'no-result')
       this.#answer(id, { failure: failureOf(error) }, envelope)
       return
     }

@@ -8,7 +8,7 @@ import { CommandFrame } from './pb/command.js'
 import { checkKeyId, checkSalt } from '../stream/stream-seal.js'
 import { encodeFrame } from '../stream/writer.js'
 import type { Lists } from '../stream/list-budget.js'
-import type { Failure, LeaderLoad, LeaseClaims, Refused, Request, Response, Row } from './pb/command.js'
+import type { Failure, LeaderLoad, LeaseClaims, Refused, Request, Response, Row, WriteId } from './pb/command.js'
 
 export const COMMAND_MAJOR = 1
 export const COMMAND_MINOR = 10
@@ -31,6 +31,7 @@ export const MAX_DIGESTS = 1_024
 /** Maximum number of groups in one request to take over their leadership. */
 const MAX_HANDED_GROUPS = 1_024
 
+const PROPOSE_LIMITS = { claims: { list: MAX_ITEMS }, once: { leftOut: MAX_ITEMS } }
 const limits = {
   requests: MAX_ITEMS,
   responses: MAX_ITEMS,
@@ -40,7 +41,8 @@ const limits = {
     changeMembers: { changes: 1_024 },
     getMany: { keys: MAX_READ_KEYS },
     keepAlive: { leases: MAX_KEEP_ALIVE_LEASES, claims: { list: MAX_KEEP_ALIVE_LEASES } },
-    propose: { claims: { list: MAX_ITEMS } },
+    propose: PROPOSE_LIMITS,
+    proposeOnce: PROPOSE_LIMITS,
     updateWaits: { add: MAX_WAITS, cancel: MAX_WAITS },
     meet: { places: MAX_DIGESTS, reports: MAX_DIGESTS },
     findHosts: { places: MAX_DIGESTS },
@@ -73,8 +75,8 @@ const limits = {
  */
 export const COMMAND_LISTS: Lists = {
   1: {
-    10: { 3: { 1: {} } }, 16: { 1: {} }, 25: { 4: { 1: {} } }, 35: { 1: {}, 4: {} }, 39: { 2: {}, 3: {} }, 40: { 1: {} }, 150: { 4: {} },
-    160: { 1: {} }, 161: { 1: {} }
+    16: { 1: {} }, 25: { 4: { 1: {} } }, 35: { 1: {}, 4: {} }, 39: { 2: {}, 3: {} }, 40: { 1: {} }, 150: { 4: {} },
+    160: { 1: {} }, 161: { 1: {} }, 10: { 3: { 1: {} }, 5: { 3: {} } }, 170: { 3: { 1: {} }, 5: { 3: {} } }
   },
   2: {
     10: { 3: {} }, 12: { 1: {} }, 14: { 1: { 4: {} } }, 16: { 3: { 1: { 4: {} } } }, 17: { 1: {} },
@@ -94,10 +96,20 @@ const SMALL_BYTES = 64 * 1024
 export function decodeCommandFrame (bytes: Uint8Array): CommandFrame {
   if (bytes.length > SMALL_BYTES) checkLists(bytes, COMMAND_LISTS, MAX_ELEMENTS)
   const frame = decoding('a command frame', () => CommandFrame.decode(bytes, { limits }))
-  for (const r of frame.requests) checkedInteger(r.id, 'id of a request', 1)
+  for (const r of frame.requests) {
+    checkedInteger(r.id, 'id of a request', 1)
+    if (r.proposeOnce === undefined) continue
+    r.propose = r.proposeOnce
+    r.proposeOnce = undefined
+  }
   for (const r of frame.responses) checkedInteger(r.id, 'id of a response', 1)
   if (frame.sealed !== undefined) for (const box of [...frame.sealed.boxes, ...frame.sealed.refusals]) checkBox(box)
   return frame
+}
+
+/** Returns a request as it is encoded. Only the wire has the field `proposeOnce`, and {@link decodeCommandFrame} takes it back. */
+export function onWire (request: Request): Request {
+  return request.propose?.once === undefined ? request : { ...request, propose: undefined, proposeOnce: request.propose }
 }
 
 function checkBox ({ keyId, sequence }: { keyId: Uint8Array, sequence: number }): void {
@@ -149,7 +161,7 @@ export function requestBytes (r: Request): number {
   let size = 128 + r.namespace.length + (r.origin?.length ?? 0) + (r.clusterId?.byteLength ?? 0) + textBytes(r.operatorToken ?? '')
   if (r.accessToken !== undefined) size += textBytes(r.accessToken)
   if (r.passTo !== undefined) size += textBytes(r.passTo)
-  if (r.propose !== undefined) return size + r.propose.command.byteLength + claimBytes(r.propose)
+  if (r.propose !== undefined) return size + r.propose.command.byteLength + claimBytes(r.propose) + idBytes(r.propose.once)
   if (r.get !== undefined) return size + r.get.key.byteLength
   if (r.getMany !== undefined) return r.getMany.keys.reduce((sum, key) => sum + key.byteLength + ELEMENT_BYTES, size)
   if (r.changes !== undefined) return size + r.changes.from.byteLength + (r.changes.to?.byteLength ?? 0)
@@ -232,6 +244,8 @@ function healthBytes ({ groupHealth, healthReport }: Request | Response): number
   for (const { peer, relay = '' } of healthReport?.paths ?? []) size += textBytes(peer, relay) + ELEMENT_BYTES
   return size
 }
+
+function idBytes (once: WriteId | undefined): number { return once === undefined ? 0 : textBytes(once.id) + refusedBytes(once.leftOut) }
 
 function refusedBytes (refused: readonly Refused[]): number {
   return refused.reduce((sum, { failure }) => sum + (failure === undefined ? 0 : failureBytes(failure)), 0)

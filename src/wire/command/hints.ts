@@ -1,7 +1,7 @@
 import { factsOf, withFacts } from '../../errors.js'
 
 /** See `Failure.hint` in command.proto. */
-type Hint = 'no-leader'
+type Hint = 'no-leader' | 'no-id' | 'no-result'
 
 export const withHint = <E extends Error>(error: E, hint: Hint): E => withFacts(error, { ...factsOf(error), hint })
 

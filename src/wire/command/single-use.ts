@@ -20,7 +20,7 @@ export function copyCommands (commands: readonly Uint8Array[], copy: (commands: 
 /** Allows {@link onAnswered} to free a newly encoded bundle. Not for a member's own bundles, which an attempt may put into its log. */
 export function freeWhenWritten (bundle: Uint8Array): void { if (isWorthFreeing(bundle)) clientBundles.add(bundle) }
 
-/** Call it before this process serves a command itself. Its log may keep the command, even if that attempt fails. */
+/** Call it if a command may outlive its response: in the log of this process, or in a copy that still waits to be sent. */
 export function neverFree (command: Uint8Array): void { clientBundles.delete(command) }
 
 /** Call it with the response of another node to a command. After a refusal, the caller still needs the command. */

@@ -73,7 +73,7 @@ export function encodeGroupMessages (
 /** Returns the most bytes that a message can take on the wire, without encoding it. There is room for a fingerprint, too. */
 export function messageBytesBound (message: Message): number {
   let size = 96
-  if (message.type === 'append') for (const e of message.entries) size += e.data.byteLength + 48
+  if (message.type === 'append') for (const e of message.entries) size += e.data.byteLength + (e.note?.byteLength ?? 0) + 48
   return size
 }
 

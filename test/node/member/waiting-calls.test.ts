@@ -51,7 +51,7 @@ class Follower {
     })
     member.group = this.group as unknown as GroupHandle
     member.setState('follower')
-    const route = this.route = new LeaderRoute({ member, node, options, log: silentLog, onLost: () => { member.wake() } })
+    const route = this.route = new LeaderRoute({ member, node, options, log: silentLog, takesIds: () => true, onLost: () => { member.wake() } })
     this.parts = { member, route, node, options, log: silentLog, kv: { checkBuiltIn: () => {} } }
     const reads = new SharedReads(member.group, { clock, nextTurn: clock })
     this.operations = new MemberOperations({ ...this.parts, guest: () => ({ send: never }), openGroup: () => ({ reads }) } as never)

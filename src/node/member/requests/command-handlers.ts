@@ -17,6 +17,7 @@ import { checkPeer } from '../../../api/options.js'
 import { deletedError, mayHideDeletion } from '../../../protocol/deletion.js'
 import { memberList } from '../../../protocol/group-view.js'
 import { isFirstHop } from '../../../protocol/leader-call.js'
+import { UNKNOWN_REQUEST } from '../../../protocol/outdated.js'
 import { PendingWrite } from '../../../protocol/pending-write.js'
 import { mayBeStale } from '../../../protocol/queries.js'
 import { decodeQuery, encodeResponse } from '../../../protocol/query-codec.js'
@@ -24,6 +25,8 @@ import { bothRefused, partitionInTurns } from '../../../protocol/refused-items.j
 import { MAX_TIMEOUT_MS, requireField } from '../../../protocol/requests.js'
 import { FailedMemberError } from '../../../protocol/retry.js'
 import { memberId } from '../../../wire/index.js'
+import { idRefusal } from './recent-writes.js'
+import { isValidId } from './write-notes.js'
 import { fitResults, WriteChecks } from './write-checks.js'
 import { DAMAGED } from '../damage/comparison.js'
 import type { GroupHandle } from '../../../engine/index.js'
@@ -61,7 +64,7 @@ type Answer = Omit<Response, 'id'>
 /** The fields that say what a request asks for. The others say who asks, and where. */
 type Field = Exclude<keyof Incoming,
   'accessToken' | 'clusterId' | 'forPool' | 'forwarded' | 'movable' | 'namespace' | 'operatorToken' | 'origin' | 'passTo' | 'relayed' |
-  'timeoutMs'>
+  'timeoutMs' | 'proposeOnce'>
 type Body<F extends Field> = NonNullable<Request[F]>
 
 /** The parts of this node that serve requests which are for no single namespace. */
@@ -176,9 +179,7 @@ const NAMESPACE_ROUTES: { readonly [F in Exclude<Field, keyof typeof NODE_ROUTES
     serve: async ({ host, options }, { force }) => noted(await host.leave({ timeoutMs: options.timeoutMs * 0.9, force }))
   },
   ready: { state: (_host, { group }) => group ? 'member' : 'working', right: reader('ask whether the group is ready'), serve: ready },
-  propose: {
-    state: 'member', right: byContent, serve: (call, body) => body.kv ? proposeToKv(call, body) : proposeToMachine(call, body.command)
-  },
+  propose: { state: 'member', right: byContent, serve: propose },
   get: QUERY, getMany: QUERY, scan: QUERY, changes: QUERY, keepAlive: QUERY, leaseStatus: QUERY, listLeases: QUERY, readQuota: QUERY,
   publish: QUERY, listen: QUERY, waitForItems: QUERY, readUnattended: QUERY, listBacklogs: QUERY, countTickets: QUERY,
   updateWaits: QUERY, pollWaits: QUERY,
@@ -308,6 +309,8 @@ export async function handleRequest (host: RequestHost | undefined, request: Inc
     forwarded: request.forwarded && request.relayed !== true,
     asIntermediary: request.relayed === true,
     arrivedIn: member.clusterId,
+    once: request.propose?.once,
+    signal: undefined,
     // Set for members too, because the member that gets this next may know already that the caller was removed.
     origin: by
   }
@@ -336,7 +339,7 @@ function checkState ({ member }: RequestHost, { clusterId }: Incoming, state: St
 /** A node that is no working member says that instead, so that the caller tries another one. */
 function refuseUnknown (host: RequestHost, request: Incoming): never {
   checkState(host, request, 'member')
-  throw new InvalidArgumentError('The request holds nothing that this version knows: upgrade this node, or ask another')
+  throw new InvalidArgumentError(`${UNKNOWN_REQUEST}: upgrade this node, or ask another`)
 }
 
 /**
@@ -416,7 +419,18 @@ function ask<K extends QueryType> (call: Call, query: Query<K>, sender: QuerySen
   return whileLed(signal === undefined ? call : { ...call, options: { ...call.options, signal } }, false, serve)
 }
 
-async function proposeToMachine ({ host, by, options }: Call, command: Uint8Array): Promise<Answer> {
+function propose (call: Call, body: Body<'propose'>): Promise<Answer> {
+  const { host, peer, request } = call
+  const { once } = body
+  if (once !== undefined) {
+    if (!isValidId(once.id) || request.clusterId === undefined) throw idRefusal('it is malformed, or the request names no group')
+    // The refusals go into the log.
+    if (once.leftOut.length > 0 && !host.access.isMember(peer)) throw idRefusal('only members may leave out commands')
+  }
+  return whileLed(call, true, options => body.kv ? proposeToKv(call, body, options) : proposeToMachine(call, body.command, options))
+}
+
+async function proposeToMachine ({ host, by }: Call, command: Uint8Array, options: RequestOptions): Promise<Answer> {
   const { access } = host
   if (host.options.machine === undefined) {
     throw new InvalidArgumentError(`${host.member.namespace} has the built-in KV: use set, delete or batch, not apply`)
@@ -434,8 +448,8 @@ function isSmallWrite (bytes: Uint8Array): boolean {
   return bytes.byteLength <= SMALL_WRITE.bytes && PendingWrite.of(bytes).commands.length <= SMALL_WRITE.commands
 }
 
-async function proposeToKv ({ host, by, options }: Call, propose: Body<'propose'>): Promise<Answer> {
-  const { command: bytes, claims, absorbedRevision: absorbed } = propose
+async function proposeToKv ({ host, by }: Call, body: Body<'propose'>, options: RequestOptions): Promise<Answer> {
+  const { command: bytes, claims, absorbedRevision: absorbed } = body
   const { access } = host
   host.kv.checkBuiltIn('the commands of the KV')
   // A peer that still has leases may want to give them up.
@@ -456,8 +470,9 @@ async function proposeToKv ({ host, by, options }: Call, propose: Body<'propose'
   return answerToWrite(host, fitResults(done))
 }
 
-function answerToWrite (host: RequestHost, { index, result, refused }: Proposed): Answer {
-  return withLeaderHint(host, { proposed: { index, result: result as Uint8Array<ArrayBuffer>, refused: refused?.slice() ?? [] } })
+function answerToWrite (host: RequestHost, { index, result, refused, isRecorded }: Proposed): Answer {
+  const proposed = { index, result: result as Uint8Array<ArrayBuffer>, refused: refused?.slice() ?? [], isRecorded }
+  return withLeaderHint(host, { proposed })
 }
 
 async function answerQuery (call: Call): Promise<Answer> {
@@ -602,12 +617,13 @@ async function join ({ host: { access, member, node, operations }, peer, options
   return { joined: await operations.admit(signed, options) }
 }
 
-async function exchangePeers ({ host: { formation, member, options, peers }, peer }: Call): Promise<Answer> {
+async function exchangePeers ({ host: { formation, member, operations, options, peers }, peer }: Call): Promise<Answer> {
   return {
     peerList: {
       peers: await peers.known(peer),
       clusterId: member.groupId ?? new Uint8Array(0),
       configurationIndex: member.group?.status().committedConfigurationIndex ?? 0,
+      committed: operations.committed,
       electionMs: Math.ceil(options.timings.electionMs),
       missingPath: member.groupId === undefined ? formation.missingPath : undefined,
       ...(member.leader === undefined ? {} : { leader: member.leader.toString() })

@@ -7,7 +7,7 @@ import { allMembers, peerPart } from '../../../protocol/group-view.js'
 import { mayMove, peerTimeout, requireField } from '../../../protocol/requests.js'
 import { CutOffError, PeerLeftError } from '../../../protocol/retry.js'
 import type { Log } from '../../../base/log.js'
-import type { LeaderCall, RequestOptions } from '../../../protocol/leader-call.js'
+import type { RequestAction, RequestOptions } from '../../../protocol/leader-call.js'
 import type { MemberView } from '../member-state.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
 import type { NodeContext } from '../../context/node-context.js'
@@ -36,6 +36,8 @@ export interface LeaderRouteInit {
   readonly node: Pick<NodeContext, 'self' | 'clock' | 'deadlines' | 'random' | 'port'>
   readonly options: Pick<ResolvedJoinOptions, 'timings'>
   readonly log: Log
+  /** Returns whether the writes of the group are safe to repeat. */
+  readonly takesIds: () => boolean
   /** Called when the leader counts as lost. */
   readonly onLost: () => void
 }
@@ -45,9 +47,11 @@ export interface LeaderRouteInit {
  *
  * The leader counts as lost once it could not be used for an election timeout. The delay matters: by then the other members have noticed a
  * leader that died as well. An intermediary that still believed in it would send writes to a dead node, and their outcome would be unknown.
+ * Writes with ids need no such delay, so they also take an intermediary as soon as the leader is silent.
  */
 export class LeaderRoute {
   #lost = false
+  #lastLeader: PeerId | undefined
   #intermediary: PeerId | undefined
   #timer: Timer | undefined
   #searching = false
@@ -69,14 +73,14 @@ export class LeaderRoute {
 
   /** The peer that gets requests for the leader. Undefined while none is known. Starts a search if that may help. */
   get peer (): PeerId | undefined {
-    if (!this.#lost) return this.#leader
+    if (!this.#needsIntermediary) return this.#leader
     if (this.#intermediary === undefined || this.#leader !== undefined) this.#search()
     return this.#intermediary ?? this.#leader
   }
 
   /** Sends a request to the leader, or to the intermediary. Its outcome decides where the next request goes. */
   async send (
-    peer: PeerId, { action, write }: Pick<LeaderCall<unknown>, 'action' | 'write'>, { timeoutMs, origin, signal }: RequestOptions
+    peer: PeerId, { action, write }: { action: RequestAction, write: boolean }, { timeoutMs, origin, signal }: RequestOptions
   ): Promise<Response> {
     const { member: { namespace, groupId }, node, options: { timings } } = this.init
     const isIndirect = peer === this.#intermediary
@@ -124,6 +128,7 @@ export class LeaderRoute {
 
   /** Raft follows this leader now, or none. */
   follows (leader: PeerId | undefined): void {
+    this.#lastLeader = leader ?? this.#lastLeader
     if (leader === undefined) this.#failed()
     else this.reset()
   }
@@ -133,7 +138,7 @@ export class LeaderRoute {
 
   /** Forgets that the leader was out of reach. */
   reset (): void {
-    if (this.#timer === undefined && !this.#lost) return
+    if (this.#timer === undefined && !this.#lost && this.#intermediary === undefined) return
     this.stop()
     if (this.#intermediary !== undefined) {
       this.init.log('reaches the leader again, and no longer sends requests through %p', this.#intermediary)
@@ -202,6 +207,10 @@ export class LeaderRoute {
     }
   }
 
+  get #needsIntermediary (): boolean {
+    return this.#lost || (this.#lastLeader !== undefined && this.#isSilent(this.#lastLeader) && this.init.takesIds())
+  }
+
   get #leader (): PeerId | undefined { return this.init.member.leader }
   get #graceMs (): number { return this.init.options.timings.electionMs }
 
@@ -251,7 +260,7 @@ export class LeaderRoute {
 
   #found (peer: PeerId): void {
     // The leader was heard again meanwhile.
-    if (!this.#lost) return
+    if (!this.#needsIntermediary) return
     if (this.#leader?.equals(peer) === true) {
       this.reached()
     } else if (this.#intermediary === undefined) {

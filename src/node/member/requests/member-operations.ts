@@ -15,6 +15,7 @@ import { ArrivalOrder } from './arrival-order.js'
 import { checkKnown } from './command-gate.js'
 import { ReserveAllowance } from './reserve-allowance.js'
 import { append } from './shared-writes.js'
+import { noteOf } from './write-notes.js'
 import { encodeChanges } from '../../../protocol/member-changes.js'
 import { applyEdit, deletedPolicy } from '../../../access/policy-edits.js'
 import { isDeleted } from '../../../access/policy.js'
@@ -25,12 +26,16 @@ import { givenUpError } from '../../../protocol/kv-results.js'
 import { isFirstHop } from '../../../protocol/leader-call.js'
 import { explainError, explainRefused, outdatedError } from '../../../protocol/outdated.js'
 import { withQuotaErrors } from '../../../protocol/quota-results.js'
+import { bothRefused } from '../../../protocol/refused-items.js'
+import { RepeatedWrite, WriteSender } from '../../../protocol/repeated-write.js'
 import { QUEUED_PART, requireField } from '../../../protocol/requests.js'
 import { checkSameGroup, CutOffError, NotMemberError, refusalOf, retryRequest } from '../../../protocol/retry.js'
 import { verificationOf } from '../../../protocol/verification.js'
 import type { LeaseClaim } from '../../../base/lease-claim.js'
 import type { LoadCounters } from '../../../base/load/work-queue.js'
 import type { LeaderRoute } from './leader-route.js'
+import type { RecentWrites } from './recent-writes.js'
+import type { EntryWrite, NewWrite } from './write-notes.js'
 import type { Throttle } from './throttle.js'
 import type { SharedReads } from './shared-reads.js'
 import type { SharedEntries } from './shared-writes.js'
@@ -51,13 +56,13 @@ import type { GroupHandle } from '../../../engine/index.js'
 import type { KvCommand, KvState } from '../../../machine/index.js'
 import type { ManualChange, Readiness } from '../../../formation/index.js'
 import type { MemberChange, MemberId } from '../../../raft/types.js'
-import type { Join, Joined } from '../../../wire/index.js'
+import type { Join, Joined, WriteId } from '../../../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
 
 /** The parts of `OpenGroup` that carry out calls. */
 interface GroupParts {
   readonly throttle: Throttle, readonly entries: SharedEntries, readonly reads: SharedReads, readonly scrubber: Scrubber
-  readonly membership: Membership
+  readonly membership: Membership, readonly writes: RecentWrites
 }
 
 export interface MemberOperationsInit extends MemberSource {
@@ -66,7 +71,7 @@ export interface MemberOperationsInit extends MemberSource {
   /** See {@link Merger.checkGone}. */
   readonly checkGone: Merger['checkGone']
   readonly node: Pick<
-    NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'health' | 'pools' | 'random' | 'space'
+    NodeContext, 'self' | 'addresses' | 'balancer' | 'clock' | 'deadlines' | 'health' | 'newId' | 'pools' | 'random' | 'space'
   >
   readonly options: Pick<ResolvedJoinOptions, 'isBookkeeping' | 'isTentative' | 'leaseReads'>
   /** Returns a client of the members, for use while this node is not one. */
@@ -97,6 +102,7 @@ export class MemberOperations {
   readonly counters: LoadCounters = { waitingCalls: 0, refusedCalls: 0 }
   /** Created for the first request that needs them, because a node may have thousands of groups that get none. */
   #arrivals: ArrivalOrder | undefined
+  #sender: WriteSender | undefined
   /** Exists during a shortage of disk space, in the directory of a pool. */
   #allowance: ReserveAllowance | undefined
 
@@ -104,15 +110,21 @@ export class MemberOperations {
 
   get arrivals (): ArrivalOrder { return this.#arrivals ??= new ArrivalOrder() }
 
+  /** An index that the group has committed. Undefined while it takes no writes with ids. */
+  get committed (): number | undefined {
+    const { group } = this.init.member
+    return group && this.init.openGroup()?.writes.committedIn(group)
+  }
+
   /** Use it only while this member leads. */
   get #open (): GroupParts { return this.init.openGroup() as GroupParts }
 
   /** Carries out a call here if this member leads, or else forwards it to the leader. Waits for a leader while there is none. */
   readonly callLeader = <T>(call: LeaderCall<T>, options: RequestOptions, elsewhere = options.elsewhere): Promise<T> => {
-    const { member, route, node: { clock, deadlines, random } } = this.init
+    const { member, route, node: { clock, deadlines, random, self } } = this.init
     const { signal, timeoutMs, attemptMs = Infinity, origin, forward = true, forwarded = false, asIntermediary = false } = options
     const { namespace } = member
-    const { write } = call
+    const { write, copies } = call
     const what = `${call.what} in ${namespace}`
     const endsAt = clock.now() + timeoutMs
     if (signal?.aborted === true) return Promise.reject(signal.reason)
@@ -122,16 +134,26 @@ export class MemberOperations {
       checkSameGroup(namespace, options.clusterId, member.clusterId)
       this.#checkMember(elsewhere, options.arrivedIn)
       const { group, leader } = member
-      if (member.leading && group !== undefined) {
-        const late = (): Error => notSeenToCommit(what, member, options)
-        return await bounded(call.here(group, ms), { deadlines, ms, signal, late, aborted: reason => givenUpError(what, reason) })
-      }
-      if (forwarded || (!forward && group !== undefined)) throw notLeader(namespace, leader)
+      const isHere = member.leading && group !== undefined
+      if (!isHere && (forwarded || (!forward && group !== undefined))) throw notLeader(namespace, leader)
       // An intermediary does not use another one.
-      const peer = asIntermediary ? leader : route.peer
-      if (peer !== undefined) return call.read(await route.send(peer, call, { timeoutMs: Math.min(ms, attemptMs), signal, origin }), peer)
-      if (asIntermediary) throw new NoLeaderError(`This member of ${namespace} has no leader either: ask another`)
-      await route.whenServed(ms, options)
+      const peer = isHere ? self : asIntermediary ? leader : route.peer
+      if (peer === undefined) {
+        if (asIntermediary) throw new NoLeaderError(`This member of ${namespace} has no leader either: ask another`)
+        await route.whenServed(ms, options)
+      } else if (copies?.mustWait(peer.toString()) === true) {
+        await copies.turn(ms, signal)
+      } else {
+        // A leader needs no id for a new write, because its own log tells it the outcome.
+        const once = copies?.begin({ peer: peer.toString(), clusterId: member.clusterId, committed: isHere ? undefined : this.committed })
+        if (isHere) {
+          const late = (): Error => notSeenToCommit(what, member, options)
+          return await bounded(call.here(group, ms), { deadlines, ms, signal, late, aborted: reason => givenUpError(what, reason) })
+        }
+        const limits = { timeoutMs: once === undefined ? Math.min(ms, attemptMs) : ms, signal, origin }
+        const action = typeof call.action === 'function' ? call.action() : call.action
+        return call.read(await route.send(peer, { action, write }, limits), peer)
+      }
       const left = endsAt - clock.now()
       if (left <= 0) throw new NoLeaderError(`A leader of ${namespace} was found too late: try again`)
       return await attempt(left)
@@ -140,7 +162,8 @@ export class MemberOperations {
     // Only the first member that gets a request repeats it. All others make one attempt, and report its outcome.
     if (forwarded || !forward) return attempt(timeoutMs)
     if (asIntermediary) return attempt(timeoutMs).catch((error: unknown) => { throw refusalOf(error, { what, write, signal }) })
-    return retryRequest(attempt, { clock, random, signal, timeoutMs, what, write, failsIfBusy: options.failsIfBusy })
+    const copy = copies === undefined ? attempt : (ms: number) => attempt(ms).catch((error: unknown) => { throw copies.failed(error) })
+    return retryRequest(copy, { clock, random, signal, timeoutMs, what, write, failsIfBusy: options.failsIfBusy })
   }
 
   /** Writes of the KV that reach the leader together share a log entry. Other commands see the index of their own entry. */
@@ -150,7 +173,7 @@ export class MemberOperations {
     const endsAt = clock.now() + options.timeoutMs
     if (!elsewhere || !member.isGuest || options.origin !== undefined) {
       try {
-        return await this.callLeader(this.#callFor(write, kv, options), options, elsewhere)
+        return await this.#callWith(write, kv, options, elsewhere)
       } catch (error) {
         // A peer goes to the members itself. This node would hold its write, and send it with this node's own rights.
         if (!(error instanceof NotMemberError) || options.origin !== undefined) {
@@ -164,23 +187,51 @@ export class MemberOperations {
     return write.settle(await guest().send('a write', write.bytes, kv, { signal, attemptMs, timeoutMs, clusterId, claims, absorbed }))
   }
 
-  #callFor (write: PendingWrite, kv: boolean, options: RequestOptions): LeaderCall<Proposed> {
-    const { namespace } = this.init.member
-    return {
+  #callWith (write: PendingWrite, kv: boolean, options: RequestOptions, elsewhere: boolean): Promise<Proposed> {
+    const { member: { namespace }, node, openGroup } = this.init
+    const copies = elsewhere && isFirstHop(options)
+      ? new RepeatedWrite(this.#sender ??= new WriteSender(node), `a write in ${namespace}`, options.once)
+      : undefined
+    const idOfCopy = (): WriteId | undefined => copies === undefined ? options.once : copies.id
+    const recent = openGroup()?.writes
+    const called = this.callLeader<Proposed>({
       what: 'a write',
       write: true,
-      here: (group, ms) => this.#proposeAtLeader(group, write, kv, options, ms * QUEUED_PART),
-      action: { propose: { command: write.bytes, kv, absorbedRevision: options.absorbed, ...claimsField(options.claims) } },
+      copies,
+      here: (group, ms) => this.#proposeOnce(group, write, kv, options, ms * QUEUED_PART, idOfCopy()),
+      action: () => {
+        const id = idOfCopy()
+        const once = id === undefined || write.refused.length === 0 ? id : { ...id, leftOut: bothRefused(id.leftOut, write.refused) }
+        return { propose: { command: write.bytes, kv, once, absorbedRevision: options.absorbed, ...claimsField(options.claims) } }
+      },
       read: (response, peer) => {
         const done = requireField(response.proposed, 'the result of a proposal', peer, true)
+        recent?.noteCommitted(done.index)
         return write.settle(explainRefused(done, write, { namespace, peer }))
       }
-    }
+    }, options, elsewhere)
+    return copies?.outcome(called, ({ index }) => index) ?? called
   }
 
-  /** Makes one attempt. A write that waits for no command set is queued before this returns, so writes keep their order. */
-  async #proposeAtLeader (
-    group: GroupHandle, write: PendingWrite, kv: boolean, { origin, leaseOwner, claims, absorbed }: RequestOptions, waitMs: number
+  /** Makes one attempt on the leader. */
+  async #proposeOnce (
+    group: GroupHandle, write: PendingWrite, kv: boolean, options: RequestOptions, waitMs: number, once: WriteId | undefined
+  ): Promise<Proposed> {
+    const { member, node } = this.init
+    const open = this.#open
+    const append = (checked?: NewWrite): Promise<Proposed> => this.#append(group, open, { write, checked }, kv, options, waitMs)
+    const applied = await (once === undefined ? append() : open.writes.once(group, once, options.origin ?? node.self.toString(), append))
+    if (!kv) return applied
+    const done = withQuotaErrors(applied, member.namespace)
+    const dates = this.init.datesCheckedAfter(write)
+    if (dates !== undefined) await dates
+    return done
+  }
+
+  /** A write that waits for no command set is queued before this returns, so writes keep their order. */
+  async #append (
+    group: GroupHandle, open: GroupParts, { write, checked }: EntryWrite, kv: boolean,
+    { origin, leaseOwner, claims, absorbed }: RequestOptions, waitMs: number
   ): Promise<Proposed> {
     const { member, node, options } = this.init
     // The founder sets the quota before the group is ready.
@@ -190,9 +241,8 @@ export class MemberOperations {
     }
     const noSpace = node.space?.reports.refusal(group)
     if (!kv && noSpace !== undefined) throw noSpace
-    const open = this.#open
     const request = { origin, waitMs }
-    if (!kv) return await open.throttle.run(write, request, ms => append(group, write.bytes, ms))
+    if (!kv) return await open.throttle.run(write, request, ms => append(group, write.bytes, ms, noteOf([{ write, checked }])))
 
     if (absorbed !== undefined && absorbed < (this.init.state()?.absorbedRevision ?? 0)) {
       throw new LeaseNotFoundError(`${member.namespace} has absorbed another group, so the id of the lease may be another holder's`)
@@ -202,11 +252,7 @@ export class MemberOperations {
     const checking = commandSets === undefined || commandSets.isComplete ? fitting : checkKnown(fitting, commandSets)
     const known = isPromise(checking) ? await checking : checking
     if (known.commands.length === 0) return known.settle()
-    const applied = await open.throttle.run(known, request, ms => open.entries.append(known, leaseOwner, ms))
-    const done = withQuotaErrors(applied, member.namespace)
-    const dates = this.init.datesCheckedAfter(write)
-    if (dates !== undefined) await dates
-    return done
+    return await open.throttle.run(known, request, ms => open.entries.append(known, leaseOwner, ms, checked))
   }
 
   /** Refuses the commands that would end the lease of another holder. */

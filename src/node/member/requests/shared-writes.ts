@@ -5,6 +5,9 @@ import { encodeKvCommand, grantsLease } from '../../../machine/kv/definitions/kv
 import { givenUpError } from '../../../protocol/kv-results.js'
 import { PendingWrite } from '../../../protocol/pending-write.js'
 import { MAX_HOLD_MS, RoundPacer } from './round-pacer.js'
+import { noteOf, refusalsOf } from './write-notes.js'
+import type { EntryWrite, NewWrite } from './write-notes.js'
+import type { Note } from '../../../engine/group/group-handle.js'
 import type { RoundPacerInit } from './round-pacer.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { IdleConsumers } from '../../../kv-service/leader/idle-consumers.js'
@@ -39,7 +42,7 @@ export interface SharedEntriesInit extends RoundPacerInit {
  * caller keeps its own deadline and signal, and tries again by itself.
  */
 export class SharedEntries {
-  readonly #bundles: Gatherer<PendingWrite, number | undefined, Proposed>
+  readonly #bundles: Gatherer<EntryWrite, number | undefined, Proposed>
   readonly #pacer: RoundPacer
   readonly #consumers: SharedEntriesInit['consumers']
   /** The write that is being added has called a consumer whose take will probably arrive in a moment. */
@@ -53,9 +56,10 @@ export class SharedEntries {
       clock: paced,
       maxCalls: MAX_BUNDLE_COMMANDS,
       maxBytes: Math.min(MAX_SHARED_BYTES, maxBytes),
-      sendBatch: async (writes, waitMs) => {
+      sendBatch: async (gathered, waitMs) => {
+        const writes = gathered.map(({ write }) => write)
         const all = writes.length === 1 ? writes[0] : PendingWrite.join(writes)
-        const done = await pacer.during(append(group, stamp(all), waitMs), writes.length)
+        const done = await pacer.during(append(group, stamp(all), waitMs, noteOf(gathered)), writes.length)
         return writes.length === 1 ? [writes[0].settle(done)] : PendingWrite.split(writes, done)
       },
       givenUp: (_write, reason) => givenUpError(`a write in ${namespace}`, reason)
@@ -63,14 +67,15 @@ export class SharedEntries {
   }
 
   /** A lease that the write grants counts for `owner`. `waitMs`: see `GroupHandle.propose`. The first write sets it for a shared entry. */
-  append (write: PendingWrite, owner: string | undefined, waitMs?: number): Promise<Proposed> {
+  append (write: PendingWrite, owner: string | undefined, waitMs?: number, checked?: NewWrite): Promise<Proposed> {
     const owned = owner === undefined
       ? write
       : write.replace(({ bytes, decoded }) => grantsLease(decoded) ? encodeKvCommand({ type: 'owned', owner, command: bytes }) : undefined)
     const consumers = this.#consumers?.()
     const noted = consumers?.note(write)
     this.#expectsTake = noted?.hasCalled === true && consumers !== undefined && consumers.responseMs < MAX_HOLD_MS
-    const done = this.#bundles.call(owned, { kind: 'any', options: waitMs, size: sharedSize(owned) })
+    const size = sharedSize(owned) + (checked === undefined ? 0 : refusalsOf(owned, checked).length)
+    const done = this.#bundles.call({ write: owned, checked }, { kind: 'any', options: waitMs, size })
     if (noted?.onEnd !== undefined) done.then(noted.onEnd, noted.onEnd)
     if (write.bytes.byteLength > WORTH_A_ROUND_BYTES || noted?.onEnd !== undefined) this.#pacer.release()
     return done
@@ -81,8 +86,8 @@ export class SharedEntries {
 const WORTH_A_ROUND_BYTES = 4 << 10
 
 /** Appends a command as an entry of its own. */
-export async function append (group: GroupHandle, command: Uint8Array, waitMs: number | undefined): Promise<Proposed> {
-  const [done] = await group.propose([command], { waitMs })
+export async function append (group: GroupHandle, command: Uint8Array, waitMs: number | undefined, note?: Note): Promise<Proposed> {
+  const [done] = await group.propose([command], { waitMs, note })
   if (done === undefined) throw new UnknownOutcomeError('The engine answered a proposal with nothing')
   return done
 }

@@ -500,6 +500,7 @@ export interface Request {
   relayed?: boolean
   movable?: boolean
   propose?: Propose
+  proposeOnce?: Propose
   get?: Get
   scan?: Scan
   barrier?: Barrier
@@ -613,6 +614,11 @@ export namespace Request {
         if (obj.propose != null) {
           w.uint32(82)
           Propose.codec().encode(obj.propose, w)
+        }
+
+        if (obj.proposeOnce != null) {
+          w.uint32(1362)
+          Propose.codec().encode(obj.proposeOnce, w)
         }
 
         if (obj.get != null) {
@@ -957,6 +963,12 @@ export namespace Request {
             case 10: {
               obj.propose = Propose.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.propose
+              })
+              break
+            }
+            case 170: {
+              obj.proposeOnce = Propose.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.proposeOnce
               })
               break
             }
@@ -2010,6 +2022,7 @@ export interface Propose {
   kv: boolean
   claims?: LeaseClaims
   absorbedRevision?: number
+  once?: WriteId
 }
 
 export namespace Propose {
@@ -2040,6 +2053,11 @@ export namespace Propose {
         if (obj.absorbedRevision != null) {
           w.uint32(32)
           w.uint64Number(obj.absorbedRevision)
+        }
+
+        if (obj.once != null) {
+          w.uint32(42)
+          WriteId.codec().encode(obj.once, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -2075,6 +2093,12 @@ export namespace Propose {
               obj.absorbedRevision = reader.uint64Number()
               break
             }
+            case 5: {
+              obj.once = WriteId.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.once
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -2095,6 +2119,96 @@ export namespace Propose {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Propose>): Propose {
     return decodeMessage(buf, Propose.codec(), opts)
+  }
+}
+
+export interface WriteId {
+  id: string
+  after: number
+  leftOut: Refused[]
+}
+
+export namespace WriteId {
+  let _codec: Codec<WriteId>
+
+  export const codec = (): Codec<WriteId> => {
+    if (_codec == null) {
+      _codec = message<WriteId>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.id != null && obj.id !== '')) {
+          w.uint32(10)
+          w.string(obj.id)
+        }
+
+        if ((obj.after != null && obj.after !== 0)) {
+          w.uint32(16)
+          w.uint64Number(obj.after)
+        }
+
+        if (obj.leftOut != null && obj.leftOut.length > 0) {
+          for (const value of obj.leftOut) {
+            w.uint32(26)
+            Refused.codec().encode(value, w)
+          }
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          id: '',
+          after: 0,
+          leftOut: []
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.id = reader.string()
+              break
+            }
+            case 2: {
+              obj.after = reader.uint64Number()
+              break
+            }
+            case 3: {
+              if (opts.limits?.leftOut != null && obj.leftOut.length === opts.limits.leftOut) {
+                throw new MaxLengthError('Decode error - repeated field "leftOut" had too many elements')
+              }
+
+              obj.leftOut.push(Refused.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.leftOut$
+              }))
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<WriteId>): Uint8Array {
+    return encodeMessage(obj, WriteId.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<WriteId>): WriteId {
+    return decodeMessage(buf, WriteId.codec(), opts)
   }
 }
 
@@ -2241,6 +2355,7 @@ export interface Proposed {
   index: number
   result: Uint8Array
   refused: Refused[]
+  isRecorded?: boolean
 }
 
 export namespace Proposed {
@@ -2268,6 +2383,11 @@ export namespace Proposed {
             w.uint32(26)
             Refused.codec().encode(value, w)
           }
+        }
+
+        if (obj.isRecorded != null) {
+          w.uint32(32)
+          w.bool(obj.isRecorded)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -2302,6 +2422,10 @@ export namespace Proposed {
               obj.refused.push(Refused.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.refused$
               }))
+              break
+            }
+            case 4: {
+              obj.isRecorded = reader.bool()
               break
             }
             default: {
@@ -7431,6 +7555,7 @@ export interface PeerList {
   configurationIndex: number
   missingPath?: string
   electionMs?: number
+  committed?: number
 }
 
 export namespace PeerList {
@@ -7473,6 +7598,11 @@ export namespace PeerList {
         if (obj.electionMs != null) {
           w.uint32(40)
           w.uint32(obj.electionMs)
+        }
+
+        if (obj.committed != null) {
+          w.uint32(48)
+          w.uint64Number(obj.committed)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -7519,6 +7649,10 @@ export namespace PeerList {
             }
             case 5: {
               obj.electionMs = reader.uint32()
+              break
+            }
+            case 6: {
+              obj.committed = reader.uint64Number()
               break
             }
             default: {

@@ -54,7 +54,7 @@ describe('a leader that sends heartbeats but is unreachable for requests', () =>
         }
       },
       log: (() => {}) as unknown as Logger,
-      onLost: () => {}
+      takesIds: () => true, onLost: () => {}
     })
     route.follows(leader)
   })

@@ -1,0 +1,124 @@
+import { InvalidArgumentError, NoLeaderError, UnknownOutcomeError } from '../../../errors.js'
+import { Fifo } from '../../../base/async/fifo.js'
+import { byteString } from '../../../base/bytes.js'
+import { commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
+import { withHint } from '../../../wire/index.js'
+import { idsIn, recordedOutcome } from './write-notes.js'
+import type { NewWrite } from './write-notes.js'
+import type { RememberedEntry, WriteMemory } from '../../context/write-memory.js'
+import type { GroupHandle } from '../../../engine/index.js'
+import type { Proposed } from '../../../protocol/proposed.js'
+import type { Entry } from '../../../raft/types.js'
+import type { WriteId } from '../../../wire/index.js'
+
+type Group = Pick<GroupHandle, 'namespace' | 'status'>
+
+/** Returns the refusal of a copy whose id cannot be checked. No member retries this class of error. */
+export const idRefusal = (why: string): Error => withHint(new InvalidArgumentError(`The id of a write was refused: ${why}`), 'no-id')
+
+/**
+ * The ids and results of the recent writes of one group. Every member keeps them, because it may be the next leader.
+ *
+ * A leader appends a write only if its log has no entry with that id. It need not read its log for that. Once it has applied an entry of
+ * its own term, each entry of its log is either applied, or one that it has appended itself and still waits for. So a write is checked
+ * against both, and may be appended only in the term of the entry that was applied last.
+ */
+export class RecentWrites {
+  #applied = 0
+  #appliedTerm = 0
+  /** The ids of all applied entries above this index are remembered. */
+  #knownAfter = 0
+  #committed = 0
+  #takesIds = false
+  // The collections are made on first use, because a node may have thousands of idle groups.
+  /** The newest entries, which `#byId` lacks. A follower never reads their notes. */
+  #unread: Fifo<RememberedEntry> | undefined
+  #byId: Map<string, RememberedEntry> | undefined
+  /** The ids that this leader has let through and that are not settled, each with the later copies that wait for that. */
+  #underWay: Map<string, Array<() => void> | undefined> | undefined
+
+  constructor (private readonly memory: WriteMemory) {}
+
+  /** Returns an index that the group has committed, or undefined while it takes no ids. */
+  committedIn (group: Group): number | undefined {
+    if (!this.#takesIds) {
+      const { committedConfiguration, commit } = group.status()
+      this.#takesIds = commandSetOf(committedConfiguration) >= NEEDED_SETS.writeIds
+      this.noteCommitted(commit)
+    }
+    return this.#takesIds ? this.#committed : undefined
+  }
+
+  noteCommitted (index: number): void { this.#committed = Math.max(this.#committed, index) }
+
+  /** Call it with each applied page, before its writes are settled. */
+  applied (entries: readonly Entry[], results: readonly Uint8Array[]): void {
+    // The entries before a gap came in a snapshot, or were applied by an earlier process.
+    if (entries[0].index !== this.#applied + 1) this.#knownAfter = entries[0].index - 1
+    const appliedAt = this.memory.clock.now()
+    for (let i = 0; i < entries.length; i++) {
+      const { index, term, note } = entries[i]
+      this.#applied = index
+      this.#appliedTerm = term
+      if (note === undefined) continue
+      const entry = { group: this, index, note: byteString(note), appliedAt, result: byteString(results[i]) }
+      this.#unread ??= new Fifo()
+      this.#unread.push(entry)
+      this.memory.add(entry)
+    }
+    this.noteCommitted(this.#applied)
+  }
+
+  /** The node's memory calls it with the oldest entry. */
+  forget (entry: RememberedEntry): void {
+    this.#knownAfter = Math.max(this.#knownAfter, entry.index)
+    if (this.#unread?.first === entry) this.#unread.shift()
+    else for (const id of idsIn(entry.note)) this.#byId?.delete(id)
+  }
+
+  /**
+   * Serves a copy of a write on the leader: with the outcome of an earlier copy, or else by calling `append`. That must not settle before
+   * its entry is applied or ruled out.
+   */
+  async once (group: Group, once: WriteId, principal: string, append: (checked: NewWrite) => Promise<Proposed>): Promise<Proposed> {
+    const { id } = once
+    const underWay = this.#underWay ??= new Map<string, Array<() => void> | undefined>()
+    while (underWay.has(id)) await new Promise<void>(resolve => { underWay.set(id, [...underWay.get(id) ?? [], resolve]) })
+    const earlier = this.#find(id)
+    if (earlier !== undefined) return outcomeIn(earlier, id, principal, group.namespace)
+    this.#checkKnown(group, once.after)
+    underWay.set(id, undefined)
+    try {
+      return await append({ once, principal, term: this.#appliedTerm })
+    } finally {
+      underWay.get(id)?.forEach(wake => { wake() })
+      underWay.delete(id)
+    }
+  }
+
+  #find (id: string): RememberedEntry | undefined {
+    const byId = this.#byId ??= new Map<string, RememberedEntry>()
+    for (let entry = this.#unread?.shift(); entry !== undefined; entry = this.#unread?.shift()) {
+      for (const known of idsIn(entry.note)) byId.set(known, entry)
+    }
+    return byId.get(id)
+  }
+
+  /** Throws unless this leader knows all ids above the index `after`. */
+  #checkKnown (group: Group, after: number): void {
+    const { namespace } = group
+    if (after > this.#applied && after > group.status().lastIndex) {
+      throw new NoLeaderError(`This member of ${namespace} lacks entries that are committed, so it leads no more: ask another`)
+    }
+    if (this.committedIn(group) === undefined) throw idRefusal(`some members of ${namespace} are too old for it`)
+    if (after < this.#knownAfter) throw idRefusal(`the leader of ${namespace} does not remember the writes after index ${after}`)
+  }
+}
+
+function outcomeIn ({ index, note, result }: RememberedEntry, id: string, principal: string, namespace: string): Proposed {
+  const bytes = result === undefined ? undefined : new Uint8Array(Buffer.from(result, 'latin1'))
+  const outcome = bytes === undefined ? undefined : recordedOutcome(note, { index, result: bytes }, id, principal)
+  if (outcome !== undefined) return outcome
+  throw withHint(new UnknownOutcomeError(`A write in ${namespace} was sent again, and the leader does not have the result of its ` +
+    'first copy: it may have happened. Read the data to find out'), 'no-result')
+}
