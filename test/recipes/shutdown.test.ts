@@ -136,6 +136,34 @@ it.each([undefined, 0, 1, 3_000])('a pop with the wait %s returns no items after
   expect(await popping).toEqual([])
 })
 
+it.each<[string, number, string, () => Promise<unknown>]>([
+  ['tryLock', 100, 'ClosedError', () => own.tryLock('x')],
+  ['tryAcquire', 100, 'ClosedError', () => own.semaphore('x', 2).tryAcquire()],
+  ['lock', 100, 'UnavailableError', () => own.lock('x', { wait: 0 })],
+  ['lock', 500, 'UnavailableError', () => own.lock('x', { wait: 500 })],
+  ['acquire', 500, 'UnavailableError', () => own.semaphore('x', 2).acquire({ wait: 500 })],
+  ['campaign', 500, 'UnavailableError', () => own.election('x').campaign('me', { wait: 500 })]
+])('%s on a drained node fails after %i ms with %s', async (_, ms, outcome, call) => {
+  await world.run(endWork(work, 0))
+  world.slowness = 1
+  const calling = outcomeOf(call())
+  await world.advance(ms - 50)
+  expect(await settled(calling)).toBe(false)
+  await world.advance(100)
+  expect(await settled(calling)).toBe(true)
+  expect([await calling, await leasedKeys()]).toEqual([outcome, 0])
+})
+
+it('a drained node still reports a held lock, and its stop ends a wait', async () => {
+  await world.run(other.lock('x', LONG))
+  await world.run(endWork(work, 0))
+  expect(await world.run(own.tryLock('x'))).toBeUndefined()
+  const waiting = outcomeOf(own.lock('x', { wait: 60_000 }))
+  await world.advance(1_000)
+  own.close()
+  expect(await world.run(waiting)).toBe('ClosedError')
+})
+
 it('a lock with a wait blames the shutdown after a drain, and not the group', async () => {
   await world.run(endWork(work, 0))
   await expect(world.run(own.lock('x', { wait: 500 }))).rejects.toThrow('is not acquired: this node is shutting down')

@@ -45,7 +45,7 @@ function recordTurn ({ kv, log }: RecipeContext, ticket: Ticket): void {
 /** Acquires the lock if nobody holds it or waits for it. Otherwise returns undefined. */
 export async function tryLock (context: RecipeContext, name: string, options: LeaseOptions = {}): Promise<Lock | undefined> {
   checkOptions(options, ['ttl', 'signal'], 'the options of a lock')
-  const ticket = await takeIfFree(waitQueueOf(context, name), TURN, options)
+  const ticket = await takeIfFree(context, waitQueueOf(context, name), TURN, options)
   return ticket === undefined ? undefined : new HeldTicket(context, name, ticket)
 }
 

@@ -59,7 +59,7 @@ export function semaphore (context: RecipeContext, name: string, permits: number
     },
     async tryAcquire (options = {}) {
       checkOptions(options, ['ttl', 'signal'], 'the options of a permit')
-      const ticket = await takeIfFree(queue, turn, options)
+      const ticket = await takeIfFree(context, queue, turn, options)
       return ticket === undefined ? undefined : new HeldPermit(context, name, ticket)
     }
   })

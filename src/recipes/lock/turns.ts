@@ -1,7 +1,8 @@
-import { UnavailableError } from '../../errors.js'
+import { ClosedError, UnavailableError } from '../../errors.js'
 import { giveUpOnError } from './ticket.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { checkWait } from '../../base/arguments.js'
+import { waitAfterDrain } from '../shared/waiting.js'
 import type { WaitQueue, TurnRule } from './wait-queue.js'
 import type { Ticket } from './ticket.js'
 import type { LeaseOptions } from '../key-value.js'
@@ -25,13 +26,20 @@ export class WaitOverError extends UnavailableError { static override readonly n
 /** The rule of a wait queue, and the value for the ticket. */
 export interface TurnRequest extends TurnRule { readonly value: Uint8Array }
 
+const tooLateFor = ({ what }: WaitQueue): string => `${what} is not acquired: this node is shutting down`
+
 /** Joins the wait queue and waits for this participant's turn. If the caller gives up, by `signal` or `wait`, the ticket is given up. */
 export async function takeTurn (
-  { clock, whyUnserved, work }: RecipeContext, queue: WaitQueue, turn: TurnRequest, { wait: given, ttl, signal }: TurnOptions
+  context: RecipeContext, queue: WaitQueue, turn: TurnRequest, { wait: given, ttl, signal }: TurnOptions
 ): Promise<Ticket> {
   const wait = given === undefined ? undefined : checkWait(given, 'wait')
   signal?.throwIfAborted()
+  const { clock, whyUnserved, work } = context
   const { what } = queue
+  if (wait !== undefined && Number.isFinite(wait) && work?.refuses(queue.isRole) === true) {
+    await waitAfterDrain(context, wait, signal)
+    throw new UnavailableError(tooLateFor(queue))
+  }
   const limited = (ms: number, late: () => Error): LinkedSignal | undefined => {
     if (wait === undefined || !Number.isFinite(wait)) return undefined
     const linked = new LinkedSignal([signal])
@@ -40,7 +48,6 @@ export async function takeTurn (
   }
 
   using joinLimit = limited(Math.max(wait ?? 0, JOIN_TIMEOUT_MS), () => {
-    if (work?.refuses(queue.isRole) === true) return new UnavailableError(`${what} is not acquired: this node is shutting down`)
     const problem = `${what} is not acquired: the group did not respond in time, so it is unknown whether others hold it`
     const why = whyUnserved?.() ?? ''
     return new UnavailableError(why === '' ? problem : `${problem}. ${why}`)
@@ -58,10 +65,17 @@ export async function takeTurn (
 }
 
 /** Like `takeTurn`, but returns undefined if it is not this participant's turn at once. */
-export async function takeIfFree (queue: WaitQueue, turn: TurnRequest, { ttl, signal }: LeaseOptions): Promise<Ticket | undefined> {
+export async function takeIfFree (
+  context: RecipeContext, queue: WaitQueue, turn: TurnRequest, { ttl, signal }: LeaseOptions
+): Promise<Ticket | undefined> {
   signal?.throwIfAborted()
   // Reading costs no log entry, and most refused attempts end here.
   if (!await queue.hasRoom(turn, { signal })) return undefined
+  if (context.work?.refuses(queue.isRole) === true) {
+    await waitAfterDrain(context, 0, signal)
+    // Undefined would say that somebody else holds it.
+    throw new ClosedError(tooLateFor(queue))
+  }
   const position = await queue.enter(turn.value, turn, { ttl, signal })
   const { ticket } = position
   const ahead = await giveUpOnError(ticket, signal, async () => await queue.inTheWay(position, turn, signal))

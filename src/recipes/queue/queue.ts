@@ -24,8 +24,9 @@ import { endReports, reportByToken } from './queue-progress.js'
 import { runExpecting, sendFailure } from './queue-requests.js'
 import { keepChanges, runAck, toAckResult, toProgress, warnIfSeconds } from './queue-results.js'
 import { Taker } from './queue-taker.js'
-import { LinkedSignal, pause } from '../../base/async/signals.js'
+import { LinkedSignal } from '../../base/async/signals.js'
 import { inSteps } from '../shared/steps.js'
+import { waitAfterDrain } from '../shared/waiting.js'
 import { printAs } from '../../base/print-as.js'
 import type { Tally } from '../shared/steps.js'
 import type { KvAnswer, QueueCommand } from '../../machine/kv/commands/kv-types.js'
@@ -138,8 +139,6 @@ export interface TakenItems {
 const WRITE = ['signal', 'forward']
 /** How long an aborted `pop` waits until its items are given back. The caller may stop its node next, but may also be in a hurry. */
 const ABORTED_POP_MS = 1_000
-/** Shortest time of a `pop` on a node that has drained, so that a loop of them cannot spin. */
-const DRAINED_POP_MS = 100
 
 /**
  * A first-in, first-out queue. Each item is handed to one consumer at a time, and deleted when that consumer acknowledges it. If the
@@ -274,8 +273,7 @@ export class Queue {
     } catch (error) {
       if (linked.signal.aborted) await this.#taker.untilGivenBack(ABORTED_POP_MS)
       if (closed?.aborted !== true || error !== closed.reason) throw error
-      using stop = new LinkedSignal([options.signal, this.#context.signal])
-      await pause(clock, Math.max(DRAINED_POP_MS, endsAt - clock.now()), stop.signal)
+      await waitAfterDrain(this.#context, endsAt - clock.now(), options.signal)
       return []
     }
   }

@@ -12,6 +12,8 @@ const RETRY = { minMs: 20, maxMs: 1_000 }
 const RETRY_FOR_ROOM = { minMs: 500, maxMs: 2_000 }
 /** Pause before the state is read again after a watch ended early. */
 const READ_AGAIN_MS = 100
+/** Shortest time of a call that a drained node refuses, so that a loop of them cannot spin. */
+const DRAINED_MS = 100
 
 /** Returns whether a retry may help: the group has no leader for a while, the member has just left the group, or the response was lost. */
 export function isTransient (error: unknown): error is RaftMeshError {
@@ -49,6 +51,12 @@ export async function retryTransient<T> (
 export async function waitForStop (context: RecipeContext, signal: AbortSignal | undefined): Promise<never> {
   using ended = new LinkedSignal([signal, context.signal])
   return await new Promise((_resolve, reject) => { whenAborted(ended.signal, () => { reject(ended.signal.reason) }) })
+}
+
+/** Like {@link waitForStop}, but returns when the `wait` of the call is over. Never returns at once. */
+export async function waitAfterDrain (context: RecipeContext, waitMs: number, signal: AbortSignal | undefined): Promise<void> {
+  using ended = new LinkedSignal([signal, context.signal])
+  await pause(context.clock, Math.max(DRAINED_MS, waitMs), ended.signal)
 }
 
 /** Returns whether a write was refused because of the disks or the quota. Nothing was written. */
