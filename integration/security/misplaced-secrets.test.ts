@@ -13,7 +13,7 @@ import { errorLines } from '../../src/cli/output.js'
 import { streamOutput } from '../../src/cli/stream-output.js'
 import { createNode } from '../../src/index.js'
 import { spawnNode } from '../../src/spawn/index.js'
-import { repeats, SECRETS } from '../../test/support/made-up-secrets.js'
+import { PASSPHRASE, repeats, SECRETS } from '../../test/support/made-up-secrets.js'
 import type { AddressInfo } from 'node:net'
 import type { CommandSpec } from '../../src/cli/command.js'
 
@@ -76,6 +76,24 @@ describe.each([['createNode', createNode], ['spawnNode', spawnNode as unknown as
       : ['name dataDir logger listen listen[] announce[] bootstrap bootstrap[] privateKey mdns relay limits diskReserve', Object.values(SECRETS)]
     const places = optionsOf('node', names, async options => { await (await start(typeof options === 'string' ? options : { logger, ...options })).stop() })
     expect(await tryAll(places, secrets)).toEqual(expect.arrayContaining(['node options', 'node bootstrap[]', 'node logger']))
+  })
+
+  it('is not repeated in any form if its type is wrong, or it is no fixed word or address', async () => {
+    await using node = await start({ dataDir: `${kind}-forms`, listen: ['127.0.0.1:0'], logger })
+    const places: Places = {
+      serveHttp: value => node.serveHttp(value),
+      join: value => node.join(NS, value),
+      client: value => node.client(NS, value),
+      admission: admission => node.join(NS, { admission }),
+      encryptAtRest: encryptAtRest => node.join(NS, { encryptAtRest }),
+      peers: peers => node.client(NS, { peers }),
+      peer: peer => node.client(NS, { peers: [peer] })
+    }
+    const secrets = [PASSPHRASE, hash('sha256', 'unused'), SECRETS.key.slice(0, 16), SECRETS.standardKey.slice(0, 32)]
+    expect(await tryAll(places, secrets)).toEqual(Object.keys(places))
+    for (const typo of [node.peerId.toString().slice(1), 'node1.example.invalid', '/ip4/127.0.0.1/tpc/4001', 'a-long-host-name:99999']) {
+      await expect(async () => await places.peer(typo as never)).rejects.toThrow(typo)
+    }
   })
 
   it('is not repeated by a call', async () => {

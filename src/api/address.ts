@@ -1,7 +1,7 @@
 import { isIPv4, isIPv6 } from 'node:net'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { isMultiaddr, multiaddr } from '@multiformats/multiaddr'
-import { describe } from '../base/arguments.js'
+import { describe, quote } from '../base/arguments.js'
 import { InvalidArgumentError, messageOf } from '../errors.js'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
@@ -19,8 +19,8 @@ export function checkAddress (address: unknown, what: string): Multiaddr {
     if (peer !== undefined) peerIdFromString(peer)
     return parsed
   } catch (cause) {
-    throw new InvalidArgumentError(`${what}: ${describe(isMultiaddr(address) ? address.toString() : address)} is not a multiaddr or ` +
-      `host:port (${messageOf(cause)}). Write an address such as node1:4001, 10.0.0.7:4001, [::1]:4001 or /ip4/10.0.0.7/tcp/4001`)
+    throw new InvalidArgumentError(`${what}: ${describeAddress(isMultiaddr(address) ? address.toString() : address)} is not a multiaddr ` +
+      `or host:port (${messageOf(cause)}). Write an address such as node1:4001, 10.0.0.7:4001, [::1]:4001 or /ip4/10.0.0.7/tcp/4001`)
   }
 }
 
@@ -32,6 +32,15 @@ export function checkAddress (address: unknown, what: string): Multiaddr {
 export function checkAddresses (addresses: unknown, what: string): string[] {
   if (!Array.isArray(addresses)) throw new InvalidArgumentError(`${what} must be an array of multiaddrs, got ${describe(addresses)}`)
   return addresses.map(address => checkAddress(address, what).toString())
+}
+
+/** Matches a multiaddr, a text with a port, a dotted host name, an IPv6 address, or a peer id, even with a mistake. */
+const LIKE_ADDRESS =
+  /^\/[a-z\d-]+\/|\/(?:tcp|p2p)\/|:\d+(?:$|[/,])|^[a-z\d-]+(?:\.[a-z\d-]+)+(?:$|:)|^\[?[\da-f]{0,4}:|D3Koo|^16Uiu|^Qm\w{40}/
+
+/** Describes a wrong address or peer id. A long text that resembles neither may be a secret, and is not shown. */
+export function describeAddress (value: unknown): string {
+  return typeof value === 'string' && LIKE_ADDRESS.test(value.trim()) ? quote(value) : describe(value)
 }
 
 function fromHostAndPort (text: string): string {

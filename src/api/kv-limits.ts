@@ -1,6 +1,6 @@
 import { isBytes } from '../base/realms.js'
 import { InvalidArgumentError, TooLargeError } from '../errors.js'
-import { describe, warnIfNotUnicode } from '../base/arguments.js'
+import { describe, quote, warnIfNotUnicode } from '../base/arguments.js'
 import { decodeKvCommand } from '../machine/kv/definitions/kv-command.js'
 import { TooManyItemsError } from '../machine/kv/commands/kv-bytes.js'
 import { numberedKey } from '../recipes/shared/names.js'
@@ -159,6 +159,6 @@ export function checkAnyTopic (topic: string): string {
 function checkName (name: string): void {
   const bytes = Buffer.byteLength(name)
   if (bytes === 0 || bytes > MAX_NAME || name.includes('\0')) {
-    throw new InvalidArgumentError(`A name must have 1 to ${MAX_NAME} bytes, none of them zero, got ${describe(name)}`)
+    throw new InvalidArgumentError(`A name must have 1 to ${MAX_NAME} bytes, none of them zero, got ${quote(name)}`)
   }
 }

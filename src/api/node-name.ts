@@ -1,5 +1,5 @@
 import { hostname } from 'node:os'
-import { describe } from '../base/arguments.js'
+import { quote } from '../base/arguments.js'
 import { InvalidArgumentError } from '../errors.js'
 
 /** Maximum length of a node's name, in characters. */
@@ -17,5 +17,5 @@ export function printableName (text: string | undefined): string | undefined {
 export function resolveName (name: unknown): string {
   if (name === undefined) return printableName(hostname()) ?? 'localhost'
   if (typeof name === 'string' && printableName(name) === name.trim()) return name.trim()
-  throw new InvalidArgumentError(`name must be 1 to ${MAX_LENGTH} printable characters, such as "web-1", got ${describe(name)}`)
+  throw new InvalidArgumentError(`name must be 1 to ${MAX_LENGTH} printable characters, such as "web-1", got ${quote(name)}`)
 }

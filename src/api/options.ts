@@ -10,7 +10,7 @@ import { notAKey } from '../crypto/key-ring.js'
 import { resolveNodeLimits } from './node-limits.js'
 import { DEFAULT_PRESET, MAX_REQUEST_MS, presets } from './presets.js'
 import { resolveBackupOptions } from './backup-options.js'
-import { checkAddress } from './address.js'
+import { checkAddress, describeAddress } from './address.js'
 import { FORMS, parseSwitch } from '../base/values.js'
 import { FOR_POOL, hooksIn } from './pool-hooks.js'
 import { rememberSecret } from '../secrets.js'
@@ -344,7 +344,7 @@ export function resolvePatchLibp2p (given: boolean | undefined): boolean {
   const text = process.env['RAFTMESH_PATCH_LIBP2P'] ?? ''
   if (given !== undefined || text === '') return checkBoolean(given, true, 'patchLibp2p')
   const isOn = parseSwitch(text)
-  if (isOn === undefined) throw new InvalidArgumentError(`RAFTMESH_PATCH_LIBP2P must be ${FORMS.switch}, got "${text}"`)
+  if (isOn === undefined) throw new InvalidArgumentError(`RAFTMESH_PATCH_LIBP2P must be ${FORMS.switch}, got ${describe(text)}`)
   return isOn
 }
 
@@ -420,7 +420,7 @@ export function checkPeer (peer: unknown, what: string): PeerId {
     try {
       return peerIdFromString(peer)
     } catch {
-      throw new InvalidArgumentError(`${what}: ${describe(peer)} is not a peer id such as 12D3KooW…`)
+      throw new InvalidArgumentError(`${what}: ${describeAddress(peer)} is not a peer id such as 12D3KooW…`)
     }
   }
   throw new InvalidArgumentError(`${what} must be a peer id, got ${describe(peer)}`)

@@ -11,7 +11,7 @@ export function checkExpectedIndex (options: { expectedIndex?: number } | undefi
   checkOptions(options, ['signal', 'expectedIndex'], 'the options of a change')
   const expectedIndex = options?.expectedIndex
   if (expectedIndex !== undefined && (!Number.isSafeInteger(expectedIndex) || expectedIndex < 0)) {
-    throw new InvalidArgumentError(`expectedIndex must be a log index, got ${String(expectedIndex)}`)
+    throw new InvalidArgumentError(`expectedIndex must be a log index, got ${describe(expectedIndex)}`)
   }
   return expectedIndex
 }

@@ -4,7 +4,7 @@ import { InvalidArgumentError } from '../errors.js'
 import { isBytes, isSignal, localBytes } from './realms.js'
 import { FORMS, parseDuration, parseSize } from './values.js'
 import { warnOnce } from './warn.js'
-import { hideSecrets } from '../secrets.js'
+import { HIDDEN, hideSecrets, MIN_SECRET_LENGTH } from '../secrets.js'
 import type { AbortOptions } from './async/signals.js'
 
 /**
@@ -154,7 +154,7 @@ function checkText (text: string, kind: 'duration' | 'size', what: string, { min
   if (number === undefined) throw new InvalidArgumentError(`${what} must be ${FORMS[kind]}, got ${describe(text)}`)
   if (number >= min && number <= max && (!integer || Number.isInteger(number))) return number
   throw new InvalidArgumentError(`${what} must be ${integer ? 'a whole number ' : ''}from ${min} to ${max} ${unit}, ` +
-    `got ${describe(text)}, which is ${number} ${unit}`)
+    `got ${quote(text)}, which is ${number} ${unit}`)
 }
 
 /** Returns `value` if it is one of `allowed`, or `fallback` if it is undefined. Without a fallback, a value is required. */
@@ -177,8 +177,13 @@ export function shorten (text: string, length: number): string {
   return shown.length > length || head.length < text.length ? `${shown.slice(0, length)}…` : shown
 }
 
-/** Describes any value for an error message, in a few words. */
+/** Describes a wrong value for an error message, in a few words. A text that is long enough to be a secret is not shown. */
 export function describe (value: unknown): string {
+  return quote(typeof value === 'string' && value.length >= MIN_SECRET_LENGTH ? HIDDEN : value)
+}
+
+/** Like {@link describe}, but also shows a long text. Use it for a name or an expression in which the reader must find a mistake. */
+export function quote (value: unknown): string {
   if (typeof value === 'string') return `"${shorten(value, 60)}"`
   if (isBytes(value)) return `${value.byteLength} bytes`
   if (typeof value === 'object' && value !== null) return Array.isArray(value) ? 'an array' : 'an object'

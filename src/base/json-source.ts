@@ -1,4 +1,4 @@
-import { describe } from './arguments.js'
+import { quote } from './arguments.js'
 import { InvalidArgumentError } from '../errors.js'
 import { HIDDEN, hideSecrets } from '../secrets.js'
 
@@ -96,7 +96,7 @@ export class JsonSource {
   /** Reads the name of a field, and its colon. Refuses a name that `seen` has. */
   name (seen: Pick<SourceFields, 'has'>): string {
     const name = JSON.parse(this.#name()) as string
-    if (seen.has(name)) throw new InvalidArgumentError(`Line ${this.#line} has the field ${describe(name)} twice: remove one`)
+    if (seen.has(name)) throw new InvalidArgumentError(`Line ${this.#line} has the field ${quote(name)} twice: remove one`)
     return name
   }
 

@@ -1,4 +1,5 @@
 import { parseArgs } from 'node:util'
+import { describe } from '../base/arguments.js'
 import { FORMS, parseDuration, parseNumber, parseSwitch } from '../base/values.js'
 import { backupCommands } from './commands/backup.js'
 import { compactCommands } from './commands/compact.js'
@@ -167,7 +168,7 @@ function takeSwitches (name: CommandName, spec: CommandSpec, argv: string[]): { 
 
 function toSwitch (text: string, source: string, command: CommandName): boolean {
   const isOn = parseSwitch(text)
-  if (isOn === undefined) throw new UsageError(`${source} must be ${FORMS.switch}, got "${text}"`, command)
+  if (isOn === undefined) throw new UsageError(`${source} must be ${FORMS.switch}, got ${describe(text)}`, command)
   return isOn
 }
 
@@ -200,7 +201,7 @@ function toNumber (given: unknown, source: string, command: CommandName, spec: O
   if (given === undefined) return undefined
   const value = String(given)
   const [number, form] = spec?.value === 'MS' ? [parseDuration(value), FORMS.duration] : [parseNumber(value), FORMS.number]
-  if (number === undefined) throw new UsageError(`${source} must be ${form}, got "${value}"`, command)
+  if (number === undefined) throw new UsageError(`${source} must be ${form}, got ${describe(value)}`, command)
   const least = spec?.least ?? -Infinity
   if (number < least) throw new UsageError(`${source} must be at least ${least}, got ${value}`, command)
   return number

@@ -1,3 +1,4 @@
+import { describe } from '../base/arguments.js'
 import { UsageError } from './usage-error.js'
 import type { Parsed } from './command.js'
 
@@ -5,7 +6,9 @@ import type { Parsed } from './command.js'
 export function unsetOptions (parsed: Pick<Parsed, 'command' | 'list' | 'text'>, removable: readonly string[]): readonly string[] {
   const flags = parsed.list('unset')
   for (const flag of flags) {
-    if (!removable.includes(flag)) throw new UsageError(`--unset must be one of ${removable.join(', ')}, got "${flag}"`, parsed.command)
+    if (!removable.includes(flag)) {
+      throw new UsageError(`--unset must be one of ${removable.join(', ')}, got ${describe(flag)}`, parsed.command)
+    }
     if (parsed.text(flag) !== undefined) throw new UsageError(`Give either --${flag} or --unset ${flag}, not both`, parsed.command)
   }
   return flags

@@ -1,5 +1,5 @@
 import { BlockList, isIP } from 'node:net'
-import { checkBoolean, checkNumber, checkOptions, checkSize, describe } from '../base/arguments.js'
+import { checkBoolean, checkNumber, checkOptions, checkSize, describe, quote } from '../base/arguments.js'
 import { InvalidArgumentError } from '../errors.js'
 import { checkNamespace } from '../api/validate.js'
 import { warnIfBlank } from '../base/warn.js'
@@ -81,7 +81,7 @@ function parseProxies (proxies: readonly string[]): BlockList {
     const length = bits === undefined ? undefined : Number(bits)
     const isLength = length === undefined || (/^\d{1,3}$/.test(bits ?? '') && length <= (version === 4 ? 32 : 128))
     if (version === 0 || rest.length > 0 || !isLength) {
-      throw new InvalidArgumentError(`${describe(proxy)} is not the address of a proxy: use one such as 10.0.0.7 or 10.0.0.0/24`)
+      throw new InvalidArgumentError(`${quote(proxy)} is not the address of a proxy: use one such as 10.0.0.7 or 10.0.0.0/24`)
     }
     const family = version === 4 ? 'ipv4' : 'ipv6'
     if (length === undefined) list.addAddress(address, family)

@@ -1,5 +1,5 @@
 import { InvalidArgumentError, InvalidNamespaceError, InvalidValueError } from '../errors.js'
-import { describe } from '../base/arguments.js'
+import { quote } from '../base/arguments.js'
 import { COMMAND_SET } from '../base/command-set.js'
 import { checkNamespace } from '../api/validate.js'
 import { deletionTasks } from './backup-rows.js'
@@ -152,7 +152,7 @@ export class Directory {
   /** @throws InvalidNamespaceError */
   namespaceOf (name: unknown): string {
     if (typeof name !== 'string' || name.includes('/')) {
-      throw new InvalidNamespaceError(`A name in the pool ${this.pool} is one segment, such as "anna", got ${describe(name)}`)
+      throw new InvalidNamespaceError(`A name in the pool ${this.pool} is one segment, such as "anna", got ${quote(name)}`)
     }
     const namespace = `${this.pool}/${name}`
     checkNamespace(namespace)

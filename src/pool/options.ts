@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from '../errors.js'
-import { checkBoolean, checkDuration, checkOneOf, checkOptions, describe } from '../base/arguments.js'
+import { checkBoolean, checkDuration, checkOneOf, checkOptions, describe, quote } from '../base/arguments.js'
 import { resolveBackupOptions } from '../api/backup-options.js'
 import { checkClusterId, resolveJoinOptions, resolveKeyRing } from '../api/options.js'
 import { checkQuota } from '../api/validate.js'
@@ -46,7 +46,7 @@ export function resolvePoolOptions (options: PoolOptions, hasDisk: boolean): Res
     throw new InvalidArgumentError(`replicas must be 1, 3, 5, 7 or 9, got ${describe(replicas)}`)
   }
   if (zone !== undefined && (typeof zone !== 'string' || !/^[\w.:/-]{1,64}$/.test(zone))) {
-    throw new InvalidArgumentError(`zone must be 1 to 64 letters, digits and ".:/_-", got ${describe(zone)}`)
+    throw new InvalidArgumentError(`zone must be 1 to 64 letters, digits and ".:/_-", got ${quote(zone)}`)
   }
   const hosts = checkBoolean(options.hosts, hasDisk, 'hosts')
   if (hosts && !hasDisk) throw new InvalidArgumentError('This node has no dataDir, so it can host nothing: give it one, or leave out hosts')

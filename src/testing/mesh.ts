@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { printAs } from '../base/print-as.js'
-import { checkNumber, checkOptions, describe } from '../base/arguments.js'
+import { checkNumber, checkOptions, describe, quote } from '../base/arguments.js'
 import { useRealTimers } from '../base/async/clock.js'
 import { LinkedSignal } from '../base/async/signals.js'
 import { ClosedError, InvalidArgumentError, UnknownNamespaceError } from '../errors.js'
@@ -204,7 +204,7 @@ class Mesh implements TestMesh {
     this.#closing.signal.throwIfAborted()
     const joined = this.#joined.get(namespace)
     if (joined !== undefined) return joined
-    throw new UnknownNamespaceError(`The test mesh has not joined ${describe(namespace)}: call mesh.join() first`)
+    throw new UnknownNamespaceError(`The test mesh has not joined ${quote(namespace)}: call mesh.join() first`)
   }
 
   /** Checks the options of a method that waits, and runs it with a signal that also aborts when the mesh closes. */

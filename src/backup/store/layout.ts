@@ -8,7 +8,7 @@
  * file, and two writers never use the same name. No namespace contains "@", so a group's folder never collides with a longer namespace.
  */
 import { randomBytes } from 'node:crypto'
-import { describe } from '../../base/arguments.js'
+import { describe, quote } from '../../base/arguments.js'
 import { isClusterId } from '../../lineage/origin.js'
 import { checkNamespace, isNamespace } from '../../base/namespace.js'
 import { InvalidArgumentError } from '../../errors.js'
@@ -85,7 +85,7 @@ function randomPart (isUnderDefault: boolean): string {
 export function newPathOf ({ namespace, clusterId, createdAt, index, revision }: BackupName, isUnderDefault = false): string {
   const positions = `i${index}${revision === undefined ? '' : `-r${revision}`}`
   const file = `${createdAt.replace(/[-:]/g, '')}-${positions}-${randomPart(isUnderDefault)}.backup`
-  if (!FILE.test(file)) throw new InvalidArgumentError(`The time of a backup must be ISO 8601 in UTC, got ${describe(createdAt)}`)
+  if (!FILE.test(file)) throw new InvalidArgumentError(`The time of a backup must be ISO 8601 in UTC, got ${quote(createdAt)}`)
   return groupPrefixOf(namespace, clusterId) + file
 }
 

@@ -1,3 +1,4 @@
+import { describe } from '../../base/arguments.js'
 import { NOT_FOUND, runCommand } from '../child.js'
 import { JSON_FILE, readTextOrInput, valueOrInput } from '../input-file.js'
 import { nameHolders } from '../node-names.js'
@@ -35,7 +36,7 @@ const itemsText = (count: number): string => `${count} item${count === 1 ? '' : 
 
 function toState (text: string, command: string): QueueItemStatus['state'] {
   const state = STATES.find(known => known === text)
-  if (state === undefined) throw new UsageError(`The state of an item is one of ${STATES.join(', ')}, got "${text}"`, command)
+  if (state === undefined) throw new UsageError(`The state of an item is one of ${STATES.join(', ')}, got ${describe(text)}`, command)
   return state
 }
 

@@ -1,3 +1,4 @@
+import { describe } from '../../base/arguments.js'
 import { FORMS, parseSize } from '../../base/values.js'
 import { printLines, table, toJson } from '../output.js'
 import { reach, rights } from '../shared-options.js'
@@ -19,7 +20,7 @@ export function quotaRows ({ limits, usage, counting }: QuotaStatus): string[][]
 function changesOf (parsed: Parsed): QuotaOptions {
   const [bytes, keys] = [parsed.text('bytes'), parsed.text('keys')]
   if (bytes !== undefined && bytes !== 'none' && parseSize(bytes) === undefined) {
-    throw new UsageError(`--bytes must be ${FORMS.size}, or none, got "${bytes}"`, 'quota')
+    throw new UsageError(`--bytes must be ${FORMS.size}, or none, got ${describe(bytes)}`, 'quota')
   }
   return {
     ...bytes === undefined ? {} : { bytes: bytes === 'none' ? undefined : bytes },

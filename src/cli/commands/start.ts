@@ -1,3 +1,4 @@
+import { describe } from '../../base/arguments.js'
 import { splitWarning } from '../../node/member/membership/split-warning.js'
 import { checkNamespace } from '../../api/validate.js'
 import { ConflictError, InvalidArgumentError, NamespaceDeletedError } from '../../errors.js'
@@ -150,7 +151,7 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
 function sizeOf (parsed: Parsed, option: string): number | undefined {
   const text = parsed.text(option)
   const bytes = text === undefined ? undefined : parseSize(text)
-  if (text !== undefined && !((bytes ?? -1) >= 0)) throw new UsageError(`--${option} must be ${FORMS.size}, got "${text}"`, 'start')
+  if (text !== undefined && !((bytes ?? -1) >= 0)) throw new UsageError(`--${option} must be ${FORMS.size}, got ${describe(text)}`, 'start')
   return bytes
 }
 

@@ -1,6 +1,6 @@
 import { ConflictError, InvalidArgumentError, MembershipError, NotAuthorizedError, NotFoundError } from '../../errors.js'
 import { traceCalls } from '../../base/caller-stack.js'
-import { checkBoolean, checkInteger, checkOptions, warnOfIgnored, withOwnBytes } from '../../base/arguments.js'
+import { checkBoolean, checkInteger, checkOptions, describe, warnOfIgnored, withOwnBytes } from '../../base/arguments.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { NEEDED_SETS } from '../../base/command-set.js'
 import { checkName } from '../shared/names.js'
@@ -46,7 +46,7 @@ export class Cron implements CronApi {
     checkOptions(options, ['ifExists', 'signal'], 'the options of add')
     const { ifExists, signal } = options
     if (ifExists !== undefined && ifExists !== 'replace' && ifExists !== 'update' && ifExists !== 'keep') {
-      throw new InvalidArgumentError(`ifExists must be "replace", "update" or "keep", got ${String(ifExists)}`)
+      throw new InvalidArgumentError(`ifExists must be "replace", "update" or "keep", got ${describe(ifExists)}`)
     }
     const own = withOwnBytes(job)
     const { name, ...given } = own

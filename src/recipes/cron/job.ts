@@ -1,6 +1,6 @@
 import { isDate } from '../../base/realms.js'
 import { InvalidArgumentError, TooLargeError } from '../../errors.js'
-import { checkBoolean, checkDuration, checkInteger, checkOneOf, checkOptions, describe, toBytes } from '../../base/arguments.js'
+import { checkBoolean, checkDuration, checkInteger, checkOneOf, checkOptions, describe, quote, toBytes } from '../../base/arguments.js'
 import { warnIfUnixSeconds } from '../shared/unix-seconds.js'
 import { checkName } from '../shared/names.js'
 import { checkCron, isTimeZone, MIN_EVERY_MS, ticksOf } from './schedule.js'
@@ -191,7 +191,7 @@ function toSchedule (schedule: Schedule, timeZone: string | undefined, now: numb
   if (timeZone !== undefined) throw new InvalidArgumentError('timeZone is only allowed with a cron expression')
   if ('every' in schedule) return { every: checkEvery(schedule.every) }
   const at = typeof schedule.at === 'string' ? parseTime(schedule.at) : schedule.at
-  if (at === undefined) throw new InvalidArgumentError(`at must be ${FORMS.time}, got ${describe(schedule.at)}`)
+  if (at === undefined) throw new InvalidArgumentError(`at must be ${FORMS.time}, got ${quote(schedule.at)}`)
   warnIfUnixSeconds(at, 'The time at of a job')
   return { at: checkInteger(isDate(at) ? at.getTime() : at, 0, MAX_TIME, 'at') }
 }

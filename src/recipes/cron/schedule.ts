@@ -1,5 +1,5 @@
 import { Cron } from 'croner'
-import { describe } from '../../base/arguments.js'
+import { quote } from '../../base/arguments.js'
 import { InvalidArgumentError, TooLargeError } from '../../errors.js'
 import { adviceForAws } from './dialects.js'
 
@@ -94,12 +94,12 @@ export function checkCron (expression: string, timeZone: string): void {
   // The parser also accepts a date for a single run. raftmesh has `at` for that.
   if (!/^@\w+$/.test(expression.trim()) && ![5, 6].includes(expression.trim().split(/\s+/, 7).length)) {
     throw new InvalidArgumentError(
-      `${describe(expression)} is not a cron expression: use five fields (minute, hour, day of month, month, day of week), ` +
+      `${quote(expression)} is not a cron expression: use five fields (minute, hour, day of month, month, day of week), ` +
       'six with seconds in front, or a name such as @daily'
     )
   }
   if (!isTimeZone(timeZone)) {
-    throw new InvalidArgumentError(`There is no time zone ${describe(timeZone)}: use an IANA name such as Europe/Berlin`)
+    throw new InvalidArgumentError(`There is no time zone ${quote(timeZone)}: use an IANA name such as Europe/Berlin`)
   }
   try {
     parse(expression, timeZone)
@@ -107,7 +107,7 @@ export function checkCron (expression: string, timeZone: string): void {
     const isName = expression.trim().startsWith('@')
     const reason = isName ? 'the names are @yearly, @monthly, @weekly, @daily and @hourly' : (cause as Error).message
     const advice = [reason.replace(/\.$/, ''), adviceForAws(expression) ?? []].flat().join('. ')
-    throw new InvalidArgumentError(`${describe(expression)} is not a cron expression: ${advice}`, { cause })
+    throw new InvalidArgumentError(`${quote(expression)} is not a cron expression: ${advice}`, { cause })
   }
 }
 

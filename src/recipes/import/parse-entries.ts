@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer'
-import { checkOneOf, checkOptions, describe } from '../../base/arguments.js'
+import { checkOneOf, checkOptions, describe, quote } from '../../base/arguments.js'
 import { InvalidArgumentError } from '../../errors.js'
 import { JsonSource, stringOf } from '../../base/json-source.js'
 import { NotTextError, TextFileDecoder } from '../../base/text-file.js'
@@ -210,8 +210,8 @@ class EntryParser {
   #checkFields (line: number, fields: SourceFields, isKnown: (name: string, source: string) => boolean): void {
     for (const [name, source] of fields) {
       if (isKnown(name, source) || this.ignored.includes(name)) continue
-      throw new InvalidArgumentError(`Line ${line} has the field ${describe(name)}, which cannot be stored with a key: ` +
-        `remove it, or leave it out with --ignore-field ${describe(name).slice(1, -1)} (option ignoreFields)`)
+      throw new InvalidArgumentError(`Line ${line} has the field ${quote(name)}, which cannot be stored with a key: ` +
+        `remove it, or leave it out with --ignore-field ${quote(name).slice(1, -1)} (option ignoreFields)`)
     }
   }
 }
@@ -262,7 +262,7 @@ function bytesOf ({ line, fields }: ParsedObject, name: string): Uint8Array | un
 }
 
 function incomplete (line: number, fields?: SourceFields): InvalidArgumentError {
-  const names = [...fields?.keys() ?? []].slice(0, 8).map(describe).join(', ')
+  const names = [...fields?.keys() ?? []].slice(0, 8).map(quote).join(', ')
   if (fields?.has('modRevision') === true && !fields.has('value') && !fields.has('valueBase64')) {
     return new InvalidArgumentError(`Line ${line} has a row without its value: list the keys with values=true`)
   }
