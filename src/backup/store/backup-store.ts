@@ -1,4 +1,4 @@
-import { describe } from '../../base/arguments.js'
+import { quote } from '../../base/arguments.js'
 import { copyOf } from '../../base/bytes.js'
 import { warnOnce } from '../../base/warn.js'
 import { InvalidArgumentError, messageOf } from '../../errors.js'
@@ -8,7 +8,7 @@ import { chooseGroup } from './choice.js'
 import { folderOf, groupPrefixOf, newPathOf, parsePath, prefixOf } from './layout.js'
 import { manualMarkerOf } from './markers.js'
 import { describeKeep, isKept, resolveKeep } from './retention.js'
-import { hasCode } from './s3-client.js'
+import { hasCode, S3Failure } from './s3-client.js'
 import { decisionMarkers, deletionMarkers, groupIn, pruningMarkers, signsOfLife, claimMarkers } from './event-markers.js'
 import { ruleIn, ruleMarkerOf } from './stored-rule.js'
 import { missingFile } from './target.js'
@@ -23,6 +23,9 @@ import type { BackupKeep, Retention } from './retention.js'
 import type { JudgedGroup } from './standing.js'
 import type { StoredRule } from './stored-rule.js'
 import type { Target, TargetFile, TargetOptions } from './target.js'
+
+/** Ends a pruning. Without the right to delete, each one would otherwise send requests for ever more backups. */
+const MAX_FAILED_DELETIONS = 8
 
 /** Progress of the work on one backup. */
 export interface BackupProgress {
@@ -204,12 +207,22 @@ export class BackupStore {
       expired = expired.filter(backup => newestFirst(good, backup) < 0 && (backup.index < good.index || backup.path !== justAdded))
       await this.#mark(namespace, pruningMarkers(groups, clusterId), { signal, onActivity })
     }
-    for (const { path } of expired.toReversed()) {
-      await this.#target.remove(path, { signal })
-      if (modified.has(manualMarkerOf(path))) await this.#target.remove(manualMarkerOf(path), { signal })
+    const failures: unknown[] = []
+    const left = expired.map(({ path }) => path)
+    for (let path = left.pop(); path !== undefined && failures.length < MAX_FAILED_DELETIONS; path = left.pop()) {
+      try {
+        await this.#target.remove(path, { signal })
+        if (modified.has(manualMarkerOf(path))) await this.#target.remove(manualMarkerOf(path), { signal })
+      } catch (error) {
+        if (signal?.aborted === true || (error instanceof S3Failure && error.isTransient)) throw error
+        failures.push(error)
+        // Locked backups gather at the old end, and must not use up the attempts of the others.
+        left.reverse()
+      }
       onActivity?.()
     }
-    await this.#target.removeLeftovers(prefixOf(namespace), { signal, onActivity })
+    await this.#target.removeLeftovers(prefixOf(namespace), { signal, onActivity }).catch((error: unknown) => { failures.push(error) })
+    if (failures.length > 0) throw failures[0]
     return expired
   }
 
@@ -306,7 +319,7 @@ const groupsOf = (files: readonly TargetFile[]): readonly JudgedGroup[] => catal
 function nameOf (backup: StoredBackup): BackupName {
   const name = typeof backup?.path === 'string' ? parsePath(backup.path)?.backup : undefined
   if (name !== undefined) return name
-  throw new InvalidArgumentError(`${describe(backup?.path ?? backup)} is not a stored backup: pass one that the store has listed`)
+  throw new InvalidArgumentError(`${quote(backup?.path ?? backup)} is not a stored backup: pass one that the store has listed`)
 }
 
 /** Reads the beginning of a backup. `pieces` is the whole backup again. */

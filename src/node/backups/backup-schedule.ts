@@ -4,7 +4,7 @@ import { Repeater } from '../../base/async/repeater.js'
 import { messageOf } from '../../errors.js'
 import { peerOf } from '../../wire/index.js'
 import { contains, hashOf, isNewer } from './backup-record.js'
-import { TargetAlarms } from './target-alarms.js'
+import { TargetAlarms, UNPRUNED } from './target-alarms.js'
 import type { BackupRecord, BackupReport, DatedRecord, StateVersion } from './backup-record.js'
 import type { BackupStats } from '../../api/api.js'
 import type { BackupOutcome, ScheduledBackups } from '../../api/backup-options.js'
@@ -335,7 +335,7 @@ export class BackupSchedule implements ScheduledBackups {
   async #prune (maker: BackupMaker, signal: AbortSignal): Promise<void> {
     this.#alarms.unpruned = await maker.prune(signal).then(() => undefined, (error: unknown) => {
       signal.throwIfAborted()
-      const message = `old backups were not deleted: ${messageOf(error)}`
+      const message = `${UNPRUNED}: ${messageOf(error)}`
       this.#warn(maker, message)
       return message
     })
@@ -424,6 +424,7 @@ export class BackupSchedule implements ScheduledBackups {
         log('%s has sent no report on backups: %s', peer, messageOf(error))
       }
     })), signal)
+    if (this.#mayMake) this.#alarms.inheritPruning(peer => reports.has(peer))
     this.#alarms.onExchange(own)
     for (const [peer, report] of reports) this.#hear(peer, report)
     return reports

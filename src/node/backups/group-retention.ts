@@ -1,7 +1,7 @@
 import { scheduledIn } from '../../backup/store/catalog.js'
 import { groupIn } from '../../backup/store/event-markers.js'
 import { isMadeUnderDefault } from '../../backup/store/layout.js'
-import { describeKeep, isLower, unionOf } from '../../backup/store/retention.js'
+import { describeKeep, isKept, isLower, unionOf } from '../../backup/store/retention.js'
 import { ruleIn, ruleMarkerOf } from '../../backup/store/stored-rule.js'
 import { warnOnce } from '../../base/warn.js'
 import { BackupError } from '../../errors.js'
@@ -33,13 +33,16 @@ export class GroupRetention {
 
   constructor (private readonly init: GroupRetentionInit) {}
 
-  /** Whether this member has started with more backups than the default and no rule, and has not pruned since. */
+  /** Whether this member has started with backups that the last pruning should have deleted, and has not pruned since. */
   get hasBacklog (): boolean { return this.#hasBacklog === true }
 
   onListing (groups: readonly JudgedGroup[]): void {
-    const { clusterId, options: { keep: { count = 1 }, isKeepGiven } } = this.init
+    const { clusterId, options: { keep } } = this.init
     const group = groupIn(groups, clusterId)
-    this.#hasBacklog ??= !isKeepGiven && ruleIn(group.markers)?.keep === undefined && scheduledIn(group).length > count
+    // Neither a new, lower `keep` nor the time since the last backup shows that a pruning has failed.
+    const rule = unionOf(ruleIn(group.markers)?.keep ?? keep, keep)
+    const times = scheduledIn(group).map(({ createdAt }) => Date.parse(createdAt))
+    this.#hasBacklog ??= times.some((_, position) => position > 0 && !isKept(rule, position, times[0] - times[position - 1]))
   }
 
   /** Stores a scheduled backup. See `BackupStore.add`. */

@@ -6,6 +6,8 @@ const ALARMED_MS = 60_000
 /** Longest time between two looks otherwise, in ms. */
 const CALM_MS = 24 * 60 * 60_000
 const MAX_MESSAGE = 2_000
+/** Begins the message of a failed pruning. Members of all releases write it, and others recognize the fault by it. */
+export const UNPRUNED = 'old backups were not deleted'
 
 type Findings = Pick<BackupReport, 'rivalry' | 'placeFault'> // `placeFault` is the wire's name for a fault of the target
 
@@ -63,6 +65,13 @@ export class TargetAlarms {
     const findings = { rivalry: rivalry?.slice(0, MAX_MESSAGE), placeFault: placeFault?.slice(0, MAX_MESSAGE) }
     if (isAlarming(findings)) this.#heard.set(peer, findings)
     else this.#heard.delete(peer)
+  }
+
+  /** Takes over the failed pruning of a member that no longer responds. This member's own attempt then decides on the alarm. */
+  inheritPruning (responds: (peer: string) => boolean): void {
+    for (const [peer, { placeFault }] of this.#heard) {
+      if (!responds(peer) && placeFault?.startsWith(UNPRUNED) === true) this.unpruned ??= placeFault
+    }
   }
 
   /** Notes that `sent` went to all members, before their reports are heard. A member that is gone could never end its alarm. */

@@ -272,6 +272,20 @@ describe('the schedule of backups', () => {
     expect([group.made.length, group.states]).toEqual([2, ['current']])
   })
 
+  it('takes over a failed pruning only when its member stops', async () => {
+    const group = await Group.start()
+    group.canPrune = false
+    group.write()
+    await group.clock.advance(2 * EVERY)
+    for (const member of group.running.values()) expect(member.stats().lastFailure?.peer).toBe(group.maker)
+    group.stop(group.maker)
+    await group.clock.advance(EVERY)
+    expect(group.states).toEqual(['failing'])
+    group.canPrune = true
+    await group.clock.advance(EVERY)
+    expect([group.made.length, group.states]).toEqual([2, ['current']])
+  })
+
   it('replaces the backup of a member that has left at once', async () => {
     const group = await Group.start()
     group.members = group.members.filter(peer => peer !== group.maker)

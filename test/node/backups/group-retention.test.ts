@@ -129,12 +129,12 @@ describe('a member without keep', () => {
     expect(await leftBy(await join())).toBe(35)
   })
 
-  it('has a backlog only if it starts with too many backups and no rule, and until it prunes', async () => {
+  it('has a backlog only if it starts with too many backups, and until it prunes', async () => {
     await backUp(await join(), 24)
     const early = await join()
     await backUp(early)
     await look(early)
-    const members = [early, await join(), await join(3), await join()]
+    const members = [early, await join(), await join(25), await join()]
     expect(members.map(member => member.hasBacklog)).toEqual([false, true, false, false])
     await members[1].prune()
     expect(members[1].hasBacklog).toBe(false)
@@ -169,7 +169,37 @@ describe('a member without keep', () => {
   })
 })
 
+describe('a pruning', () => {
+  it.each([[[1]], [[1, 15, 27]], [Array.from({ length: 20 }, (_, i) => i + 1)]])('deletes all but the locked backups %j', async locked => {
+    await add(30)
+    const remove = target.remove.bind(target)
+    vi.spyOn(target, 'remove').mockImplementation(async (path, options) => {
+      if (locked.some(index => path.includes(`-i${index}-`))) throw new Error('locked')
+      await remove(path, options)
+    })
+    await expect((await join(3)).prune()).rejects.toThrow('locked')
+    expect(new Set((await store.list()).map(({ index }) => index))).toEqual(new Set([...locked, 28, 29, 30]))
+  })
+
+  it('does not try each backup if all are refused', async () => {
+    await add(30)
+    const remove = vi.spyOn(target, 'remove').mockRejectedValue(new Error('no right to delete'))
+    await expect((await join(3)).prune()).rejects.toThrow('no right to delete')
+    expect(remove).toHaveBeenCalledTimes(8)
+  })
+})
+
 describe('a member with keep', () => {
+  it.each([3, '30d'])('%j has a backlog at its start only if the last pruning has left too many', async keep => {
+    await add(3, 40)
+    expect((await join(keep)).hasBacklog).toBe(false)
+    await add(1)
+    const member = await join(keep)
+    expect(member.hasBacklog).toBe(true)
+    await member.prune()
+    expect([(await join(keep)).hasBacklog, (await join(1)).hasBacklog]).toEqual([false, false])
+  })
+
   it('stores its rule once, and not again after a restart', async () => {
     await look(await join('30d'))
     await join({ count: 1, age: 30 * DAY })
