@@ -82,6 +82,18 @@ export const suites: readonly Suite[] = [
     }
   },
   {
+    name: 'repeats',
+    // `npm test` runs a few in nodes/repeats/repeats.test.ts.
+    seeds: 0,
+    longSeeds: 1_000,
+    share: 2,
+    hangMs: HANG_MS,
+    run: async seed => {
+      const [{ inMacrotask }, { runRepeats }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/repeats/run.js')])
+      return await inMacrotask(() => runRepeats(seed))
+    }
+  },
+  {
     name: 'many',
     seeds: 1,
     longSeeds: 300,

@@ -45,6 +45,16 @@ export class Mesh {
     return 0.05 + this.random.exponential(this.plan.meanMs) + (this.slow.get(way(a, b)) ?? 0)
   }
 
+  /** Returns the delay of a request or a response. */
+  requestDelay (a: SimNode, b: SimNode): number {
+    if (this.plan.ordersRequests !== true) return this.delay(a, b)
+    const { now } = this.scheduler
+    const key = `${way(a, b)} requests`
+    const at = Math.max(now + this.delay(a, b), (this.lastArrival.get(key) ?? 0) + 0.001)
+    this.lastArrival.set(key, at)
+    return at - now
+  }
+
   /**
    * Delivers a message. Messages in each direction and lane keep their order, like in a stream, unless the plan reorders or repeats them.
    */

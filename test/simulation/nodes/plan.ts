@@ -2,6 +2,7 @@ import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { programKinds } from './programs/index.js'
 import type { ProgramKind } from './programs/index.js'
 import type { Random } from '../random.js'
+import type { WriteMemoryLimits } from '../../../src/node/context/write-memory.js'
 
 export interface DiskPlan { readonly writeMs: number, readonly syncMs: number }
 export interface NetworkPlan {
@@ -11,6 +12,8 @@ export interface NetworkPlan {
   readonly reorder: number
   /** Probability that a cut is silent, instead of closing the connections. */
   readonly quiet: number
+  /** Whether the requests to a peer keep their order, as in one stream. Default: false. */
+  readonly ordersRequests?: boolean
 }
 
 export interface NamespacePlan {
@@ -66,6 +69,8 @@ export interface Plan {
   readonly ahead?: { readonly index: number, readonly ms: number }
   /** Whether every other node has very small budgets of memory. Default: true. */
   readonly tight?: boolean
+  /** The budget of each node for recent writes. Default: that of a real node. */
+  readonly writeMemory?: WriteMemoryLimits
 }
 
 export const faultKinds = [

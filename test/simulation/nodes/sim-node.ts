@@ -144,7 +144,9 @@ export class SimNode {
       logger: this.components.logger,
       name: this.name,
       limits: resolveNodeLimits(undefined),
-      innerLimits: { openings: 2, inquiries: 2, policySpacingMs: 250, scrubs: scrubLimits(world.plan, isTight), ...tight },
+      innerLimits: {
+        openings: 2, inquiries: 2, policySpacingMs: 250, scrubs: scrubLimits(world.plan, isTight), writes: world.plan.writeMemory, ...tight
+      },
       balanceLeaders: true,
       commandSet: this.commandSet,
       work: new RunningWork(),
@@ -263,6 +265,7 @@ export class SimNode {
       snapshots: { interval: 150, threshold: plan.snapshotEvery, trailing: plan.trailing, retain: 2 },
       limits: { uncommitted: plan.uncommitted },
       leaseReads: plan.leaseReads,
+      machine: this.world.makeMachine(this),
       // Some outages are longer than this, so members are replaced during a run.
       replaceAfter: 500,
       role: plan.learners.includes(this.index) ? 'learner' : 'voter'

@@ -97,13 +97,13 @@ class SimConnection implements Pick<CommandConnection, 'request' | 'roundTripMs'
     const back = (answer: Response): void => {
       release()
       if (!there.alive) return
-      if (world.mesh.open(to, node)) node.life?.after(world.mesh.delay(to, node), () => { answered(answer) })
+      if (world.mesh.open(to, node)) node.life?.after(world.mesh.requestDelay(to, node), () => { answered(answer) })
       else if (world.mesh.isLoud(to, node)) reset(true)
       else this.swallowed.push(reset)
     }
     // If the other process dies during the request, the connection is reset.
     const release = there.onDeath(() => { reset(true) })
-    there.after(world.mesh.delay(node, to), () => {
+    there.after(world.mesh.requestDelay(node, to), () => {
       if (!world.mesh.open(node, to)) {
         release()
         if (world.mesh.isLoud(node, to)) reset(true)
@@ -116,8 +116,12 @@ class SimConnection implements Pick<CommandConnection, 'request' | 'roundTripMs'
         back({ id: 1, failure: { name: 'EncryptionKeyError', message: `${to.name} has another key`, isBlank: host.isBlank } })
         return
       }
-      serve(to.hosts, to.shared, body, { peer: node.peer }).then(
-        response => { back({ id: 1, ...response }) },
+      world.serve(node, to, body).then(
+        response => {
+          if (response !== undefined) return back({ id: 1, ...response })
+          release()
+          reset(true)
+        },
         (error: unknown) => { back({ id: 1, failure: failureOf(error) }) })
     })
   }

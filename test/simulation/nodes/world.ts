@@ -6,7 +6,8 @@ import { drawPlan, drawPrograms, withClockAhead, withComebacks, withDamage, with
 import { programsOf } from './programs/index.js'
 import { SimNode } from './sim-node.js'
 import { Upgrades } from './upgrades.js'
-import { commandSetOf } from '../../../src/base/command-set.js'
+import { commandSetOf, NEEDED_SETS } from '../../../src/base/command-set.js'
+import { serve } from '../../../src/node/member/requests/command-handlers.js'
 import { judge } from './verdict.js'
 import { Watch } from './watch.js'
 import { Workload } from './workload.js'
@@ -17,6 +18,10 @@ import type { Handle, Program } from './programs/program.js'
 import type { BackupFiles } from './sim-storage.js'
 import type { NamespacePlan, Plan } from './plan.js'
 import type { RecordedBatch } from '../../../src/storage/index.js'
+import type { StateMachine } from '../../../src/index.js'
+import type { RequestBody } from '../../../src/wire/index.js'
+
+export type Answer = Awaited<ReturnType<typeof serve>>
 
 export interface RunOptions {
   readonly plan?: Partial<Plan>
@@ -82,7 +87,7 @@ export class World {
   readonly workload: Workload
   readonly programs: readonly Program[]
   readonly tracing: boolean
-  private readonly upgrades: Upgrades
+  protected readonly upgrades: Upgrades
   private readonly byPeer = new Map<string, SimNode>()
   private readonly provided = new Map<string, Set<SimNode>>()
   private violation: Violation | undefined
@@ -142,6 +147,16 @@ export class World {
 
   /** Calls `found` for each member's node that starts and that `client` can reach, until the returned function is called. */
   onServer (_client: SimNode, _found: (server: SimNode) => void): () => void { return () => {} }
+
+  /** Serves a request that has arrived. Undefined resets the request instead of answering it. */
+  serve (from: SimNode, to: SimNode, body: RequestBody): Promise<Answer | undefined> {
+    // An older version skips the field in which a write with an id travels.
+    const isUnknown = body.propose?.once !== undefined && to.commandSet < NEEDED_SETS.writeIds
+    return serve(to.hosts, to.shared, isUnknown ? { ...body, propose: undefined } : body, { peer: from.peer })
+  }
+
+  /** Returns the state machine with which a node joins. Undefined: the key-value store. */
+  makeMachine (_node: SimNode): StateMachine | undefined { return undefined }
 
   /** Called when a write to the disk of a node has returned. */
   landed (node: SimNode, batch: RecordedBatch): void { this.watch.landed(node, batch) }
@@ -219,7 +234,7 @@ export class World {
   }
 
   /** A node that is older than all founders of its group is refused until its upgrade. */
-  private formed (): boolean {
+  protected formed (): boolean {
     const isRefused = (node: SimNode, name: string): boolean => this.nodes.some(({ hosts }) => {
       const host = hosts.get(name)
       return host?.leading === true && host.group !== undefined && commandSetOf(host.group.status().configuration) > node.commandSet

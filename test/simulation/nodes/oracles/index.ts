@@ -13,6 +13,7 @@ import { QueueOrder } from './queue-order.js'
 import { QueueResults } from './queue-results.js'
 import { Remembers } from './remembers.js'
 import { StateMachineSafety } from './state-machine-safety.js'
+import { UniqueIds } from './unique-ids.js'
 import { JOBS } from '../programs/dispatchers.js'
 import { QUEUE } from '../programs/handlers.js'
 import { REPORTS } from '../programs/reporters.js'
@@ -23,7 +24,7 @@ export const nodeOracles = (world: OracleWorld, repeatsValues = false): NodeOrac
   new ElectionSafety(world), new Durability(world), new LogMatching(world), new LeaderCompleteness(world), new StateMachineSafety(world), new Remembers(world),
   ...repeatsValues ? [] : [new AppliedOnce(world)],
   new CommitOrder(world), new ConfigurationSafety(world), new KnownCommands(world), new QueueOrder(world, QUEUE), new QueueOrder(world, JOBS),
-  new QueueOrder(world, REPORTS), new QueueResults(world, REPORTS), new AlwaysCompared(world)
+  new QueueOrder(world, REPORTS), new QueueResults(world, REPORTS), new AlwaysCompared(world), new UniqueIds(world)
 ]
 
 /** Returns the oracles that compare the groups of nodes with the plan. */
