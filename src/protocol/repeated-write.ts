@@ -89,9 +89,12 @@ export class RepeatedWrite implements OrderedWrite {
 
   /** Call it with the error of each attempt. Returns the error for the retry loop. */
   failed (error: unknown): unknown {
-    if (!this.#isAwaited) return error
+    if (!this.#isAwaited) {
+      if (isTransient(error)) this.sender.order.delayed(this)
+      return error
+    }
     const isIdRefusal = this.needsIndex && refusesId(error)
-    const isAway = isIdRefusal || error instanceof ClosedError ||
+    const isAway = isIdRefusal || error instanceof ClosedError || hasHint(error, 'hand-over') ||
       (isTransient(error) && !(error instanceof BusyError) && !hasHint(error, 'no-result'))
     this.#returned(isAway ? error as Error : undefined)
     if (!isAway || !(error instanceof RaftMeshError)) return error

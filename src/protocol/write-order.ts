@@ -45,6 +45,9 @@ export class WriteOrder {
     this.#failure = failure
   }
 
+  /** An attempt has failed before its copy left. Later writes must not pass during the pause that follows. */
+  delayed (write: OrderedWrite): void { if (this.#open.has(write)) this.#holdAll() }
+
   remove (write: OrderedWrite): void {
     this.#open.delete(write)
     this.#release(write)

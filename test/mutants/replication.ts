@@ -52,8 +52,8 @@ export const replication = [
     {
       name: 'time-goes-back',
       bug: "An entry has the time of the leader's clock, even if the entry before it is later",
-      find: 'time: Math.max(Math.floor(time), s.log.lastTime)',
-      replace: 'time: Math.floor(time)',
+      find: 'Math.max(Math.floor(time), s.log.lastTime)',
+      replace: 'Math.floor(time)',
       caughtBy: 'core',
       seeds: 200
     },

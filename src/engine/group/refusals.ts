@@ -1,4 +1,5 @@
 import { BusyError, InvalidArgumentError, MembershipError, NotLeaderError, UnavailableError } from '../../errors.js'
+import { withHint } from '../../wire/command/hints.js'
 import { peerOf } from '../../wire/link/member-id.js'
 import type { RaftMeshError } from '../../errors.js'
 import type { MemberId, Refusal } from '../../raft/types.js'
@@ -8,7 +9,8 @@ export function refusalError (namespace: string, reason: Refusal, detail: string
   switch (reason) {
     case 'not-leader': return notLeader(namespace, leader)
     case 'busy': return new BusyError(`${namespace} has too much waiting to commit (${detail}): try again after a pause`)
-    case 'transferring': return new BusyError(`leadership of ${namespace} is being handed over (${detail}): try again in a moment`)
+    case 'transferring':
+      return withHint(new BusyError(`leadership of ${namespace} is being handed over (${detail}): try again in a moment`), 'hand-over')
     case 'not-ready': return new BusyError(`the leader of ${namespace} has just taken over (${detail}): try again in a moment`)
     case 'change-pending':
       return new MembershipError(`another membership change of ${namespace} is not complete yet (${detail}): try again when it is`)

@@ -1,0 +1,113 @@
+import { describe, expect, it } from 'vitest'
+import { NEEDED_SETS } from '../../../../src/base/command-set.js'
+import { factsOf } from '../../../../src/errors.js'
+import { WriteMemory } from '../../../../src/node/context/write-memory.js'
+import { RecentWrites } from '../../../../src/node/member/requests/recent-writes.js'
+import type { GroupHandle } from '../../../../src/engine/index.js'
+import type { Proposed } from '../../../../src/protocol/proposed.js'
+
+const APPENDED: Proposed = { index: 0, result: new Uint8Array(0) }
+const standing = { now: () => 0 }
+
+class Leader {
+  readonly writes: RecentWrites
+  index = 0
+  term = 1
+  commandSet: number = NEEDED_SETS.writeIds
+
+  constructor (memory = new WriteMemory(standing)) { this.writes = new RecentWrites(memory) }
+
+  apply (id: string, resultBytes = 1): void {
+    const entry = { index: ++this.index, term: this.term, kind: 'command', time: 0, data: new Uint8Array(0) } as const
+    this.writes.applied([{ ...entry, note: Buffer.from(`${id} me *`) }], [new Uint8Array(resultBytes)])
+  }
+
+  /** Returns the index of an earlier copy, "appended", or the hint or name of the error. */
+  async copy (id: string, { after = 0, principal = 'me', appended = Promise.resolve(APPENDED) } = {}): Promise<number | string> {
+    const status = (): unknown => ({ committedConfiguration: { commandSet: this.commandSet }, commit: this.index, lastIndex: this.index })
+    return await this.writes.once({ namespace: '/raft/a', status } as GroupHandle, { id, after, leftOut: [] }, principal, async () => await appended)
+      .then(done => done === APPENDED ? 'appended' : done.index, (error: Error & { outcome: string }) => {
+        return `${error.outcome}: ${factsOf(error).hint ?? error.name}`
+      })
+  }
+}
+
+describe('a leader', () => {
+  it('gives the result of a write only to its principal', async () => {
+    const leader = new Leader()
+    leader.apply('a')
+    expect(await leader.copy('a')).toBe(1)
+    expect(await leader.copy('a', { principal: 'another' })).toBe('unknown: no-result')
+    expect(await leader.copy('b')).toBe('appended')
+  })
+
+  it('lets a copy wait for an earlier one, and appends it only if that has failed', async () => {
+    const leader = new Leader()
+    const copies = [leader.copy('a'), leader.copy('a')]
+    leader.apply('a')
+    expect(await Promise.all(copies)).toEqual(['appended', 1])
+    const [, second] = await Promise.all([leader.copy('b', { appended: Promise.reject(new Error('ruled out')) }), leader.copy('b')])
+    expect(second).toBe('appended')
+  })
+
+  it('refuses a write from before its snapshot, and one from beyond its log', async () => {
+    const leader = new Leader()
+    leader.index = 5
+    leader.apply('a')
+    expect(await Promise.all([4, 5, 6, 7].map(async after => await leader.copy(`b${after}`, { after }))))
+      .toEqual(['refused: no-id', 'appended', 'appended', 'refused: NoLeaderError'])
+  })
+
+  it('refuses ids until the group has their command set', async () => {
+    const leader = new Leader()
+    leader.commandSet--
+    expect(await leader.copy('a')).toBe('refused: no-id')
+    leader.commandSet++
+    expect(await leader.copy('a')).toBe('appended')
+  })
+
+  it.each(['has applied an entry of its term', 'leads no more'])('lets writes wait until it %s', async end => {
+    const leader = new Leader()
+    leader.writes.leads(2)
+    leader.apply('a')
+    const { catchingUp } = leader.writes
+    expect(catchingUp).toBeDefined()
+    leader.term = 2
+    if (end === 'leads no more') leader.writes.leads(0)
+    else leader.apply('b')
+    await catchingUp
+    expect(leader.writes.catchingUp).toBeUndefined()
+  })
+})
+
+describe('the budget of a node', () => {
+  it.each([true, false])('drops the oldest write of any group (looked up before: %s)', async isRead => {
+    const memory = new WriteMemory(standing, { entryBytes: 400, resultBytes: 0 })
+    const [quiet, busy] = [new Leader(memory), new Leader(memory)]
+    quiet.apply('a')
+    if (isRead) await quiet.copy('a')
+    for (let i = 1; i <= 100; i++) busy.apply(`b${i}`)
+    expect([await quiet.copy('a'), await quiet.copy('c', { after: 1 })]).toEqual(['refused: no-id', 'appended'])
+    expect([await busy.copy('b98'), await busy.copy('b99')]).toEqual(['refused: no-id', 99])
+  })
+
+  it('drops large results without their ids, and without small results', async () => {
+    const leader = new Leader(new WriteMemory(standing, { entryBytes: 1_000, resultBytes: 15_000 }))
+    leader.apply('a')
+    leader.apply('b', 10_000)
+    leader.apply('c', 10_000)
+    expect([await leader.copy('a'), await leader.copy('b'), await leader.copy('c')]).toEqual([1, 'unknown: no-result', 3])
+  })
+
+  it('keeps a write for a minute', async () => {
+    let now = 0
+    const leader = new Leader(new WriteMemory({ now: () => now }))
+    leader.apply('a')
+    now = 60_000
+    leader.apply('b')
+    expect(await leader.copy('a')).toBe(1)
+    now++
+    leader.apply('c')
+    expect([await leader.copy('a'), await leader.copy('b')]).toEqual(['refused: no-id', 2])
+  })
+})
