@@ -48,6 +48,8 @@ export const SLOW = [
   'test/simulation/nodes/operator/operator.test.ts',
   'test/simulation/nodes/platform/platform.test.ts',
   'test/simulation/nodes/pool/pool.test.ts',
+  'test/simulation/nodes/repeats/order.test.ts',
+  'test/simulation/nodes/repeats/repeats.test.ts',
   'test/simulation/nodes/shared-waits.test.ts',
   'test/storage/at-rest-disk.test.ts',
   'test/storage/at-rest-rotation.test.ts',

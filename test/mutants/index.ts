@@ -6,6 +6,7 @@ import type { Mutant } from './mutant.js'
 import { clients, engine, formation, storage } from './nodes.js'
 import { reads } from './reads.js'
 import { recipes } from './recipes.js'
+import { repeats } from './repeats.js'
 import { replication } from './replication.js'
 import { snapshots } from './snapshots.js'
 
@@ -21,6 +22,7 @@ export const areas: ReadonlyArray<{ readonly title: string, readonly mutants: re
   { title: 'Damage', mutants: damage },
   { title: 'On top of the log', mutants: recipes },
   { title: 'Clients', mutants: clients },
+  { title: 'Repeated writes', mutants: repeats },
   { title: 'Formation', mutants: formation },
   { title: 'Between groups', mutants: groups }
 ]

@@ -83,7 +83,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'repeats',
-    // `npm test` runs a few in nodes/repeats/repeats.test.ts.
+    // `npm run test:risks` runs a few in nodes/repeats/repeats.test.ts.
     seeds: 0,
     longSeeds: 1_000,
     share: 2,

@@ -4,7 +4,7 @@ import type { Handle } from '../programs/program.js'
 import type { Command, StateMachine } from '../../../../src/index.js'
 
 /** The prefixes of the counters. A client may lose its right for each. */
-export const PREFIXES = ['a/', 'b/', 'c/']
+export const PREFIXES = ['a/', 'b/']
 const QUEUE = 'repeats'
 const PAGE = 1_000
 

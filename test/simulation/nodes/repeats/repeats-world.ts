@@ -93,16 +93,29 @@ export class RepeatsWorld extends World {
       const client = findingClient(node, node.shared, NAME, { timeouts: { request: plan.requestMs } })
       this.repeat(node, THINK_MS / 2, async () => { await this.write(node, client) })
     }
+    if (topics.has('rights')) this.track(clients[0], this.changeRights())
     if (topics.has('heirs')) this.track(clients[0], this.raiseHeirs())
     for (const node of members.slice(0, 3)) {
       this.repeat(node, 2 * THINK_MS, async () => { await this.write(node, clusterOf(node)) })
-      if (topics.has('rights')) {
-        this.repeat(node, 2 * THINK_MS, async () => {
-          const scope = topics.has('machine') ? {} : { prefix: random.pick(PREFIXES) }
-          await clusterOf(node).setRole(random.pick(clients).peer, random.pick(['read', 'write'] as const), scope)
-        })
-      }
       if (topics.has('quota')) this.repeat(node, 5 * THINK_MS, async () => { await clusterOf(node).setQuota({ keys: random.pick([1, 1e6]) }) })
+    }
+  }
+
+  /** Takes a right of a client away, or gives it back, while that client repeats its writes. */
+  private async changeRights (): Promise<void> {
+    const { random, copies } = this
+    const [, client] = this.clients
+    const denied = new Set<string | undefined>()
+    for (; this.isBusy; await this.sleep(2 * THINK_MS)) {
+      const prefix = this.topics.has('machine') ? undefined : random.pick(PREFIXES)
+      if (!denied.delete(prefix)) denied.add(prefix)
+      copies.deaf = random.chance(0.7) ? client : undefined
+      await this.sleep(THINK_MS)
+      const { leader } = this
+      const role = denied.has(prefix) ? 'read' : 'write'
+      if (leader?.life?.paused === false) this.track(leader, clusterOf(leader).setRole(client.peer, role, { prefix }))
+      await this.sleep(THINK_MS / 2)
+      copies.deaf = undefined
     }
   }
 
@@ -170,7 +183,6 @@ export class RepeatsWorld extends World {
     const [node] = this.clients
     const client = findingClient(node, node.shared, NAME, { timeouts: { request: SETTLE_MS } })
     this.await('a client may write', SETTLE_MS, async () => {
-      await clusterOf(survivor).setRole(node.peer, 'write')
       await clusterOf(survivor).setQuota({ keys: 1e6 })
       await client.get('key')
     })

@@ -1,0 +1,49 @@
+import { inFile } from './mutant.js'
+
+export const repeats = [
+  ...inFile('src/node/member/requests/recent-writes.ts', [
+    {
+      name: 'unapplied-ids-ignored',
+      bug: 'A leader ignores the ids in its unapplied entries',
+      find: 'while (underWay.has(id))',
+      replace: 'while (false)',
+      caughtBy: 'repeats',
+      seeds: 20
+    },
+    {
+      name: 'appends-beyond-memory',
+      bug: 'A leader appends a write that is older than the ids that it remembers',
+      find: 'if (after < this.#knownAfter)',
+      replace: 'if (false)',
+      caughtBy: 'repeats',
+      seeds: 20
+    },
+    {
+      name: 'gap-counts-as-known',
+      bug: 'A leader believes that it knows the ids from before its snapshot or its restart',
+      find: 'if (entries[0].index !== this.#applied + 1)',
+      replace: 'if (false)',
+      caughtBy: 'repeats',
+      seeds: 50
+    }
+  ]),
+  ...inFile('src/protocol/repeated-write.ts', [
+    {
+      name: 'refused-after-lost-copy',
+      bug: 'A sender reports a refusal although an earlier copy was lost',
+      find: 'throw this.#doubts.length === 0 || holdsForAll ? error : this.#unknown(error)',
+      replace: 'throw error',
+      caughtBy: 'repeats',
+      seeds: 20
+    }
+  ]),
+  ...inFile('src/protocol/pending-write.ts', [
+    {
+      name: 'record-mixed-with-repeat',
+      bug: 'A member adds its refusals of a later copy to the recorded outcome of a bundle',
+      find: '|| done.isRecorded === true',
+      replace: '',
+      caughtBy: 'test/node/member/requests/write-notes.test.ts'
+    }
+  ])
+]
