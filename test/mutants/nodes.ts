@@ -291,8 +291,8 @@ export const clients = [
       find: 'await this.init.sendWrite(name, bundle, true, options, totalLoad(writes, write => write.load))',
       replace: 'await this.init.sendWrite(name, bundle, true, options, totalLoad(writes, write => write.load))' +
         '.catch(() => this.init.sendWrite(name, bundle, true, options, totalLoad(writes, write => write.load)))',
-      caughtBy: 'nodes',
-      seeds: 80
+      caughtBy: 'repeats',
+      seeds: 20
     }
   ]),
   ...inFile('src/base/async/gatherer.ts', [
@@ -327,8 +327,8 @@ export const clients = [
       bug: 'A client repeats a write with an unknown outcome',
       find: "if (write && error.outcome === 'unknown') throw error",
       replace: '',
-      caughtBy: 'nodes',
-      seeds: 200
+      caughtBy: 'repeats',
+      seeds: 50
     }
   ])
 ]
