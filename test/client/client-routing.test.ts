@@ -153,3 +153,54 @@ describe('ClientRouting', () => {
     expect(routing.peers().length).toBeLessThanOrEqual(256)
   })
 })
+
+describe('ClientRouting with evidence against a peer', () => {
+  function ledByA (): { clock: ManualClock, routing: ClientRouting, silent: Set<PeerId> } {
+    const [clock, silent] = [new ManualClock(), new Set<PeerId>()]
+    const routing = new ClientRouting(clock, () => 0, undefined, peer => silent.has(peer))
+    for (const peer of [a, b, c]) routing.hosts(peer)
+    routing.leads(a)
+    return { clock, routing, silent }
+  }
+
+  it.each(['pick', 'pickToWait', 'pickToRenew', 'pickAny', 'pickSame'] as const)('avoids a silent peer in %s', pick => {
+    const { routing, silent } = ledByA()
+    expect(routing[pick]()).toBe(a)
+    silent.add(a)
+    for (let i = 0; i < 3; i++) expect([b, c]).toContain(routing[pick]())
+  })
+
+  it('returns to the leader when that is heard again', () => {
+    const { routing, silent } = ledByA()
+    silent.add(a)
+    routing.served(b)
+    expect(routing.hasBetterThan(a)).toBe(true)
+    silent.clear()
+    expect(routing.pick()).toBe(a)
+  })
+
+  it('leaves no peer if all are silent', () => {
+    const { routing, silent } = ledByA()
+    for (const peer of [a, b, c]) silent.add(peer)
+    expect(routing.pick()).toBe(a)
+    expect([a, b, c].filter(peer => routing.hasBetterThan(peer))).toEqual([])
+  })
+
+  it('lets members without a leader take turns, until one names a leader', async () => {
+    const { clock, routing, silent } = ledByA()
+    silent.add(a)
+    for (const [peer, hasSaidSo] of [[b, false], [c, false], [b, true], [c, true]] as const) {
+      expect(routing.pick()).toBe(peer)
+      expect(routing.leaderless(peer)).toBe(hasSaidSo)
+      await clock.advance(1)
+    }
+    routing.hasLeader(c)
+    expect(routing.pick()).toBe(c)
+  })
+
+  it('counts a peer as deposed only for requests that left before', () => {
+    const { clock, routing } = ledByA()
+    routing.deposed(a.toString())
+    expect([-1, 1].map(ms => routing.isDeposedSince(a, clock.now() + ms))).toEqual([true, false])
+  })
+})

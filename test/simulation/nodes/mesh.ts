@@ -4,9 +4,6 @@ import type { NetworkPlan } from './plan.js'
 import type { Random } from '../random.js'
 import type { Scheduler } from '../scheduler.js'
 
-/** Time without messages after which both ends close a link. */
-const SILENCE_MS = 1_500
-
 interface Link {
   up: boolean
   dialling: boolean
@@ -25,6 +22,8 @@ export class Mesh {
   apart: (a: SimNode, b: SimNode) => boolean = () => false
   /** If true, single messages are no longer lost, repeated or reordered. */
   healed = false
+  /** Time without messages after which both ends close a link. */
+  silenceMs = 1_500
 
   constructor (private readonly scheduler: Scheduler, private readonly random: Random, private readonly plan: NetworkPlan, private readonly nodes: () => readonly SimNode[]) {}
 
@@ -80,7 +79,7 @@ export class Mesh {
     this.cut.set(way(a, b), quiet ? 'quiet' : 'loud')
     const link = this.links.get(pair(a, b))
     if (link?.up !== true) return
-    this.scheduler.after(quiet ? SILENCE_MS : this.delay(a, b), () => { if (this.cut.has(way(a, b))) this.breakLink(a, b) })
+    this.scheduler.after(quiet ? this.silenceMs : this.delay(a, b), () => { if (this.cut.has(way(a, b))) this.breakLink(a, b) })
   }
 
   slowWay (a: SimNode, b: SimNode, byMs: number): void { this.slow.set(way(a, b), byMs) }
