@@ -670,6 +670,8 @@ export class ActiveGroup {
     this.#host.writes.makeUrgent(this)
     if (this.#host.writes.stalledFor(now) > this.#init.timings.electionMs) {
       // The heartbeats of a leader with a stalled disk would keep the followers from electing a leader that can write.
+      // The hand-over saves them a second election timeout.
+      if (core.role === 'leader') core.abdicate()
       if (core.role !== 'follower') core.stepDown()
       return
     }
