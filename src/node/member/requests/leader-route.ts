@@ -38,7 +38,7 @@ export interface LeaderRouteInit {
   readonly log: Log
   /** Returns whether the writes of the group are safe to repeat. */
   readonly takesIds: () => boolean
-  /** Called when the leader counts as lost. */
+  /** Called when the leader counts as lost, and again if Raft loses it only later: the member is cut off from then on. */
   readonly onLost: () => void
 }
 
@@ -54,6 +54,8 @@ export class LeaderRoute {
   #lastLeader: PeerId | undefined
   #intermediary: PeerId | undefined
   #timer: Timer | undefined
+  /** When {@link #timer} fires. */
+  #lostAt = 0
   #searching = false
   #searchAgainAt = -Infinity
   /** Number of requests that the leader should answer soon. */
@@ -129,8 +131,9 @@ export class LeaderRoute {
   /** Raft follows this leader now, or none. */
   follows (leader: PeerId | undefined): void {
     this.#lastLeader = leader ?? this.#lastLeader
-    if (leader === undefined) this.#failed()
-    else this.reset()
+    if (leader !== undefined) this.reset()
+    else if (this.#lost) this.init.onLost()
+    else this.#failed()
   }
 
   /** The leader has answered a request. This says nothing about the next request if Raft has lost that leader since. */
@@ -192,11 +195,13 @@ export class LeaderRoute {
     const { clock, deadlines } = this.init.node
     const endsAt = clock.now() + ms
     for (;;) {
-      const result = await bounded(response, { deadlines, ms: Math.min(endsAt - clock.now(), this.#graceMs), signal })
+      const isLosing = this.#timer !== undefined && this.#leader === undefined
+      const lookMs = isLosing ? Math.max(1, this.#lostAt - clock.now()) : this.#graceMs
+      const result = await bounded(response, { deadlines, ms: Math.min(endsAt - clock.now(), lookMs), signal })
       if (result !== undefined) return result
       this.check()
       if (clock.now() >= endsAt) throw late()
-      check?.()
+      if (!isLosing) check?.()
     }
   }
 
@@ -216,6 +221,7 @@ export class LeaderRoute {
 
   #failed (): void {
     if (this.#lost || this.#timer !== undefined || this.init.member.isStopping) return
+    this.#lostAt = this.init.node.clock.now() + this.#graceMs
     this.#timer = this.init.node.clock.setTimer(this.#graceMs, () => {
       this.#timer = undefined
       this.#lost = true

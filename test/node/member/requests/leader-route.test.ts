@@ -16,17 +16,19 @@ const [self, leader, other] = [
 const ELECTION_MS = 1_000
 const CLUSTER = Uint8Array.of(1)
 
-/** In these tests, Raft hears from the leader all the time. */
+/** In these tests, Raft hears from the leader at first. */
 describe('a leader that sends heartbeats but is unreachable for requests', () => {
   const lost = new RequestLostError('no stream', false)
   let clock: ManualClock
   let route: LeaderRoute
+  let cutOffAtLoss: boolean[]
   /** The peers that respond to requests, with their cluster ids. */
   let answering: Map<PeerId, Uint8Array>
   let member: { leader: PeerId | undefined } & Record<string, unknown>
 
   beforeEach(() => {
     clock = new ManualClock()
+    cutOffAtLoss = []
     answering = new Map([[other, CLUSTER]])
     member = {
       namespace: '/raft/t',
@@ -54,7 +56,7 @@ describe('a leader that sends heartbeats but is unreachable for requests', () =>
         }
       },
       log: (() => {}) as unknown as Logger,
-      takesIds: () => true, onLost: () => {}
+      takesIds: () => true, onLost: () => { cutOffAtLoss.push(route.isCutOff) }
     })
     route.follows(leader)
   })
@@ -75,6 +77,23 @@ describe('a leader that sends heartbeats but is unreachable for requests', () =>
     await settle()
     expect(route.peer?.equals(other)).toBe(true)
     expect(route.isCutOff).toBe(false)
+  })
+
+  it('wakes the waits again when Raft loses it too', async () => {
+    await failFor(ELECTION_MS)
+    route.follows(member.leader = undefined)
+    expect(cutOffAtLoss).toEqual([false, true])
+  })
+
+  it.each([false, true])('ends a read as soon as the member is cut off, unless it returns before (%s)', async returns => {
+    let hasEnded = false
+    route.whileHeard(new Promise<number>(() => {}), { ms: 10_000, late: () => lost }).catch(() => { hasEnded = true })
+    await clock.advance(200)
+    route.follows(member.leader = undefined)
+    await clock.advance(ELECTION_MS - 50)
+    if (returns) route.follows(member.leader = leader)
+    await clock.advance(200)
+    expect(hasEnded).toBe(!returns)
   })
 
   it('is used again when it responds', async () => {
