@@ -504,6 +504,8 @@ export class ClientRequests {
     this.routing.note(peer, error.message)
     if (hasHint(error, 'no-leader')) {
       if (this.routing.leaderless(peer)) this.#searchAgain()
+      // Its leader may be out of this client's reach too, and the request must not wait a second time there.
+      else for (const other of this.routing.membersBesides(peer)) this.init.port.watch?.probeSoon(other)
     } else if (error instanceof NotLeaderError) {
       if (error.leader !== undefined) this.routing.hasLeader(peer)
       if (error.leader !== undefined && error.leader !== peer.toString()) this.#follow(error.leader, peer)

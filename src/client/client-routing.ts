@@ -297,8 +297,7 @@ export class ClientRouting {
   pickAny (): PeerId | undefined {
     const now = this.clock.now()
     const isReady = (record: PeerRecord): boolean => Math.max(record.restsUntil, record.busyUntil, record.distrustedUntil) <= now
-    const members = [...this.#records.values()].filter(record =>
-      (record.serving || record.hosting || record === this.#leaderRecord) && isReady(record) && this.#isSound(record, now))
+    const members = this.#members().filter(record => isReady(record) && this.#isSound(record, now))
     return members.length === 0 ? this.pickToWait() : members[this.#turn++ % members.length]?.id
   }
 
@@ -310,6 +309,13 @@ export class ClientRouting {
   }
 
   pickAnother (): void { this.#watching = undefined }
+
+  /** Returns the other peers that are known to be members. */
+  membersBesides (peer: PeerId): PeerId[] { return this.#members().map(({ id }) => id).filter(id => !id.equals(peer)) }
+
+  #members (): PeerRecord[] {
+    return [...this.#records.values()].filter(record => record.serving || record.hosting || record === this.#leaderRecord)
+  }
 
   #isSound ({ id, leaderlessAt }: PeerRecord, now: number): boolean { return now - leaderlessAt >= LEADERLESS_MS && !this.isSilent(id) }
 

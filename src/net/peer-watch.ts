@@ -68,6 +68,10 @@ export class PeerWatch implements PeerWatching {
     })
   }
 
+  probeSoon (peer: PeerId): void {
+    if (!this.#watched.has(peer.toString())) this.#watch(peer).quietMs = PROBE.firstMs - LOOK_MS
+  }
+
   stop (): void {
     this.#isStopped = true
     this.#timer?.cancel()

@@ -21,6 +21,8 @@ export interface CommandPort {
 export interface PeerWatching {
   /** Returns whether a peer has sent no byte for about this election timeout, although it was probed. */
   isSilent: (peer: PeerId, electionMs: number) => boolean
+  /** Begins to find out whether a peer is silent, before a request waits at it. */
+  probeSoon: (peer: PeerId) => void
   /** Watches a peer, and settles like its `response`. Calls `whyLeave` a few times a second, and rejects if that returns an error. */
   during: <T>(peer: PeerId, response: Promise<T>, whyLeave: () => Error | undefined) => Promise<T>
 }

@@ -61,6 +61,16 @@ describe('PeerWatch', () => {
     expect(scene.isSilent).toBe(false)
   })
 
+  it.each([true, false])('probes a peer once before any request waits at it (it answers: %s)', async answers => {
+    const scene = new Scene()
+    if (answers) scene.probe.mockImplementation(() => scene.bytes++)
+    scene.watch.probeSoon(peer)
+    scene.watch.probeSoon(peer)
+    await scene.clock.advance(750)
+    expect(scene.isSilent).toBe(!answers)
+    expect(scene.probe).toHaveBeenCalledTimes(1)
+  })
+
   it('does not take a closed connection for a sign of life', async () => {
     const scene = new Scene()
     void scene.wait()
