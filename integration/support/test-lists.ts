@@ -46,6 +46,8 @@ export const SLOW = [
   'test/simulation/nodes/merge.test.ts',
   'test/simulation/nodes/nodes.test.ts',
   'test/simulation/nodes/operator/operator.test.ts',
+  'test/simulation/nodes/pauses/needless-moves.test.ts',
+  'test/simulation/nodes/pauses/pauses.test.ts',
   'test/simulation/nodes/platform/platform.test.ts',
   'test/simulation/nodes/pool/pool.test.ts',
   'test/simulation/nodes/repeats/order.test.ts',

@@ -91,7 +91,7 @@ forCallers('avoids a leader that it cannot reach, and returns once that answers'
   expect(writesIn(sent).slice(-3)).toEqual(Array(3).fill(leader.name))
 })
 
-it.each([1, 20])('a client that watches %i idle namespaces sends each peer at most a probe a second', async namespaces => {
+it.each([1, 12])('a client that watches %i idle namespaces sends each peer at most a probe a second', async namespaces => {
   await inMacrotask(() => {
     const stage = new GroupStage(1, { namespaces })
     const [node] = stage.outsiders

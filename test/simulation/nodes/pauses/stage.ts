@@ -14,8 +14,8 @@ import type { PeerId } from '@libp2p/interface'
 export type Handle = Client | Cluster
 
 const PATIENCE_MS = 120_000
-/** A real link ends after two seconds of silence, which it checks twice a second. */
-const DEAD_LINK_MS = 2_500
+/** A real link ends after two seconds of silence, which it checks four times a second. */
+const DEAD_LINK_MS = 2_250
 const CALM = { network: { meanMs: 1, loss: 0, duplicate: 0, reorder: 0, quiet: 1 }, tight: false }
 
 /** A group of three with the default timeouts, and nodes outside it. */

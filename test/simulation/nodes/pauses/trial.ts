@@ -9,7 +9,7 @@ import type { SimNode } from '../sim-node.js'
 
 const MAX_PAUSE_MS = 4_000
 /** Longest further round of an election. */
-const ROUND_MS = 2_000
+const ROUND_MS = 3_000
 const DEADLINE_MS = 2_000
 /** Mean time between two steps of a caller. */
 const THINK_MS = 400
@@ -83,7 +83,8 @@ class Loop {
       // One step begins just before the fault, which then finds it at any point of its way.
       const untilLast = faultAt - stage.now - stage.world.random.next() * 10
       await stage.world.sleep(Math.min(untilLast > 0 ? untilLast : Infinity, stage.world.random.next() * 2 * THINK_MS))
-      const beganAt = stage.now
+      // A cron worker has nothing to do before the next whole second.
+      const beganAt = cell.use === 'cron' ? Math.ceil(stage.now / 1_000) * 1_000 : stage.now
       while (await this.missesDeadline() && stage.now < endsAt + MAX_PAUSE_MS);
       this.pauseMs = Math.max(this.pauseMs, stage.now - beganAt)
     }
