@@ -307,6 +307,20 @@ describe('the disk', () => {
     expect((await world.settle(write))[0].index).toBe(3)
   })
 
+  it('makes a leader hand over after an election timeout, and not before', async () => {
+    const world = await World.group(three)
+    const leader = await world.leader()
+    const { term } = leader.handle.status()
+    leader.node.disk.hold()
+    const write = leader.handle.propose([command('x')])
+    await world.pass(timings.electionMs * 0.9)
+    expect(leader.handle.status()).toMatchObject({ role: 'leader', term })
+    await world.pass(timings.electionMs * 0.6)
+    expect(leader.handle.status()).toMatchObject({ role: 'follower', term: term + 1 })
+    leader.node.disk.release()
+    await world.settle(write)
+  })
+
   it('gets all changes of all groups during a sync in the next batch', async () => {
     const world = new World()
     const node = world.add('a')

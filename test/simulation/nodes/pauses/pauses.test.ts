@@ -1,13 +1,18 @@
-import { describe, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
 import { faults } from './faults.js'
-import { groups, problemsOf } from './trial.js'
+import { cells, groups, problemsOf } from './trial.js'
+import type { Trial } from './trial.js'
 
-/** Each fault runs every nth trial of a kind, and another share than its neighbours. The long test runs them all. */
-const EVERY = { busy: 1, quiet: 6, pool: 6 }
+/** Keeps every nth cell, and other ones in each turn. The long test runs them all. */
+function share (trials: readonly Trial[], every: number, turn: number): Trial[] {
+  return trials.map(trial => ({ ...trial, cells: trial.cells.filter(cell => (cells.indexOf(cell) + turn) % every === 0) }))
+    .filter(trial => trial.cells.length > 0)
+}
 
-describe.each(Object.entries(EVERY))('the callers of a %s group go on after one election', (group, every) => {
-  Object.keys(faults).forEach((fault, turn) => {
-    const trials = groups[group](fault, 1).filter((_, i) => (i + turn - 1) % every === 0)
-    if (trials.length > 0) it(`if ${fault}`, async () => { expect(await problemsOf(trials)).toEqual([]) }, 120_000)
-  })
-})
+it.each(Object.keys(faults).map((fault, turn) => [fault, turn] as const))('callers go on after one election if %s', async (fault, turn) => {
+  expect(await problemsOf([...share(groups.busy(fault, 1), 5, turn), ...share(groups.quiet(fault, 1), 11, turn)])).toEqual([])
+}, 120_000)
+
+it("the callers of a pool's tenant go on after one election if the leader freezes", async () => {
+  expect(await problemsOf(share(groups.pool('the leader freezes', 1), 3, 0))).toEqual([])
+}, 120_000)

@@ -61,8 +61,9 @@ export class GroupStage extends Stage {
       node.joinWith = hasMachine ? { machine: new Counters() } : {}
       node.start()
     }
-    this.await('there is a leader', async () => {
-      while (this.members.some(node => this.host(node).leader === undefined)) await this.world.sleep(50)
+    // The group on the disks has an old command set, which its first leader raises.
+    this.await('writes can be repeated', async () => {
+      while (this.members.some(node => this.host(node).operations.committed === undefined)) await this.world.sleep(50)
     })
   }
 
