@@ -40,6 +40,7 @@ class FakeCore {
   }
 
   stored (): void { this.calls.push('stored') }
+  abdicate (): void { this.calls.push('abdicate') }
   stepDown (): void { this.calls.push('step down'); this.role = 'follower' }
   canQuiesce (): boolean { return false }
   possibleMembers (): { index: number, members: Set<string> } { return { index: 1, members: new Set(['a.1', 'b.1']) } }
@@ -113,7 +114,7 @@ describe('a turn of a group', () => {
       group.tickDue()
       group.work(clock.now())
     }
-    expect(core.calls).toEqual(['tick', 'step down'])
+    expect(core.calls).toEqual(['tick', 'abdicate', 'step down'])
     release()
     await new Promise(resolve => { setImmediate(resolve) })
     group.tickDue()
