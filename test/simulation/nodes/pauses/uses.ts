@@ -32,7 +32,7 @@ export const waits = {
   watch: async ({ handle, partner, name, fail }) => {
     const watch = await handle.watch({ key: name })
     const events = new Events(fail)
-    void (async () => { for await (const _ of watch) events.add() })().catch(fail)
+    void (async () => { while ((await watch.next()).done !== true) events.add() })().catch(fail)
     return async () => await events.after(partner.set(name, 'v'))
   },
   consumer: async ({ handle, partner, name, fail }) => {
