@@ -113,7 +113,8 @@ export class RepeatsWorld extends World {
       await this.sleep(THINK_MS)
       const { leader } = this
       const role = denied.has(prefix) ? 'read' : 'write'
-      if (leader?.life?.paused === false) this.track(leader, clusterOf(leader).setRole(client.peer, role, { prefix }))
+      const scope = prefix === undefined ? {} : { prefix }
+      if (leader?.life?.paused === false) this.track(leader, clusterOf(leader).setRole(client.peer, role, scope))
       await this.sleep(THINK_MS / 2)
       copies.deaf = undefined
     }
