@@ -225,8 +225,7 @@ export const recipes = [
       bug: 'A write is reported as refused when its session has ended, although an earlier attempt may have been applied',
       find: 'this.#over(doubt !== undefined)',
       replace: 'this.#over(false)',
-      caughtBy: 'leases',
-      seeds: 60
+      caughtBy: 'test/handle/session-writes.test.ts'
     }
   ]),
   ...inFile('src/machine/kv/rules/revoke.ts', [
