@@ -15,6 +15,7 @@ import { from, fromPeer, message, offer, to, toPeer } from '../wire/arbitraries.
 import { commandFrame, configuration, count, hash, linkBox, sealedCommandFrame, text, view } from './arbitraries.js'
 import { decoder } from './decoder.js'
 import { bytesUpTo } from './support.js'
+import { withNoteIfMarked } from '../raft/support.js'
 import type { Append, Entry } from '../../src/raft/types.js'
 
 const body = fc.array(message, { maxLength: 5 }).map(messages => encodeGroupMessages(from, to, messages))
@@ -24,7 +25,7 @@ const hello = fc.tuple(fc.constantFrom('control' as const, 'log' as const, 'snap
 
 const entries: fc.Arbitrary<Entry[]> = fc.tuple(count, fc.array(fc.record({
   term: fc.nat(3), time: fc.oneof(fc.constant(5), fc.maxSafeNat()), kind: fc.constantFrom('command' as const, 'noop' as const, 'config' as const), data: bytesUpTo(200)
-}), { minLength: 1, maxLength: 12 })).map(([at, list]) => {
+}).map(withNoteIfMarked), { minLength: 1, maxLength: 12 })).map(([at, list]) => {
   let term = 1
   const first = Math.max(1, at - 100)
   return list.map((e, i) => ({ ...e, index: first + i, term: term += e.term }))

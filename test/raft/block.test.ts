@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { blockHeader, BlockError, decodeBlock, encodeBlock } from '../../src/raft/block.js'
-import { entry } from './support.js'
+import { entry, withNoteIfMarked } from './support.js'
 import type { Entry, EntryKind } from '../../src/raft/types.js'
 
 const MAX = Number.MAX_SAFE_INTEGER
@@ -14,7 +14,7 @@ const entries = fc.record({
   data: fc.array(fc.uint8Array({ maxLength: 300 }), { minLength: 20, maxLength: 20 })
 }).map(({ first, terms, times, kinds, data }): Entry[] => {
   let term = 1
-  return terms.map((step, i) => ({ index: first + i, term: term += step, kind: kinds[i], time: times[i], data: data[i] }))
+  return terms.map((step, i) => withNoteIfMarked({ index: first + i, term: term += step, kind: kinds[i], time: times[i], data: data[i] }))
 })
 
 const plain = (list: readonly Entry[]): unknown => list.map(e => ({ ...e, data: [...e.data] }))

@@ -218,3 +218,8 @@ export function ofType<T extends Message['type']> (messages: readonly Message[],
 
 export const meta = (index: number, term: number, configuration: Configuration, configurationIndex = 1): SnapshotMeta =>
   ({ index, term, time: 1_000 + index, configuration, configurationIndex })
+
+/** Turns a random `noop` whose data begins with 3 into a command with a note, because blocks use that form for those. */
+export function withNoteIfMarked<E extends Pick<Entry, 'kind' | 'data'>> (random: E): E {
+  return random.kind === 'noop' && random.data[0] === 3 ? { ...random, kind: 'command', note: random.data.slice(1) } : random
+}

@@ -9,6 +9,7 @@ import { MemberState } from '../../../src/node/member/member-state.js'
 import { LeaderRoute } from '../../../src/node/member/requests/leader-route.js'
 import { MemberOperations } from '../../../src/node/member/requests/member-operations.js'
 import { RESTART_WAIT_MS } from '../../../src/node/member/requests/restart-wait.js'
+import { PeerWatch } from '../../../src/net/peer-watch.js'
 import { FormingNotice } from '../../../src/net/peers/forming-notice.js'
 import { CutOffError } from '../../../src/protocol/retry.js'
 import { ManualClock } from '../support/manual-clock.js'
@@ -42,8 +43,9 @@ class Follower {
       this.asked.push(String(peer))
       return await never()
     }
+    const port = { request, watch: new PeerWatch({ clock, received: () => clock.now(), probe: () => {} }) }
     const formingNotice = new FormingNotice(deadlines, message => this.warnings.push(message))
-    const node = { self: peerIdFromString(SELF), clock, deadlines, random: () => 0, newId: () => '0'.repeat(16), formingNotice, port: { request } }
+    const node = { self: peerIdFromString(SELF), clock, deadlines, random: () => 0, newId: () => '0'.repeat(16), formingNotice, port }
     const options = resolveJoinOptions(joinOptions)
     const member = this.member = new MemberState({
       namespace: '/raft/t', options, node, notFormed: () => '', whyUnserved: () => 'b and c are missing', onGroupId: () => {}, onState: () => {},

@@ -423,7 +423,8 @@ describe('handleRequest', () => {
       node: { clock: systemClock, deadlines: new Deadlines(systemClock) }
     })
     Object.assign(made.host, { openGroup: openGroupOf(made.host), operations: new MemberOperations({
-      ...made.host, guest: () => made.host.guest, revision: () => undefined, openGroup: () => made.host.openGroup as never,
+      ...made.host, node: { ...made.host.node, self: 'self' as never },
+      guest: () => made.host.guest, revision: () => undefined, openGroup: () => made.host.openGroup as never,
       checkDestroy: async () => {}, checkGone: async () => {}, state: () => undefined, datesCheckedAfter: () => undefined
     }) })
     const send = async (peer: string, command = grant): Promise<KvResult> => {

@@ -24,16 +24,22 @@ describe('a write on a node that is not a member', () => {
   })
 })
 
-it('a follower waits for its leader no longer than the attempt of a write that its caller repeats', async () => {
+it.each([
+  ['no longer than the attempt of a write that its caller repeats', undefined, 2_000],
+  ['until the timeout if the write has an id', 7, 10_000]
+])('a follower waits for its leader %s', async (_, committed, expected) => {
   const waits: number[] = []
   const send = async (_peer: unknown, _call: unknown, { timeoutMs }: { timeoutMs: number }): Promise<object> => {
     waits.push(timeoutMs)
     return { proposed: { index: 1, result: Uint8Array.of(1), refused: [] } }
   }
-  const init = { member: { checkOpen: () => {} }, node: { clock: new ManualClock() }, route: { peer: 'leader', send } }
+  const init = {
+    member: { checkOpen: () => {}, group: {} }, node: { clock: new ManualClock(), newId: () => 'id' }, route: { peer: 'leader', send },
+    openGroup: () => ({ writes: { committedIn: () => committed, noteCommitted: () => {} } })
+  }
   const operations = new MemberOperations(init as unknown as MemberOperationsInit)
   for (const attemptMs of [2_000, undefined]) await operations.propose(PendingWrite.of(Uint8Array.of(1)), true, { timeoutMs: 10_000, attemptMs })
-  expect(waits).toEqual([2_000, 10_000])
+  expect(waits).toEqual([expected, 10_000])
 })
 
 it('a leader that is short of space refuses commands one by one, and decides anew in the next attempt', async () => {
@@ -47,7 +53,7 @@ it('a leader that is short of space refuses commands one by one, and decides ane
   const throttle = { run: async (_write: unknown, _request: unknown, append: (ms: number) => Promise<unknown>) => await append(1_000) }
   const operations = new MemberOperations({
     member: { checkOpen: () => {}, leading: true, group },
-    node: { clock: systemClock, deadlines: new Deadlines(systemClock), space: { reports: { refusal: () => noSpace } } },
+    node: { self: 'self', clock: systemClock, deadlines: new Deadlines(systemClock), space: { reports: { refusal: () => noSpace } } },
     options: { limits: {} },
     openGroup: () => ({ throttle, entries, membership: {} }),
     datesCheckedAfter: () => undefined
