@@ -120,14 +120,13 @@ describe('a write during the loss of the connection to the leader', () => {
     })
   })
 
-  it('is not repeated if it was sent, because its outcome is unknown', async () => {
+  it('gets its result by another way if it was sent, and happens once', async () => {
     await inMacrotask(() => {
       const triangle = new Triangle()
       const { cluster, leader, cutOff } = triangle
       // The request arrives, but its response does not.
       triangle.world.mesh.cutWay(leader, cutOff, true)
-      const error = triangle.await('it ends', async () => await cluster.batch([{ type: 'set', key: 'k', value: 'v' }]).then(() => undefined, (error: Error) => error))
-      expect(error).toMatchObject({ name: 'UnknownOutcomeError', outcome: 'unknown' })
+      triangle.await('it succeeds', async () => await cluster.batch([{ type: 'set', key: 'k', value: 'v' }]))
       expect(triangle.await('it was written once', async () => (await hostOf(leader).cluster.read('k')).row)).toMatchObject({ version: 1 })
     })
   })
