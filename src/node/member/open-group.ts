@@ -88,7 +88,6 @@ export class OpenGroup {
   ) {
     const { member, node, peers, log } = host
     this.#stops.add(uptime)
-    this.#stops.add(() => { writes.leads(0) })
     this.scrubber = this.#stops.of(new Scrubber({ group, machine, storage, notes, member, node, peers, log }))
     this.membership = new Membership(host, group, uptime, this.#stops)
   }
@@ -295,7 +294,6 @@ export class OpenGroup {
     this.#watchOutage(leader !== undefined)
     if (leader !== undefined) logInfo(log, 'the leader is %s, in term %d', peerPart(leader), term)
     else if (member.leader !== undefined) logInfo(log, 'there is no leader, in term %d', term)
-    this.writes.leads(role === 'leader' ? term : 0)
     member.follow(leader === undefined ? undefined : peerPart(leader), role === 'leader')
     host.route.follows(member.leader)
     this.#movable?.onLeader(term)

@@ -219,13 +219,6 @@ export class MemberOperations {
   ): Promise<Proposed> {
     const { member, node } = this.init
     const open = this.#open
-    const catchingUp = once && open.writes.catchingUp
-    if (catchingUp !== undefined) {
-      const endsAt = node.clock.now() + waitMs
-      const late = (): Error => new NoLeaderError(`The new leader of ${member.namespace} has not applied the earlier writes yet: try again`)
-      await bounded(catchingUp, { deadlines: node.deadlines, ms: waitMs, late })
-      waitMs = endsAt - node.clock.now()
-    }
     const append = (checked?: NewWrite): Promise<Proposed> => this.#append(group, open, { write, checked }, kv, options, waitMs)
     const applied = await (once === undefined ? append() : open.writes.once(group, once, options.origin ?? node.self.toString(), append))
     if (!kv) return applied

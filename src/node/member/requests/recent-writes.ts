@@ -26,9 +26,6 @@ export const idRefusal = (why: string): Error => withHint(new InvalidArgumentErr
 export class RecentWrites {
   #applied = 0
   #appliedTerm = 0
-  #ledTerm = 0
-  #caughtUp: Promise<void> | undefined
-  #onCaughtUp: (() => void) | undefined
   /** The ids of all applied entries above this index are remembered. */
   #knownAfter = 0
   #committed = 0
@@ -54,24 +51,6 @@ export class RecentWrites {
 
   noteCommitted (index: number): void { this.#committed = Math.max(this.#committed, index) }
 
-  /** Call it with the term in which this member leads, or with 0 when it leads no more. */
-  leads (term: number): void {
-    this.#ledTerm = term
-    this.#checkCaughtUp()
-  }
-
-  /** Set while a new leader cannot check ids yet. Writes should wait for it, because later ones would overtake one that is refused. */
-  get catchingUp (): Promise<void> | undefined {
-    if (this.#appliedTerm < this.#ledTerm) this.#caughtUp ??= new Promise(resolve => { this.#onCaughtUp = resolve })
-    return this.#caughtUp
-  }
-
-  #checkCaughtUp (): void {
-    if (this.#appliedTerm < this.#ledTerm) return
-    this.#onCaughtUp?.()
-    this.#caughtUp = this.#onCaughtUp = undefined
-  }
-
   /** Call it with each applied page, before its writes are settled. */
   applied (entries: readonly Entry[], results: readonly Uint8Array[]): void {
     // The entries before a gap came in a snapshot, or were applied by an earlier process.
@@ -88,7 +67,6 @@ export class RecentWrites {
       this.memory.add(entry)
     }
     this.noteCommitted(this.#applied)
-    this.#checkCaughtUp()
   }
 
   /** The node's memory calls it with the oldest entry. */

@@ -65,19 +65,6 @@ describe('a leader', () => {
     leader.commandSet++
     expect(await leader.copy('a')).toBe('appended')
   })
-
-  it.each(['has applied an entry of its term', 'leads no more'])('lets writes wait until it %s', async end => {
-    const leader = new Leader()
-    leader.writes.leads(2)
-    leader.apply('a')
-    const { catchingUp } = leader.writes
-    expect(catchingUp).toBeDefined()
-    leader.term = 2
-    if (end === 'leads no more') leader.writes.leads(0)
-    else leader.apply('b')
-    await catchingUp
-    expect(leader.writes.catchingUp).toBeUndefined()
-  })
 })
 
 describe('the budget of a node', () => {
