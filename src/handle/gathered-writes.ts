@@ -33,6 +33,9 @@ const PLAIN: ProposeOptions = {}
 /** Unanswered writes of a handle. The largest window has fewer requests than a member accepts from one peer. */
 const WINDOW: WindowLimits = { least: 512, first: 4_096, most: 49_152, delayMs: 200 }
 
+/** A program does not see whether its command was repeated. */
+const forProgram = (done: Proposed): Proposed => done.isRecorded === true ? { index: done.index, result: done.result, refused: [] } : done
+
 /**
  * Sends the writes of a turn as one bundle: one request, one log entry and one response. Each write has a result or an error of its own.
  * Writes with different options do not share a bundle. Commands marked with `singleUse` are freed once a bundle has copied them.
@@ -94,7 +97,7 @@ export class GatheredWrites {
     this.init.engine?.noteCall()
     this.#machineCommands ??= new SingleRequests(this.init, WINDOW)
     const load = loadOfMachineCommand(command)
-    const apply = (limits: ProposeOptions): Promise<Proposed> => this.init.sendWrite('apply', command, false, limits, load)
+    const apply = (limits: ProposeOptions): Promise<Proposed> => this.init.sendWrite('apply', command, false, limits, load).then(forProgram)
     return this.#machineCommands.run(apply, options, load, command.byteLength)
   }
 

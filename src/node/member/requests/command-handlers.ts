@@ -471,8 +471,8 @@ async function proposeToKv ({ host, by }: Call, body: Body<'propose'>, options: 
 }
 
 function answerToWrite (host: RequestHost, { index, result, refused, isRecorded }: Proposed): Answer {
-  const proposed = { index, result: result as Uint8Array<ArrayBuffer>, refused: refused?.slice() ?? [], isRecorded }
-  return withLeaderHint(host, { proposed })
+  const proposed = { index, result: result as Uint8Array<ArrayBuffer>, refused: refused?.slice() ?? [] }
+  return withLeaderHint(host, { proposed: isRecorded === true ? { ...proposed, isRecorded } : proposed })
 }
 
 async function answerQuery (call: Call): Promise<Answer> {
