@@ -114,7 +114,7 @@ async function run (options: BenchOptions): Promise<void> {
   if (bench.loads.length > 0) console.log(`\nCPU (in cores) and memory of each process, ${key}\n\n${usageTable(bench.loads)}`)
   if (bench.failovers.length > 0) {
     const timeouts = `heartbeat ${TIMEOUTS.heartbeat} ms, election timeout ${TIMEOUTS.election} ms`
-    console.log(`\nTime from SIGKILL of the leader to the next acknowledged write (${timeouts}), ${key}\n\n${failoverTable(bench.failovers)}`)
+    console.log(`\nTime from the failure of the leader to the next acknowledged write (${timeouts}), ${key}\n\n${failoverTable(bench.failovers)}`)
   }
 
   const path = join(results, `${startedAt.replaceAll(':', '-')}.json`)

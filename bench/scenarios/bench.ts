@@ -5,7 +5,7 @@ import { startEtcd } from '../systems/etcd-system.js'
 import { startHashicorp } from '../systems/hashicorp-system.js'
 import { programsForBaseline } from '../support/baseline.js'
 import { EtcdLoader, NodeLoader } from '../support/loader.js'
-import { describeErrors, median, warmupTurns } from '../support/measure.js'
+import { describeErrors, median, sumErrors, warmupTurns } from '../support/measure.js'
 import { findEtcd, findHashicorp } from '../systems/peers.js'
 import { RaftmeshSystem } from '../systems/raftmesh-system.js'
 import { secretsFor } from '../support/secrets.js'
@@ -14,7 +14,7 @@ import type { BaselinePrograms } from '../support/baseline.js'
 import type { BenchOptions } from '../support/options.js'
 import type { LoadOptions } from '../support/load-api.js'
 import type { Loader } from '../support/loader.js'
-import type { Measurement } from '../support/measure.js'
+import type { Measurement, Probed } from '../support/measure.js'
 import type { System } from '../systems/system.js'
 import type { Usage } from '../support/usage.js'
 
@@ -32,9 +32,14 @@ export interface LoadResult extends Measurement {
   readonly usage: Record<string, Usage>
 }
 
-export interface FailoverResult {
+/** A killed leader closes its connections. A frozen one leaves them open, like a machine that has lost its power. */
+type LeaderFault = 'killed' | 'frozen'
+
+/** The errors and the slowest write are those of all rounds. */
+export interface FailoverResult extends Probed {
   readonly system: string
-  /** For each kill, the time in ms from SIGKILL to the acknowledgement of a write that began after it. */
+  readonly fault: LeaderFault
+  /** For each round, the time in ms from the fault to the acknowledgement of a write that began after it. */
   readonly outages: readonly number[]
 }
 
@@ -60,6 +65,15 @@ interface Contestant {
 
 export const OWN_HANDLE = 'own handle'
 
+/** Stops the leader's process with SIGSTOP. `at` is the wall time in ms. */
+async function freezeLeader (system: System): Promise<{ at: number, thaw: () => void }> {
+  const leader = await system.leaderName()
+  const pid = system.processes().find(({ name }) => name === leader)?.pid
+  if (pid === undefined) throw new Error(`Cannot freeze ${leader}: its process has ended`)
+  process.kill(pid, 'SIGSTOP')
+  return { at: now(), thaw: () => { process.kill(pid, 'SIGCONT') } }
+}
+
 /** Runs all systems at the same time and measures them in turns, so that other work on the machine affects them equally. */
 export class Bench implements AsyncDisposable {
   readonly loads: LoadResult[] = []
@@ -83,7 +97,10 @@ export class Bench implements AsyncDisposable {
       for (const concurrency of this.options.concurrency) await this.#level(operation, concurrency)
     }
     if (this.options.parts.includes('failover')) {
-      for (const contestant of this.#contestants) await this.#failOver(contestant)
+      for (const contestant of this.#contestants) await this.#failOver(contestant, 'killed')
+      // HashiCorp Raft has no client of its own, and that of this benchmark leaves a leader only when the connection closes.
+      const withClients = this.#contestants.filter(({ system }) => system.name !== 'hashicorp-raft')
+      for (const contestant of withClients) await this.#failOver(contestant, 'frozen')
     }
   }
 
@@ -170,21 +187,28 @@ export class Bench implements AsyncDisposable {
     }
   }
 
-  async #failOver ({ name, system, load }: Contestant): Promise<void> {
+  async #failOver ({ name, system, load }: Contestant, fault: LeaderFault): Promise<void> {
     if (load === undefined) return
     const outages: number[] = []
+    const probes: Probed[] = []
     for (let round = 0; round < this.options.failovers; round++) {
       await load.open(await system.target())
       await load.probe({ everyMs: PROBE_MS, valueBytes: this.options.valueBytes })
       await load.acknowledgedAfter(now() + SETTLE_MS)
-      const killedAt = await system.killLeader()
-      const outage = await load.acknowledgedAfter(killedAt) - killedAt
-      await load.endProbe()
-      outages.push(outage)
-      this.say(`failover ${round + 1} of ${this.options.failovers}, ${name}: next write acknowledged ${Math.round(outage)} ms after SIGKILL`)
+      const frozen = fault === 'frozen' ? await freezeLeader(system) : undefined
+      try {
+        const failedAt = frozen?.at ?? await system.killLeader()
+        outages.push(await load.acknowledgedAfter(failedAt) - failedAt)
+        probes.push(await load.endProbe())
+      } finally {
+        frozen?.thaw()
+      }
+      const outage = `next write acknowledged ${Math.round(outages[round])} ms after the leader was ${fault}`
+      this.say([`failover ${round + 1} of ${this.options.failovers}, ${name}: ${outage}`, ...describeErrors(probes[round].errors)].join(', '))
       await system.heal()
     }
-    this.failovers.push({ system: name, outages })
+    const slowestMs = Math.max(...probes.map(probe => probe.slowestMs))
+    this.failovers.push({ system: name, fault, outages, slowestMs, errors: sumErrors(probes) })
   }
 
   async [Symbol.asyncDispose] (): Promise<void> {

@@ -2,7 +2,7 @@ import type { HttpServerOptions } from '../../src/api/http.js'
 import type { Target } from '../systems/driver.js'
 import type { ProfilerMethods } from '../../test/support/profiler.js'
 import type { LoopDelay } from './loop-delay.js'
-import type { MeasureOptions, Measurement } from './measure.js'
+import type { MeasureOptions, Measurement, Probed } from './measure.js'
 
 export interface LoadOptions extends MeasureOptions {
   readonly operation: 'write' | 'read'
@@ -28,7 +28,7 @@ export interface LoadMethods extends ProfilerMethods {
   measure: (options: LoadOptions) => Promise<Measurement>
   /** Begins a write every `everyMs`. Emits an event `acknowledged` with `{ began, at }` for each one that succeeds. */
   probe: (options: ProbeOptions) => Promise<void>
-  endProbe: (args: null) => Promise<{ errors: Record<string, number> }>
+  endProbe: (args: null) => Promise<Probed>
 }
 
 /** Methods of a node of the benchmark, in addition to `NodeMethods`. */

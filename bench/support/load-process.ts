@@ -6,10 +6,11 @@ import { probe } from './measure.js'
 import { randomValue } from './random-value.js'
 import type { Driver, Target } from '../systems/driver.js'
 import type { LoadMethods } from './load-api.js'
+import type { Probed } from './measure.js'
 
 let opened: Target | undefined
 const drivers: Driver[] = []
-let probing: { stop: AbortController, done: Promise<Record<string, number>> } | undefined
+let probing: { stop: AbortController, done: Promise<Probed> } | undefined
 
 /** Opens or closes drivers until there are `count`, and returns them. */
 async function connect (count: number): Promise<Driver[]> {
@@ -51,10 +52,9 @@ const methods: LoadMethods = {
   },
 
   endProbe: async () => {
-    probing?.stop.abort()
-    const errors = await probing?.done ?? {}
-    probing = undefined
-    return { errors }
+    if (probing === undefined) throw new Error('The load process has no probe to end: call probe first')
+    probing.stop.abort()
+    return await probing.done
   }
 }
 

@@ -4,7 +4,7 @@ import { GoProgram } from './go-program.js'
 import { programOf } from './program-of.js'
 import type { Target } from '../systems/driver.js'
 import type { FillOptions, LoadMethods, LoadOptions, ProbeOptions } from './load-api.js'
-import type { Measurement } from './measure.js'
+import type { Measurement, Probed } from './measure.js'
 
 /** A process that puts load on a system. */
 export interface Loader extends AsyncDisposable {
@@ -17,7 +17,8 @@ export interface Loader extends AsyncDisposable {
   probe: (options: ProbeOptions) => Promise<void>
   /** Waits for the first acknowledgement of a probe that began after `time`, and returns its time. Both are wall times in ms. */
   acknowledgedAfter: (time: number) => Promise<number>
-  endProbe: () => Promise<void>
+  /** Begins no more writes, and waits for those that are under way. */
+  endProbe: () => Promise<Probed>
 }
 
 const OUTAGE_LIMIT_MS = 30_000
@@ -37,7 +38,7 @@ export class NodeLoader implements Loader {
   async fill (options: FillOptions): Promise<void> { await this.child.call('fill', options) }
   async measure (options: LoadOptions): Promise<Measurement> { return await this.child.call('measure', options) }
   async probe (options: ProbeOptions): Promise<void> { await this.child.call('probe', options) }
-  async endProbe (): Promise<void> { await this.child.call('endProbe', null) }
+  async endProbe (): Promise<Probed> { return await this.child.call('endProbe', null) }
 
   async acknowledgedAfter (time: number): Promise<number> {
     const { detail } = await this.child.until(
@@ -59,5 +60,5 @@ export class EtcdLoader extends GoProgram implements Loader {
   async fill (options: FillOptions): Promise<void> { await this.call('fill', options) }
   async probe (options: ProbeOptions): Promise<void> { await this.call('probe', options) }
   async acknowledgedAfter (time: number): Promise<number> { return await this.call('acknowledgedAfter', time) as number }
-  async endProbe (): Promise<void> { await this.call('endProbe', null) }
+  async endProbe (): Promise<Probed> { return await this.call('endProbe', null) as Probed }
 }

@@ -1,5 +1,8 @@
+import { once } from 'node:events'
 import { createHistogram } from 'node:perf_hooks'
 import { setTimeout as pause } from 'node:timers/promises'
+import { BrokenPromise, soon } from '../../test/support/checks.js'
+import { now } from '../../test/support/rpc.js'
 
 /** Longest turn of one system in a warm-up, in ms. */
 const WARMUP_TURN_MS = 2_500
@@ -103,24 +106,31 @@ async function untilPlanned (time: number): Promise<void> {
   if (performance.now() - time > REQUEST_TIMEOUT_MS) throw new Error('The request was not sent, because the load was too far behind its plan')
 }
 
+export interface Probed {
+  readonly errors: Errors
+  /** Longest time until a write succeeded or failed, in ms. */
+  readonly slowestMs: number
+}
+
 /**
  * Runs an open loop to measure an outage, until `stop` aborts: a write begins every `everyMs`, even if earlier ones have not ended. So a
- * write that hangs because its leader is dead does not delay the others.
+ * write that hangs because its leader is dead does not delay the others. Resolves when all writes have ended.
  */
 export async function probe (
   write: (n: number) => Promise<void>, everyMs: number, stop: AbortSignal, onAcknowledged: (began: number, at: number) => void
-): Promise<Record<string, number>> {
-  const errors: Record<string, number> = {}
-  const wall = (): number => performance.timeOrigin + performance.now()
-  let n = 0
-  await new Promise<void>(resolve => {
-    const timer = setInterval(() => {
-      const began = wall()
-      write(n++).then(() => { onAcknowledged(began, wall()) }, (error: Error) => {
-        errors[error.name] = (errors[error.name] ?? 0) + 1
-      })
-    }, everyMs)
-    stop.addEventListener('abort', () => { clearInterval(timer); resolve() })
-  })
-  return errors
+): Promise<Probed> {
+  const errors: Errors = {}
+  const writes: Array<Promise<void>> = []
+  let slowestMs = 0
+  const timer = setInterval(() => {
+    const began = now()
+    writes.push(soon('a write', REQUEST_TIMEOUT_MS, write(writes.length)).then(() => { onAcknowledged(began, now()) }, (error: Error) => {
+      const name = error instanceof BrokenPromise ? 'timeout' : error.name
+      errors[name] = (errors[name] ?? 0) + 1
+    }).finally(() => { slowestMs = Math.max(slowestMs, now() - began) }))
+  }, everyMs)
+  await once(stop, 'abort')
+  clearInterval(timer)
+  await Promise.all(writes)
+  return { errors, slowestMs }
 }

@@ -73,7 +73,7 @@ export const help = `npm run bench [-- OPTIONS]
                         callers     HTTP, many connections, single requests and large values, against etcd. HTTP needs wrk
                         writes      one client with many writes at a time
                         reads       the same with linearizable reads
-                        failover    time from the kill of the leader to the next write
+                        failover    pause and failed writes when the leader is killed or frozen
                         groups      writes that are spread over many namespaces, against NATS JetStream
                         namespaces  time, CPU and memory that many namespaces cost
                         pool        a pool under writes, while nodes are lost, added and drained
@@ -98,7 +98,7 @@ export const help = `npm run bench [-- OPTIONS]
                       hashicorp-raft and nats need Go, which builds them and their load. An etcd, or a nats-server from 2.10, on the PATH
                       is used as it is. bullmq needs redis-server on the PATH
   --baseline DIR      also measure another copy of this repository, which must be built, in the same run
-  --failovers N       number of times to kill the leader (default 3)
+  --failovers N       number of times to kill and to freeze the leader (default 3)
   --namespaces LIST   numbers of namespaces for --only namespaces (default 1,100,1000). Takes six minutes for each, or more
   --groups LIST       numbers of namespaces for --only groups (default 100,1000)
   --orders LIST       numbers of finished orders for --only growth (default 0,10000,30000), or none

@@ -1,5 +1,5 @@
 import { figure, table } from '../../test/support/table.js'
-import { describeErrors } from './measure.js'
+import { countErrors, describeErrors } from './measure.js'
 import type { FailoverResult, LoadResult } from '../scenarios/bench.js'
 import type { System } from '../systems/system.js'
 
@@ -49,8 +49,10 @@ export function failureLines (measurements: ReadonlyArray<{ what: string, errors
 }
 
 export function failoverTable (results: readonly FailoverResult[]): string {
-  return table(['', 'kills', 'shortest ms', 'median ms', 'longest ms'], results.map(({ system, outages }) => {
+  const header = ['', 'leader', 'times', 'shortest ms', 'median ms', 'longest ms', 'slowest write ms', 'failed writes']
+  return table(header, results.map(({ system, fault, outages, slowestMs, errors }) => {
     const sorted = [...outages].sort((a, b) => a - b)
-    return [system, String(sorted.length), figure(sorted[0] ?? NaN), figure(sorted[Math.floor(sorted.length / 2)] ?? NaN), figure(sorted.at(-1) ?? NaN)]
+    const times = [0, Math.floor(sorted.length / 2), -1].map(i => sorted.at(i) ?? NaN)
+    return [system, fault, ...[sorted.length, ...times, slowestMs, countErrors(errors)].map(value => figure(value))]
   }))
 }

@@ -88,8 +88,8 @@ export class RaftmeshSystem implements System {
       if (killed.running) continue
       const back = await this.mesh.start(name)
       await back.call('join', { namespace: NAMESPACE, options: this.options })
-      await back.call('barrier', { namespace: NAMESPACE, timeoutMs: 30_000 })
     }
+    for (const node of this.mesh.nodes) await node.call('barrier', { namespace: NAMESPACE, timeoutMs: 30_000 })
   }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.mesh[Symbol.asyncDispose]() }

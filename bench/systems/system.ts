@@ -16,6 +16,6 @@ export interface System extends AsyncDisposable {
   target: () => Promise<Target>
   /** Kills the leader with SIGKILL. Returns the wall time of the kill in ms. */
   killLeader: () => Promise<number>
-  /** Restarts the killed member, and waits until it has caught up with the others. */
+  /** Restarts a killed member, and waits until all members have caught up. */
   heal: () => Promise<void>
 }

@@ -199,14 +199,15 @@ it('the benchmark measures writes, reads and a failover, and prints tables and J
     { timeout: 90_000 }
   )
   const path = /as JSON: (\S+)/.exec(stdout)?.[1] ?? ''
-  const { loads, failovers } = JSON.parse(await readFile(path, 'utf8')) as { loads: Array<{ operations: number, errors: object, usage: object }>, failovers: Array<{ outages: number[] }> }
+  const { loads, failovers } = JSON.parse(await readFile(path, 'utf8')) as { loads: Array<{ operations: number, errors: object, usage: object }>, failovers: Array<{ errors: object }> }
   await rm(path)
   expect(loads).toHaveLength(2)
   for (const load of loads) {
     expect(load.operations).toBeGreaterThan(0)
     expect(load.errors).toEqual({})
   }
-  expect(failovers[0]?.outages).toHaveLength(1)
+  expect(failovers).toMatchObject(['killed', 'frozen'].map(fault => ({ fault, outages: [expect.any(Number)] })))
+  expect(failovers.map(({ errors }) => errors)).toEqual([{}, {}])
 })
 
 it('the part overload accounts for every call, and watches a bystander', async () => {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -17,6 +18,16 @@ const outageLimit = 30 * time.Second
 type probe struct {
 	client       *clientv3.Client
 	acknowledged chan write
+	stop         context.CancelFunc
+	running      sync.WaitGroup
+	mutex        sync.Mutex
+	result       probed
+}
+
+// probed has the failed writes by error, and the longest time until a write succeeded or failed.
+type probed struct {
+	Errors    map[string]int `json:"errors"`
+	SlowestMs float64        `json:"slowestMs"`
 }
 
 // write has the wall times in ms at which a write began and was acknowledged.
@@ -33,25 +44,41 @@ func (e *etcd) startProbe(options probeOptions) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	acknowledged, ctx := make(chan write), client.Ctx()
-	e.probe = &probe{client, acknowledged}
-	go func() {
+	ctx, stop := context.WithCancel(context.Background())
+	p := &probe{client: client, acknowledged: make(chan write), stop: stop, result: probed{Errors: map[string]int{}}}
+	e.probe = p
+	p.running.Go(func() {
 		ticks := time.Tick(load.Milliseconds(options.EveryMs))
 		for n := 0; ctx.Err() == nil; n++ {
 			<-ticks
-			go func() {
-				began := wallTime()
-				if _, err := client.Put(ctx, fmt.Sprintf("probe/%d", n), text(options.ValueBytes)); err != nil {
-					return
+			p.running.Go(func() {
+				if done, ok := p.put(n, options.ValueBytes); ok {
+					select {
+					case p.acknowledged <- done:
+					case <-ctx.Done():
+					}
 				}
-				select {
-				case acknowledged <- write{began, wallTime()}:
-				case <-ctx.Done():
-				}
-			}()
+			})
 		}
-	}()
+	})
 	return nil, nil
+}
+
+// put makes one write, adds it to the result, and reports whether it succeeded.
+func (p *probe) put(n, valueBytes int) (write, bool) {
+	began := wallTime()
+	err := load.Within(func(ctx context.Context) error {
+		_, err := p.client.Put(ctx, fmt.Sprintf("probe/%d", n), text(valueBytes))
+		return err
+	})
+	at := wallTime()
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	p.result.SlowestMs = max(p.result.SlowestMs, at-began)
+	if err != nil {
+		p.result.Errors[err.Error()]++
+	}
+	return write{began, at}, err == nil
 }
 
 // acknowledgedAfter returns the wall time of the first acknowledgement of a write that began after the given wall time.
@@ -71,7 +98,9 @@ func (e *etcd) acknowledgedAfter(after float64) (any, error) {
 }
 
 func (e *etcd) endProbe(any) (any, error) {
-	return nil, e.probe.client.Close()
+	e.probe.stop()
+	e.probe.running.Wait()
+	return e.probe.result, e.probe.client.Close()
 }
 
 func wallTime() float64 {
