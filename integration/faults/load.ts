@@ -1,4 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises'
+import { COUNTER } from './sent-twice.js'
 import { processTarget } from './target.js'
 import type { Random } from '../../test/simulation/random.js'
 import type { Call, History, OpenCall } from '../../test/linearizability/history.js'
@@ -19,6 +20,8 @@ const WORKERS_OF_A_CLIENT = 3
 /** Limit for a request. A paused process cannot enforce its own timeouts. */
 const PATIENCE_MS = 6_000
 const THINK_MS = 20
+/** Part of the operations that are increments. */
+const INCREMENTS = 1 / 3
 
 /** Runs concurrent operations on few keys, and records every call and its result. */
 export class Load {
@@ -43,10 +46,36 @@ export class Load {
   }
 
   async #work (caller: Caller, random: Random): Promise<void> {
+    const increment = this.#counterOf(caller)
     for (let n = 1; !this.#abort.signal.aborted; n++) {
-      const rest = caller.ready() && await this.#one(caller, this.#draw(caller.name, n, random)) ? random.int(0, THINK_MS) : 100
-      await pause(rest)
+      const isDone = caller.ready() && await (random.chance(INCREMENTS) ? increment() : this.#one(caller, this.#draw(caller.name, n, random)))
+      await pause(isDone ? random.int(0, THINK_MS) : 100)
     }
+  }
+
+  /**
+   * Returns a function that increments a key which only this caller writes. The next value is known, so the history has the call as a `set`.
+   * A repetition shows in a result or in the final state. After a failure, the value may be unknown, and the caller takes a new key.
+   */
+  #counterOf (caller: Caller): () => Promise<boolean> {
+    let failures = 0
+    let count = 0
+    return async () => {
+      const key = `${failures}${COUNTER}${caller.name}`
+      const expected = ++count
+      const isDone = await this.#one(caller, { type: 'set', key, value: String(expected) }, async () => {
+        const value = await caller.target.increment(key)
+        if (value !== expected) throw this.#miscounted(`increment ${expected} of ${key} has returned ${value}`)
+        return undefined
+      })
+      if (!isDone) [failures, count] = [failures + 1, 0]
+      return isDone
+    }
+  }
+
+  #miscounted (text: string): Error {
+    this.world.violation(text)
+    return new Error(text)
   }
 
   /** Draws an operation. Each value is written only once, so that the result of a read identifies the write. */
@@ -64,10 +93,10 @@ export class Load {
   }
 
   /** Runs one operation. Resolves with whether it succeeded. */
-  async #one ({ name, target }: Caller, call: Call): Promise<boolean> {
+  async #one ({ name, target }: Caller, call: Call, send = perform): Promise<boolean> {
     const open = this.history.begin(name, call)
     try {
-      const value = await patiently(perform(target, call))
+      const value = await patiently(send(target, call))
       open.ok(call.type === 'get' ? value : undefined)
       this.counts.ok++
       if (call.type !== 'get') this.#acknowledged()

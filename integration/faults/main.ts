@@ -27,6 +27,7 @@ function summary (report: Report): string {
     ['refused', figure(refused)],
     ['unknown', figure(unknown)],
     ['why', list(report.errors)],
+    ['increments that clients sent twice', figure(report.sentTwice)],
     ['faults', list(report.faults)],
     ['elections', figure(report.elections)],
     ['longest time without an acknowledged write', ms(report.longestGapMs)],

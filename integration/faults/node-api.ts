@@ -22,6 +22,7 @@ export interface State { readonly applied: number, readonly rows: ReadonlyArray<
 
 export interface FaultNodeMethods extends Pick<NodeMethods, 'join' | 'set' | 'get' | 'delete' | 'batch' | 'barrier' | 'stats'> {
   start: (config: FaultNodeConfig) => Promise<{ peer: string, pid: number }>
+  increment: (args: { namespace: string, key: string }) => Promise<number>
   /** Holds back the end of every write to the disk, or lets them end. */
   freezeDisk: (args: { isFrozen: boolean }) => Promise<void>
   /** Serves the HTTP API on loopback, and resolves with its URL. */

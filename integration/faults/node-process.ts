@@ -7,6 +7,7 @@ import { spawnNode } from '../../src/spawn/index.js'
 import { JournaledStore } from '../../src/storage/node/journaled-store.js'
 import { emit, release, serve } from '../../test/support/rpc.js'
 import { CLOSING_FAILED } from './node-api.js'
+import { onSentTwice } from './sent-twice.js'
 import type { NodeEvents } from '../../test/support/node-api.js'
 import type { FaultNodeMethods } from './node-api.js'
 import type { Cluster, KeyValue, RaftNode } from '../../src/index.js'
@@ -79,10 +80,12 @@ const methods: FaultNodeMethods = {
   },
   visit: async ({ namespace, options }) => {
     if (node === undefined) throw new Error('The node has not been started')
+    onSentTwice(() => { emit('sent-twice', null) })
     visited = node.client(namespace, options)
   },
   set: async ({ namespace, key, value, timeoutMs }) => await keyValue(namespace).set(key, value, within(timeoutMs)),
   get: async ({ namespace, key, consistency, timeoutMs }) => text(await keyValue(namespace).get(key, { consistency, ...within(timeoutMs) })),
+  increment: async ({ namespace, key }) => (await keyValue(namespace).increment(key)).value,
   delete: async ({ namespace, key }) => await keyValue(namespace).delete(key),
   batch: async ({ namespace, operations }) => await keyValue(namespace).batch(operations),
   barrier: async ({ namespace, timeoutMs }) => await cluster(namespace).barrier(within(timeoutMs)),

@@ -12,6 +12,8 @@ import type { Target } from './target.js'
 export interface Outsider {
   readonly name: string
   readonly target: Target
+  /** Counts the increments that its own process has sent twice. Undefined if it runs in this process. */
+  readonly sentTwice?: () => number
   readonly close: () => Promise<void>
 }
 
@@ -38,5 +40,6 @@ async function elsewhere (name: string, { localAddress, execPath }: Place, boots
     await child.kill()
     throw error
   }
-  return { name, target: processTarget(() => child), close: async () => { await child.kill() } }
+  const sentTwice = (): number => child.events.filter(({ event }) => event === 'sent-twice').length
+  return { name, target: processTarget(() => child), sentTwice, close: async () => { await child.kill() } }
 }

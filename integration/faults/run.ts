@@ -8,6 +8,7 @@ import { Load } from './load.js'
 import { Nemesis } from './nemesis.js'
 import { episodes } from './plan.js'
 import { partitionsMissing } from './proxy-network.js'
+import { onSentTwice } from './sent-twice.js'
 import { verify } from './verify.js'
 import { World } from './world.js'
 import type { FaultOptions } from './options.js'
@@ -23,6 +24,8 @@ export interface Report {
   readonly kept: string | undefined
   readonly checked: number
   readonly operations: Readonly<Record<'ok' | 'refused' | 'unknown', number>>
+  /** Number of requests with an increment that a client has sent again, although the first copy might have been done. */
+  readonly sentTwice: number
   readonly errors: ReadonlyMap<string, number>
   readonly faults: ReadonlyMap<string, number>
   readonly elections: number
@@ -39,6 +42,8 @@ export async function run (options: FaultOptions, print: (line: string) => void)
   const nemesis = new Nemesis(world, episodes(random.fork(), { nodes: options.nodes, kinds, shapes: world.network.shapes }))
   const load = new Load(world, history, random.fork())
   let checked = 0
+  let sentTwice = 0
+  const stopCounting = onSentTwice(() => { sentTwice++ })
   {
     await using torn = world
     torn.journal.say(`seed ${options.seed}: ${options.nodes} nodes, ${CLIENTS} clients, network: ${world.network.name}, faults: ${kinds.join(', ')}; data and logs in ${world.directory}`)
@@ -52,6 +57,7 @@ export async function run (options: FaultOptions, print: (line: string) => void)
       world.violation((error as Error).message)
     } finally {
       clearInterval(progress)
+      stopCounting()
       await load.stop()
     }
     if (world.violations.length > 0) await writeHistory(join(world.directory, 'history.jsonl'), history)
@@ -64,6 +70,7 @@ export async function run (options: FaultOptions, print: (line: string) => void)
     kept: world.violations.length === 0 ? undefined : world.directory,
     checked,
     operations: counts,
+    sentTwice: world.outsiders.reduce((sum, outsider) => sum + (outsider.sentTwice?.() ?? 0), sentTwice),
     errors,
     faults: nemesis.counts,
     elections: world.elections,

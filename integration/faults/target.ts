@@ -7,6 +7,8 @@ import type { FaultNodeMethods } from './node-api.js'
 export interface Target {
   readonly set: (key: string, value: string) => Promise<unknown>
   readonly get: (key: string) => Promise<string | undefined>
+  /** Adds 1, and resolves with the new value. */
+  readonly increment: (key: string) => Promise<number>
   readonly delete: (key: string) => Promise<unknown>
   readonly batch: (operations: readonly BatchOperation[]) => Promise<unknown>
 }
@@ -19,6 +21,7 @@ export function clientTarget (client: KeyValue): Target {
       const bytes = await client.get(key)
       return bytes === undefined ? undefined : new TextDecoder().decode(bytes)
     },
+    increment: async key => (await client.increment(key)).value,
     delete: async key => await client.delete(key),
     batch: async operations => await client.batch(operations)
   }
@@ -30,6 +33,7 @@ export function processTarget (child: () => Child<FaultNodeMethods>): Target {
   return {
     set: async (key, value) => await child().call('set', { namespace, key, value }),
     get: async key => await child().call('get', { namespace, key }),
+    increment: async key => await child().call('increment', { namespace, key }),
     delete: async key => await child().call('delete', { namespace, key }),
     batch: async operations => await child().call('batch', { namespace, operations })
   }
