@@ -19,6 +19,8 @@ import type { PeerId } from '@libp2p/interface'
 const MAX_ASKED = 16
 /** How long a member that cannot reach the leader uses an intermediary before it tries the leader again. */
 const RETRY_LEADER_MS = 10_000
+/** Part of the election timeout after which the leader counts as lost, if writes have ids. It leaves time for one round of an election. */
+const PART_WITH_IDS = 2 / 3
 
 /** Errors that say that a peer cannot serve anybody now. All others are about the request. */
 const AWAY = [RequestLostError, ForeignClusterError, UnavailableError, UnknownNamespaceError, NoLeaderError, ClosedError]
@@ -47,7 +49,7 @@ export interface LeaderRouteInit {
  *
  * The leader counts as lost once it could not be used for an election timeout. The delay matters: by then the other members have noticed a
  * leader that died as well. An intermediary that still believed in it would send writes to a dead node, and their outcome would be unknown.
- * Writes with ids need no such delay, so they also take an intermediary as soon as the leader is silent.
+ * Writes with ids need no such delay, so they wait less, and take an intermediary as soon as the leader is silent.
  */
 export class LeaderRoute {
   #lost = false
@@ -67,7 +69,7 @@ export class LeaderRoute {
 
   constructor (private readonly init: LeaderRouteInit) {}
 
-  /** Whether this member has followed no leader for an election timeout. Its own state may be out of date then, and stay so. */
+  /** Whether this member has followed no leader for about an election timeout. Its own state may be out of date then, and stay so. */
   get isCutOff (): boolean { return this.#lost && this.#leader === undefined }
 
   /** The intermediary, while one is in use. */
@@ -221,8 +223,9 @@ export class LeaderRoute {
 
   #failed (): void {
     if (this.#lost || this.#timer !== undefined || this.init.member.isStopping) return
-    this.#lostAt = this.init.node.clock.now() + this.#graceMs
-    this.#timer = this.init.node.clock.setTimer(this.#graceMs, () => {
+    const ms = this.#graceMs * (this.init.takesIds() ? PART_WITH_IDS : 1)
+    this.#lostAt = this.init.node.clock.now() + ms
+    this.#timer = this.init.node.clock.setTimer(ms, () => {
       this.#timer = undefined
       this.#lost = true
       this.init.onLost()
