@@ -21,6 +21,7 @@ describe('a leader that sends heartbeats but is unreachable for requests', () =>
   const lost = new RequestLostError('no stream', false)
   let clock: ManualClock
   let route: LeaderRoute
+  let takesIds: boolean
   let cutOffAtLoss: boolean[]
   /** The peers that respond to requests, with their cluster ids. */
   let answering: Map<PeerId, Uint8Array>
@@ -28,6 +29,7 @@ describe('a leader that sends heartbeats but is unreachable for requests', () =>
 
   beforeEach(() => {
     clock = new ManualClock()
+    takesIds = false
     cutOffAtLoss = []
     answering = new Map([[other, CLUSTER]])
     member = {
@@ -56,7 +58,8 @@ describe('a leader that sends heartbeats but is unreachable for requests', () =>
         }
       },
       log: (() => {}) as unknown as Logger,
-      takesIds: () => true, onLost: () => { cutOffAtLoss.push(route.isCutOff) }
+      takesIds: () => takesIds,
+      onLost: () => { cutOffAtLoss.push(route.isCutOff) }
     })
     route.follows(leader)
   })
@@ -77,6 +80,14 @@ describe('a leader that sends heartbeats but is unreachable for requests', () =>
     await settle()
     expect(route.peer?.equals(other)).toBe(true)
     expect(route.isCutOff).toBe(false)
+  })
+
+  it('counts as lost sooner if writes have ids', async () => {
+    takesIds = true
+    await failFor(ELECTION_MS / 2)
+    expect(cutOffAtLoss).toEqual([])
+    await failFor(ELECTION_MS / 4)
+    expect(cutOffAtLoss).toEqual([false])
   })
 
   it('wakes the waits again when Raft loses it too', async () => {
