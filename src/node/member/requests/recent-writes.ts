@@ -11,7 +11,7 @@ import type { Proposed } from '../../../protocol/proposed.js'
 import type { Entry } from '../../../raft/types.js'
 import type { WriteId } from '../../../wire/index.js'
 
-type Group = Pick<GroupHandle, 'namespace' | 'status'>
+type Group = Pick<GroupHandle, 'namespace' | 'readIndex' | 'status'>
 
 /** Returns the refusal of a copy whose id cannot be checked. No member retries this class of error. */
 export const idRefusal = (why: string): Error => withHint(new InvalidArgumentError(`The id of a write was refused: ${why}`), 'no-id')
@@ -86,6 +86,7 @@ export class RecentWrites {
     while (underWay.has(id)) await new Promise<void>(resolve => { underWay.set(id, [...underWay.get(id) ?? [], resolve]) })
     const earlier = this.#find(id)
     if (earlier !== undefined) return outcomeIn(earlier, id, principal, group.namespace)
+    if (once.after > this.#applied && once.after > group.status().lastIndex) throw await beyondLog(group, once.after)
     this.#checkKnown(group, once.after)
     underWay.set(id, undefined)
     try {
@@ -107,12 +108,20 @@ export class RecentWrites {
   /** Throws unless this leader knows all ids above the index `after`. */
   #checkKnown (group: Group, after: number): void {
     const { namespace } = group
-    if (after > this.#applied && after > group.status().lastIndex) {
-      throw new NoLeaderError(`This member of ${namespace} lacks entries that are committed, so it leads no more: ask another`)
-    }
     if (this.committedIn(group) === undefined) throw idRefusal(`some members of ${namespace} are too old for it`)
     if (after < this.#knownAfter) throw idRefusal(`the leader of ${namespace} does not remember the writes after index ${after}`)
   }
+}
+
+/**
+ * Returns the refusal of a write whose sender knows more of the log than this leader. Either another member leads by now, or the group has
+ * started from an older copy of its data. In that case no member has the index, and the write must go on without an id.
+ */
+async function beyondLog (group: Group, after: number): Promise<Error> {
+  const { namespace } = group
+  return await group.readIndex() < after
+    ? idRefusal(`the log of ${namespace} ends before index ${after}`)
+    : new NoLeaderError(`This member of ${namespace} was behind its group: try again`)
 }
 
 function outcomeIn ({ index, note, result }: RememberedEntry, id: string, principal: string, namespace: string): Proposed {

@@ -13,6 +13,8 @@ class Leader {
   readonly writes: RecentWrites
   index = 0
   term = 1
+  /** The commit index of the group, if another member leads by now. */
+  committedElsewhere: number | undefined
   commandSet: number = NEEDED_SETS.writeIds
 
   constructor (memory = new WriteMemory(standing)) { this.writes = new RecentWrites(memory) }
@@ -25,7 +27,8 @@ class Leader {
   /** Returns the index of an earlier copy, "appended", or the hint or name of the error. */
   async copy (id: string, { after = 0, principal = 'me', appended = Promise.resolve(APPENDED) } = {}): Promise<number | string> {
     const status = (): unknown => ({ committedConfiguration: { commandSet: this.commandSet }, commit: this.index, lastIndex: this.index })
-    return await this.writes.once({ namespace: '/raft/a', status } as GroupHandle, { id, after, leftOut: [] }, principal, async () => await appended)
+    const group = { namespace: '/raft/a', status, readIndex: async () => this.committedElsewhere ?? this.index } as GroupHandle
+    return await this.writes.once(group, { id, after, leftOut: [] }, principal, async () => await appended)
       .then(done => done === APPENDED ? 'appended' : done.index, (error: Error & { outcome: string }) => {
         return `${error.outcome}: ${factsOf(error).hint ?? error.name}`
       })
@@ -55,7 +58,13 @@ describe('a leader', () => {
     leader.index = 5
     leader.apply('a')
     expect(await Promise.all([4, 5, 6, 7].map(async after => await leader.copy(`b${after}`, { after }))))
-      .toEqual(['refused: no-id', 'appended', 'appended', 'refused: NoLeaderError'])
+      .toEqual(['refused: no-id', 'appended', 'appended', 'refused: no-id'])
+  })
+
+  it('lets a write from beyond its log keep its id if another leader has committed that index', async () => {
+    const leader = new Leader()
+    leader.committedElsewhere = 7
+    expect(await leader.copy('a', { after: 7 })).toBe('refused: NoLeaderError')
   })
 
   it('refuses ids until the group has their command set', async () => {
