@@ -139,9 +139,10 @@ export class RepeatedWrite implements OrderedWrite {
   /** `last`: the error that has ended the repetitions. */
   #unknown (last?: unknown): Error {
     const doubt = this.#doubts[this.#doubts.length - 1]
+    const refusal = !isTransient(last) && last instanceof RaftMeshError ? `. It could not be repeated: ${causeIn(last.message)}` : ''
     const isExplained = doubt instanceof UnknownOutcomeError && !hasHint(doubt, 'no-leader')
-    if (isExplained) return doubt
-    const why = last instanceof NoLeaderError && !hasHint(doubt, 'no-leader') ? `. ${causeIn(last.message)}` : ''
+    if (isExplained) return refusal === '' ? doubt : new UnknownOutcomeError(doubt.message + refusal, { cause: doubt })
+    const why = last instanceof NoLeaderError && !hasHint(doubt, 'no-leader') ? `. ${causeIn(last.message)}` : refusal
     return new UnknownOutcomeError(lostResponse(this.what, doubt) + why, { cause: doubt })
   }
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { systemClock } from '../../src/base/async/clock.js'
 import { refusalError } from '../../src/engine/group/refusals.js'
-import { BusyError, NoLeaderError, NotAuthorizedError, quotaExceeded } from '../../src/errors.js'
+import { BusyError, NoLeaderError, NotAuthorizedError, quotaExceeded, UnknownOutcomeError } from '../../src/errors.js'
 import { idRefusal } from '../../src/node/member/requests/recent-writes.js'
 import { RepeatedWrite, WriteSender } from '../../src/protocol/repeated-write.js'
 import { RequestLostError } from '../../src/wire/index.js'
@@ -38,6 +38,13 @@ describe('a repeated write', () => {
     { first: LOST, last: quotaExceeded('full'), outcome: 'refused' }
   ])('is $outcome after $first.name and $last.name', async ({ first, last, outcome }) => {
     await expect(after(first, last).write.outcome(Promise.reject(last), () => 0)).rejects.toMatchObject({ outcome })
+  })
+
+  it.each([LOST, new UnknownOutcomeError('not seen to commit')])('says why it was not repeated after $name', async first => {
+    const endedBy = (last: Error): Promise<never> => after(first, last).write.outcome(Promise.reject(last), () => 0)
+    await expect(endedBy(new NotAuthorizedError('revoked'))).rejects.toThrow(/could not be repeated: revoked$/)
+    await expect(endedBy(idRefusal('forgotten'))).rejects.toThrow(/could not be repeated: .*forgotten$/)
+    await expect(endedBy(REFUSED)).rejects.toThrow(/^(?!.*could not be repeated)/)
   })
 
   it('is unknown if a copy was lost, and a later one had each of its commands refused', async () => {
