@@ -6,6 +6,7 @@ export interface RememberedEntry {
   readonly group: { forget: (entry: RememberedEntry) => void }
   readonly index: number
   readonly note: string
+  /** See {@link WriteMemory.advance}. */
   readonly appliedAt: number
   /** Undefined once it is forgotten. */
   result: string | undefined
@@ -21,6 +22,8 @@ export interface WriteMemoryLimits {
 const LIMITS: WriteMemoryLimits = { entryBytes: 16 << 20, resultBytes: 16 << 20 }
 const SMALL_RESULT_BYTES = 256
 const KEPT_MS = 60_000
+/** A longer time without an applied entry counts as this long. It may be an outage, after which the last writes are repeated. */
+const MAX_GAP_MS = 10_000
 /** The memory of an entry: its objects, and a multiple of its note, which includes the index of a leader. */
 const COST = { fixed: 128, notes: 3 }
 
@@ -30,8 +33,18 @@ export class WriteMemory {
   readonly #large = new Fifo<RememberedEntry>()
   #entryBytes = 0
   #resultBytes = 0
+  #time = 0
+  #advancedAt = -Infinity
 
-  constructor (readonly clock: Pick<Clock, 'now'>, private readonly limits = LIMITS) {}
+  constructor (private readonly clock: Pick<Clock, 'now'>, private readonly limits = LIMITS) {}
+
+  /** Returns the time by which entries age, in ms. */
+  advance (): number {
+    const now = this.clock.now()
+    this.#time += Math.min(now - this.#advancedAt, MAX_GAP_MS)
+    this.#advancedAt = now
+    return this.#time
+  }
 
   add (entry: RememberedEntry): void {
     this.#entries.push(entry)

@@ -146,5 +146,6 @@ class Join {
 
 function unknownAfter (cause: RaftMeshError): RaftMeshError {
   if (cause.outcome === 'unknown') return cause
-  return new UnknownOutcomeError(`It is unknown whether the line was joined: ${cause.message}. A ticket ends after its ttl`, { cause })
+  return new UnknownOutcomeError('It is unknown whether an earlier attempt has joined the line. Its ticket would end after its ttl. ' +
+    `The last attempt has failed: ${cause.message}`, { cause })
 }

@@ -55,7 +55,7 @@ export class RecentWrites {
   applied (entries: readonly Entry[], results: readonly Uint8Array[]): void {
     // The entries before a gap came in a snapshot, or were applied by an earlier process.
     if (entries[0].index !== this.#applied + 1) this.#knownAfter = entries[0].index - 1
-    const appliedAt = this.memory.clock.now()
+    const appliedAt = this.memory.advance()
     for (let i = 0; i < entries.length; i++) {
       const { index, term, note } = entries[i]
       this.#applied = index

@@ -95,12 +95,23 @@ describe('the budget of a node', () => {
     expect([await leader.copy('a'), await leader.copy('b'), await leader.copy('c')]).toEqual([1, 'unknown: no-result', 3])
   })
 
+  it('keeps a write through a longer outage', async () => {
+    let now = 0
+    const leader = new Leader(new WriteMemory({ now: () => now }))
+    leader.apply('a')
+    now = 600_000
+    leader.apply('b')
+    expect(await leader.copy('a')).toBe(1)
+  })
+
   it('keeps a write for a minute', async () => {
     let now = 0
     const leader = new Leader(new WriteMemory({ now: () => now }))
     leader.apply('a')
-    now = 60_000
-    leader.apply('b')
+    for (const id of 'buvwxy') {
+      now += 10_000
+      leader.apply(id)
+    }
     expect(await leader.copy('a')).toBe(1)
     now++
     leader.apply('c')
