@@ -19,6 +19,8 @@ export class WriteOrder {
   /** The latest failure, until a peer serves a write again. */
   get failure (): Error | undefined { return this.#failure }
 
+  get isEmpty (): boolean { return this.#open.size === 0 }
+
   add (write: OrderedWrite): void {
     this.#open.add(write)
     if (this.#held.size > 0) this.#held.add(write)
