@@ -85,7 +85,8 @@ describe.each([[[]], [['--json']]])('with the options %j, the text of a user is 
   })
 
   it.each([['cron history'], ['cron pause'], ['lease show'], ['member remove']])('in the error of %s', async command => {
-    const { code, text } = await run([...command.split(' '), NS, `${TEXT}3`, ...flags])
+    // A long wrong peer id is shown only if it begins like one.
+    const { code, text } = await run([...command.split(' '), NS, `12D3KooW${TEXT}3`, ...flags])
     expect(code).toBeUndefined()
     expectEscaped(text)
   })
