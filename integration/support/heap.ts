@@ -16,6 +16,8 @@ export class Heap {
   private constructor (private readonly values: readonly Value[]) {}
 
   static readonly take = async (): Promise<Heap> => {
+    // V8 keeps the text of the last match of any pattern, for `RegExp.input`. This match replaces it.
+    /./.exec('.')
     const { snapshot: { meta }, nodes, edges, strings } = await json(getHeapSnapshot()) as Snapshot
     const [nodeSize, edgeSize, edgeCountAt] = [meta.node_fields.length, meta.edge_fields.length, meta.node_fields.indexOf('edge_count')]
     const firstEdge = [0]
