@@ -335,8 +335,8 @@ export class ClientRequests {
     const once = copies?.begin({ peer: peer.toString(), clusterId, committed: this.#committed.of(clusterId) })
     // A read that gets no response is sent to another peer. A write stays at a peer that is only slow, or an overload would feed itself.
     const readMs = overdueMs === undefined ? attemptMs + waitMs : Infinity
-    const writeMs = once === undefined ? options.attemptMs ?? Infinity : endsAt - clock.now()
-    const timeoutMs = Math.min(remainingMs, write ? writeMs : readMs)
+    const writeMs = once === undefined ? options.attemptMs ?? Infinity : Infinity
+    const timeoutMs = Math.min(endsAt - clock.now(), write ? writeMs : readMs)
     try {
       const body: RequestBody = {
         namespace: this.init.namespace, clusterId: this.#group.id, forwarded: false, timeoutMs: peerTimeout(timeoutMs), ...action

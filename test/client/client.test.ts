@@ -418,3 +418,14 @@ describe('Client', () => {
     await client.close()
   })
 })
+
+it('counts the search for a peer towards the timeout of a write', async () => {
+  const answers = new Map<PeerId, Answer[]>()
+  const { clock, client, asked, routing } = setup(answers)
+  const writing = client.set('key', 'value')
+  await clock.advance(4_000)
+  answers.set(a, [written(1)])
+  routing.add(a)
+  await run(clock, writing)
+  expect(asked[0].timeoutMs).toBeLessThanOrEqual(resolveClientOptions({}).requestMs - 4_000)
+})
