@@ -1,16 +1,6 @@
 import { Fifo } from '../../base/async/fifo.js'
 import type { Clock } from '../../base/async/clock.js'
-
-/** An applied log entry whose writes have ids. Its bytes are kept as strings, which cost less than arrays and hold on to no buffer. */
-export interface RememberedEntry {
-  readonly group: { forget: (entry: RememberedEntry) => void }
-  readonly index: number
-  readonly note: string
-  /** See {@link WriteMemory.advance}. */
-  readonly appliedAt: number
-  /** Undefined once it is forgotten. */
-  result: string | undefined
-}
+import type { RememberedEntries } from './remembered-entries.js'
 
 export interface WriteMemoryLimits {
   /** Bytes of the entries with their small results. */
@@ -20,17 +10,16 @@ export interface WriteMemoryLimits {
 }
 
 const LIMITS: WriteMemoryLimits = { entryBytes: 16 << 20, resultBytes: 16 << 20 }
-const SMALL_RESULT_BYTES = 256
 const KEPT_MS = 60_000
 /** A longer time without an applied entry counts as this long. It may be an outage, after which the last writes are repeated. */
 const MAX_GAP_MS = 10_000
-/** The memory of an entry: its objects, and a multiple of its note, which includes the index of a leader. */
+/** The memory of entries: their objects, and a multiple of their notes, which includes the index of a leader. */
 const COST = { fixed: 128, notes: 3 }
 
 /** Limits the applied writes that all groups of a node remember. The oldest ones are forgotten first. */
 export class WriteMemory {
-  readonly #entries = new Fifo<RememberedEntry>()
-  readonly #large = new Fifo<RememberedEntry>()
+  readonly #entries = new Fifo<RememberedEntries>()
+  readonly #large = new Fifo<RememberedEntries>()
   #entryBytes = 0
   #resultBytes = 0
   #time = 0
@@ -46,16 +35,16 @@ export class WriteMemory {
     return this.#time
   }
 
-  add (entry: RememberedEntry): void {
-    this.#entries.push(entry)
-    this.#entryBytes += costOf(entry)
-    if (resultLength(entry) > SMALL_RESULT_BYTES) {
-      this.#large.push(entry)
-      this.#resultBytes += resultLength(entry)
+  add (entries: RememberedEntries): void {
+    this.#entries.push(entries)
+    this.#entryBytes += costOf(entries)
+    if (entries.isLarge) {
+      this.#large.push(entries)
+      this.#resultBytes += entries.resultBytes
     }
     while (this.#resultBytes > this.limits.resultBytes) this.#forgetResult()
     for (let oldest = this.#entries.first; oldest !== undefined; oldest = this.#entries.first) {
-      if (this.#entryBytes <= this.limits.entryBytes && entry.appliedAt - oldest.appliedAt <= KEPT_MS) return
+      if (this.#entryBytes <= this.limits.entryBytes && entries.appliedAt - oldest.appliedAt <= KEPT_MS) return
       this.#entries.shift()
       this.#entryBytes -= costOf(oldest)
       if (this.#large.first === oldest) this.#forgetResult()
@@ -64,15 +53,12 @@ export class WriteMemory {
   }
 
   #forgetResult (): void {
-    const entry = this.#large.shift() as RememberedEntry
-    this.#resultBytes -= resultLength(entry)
-    entry.result = undefined
+    const oldest = this.#large.shift() as RememberedEntries
+    this.#resultBytes -= oldest.resultBytes
+    oldest.forgetResults()
   }
 }
 
-const resultLength = ({ result }: RememberedEntry): number => result?.length ?? 0
-
-function costOf (entry: RememberedEntry): number {
-  const length = resultLength(entry)
-  return COST.fixed + COST.notes * entry.note.length + (length > SMALL_RESULT_BYTES ? 0 : length)
+function costOf ({ noteBytes, resultBytes, isLarge }: RememberedEntries): number {
+  return COST.fixed + COST.notes * noteBytes + (isLarge ? 0 : resultBytes)
 }

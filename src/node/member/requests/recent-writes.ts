@@ -1,11 +1,12 @@
 import { InvalidArgumentError, NoLeaderError, UnknownOutcomeError } from '../../../errors.js'
 import { Fifo } from '../../../base/async/fifo.js'
-import { byteString } from '../../../base/bytes.js'
 import { commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
 import { withHint } from '../../../wire/index.js'
+import { RememberedEntries } from '../../context/remembered-entries.js'
+import { ServedIds } from './served-ids.js'
 import { idsIn, recordedOutcome } from './write-notes.js'
 import type { NewWrite } from './write-notes.js'
-import type { RememberedEntry, WriteMemory } from '../../context/write-memory.js'
+import type { WriteMemory } from '../../context/write-memory.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { Proposed } from '../../../protocol/proposed.js'
 import type { Entry } from '../../../raft/types.js'
@@ -31,9 +32,10 @@ export class RecentWrites {
   #committed = 0
   #takesIds = false
   // The collections are made on first use, because a node may have thousands of idle groups.
-  /** The newest entries, which `#byId` lacks. A follower never reads their notes. */
-  #unread: Fifo<RememberedEntry> | undefined
-  #byId: Map<string, RememberedEntry> | undefined
+  /** The newest entries, which `#byId` lacks. Their notes are read only for a write that may be a repetition. */
+  #unread: Fifo<RememberedEntries> | undefined
+  #byId: Map<string, RememberedEntries> | undefined
+  #served: ServedIds | undefined
   /** The ids that this leader has let through and that are not settled, each with the later copies that wait for that. */
   #underWay: Map<string, Array<() => void> | undefined> | undefined
 
@@ -55,25 +57,24 @@ export class RecentWrites {
   applied (entries: readonly Entry[], results: readonly Uint8Array[]): void {
     // The entries before a gap came in a snapshot, or were applied by an earlier process.
     if (entries[0].index !== this.#applied + 1) this.#knownAfter = entries[0].index - 1
-    const appliedAt = this.memory.advance()
-    for (let i = 0; i < entries.length; i++) {
-      const { index, term, note } = entries[i]
-      this.#applied = index
-      this.#appliedTerm = term
-      if (note === undefined) continue
-      const entry = { group: this, index, note: byteString(note), appliedAt, result: byteString(results[i]) }
+    const { index, term } = entries[entries.length - 1]
+    this.#applied = index
+    this.#appliedTerm = term
+    for (const remembered of RememberedEntries.of(this, this.memory.advance(), entries, results)) {
       this.#unread ??= new Fifo()
-      this.#unread.push(entry)
-      this.memory.add(entry)
+      this.#unread.push(remembered)
+      this.memory.add(remembered)
     }
     this.noteCommitted(this.#applied)
   }
 
-  /** The node's memory calls it with the oldest entry. */
-  forget (entry: RememberedEntry): void {
-    this.#knownAfter = Math.max(this.#knownAfter, entry.index)
-    if (this.#unread?.first === entry) this.#unread.shift()
-    else for (const id of idsIn(entry.note)) this.#byId?.delete(id)
+  /** The node's memory calls it with the oldest entries. */
+  forget (entries: RememberedEntries): void {
+    this.#knownAfter = Math.max(this.#knownAfter, entries.lastIndex)
+    if (this.#unread?.first === entries) this.#unread.shift()
+    else for (const id of entries.notes().flatMap(idsIn)) this.#byId?.delete(id)
+    // The senders of a group that has gone quiet must not stay in memory.
+    if (this.#unread?.length === 0 && (this.#byId?.size ?? 0) === 0) this.#served = undefined
   }
 
   /**
@@ -84,7 +85,7 @@ export class RecentWrites {
     const { id } = once
     const underWay = this.#underWay ??= new Map<string, Array<() => void> | undefined>()
     while (underWay.has(id)) await new Promise<void>(resolve => { underWay.set(id, [...underWay.get(id) ?? [], resolve]) })
-    const earlier = this.#find(id)
+    const earlier = this.#find(once)
     if (earlier !== undefined) return outcomeIn(earlier, id, principal, group.namespace)
     if (once.after > this.#applied && once.after > group.status().lastIndex) throw await beyondLog(group, once.after)
     this.#checkKnown(group, once.after)
@@ -94,15 +95,16 @@ export class RecentWrites {
     } finally {
       underWay.get(id)?.forEach(wake => { wake() })
       underWay.delete(id)
+      this.#served?.add(id)
     }
   }
 
-  #find (id: string): RememberedEntry | undefined {
-    const byId = this.#byId ??= new Map<string, RememberedEntry>()
-    for (let entry = this.#unread?.shift(); entry !== undefined; entry = this.#unread?.shift()) {
-      for (const known of idsIn(entry.note)) byId.set(known, entry)
-    }
-    return byId.get(id)
+  #find (once: WriteId): RememberedEntries | undefined {
+    if (this.#served?.term !== this.#appliedTerm || this.#served.isFull) this.#served = new ServedIds(this.#appliedTerm, this.#applied)
+    if (this.#served.isNew(once)) return undefined
+    const byId = this.#byId ??= new Map<string, RememberedEntries>()
+    for (const entries of this.#unread?.drain() ?? []) for (const id of entries.notes().flatMap(idsIn)) byId.set(id, entries)
+    return byId.get(once.id)
   }
 
   /** Throws unless this leader knows all ids above the index `after`. */
@@ -124,9 +126,12 @@ async function beyondLog (group: Group, after: number): Promise<Error> {
     : new NoLeaderError(`This member of ${namespace} was behind its group: try again`)
 }
 
-function outcomeIn ({ index, note, result }: RememberedEntry, id: string, principal: string, namespace: string): Proposed {
-  const bytes = result === undefined ? undefined : new Uint8Array(Buffer.from(result, 'latin1'))
-  const outcome = bytes === undefined ? undefined : recordedOutcome(note, { index, result: bytes }, id, principal)
+function outcomeIn (entries: RememberedEntries, id: string, principal: string, namespace: string): Proposed {
+  const notes = entries.notes()
+  const position = notes.findIndex(note => idsIn(note).includes(id))
+  const index = entries.lastIndex - (notes.length - 1 - position)
+  const result = entries.resultAt(position)
+  const outcome = result === undefined ? undefined : recordedOutcome(notes[position], { index, result }, id, principal)
   if (outcome !== undefined) return outcome
   throw withHint(new UnknownOutcomeError(`A write in ${namespace} was sent again, and the leader does not have the result of its ` +
     'first copy: it may have happened. Read the data to find out'), 'no-result')

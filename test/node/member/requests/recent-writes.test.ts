@@ -53,6 +53,44 @@ describe('a leader', () => {
     expect(second).toBe('appended')
   })
 
+  it('finds the writes that it has served itself, in any order and among any number of senders', async () => {
+    const leader = new Leader()
+    const ids = ['z', '10', 'y', '11', '0'].map(number => `0123456789abcdef${number}`)
+    for (const id of [...ids, ...Array.from({ length: 5_000 }, (_, i) => `sender${i}`)]) {
+      const after = leader.index
+      const first = leader.copy(id, { after })
+      leader.apply(id)
+      expect([await first, await leader.copy(id, { after })]).toEqual(['appended', after + 1])
+    }
+    expect(await Promise.all(ids.map(async (id, after) => await leader.copy(id, { after })))).toEqual([1, 2, 3, 4, 5])
+  })
+
+  it('finds a write that another leader has appended between two of its own terms', async () => {
+    const leader = new Leader()
+    const first = leader.copy('a')
+    leader.apply('a')
+    await first
+    for (const id of 'bc') {
+      leader.term++
+      leader.apply(id)
+    }
+    expect(await leader.copy('b', { after: 1 })).toBe(2)
+  })
+
+  it('gives each write of a page its own index and result', async () => {
+    const { writes } = new Leader()
+    const entries = Array.from({ length: 200 }, (_, i) => {
+      const note = i % 90 === 0 ? undefined : Buffer.from(`id${i} me *`)
+      return { index: i + 1, term: 1, kind: 'command', time: 0, data: new Uint8Array(0), note } as const
+    })
+    const results = entries.map((_, i) => new Uint8Array(i % 97 === 0 ? 70_000 : i % 3).fill(i))
+    writes.applied(entries, results)
+    for (const { index } of entries.filter(({ note }) => note !== undefined)) {
+      const done = await writes.once({} as GroupHandle, { id: `id${index - 1}`, after: 0, leftOut: [] }, 'me', async () => APPENDED)
+      expect([done.index, done.result]).toEqual([index, results[index - 1]])
+    }
+  })
+
   it('refuses a write from before its snapshot, and one from beyond its log', async () => {
     const leader = new Leader()
     leader.index = 5
