@@ -28,6 +28,15 @@ const MALFORMED = 4
 const OPENED = 5
 
 export const ON_SKIPPED = Symbol('on skipped')
+export const ON_RESULT = Symbol('on result')
+
+/** The wrappers that no `join` has got. */
+const unjoined = { wrappers: new WeakSet<StateMachine>(), count: 0 }
+
+export function noteJoined (machine: StateMachine): void { if (unjoined.wrappers.delete(machine)) unjoined.count-- }
+
+/** Returns whether a machine of this process may pass its commands on to an `ExactlyOnce` without saying so. */
+export const mayHideWrapper = (): boolean => unjoined.count > 0
 
 /** Length of a session's secret: random bytes that its holder makes. */
 export const SECRET_BYTES = 16
@@ -66,6 +75,11 @@ export function encodeOnce ({ session, secret, sequence, acknowledged, command }
   return new Writer().u8(RUN).u64(session).raw(secret).u64(sequence).u64(acknowledged).raw(command).finish()
 }
 
+/** Returns whether a command has the form of {@link encodeOpen} or {@link encodeOnce}. */
+export function isSessionCommand ({ 0: kind, length }: Uint8Array): boolean {
+  return kind === OPEN ? length === 1 + SECRET_BYTES : kind === RUN && length >= 1 + SECRET_BYTES + 3 * 8
+}
+
 /** Returns the decoded result of {@link encodeOnce}, or undefined if it comes from a machine of another kind. */
 export function decodeOnceAnswer (bytes: Uint8Array): OnceAnswer | undefined {
   // A copy, because the machine in this process may keep these bytes, and the caller may write into its result.
@@ -98,7 +112,9 @@ const MAX_ANSWER_BYTES = 1 << 20
 export class ExactlyOnce implements StateMachine {
   readonly isExactlyOnce?: boolean | undefined = true;
   /** Called for each command that has not the form of a session's. */
-  [ON_SKIPPED]?: (() => void) | undefined = undefined
+  [ON_SKIPPED]?: (() => void) | undefined = undefined;
+  /** Called with each result of the machine, before it is converted. */
+  [ON_RESULT]?: ((result: unknown) => void) | undefined = undefined
   /** Sessions by id. The one that was silent for longest is first. */
   readonly #sessions = new Map<number, Session>()
   readonly #machine: StateMachine
@@ -120,6 +136,8 @@ export class ExactlyOnce implements StateMachine {
       }
     }
     this.#machine = machine
+    unjoined.wrappers.add(this)
+    unjoined.count++
     this.#limits = { sessions, answers }
     if (machine.reset !== undefined) {
       this.reset = async () => {
@@ -153,6 +171,8 @@ export class ExactlyOnce implements StateMachine {
     const pieces = startReading(this.#machine.snapshot())
     return (async function * () {
       try {
+        // Commands are applied again after the first piece, so that must wait for the machine's own.
+        await pieces.begun
         yield count
         for (const session of sessions) yield new Writer().bytes(session).finish()
         yield * pieces
@@ -219,6 +239,7 @@ export class ExactlyOnce implements StateMachine {
       return Uint8Array.of(FULL)
     }
     const [result] = await this.#machine.apply([{ ...command, data }])
+    this[ON_RESULT]?.(result)
     const answer = new Writer().u8(DONE).raw(result).finish()
     session.answers.set(sequence, answer)
     session.bytes += answer.length

@@ -1,11 +1,27 @@
 import { createHash } from 'node:crypto'
+import { systemClock } from '../base/async/clock.js'
+import { untilSettled } from '../base/async/signals.js'
 import { copyOf } from '../base/bytes.js'
 import { isPromise } from '../base/realms.js'
+import { messageOf } from '../errors.js'
+import { ON_RESULT } from './exactly-once.js'
+import { countsAsBytes, typeOf } from './machine-bytes.js'
 import { startReading } from './start-reading.js'
+import type { SnapshotPieces } from './start-reading.js'
+import type { Clock } from '../base/async/clock.js'
 import type { Command, HostedMachine, PreparedRestore, StateMachine } from './types.js'
 import type { Entry, SnapshotMeta } from '../raft/types.js'
 
 const EMPTY = new Uint8Array(0)
+
+/** How long commands wait for the first piece of a snapshot, in ms. The limit doubles whenever it is reached. */
+const FIRST_PIECE = { firstMs: 5_000, maxMs: 160_000 }
+
+export interface MachineAdapterInit {
+  readonly clock?: Clock
+  /** Reports a mistake of the machine. `fault` is a sentence without its subject. */
+  readonly warn?: (fault: string) => void
+}
 
 /**
  * Runs a program's own {@link StateMachine}.
@@ -23,10 +39,22 @@ export class MachineAdapter implements HostedMachine {
   #changed = 0
   /** Ends when the machine has applied its last entries. Until then it gets no other call. */
   #busy: Promise<unknown> = Promise.resolve()
+  #isWhole = true
+  #firstPieceMs = FIRST_PIECE.firstMs
+  /** Whether a snapshot that was given up still runs. A second one might use the same temporary file. */
+  #hasLateSnapshot = false
+  #hasWarnedOfResult = false
 
-  constructor (machine: StateMachine) {
+  constructor (machine: StateMachine, private readonly init: MachineAdapterInit = {}) {
     this.#machine = machine
+    if (ON_RESULT in machine) machine[ON_RESULT] = (result: unknown) => { this.#checkResult(result) }
   }
+
+  /** False during an `apply` or a `restore`, after one has failed, and after `close`. Queries must not see the state then. */
+  get isWhole (): boolean { return this.#isWhole }
+
+  /** Resolves when the present call of the machine has ended. */
+  get settled (): Promise<unknown> { return this.#busy }
 
   get appliedIndex (): number { return this.#applied }
 
@@ -49,6 +77,7 @@ export class MachineAdapter implements HostedMachine {
     const commands = entries
       .filter(({ kind }) => kind === 'command')
       .map(({ index, term, time, data }): Command => ({ index, term, time, data: copyOf(data) }))
+    this.#isWhole = false
     const results = commands.length > 0 ? this.#machine.apply(commands) : []
     if (!isPromise(results)) return this.#finish(entries, commands, results)
     const done = Promise.resolve(results).then(answers => this.#finish(entries, commands, answers))
@@ -72,10 +101,16 @@ export class MachineAdapter implements HostedMachine {
     return digest === undefined ? undefined : createHash('sha256').update(digest).digest('hex')
   }
 
+  /** Resolves when the machine has yielded its first piece. Apply nothing meanwhile. */
   async snapshot (): Promise<{ index: number, source: AsyncIterable<Uint8Array>, close: () => Promise<void> }> {
     await this.#busy
+    if (this.#hasLateSnapshot) throw new Error('An earlier snapshot() of the state machine still has not yielded its first piece')
     const index = this.#applied
     const pieces = startReading(this.#machine.snapshot())
+    const beginning = this.#awaitFirst(pieces)
+    // This copy is only for waiting. The caller gets the error.
+    this.#busy = Promise.allSettled([this.#busy, beginning]).then(() => {})
+    await beginning
     let complete = false
     const source = async function * (): AsyncGenerator<Uint8Array> {
       yield * pieces
@@ -100,8 +135,10 @@ export class MachineAdapter implements HostedMachine {
     return {
       ops: [],
       commit: async () => {
-        await this.#busy
-        await this.#restore(source, meta)
+        const restoring = this.#busy.then(async () => { await this.#restore(source, meta) })
+        // This copy is only for waiting. The caller gets the error.
+        this.#busy = restoring.catch(() => {})
+        await restoring
       },
       abort: async () => {}
     }
@@ -109,22 +146,48 @@ export class MachineAdapter implements HostedMachine {
 
   async close (): Promise<void> {
     await this.#busy
+    this.#isWhole = false
     await this.#machine.close?.()
+  }
+
+  async #awaitFirst (pieces: SnapshotPieces): Promise<void> {
+    const [{ clock = systemClock, warn }, ms] = [this.init, this.#firstPieceMs]
+    let hasBegun = false
+    await untilSettled(clock, ms, pieces.begun.then(() => { hasBegun = true }))
+    if (hasBegun) return
+    this.#firstPieceMs = Math.min(2 * ms, FIRST_PIECE.maxMs)
+    this.#hasLateSnapshot = true
+    void pieces.begun.then(async () => await pieces.return?.())
+      .catch((error: unknown) => { warn?.(`has thrown at the end of a snapshot that was given up: ${messageOf(error)}`) })
+      .then(() => { this.#hasLateSnapshot = false })
+    throw new Error(`snapshot() of the state machine has not yielded its first piece within ${ms / 1_000} s. Commands wait for that ` +
+      `piece, so yield it sooner, and await no call of the group before it. The next snapshot gets ${this.#firstPieceMs / 1_000} s`)
+  }
+
+  /** The conversion itself must stay, because members of different versions must have equal results. */
+  #checkResult (result: unknown): void {
+    if (this.#hasWarnedOfResult || countsAsBytes(result)) return
+    this.#hasWarnedOfResult = true
+    this.init.warn?.(`has returned a result of the type ${typeOf(result)} from apply(). Callers do not get its content: return a Uint8Array`)
   }
 
   #finish (entries: readonly Entry[], commands: readonly Command[], answers: readonly Uint8Array[]): Uint8Array[] {
     if (answers.length !== commands.length) {
       throw new Error(`The state machine returned ${answers.length} results for ${commands.length} commands: return one for each, in order`)
     }
+    for (let i = 0; i < answers.length; i++) this.#checkResult(answers[i])
     let next = 0
     const results = entries.map(({ kind }) => kind === 'command' ? copyOf(answers[next++]) : EMPTY)
     this.#changed = commands.at(-1)?.index ?? this.#changed
     this.#applied = entries.at(-1)?.index ?? this.#applied
+    this.#isWhole = true
     return results
   }
 
   async #restore (source: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
+    this.#isWhole = false
     await this.#machine.restore(source, meta)
+    this.#isWhole = true
     this.#applied = this.#changed = meta.index
     this.#durable = await this.#ownIndex() ?? meta.index
   }

@@ -1,5 +1,6 @@
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
-import { ON_SKIPPED } from '../../machine/exactly-once.js'
+import { InvalidArgumentError } from '../../errors.js'
+import { isSessionCommand, mayHideWrapper, noteJoined, ON_SKIPPED } from '../../machine/exactly-once.js'
 import { WrongMachineError } from '../../machine/wrong-machine.js'
 import { policyOf } from '../../access/policy-edits.js'
 import { encodePolicy } from '../../access/policy.js'
@@ -28,17 +29,31 @@ export function checkBuiltIn (namespace: string, configuration: Configuration): 
 export class MachineKindGuard {
   readonly #kind: OwnMachineKind
   #isRecorded = false
+  #configuration: Configuration | undefined
   #skipped = 0
   #timer: Timer | undefined
 
   constructor (private readonly namespace: string, machine: StateMachine, private readonly node: Pick<NodeContext, 'clock' | 'warn'>) {
     this.#kind = machine.isExactlyOnce === true ? 'exactly-once' : 'plain'
     if (ON_SKIPPED in machine) machine[ON_SKIPPED] = () => { this.#noteSkipped() }
+    noteJoined(machine)
+  }
+
+  /** Undefined if the machine may be wrapped, but does not say so. Its sessions must go on working. */
+  get kind (): OwnMachineKind | undefined { return this.#kind === 'plain' && mayHideWrapper() ? undefined : this.#kind }
+
+  /** @throws InvalidArgumentError if the group would drop the command. A record that is due counts, because a new group lacks it at first */
+  checkCommand (command: Uint8Array): void {
+    if (this.#kind === 'plain' || isSessionCommand(command) || this.#configuration === undefined) return
+    if (!this.#isRecorded && this.record(this.#configuration) === undefined) return
+    throw new InvalidArgumentError(`The state machine of ${this.namespace} is wrapped in ExactlyOnce, which runs only the commands of ` +
+      'sessions: send this one through openCommandSession')
   }
 
   /** @throws InvalidArgumentError if the group has the other kind */
   readonly check = (configuration: Configuration): void => {
     const { machine } = policyOf(configuration)
+    this.#configuration = configuration
     this.#isRecorded = machine !== undefined
     if (machine === undefined || machine === this.#kind) return
     const [group, own, remedy] = machine === 'plain' ? ['not wrapped', 'is', 'without'] : ['wrapped', 'is not', 'with']

@@ -100,7 +100,9 @@ export class OpenGroup {
     const notes = await readComparisonNotes(storage)
     const isSuspect = scrubsAll || notes.contradicting.length > 0 || node.store?.isSuspect === true
     const machine = options.machine !== undefined
-      ? new MachineAdapter(options.machine)
+      ? new MachineAdapter(options.machine, {
+        clock: node.clock, warn: fault => { node.warn(`The state machine of ${namespace} ${fault}`) }
+      })
       : new KvMachine({
         namespace, store: node.store as OrderedStore, vault: storage.vault, slot: storage.slot, log: storage,
         clock: node.clock, random: node.random, budgets: node.kvBudgets, openingScrub: isSuspect ? undefined : node.scrubs,

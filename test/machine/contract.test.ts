@@ -1,0 +1,79 @@
+import { Readable } from 'node:stream'
+import { text } from 'node:stream/consumers'
+import { describe, expect, it, vi } from 'vitest'
+import { pause } from '../../src/base/async/signals.js'
+import { encodeOnce, encodeOpen, ExactlyOnce } from '../../src/machine/exactly-once.js'
+import { MachineAdapter } from '../../src/machine/machine-adapter.js'
+import { ManualClock } from '../node/support/manual-clock.js'
+import { entry, metaAt } from './support.js'
+import type { StateMachine } from '../../src/machine/types.js'
+
+const secret = new Uint8Array(16)
+
+describe.each(['plain', 'wrapped'])('a %s machine', kind => {
+  function hosted (methods: object) {
+    const [clock, warn] = [new ManualClock(), vi.fn()]
+    let restored: string | undefined
+    const restore: StateMachine['restore'] = async source => { restored = await text(source) }
+    const own = { apply: () => [new Uint8Array(0)], restore, ...methods } as unknown as StateMachine
+    const machine = kind === 'plain' ? own : new ExactlyOnce(own)
+    const adapter = new MachineAdapter(machine, { clock, warn })
+    /** Returns the text that `restore` gets. `meanwhile` runs as soon as the engine would apply commands again. */
+    const copy = async (meanwhile = () => {}) => {
+      const { source } = await adapter.snapshot()
+      meanwhile()
+      await machine.restore(source, metaAt(1))
+      return restored
+    }
+    return { clock, warn, adapter, copy }
+  }
+
+  it('may await something before the first piece of its snapshot', async () => {
+    let count = 89
+    const { clock, copy } = hosted({ async * snapshot () { await pause(clock, 1_000); yield Buffer.from(String(count)) } })
+    const copied = copy(() => { count = 98 })
+    await clock.advance(1_000)
+    expect(await copied).toBe('89')
+  })
+
+  it('loses a snapshot whose first piece is late, and gets more time for the next one', async () => {
+    let running = 0
+    const { clock, copy } = hosted({
+      async * snapshot () {
+        running++
+        try {
+          await pause(clock, 7_000)
+          yield 'state'
+        } finally {
+          running--
+        }
+      }
+    })
+    await Promise.all([expect(copy()).rejects.toThrow(/within 5 s.*gets 10 s/), clock.advance(5_000)])
+    await expect(copy()).rejects.toThrow('An earlier snapshot()')
+    await clock.advance(2_000)
+    expect(running).toBe(0)
+    expect((await Promise.all([copy(), clock.advance(7_000)]))[0]).toBe('state')
+  })
+
+  it('may yield strings, and bytes of any form', async () => {
+    const pieces = ['500 🙂\n', '', [97], Uint8Array.of(98).buffer, Int8Array.of(99)]
+    expect(await hosted({ snapshot: () => Readable.from(pieces) }).copy()).toBe('500 🙂\nabc')
+  })
+
+  it.each([[500], [{ a: 1 }], [[500]], [['a']], [Float64Array.of(1)], [new DataView(new ArrayBuffer(1))], ['🙂'[0]]])(
+    'fails a snapshot with the piece %o', async piece => {
+      await expect(hosted({ snapshot: () => Readable.from(['first', piece]) }).copy()).rejects.toThrow('has yielded')
+    })
+
+  it('learns that its snapshot is no stream', async () => {
+    await expect(hosted({ snapshot: async () => Buffer.from('state') }).copy()).rejects.toThrow('of the type Promise')
+  })
+
+  it.each([['done', 1], [[300], 1], [Buffer.from('done'), 0], [[1], 0], ['', 0]])('with the result %o gets %d warnings', async (result, count) => {
+    const { adapter, warn } = hosted({ apply: () => [result] })
+    const commands = [1, 2].map(sequence => encodeOnce({ session: 1, secret, sequence, acknowledged: 1, command: Uint8Array.of(1) }))
+    for (const [i, command] of [encodeOpen(secret), ...commands].entries()) await adapter.apply([entry(i + 1, command)])
+    expect(warn).toHaveBeenCalledTimes(count)
+  })
+})
