@@ -3,7 +3,7 @@ import { systemClock } from '../base/async/clock.js'
 import { untilSettled } from '../base/async/signals.js'
 import { copyOf } from '../base/bytes.js'
 import { isPromise } from '../base/realms.js'
-import { messageOf } from '../errors.js'
+import { ClosedError, messageOf } from '../errors.js'
 import { ON_RESULT } from './exactly-once.js'
 import { countsAsBytes, typeOf } from './machine-bytes.js'
 import { startReading } from './start-reading.js'
@@ -17,7 +17,16 @@ const EMPTY = new Uint8Array(0)
 /** How long commands wait for the first piece of a snapshot, in ms. The limit doubles whenever it is reached. */
 const FIRST_PIECE = { firstMs: 5_000, maxMs: 160_000 }
 
+/** Says that a machine which reports `ownIndex` has the state of a snapshot at `index`, because no command lies between the two. */
+interface SnapshotNote { readonly index: number, readonly ownIndex: number }
+
+/** Keeps the newest note through a restart. */
+export interface SnapshotNotes { read: () => Promise<SnapshotNote | undefined>, write: (note: SnapshotNote) => void }
+
 export interface MachineAdapterInit {
+  /** Whether the caller closes the machine, because it may still reset it, and use it with another adapter. */
+  readonly keepsOpen?: boolean
+  readonly notes?: SnapshotNotes
   readonly clock?: Clock
   /** Reports a mistake of the machine. `fault` is a sentence without its subject. */
   readonly warn?: (fault: string) => void
@@ -37,6 +46,9 @@ export class MachineAdapter implements HostedMachine {
   #applied = 0
   #durable = 0
   #changed = 0
+  /** The index that the machine reports once its present state is durable. */
+  #expected = 0
+  #isClosed = false
   /** Ends when the machine has applied its last entries. Until then it gets no other call. */
   #busy: Promise<unknown> = Promise.resolve()
   #isWhole = true
@@ -65,9 +77,11 @@ export class MachineAdapter implements HostedMachine {
   get changedIndex (): number { return this.#changed }
 
   async open (latest?: { meta: SnapshotMeta, source: () => AsyncIterable<Uint8Array> }): Promise<number> {
-    const own = await this.#ownIndex()
-    if (latest !== undefined && (own ?? 0) < latest.meta.index) await this.#restore(latest.source(), latest.meta)
-    else this.#applied = this.#durable = this.#changed = own ?? 0
+    const own = this.#expected = await this.#ownIndex() ?? 0
+    const note = own > 0 ? await this.init.notes?.read() : undefined
+    const reached = note?.ownIndex === own ? Math.max(own, Math.min(note.index, latest?.meta.index ?? 0)) : own
+    if (latest !== undefined && reached < latest.meta.index) await this.#restore(latest.source(), latest.meta)
+    else this.#applied = this.#durable = this.#changed = reached
     return this.#applied
   }
 
@@ -94,7 +108,7 @@ export class MachineAdapter implements HostedMachine {
 
   /** Returns 64 hex digits that stand for the machine's digest, or undefined if it has none. Apply nothing meanwhile. */
   async digest (): Promise<string | undefined> {
-    const computing = this.#busy.then(async () => await this.#machine.digest?.())
+    const computing = this.#busy.then(async () => this.#isClosed ? undefined : await this.#machine.digest?.())
     // This copy is only for waiting. The caller gets the error.
     this.#busy = computing.catch(() => {})
     const digest = await computing
@@ -104,8 +118,9 @@ export class MachineAdapter implements HostedMachine {
   /** Resolves when the machine has yielded its first piece. Apply nothing meanwhile. */
   async snapshot (): Promise<{ index: number, source: AsyncIterable<Uint8Array>, close: () => Promise<void> }> {
     await this.#busy
+    if (this.#isClosed) throw new ClosedError('The state machine is closed: no snapshot is taken')
     if (this.#hasLateSnapshot) throw new Error('An earlier snapshot() of the state machine still has not yielded its first piece')
-    const index = this.#applied
+    const [index, ownIndex] = [this.#applied, this.#expected]
     const pieces = startReading(this.#machine.snapshot())
     const beginning = this.#awaitFirst(pieces)
     // This copy is only for waiting. The caller gets the error.
@@ -121,7 +136,7 @@ export class MachineAdapter implements HostedMachine {
       source: source(),
       close: async () => {
         // If the source was read to its end, the snapshot is stored. If storing it failed, nothing is compacted up to it.
-        if (complete) await this.#snapshotTaken(index)
+        if (complete) await this.#snapshotTaken({ index, ownIndex })
         else await pieces.return?.()
       }
     }
@@ -147,7 +162,8 @@ export class MachineAdapter implements HostedMachine {
   async close (): Promise<void> {
     await this.#busy
     this.#isWhole = false
-    await this.#machine.close?.()
+    this.#isClosed = true
+    if (this.init.keepsOpen !== true) await this.#machine.close?.()
   }
 
   async #awaitFirst (pieces: SnapshotPieces): Promise<void> {
@@ -178,6 +194,7 @@ export class MachineAdapter implements HostedMachine {
     for (let i = 0; i < answers.length; i++) this.#checkResult(answers[i])
     let next = 0
     const results = entries.map(({ kind }) => kind === 'command' ? copyOf(answers[next++]) : EMPTY)
+    this.#expected = commands.at(-1)?.index ?? this.#expected
     this.#changed = commands.at(-1)?.index ?? this.#changed
     this.#applied = entries.at(-1)?.index ?? this.#applied
     this.#isWhole = true
@@ -190,13 +207,21 @@ export class MachineAdapter implements HostedMachine {
     this.#isWhole = true
     this.#applied = this.#changed = meta.index
     this.#durable = await this.#ownIndex() ?? meta.index
+    // An index that the earlier state could have had may mean that the new one is not durable yet.
+    this.#expected = this.#durable > this.#expected ? this.#durable : meta.index
+    this.#note({ index: meta.index, ownIndex: this.#expected })
   }
 
-  async #snapshotTaken (index: number): Promise<void> {
-    this.#durable = await this.#ownIndex() ?? Math.max(this.#durable, index)
+  async #snapshotTaken (note: SnapshotNote): Promise<void> {
+    this.#note(note)
+    this.#durable = await this.#ownIndex() ?? Math.max(this.#durable, note.index)
+  }
+
+  #note (note: SnapshotNote): void {
+    if (!this.#isClosed && this.#machine.appliedIndex !== undefined && note.ownIndex < note.index) this.init.notes?.write(note)
   }
 
   async #ownIndex (): Promise<number | undefined> {
-    return await this.#machine.appliedIndex?.()
+    return this.#isClosed ? this.#durable : await this.#machine.appliedIndex?.()
   }
 }

@@ -6,6 +6,7 @@ import { KvMachine } from '../../machine/index.js'
 import { sha256 } from '../../storage/group/chunks.js'
 import { isClusterId, newOrigin } from '../../lineage/origin.js'
 import { CodecError } from '../../base/codec.js'
+import { putRestoreMark } from './restore-mark.js'
 import { configurationEntry, firstConfiguration, POSITIONS, raiseEntry, startAbove, TERMS } from './restored-group.js'
 import type { Founding } from './restored-group.js'
 import type { OpenedBackup } from '../../backup/backup-file.js'
@@ -38,6 +39,7 @@ export async function foundFromBackup (
     const revision = startAbove(Math.max(reached, backup.header.revision ?? backup.manifest.index), time, POSITIONS, now)
     const entries = prepared === undefined ? [] : [raiseEntry(next, revision, { sequences: true })]
     storage.refound(ops, identity, { snapshot: meta, entries, hardState: { term, commit: index + entries.length } })
+    if (prepared === undefined) putRestoreMark(ops, storage, term)
     // Everything or nothing: until this batch is durable, the node has no such group.
     await store.batch([...ops, ...prepared?.ops ?? []], { sync: true })
     promoted()
@@ -73,6 +75,7 @@ async function foundWithLog (
   const promoted = manifest === undefined ? undefined : storage.promoteStaged(ops, manifest)
   const hardState = { term: startAbove(last.term, last.time, TERMS, now), commit: last.index }
   storage.refound(ops, identity, { ...manifest === undefined ? {} : { snapshot: meta }, entries: [], hardState })
+  putRestoreMark(ops, storage, hardState.term)
   // One record for each page, because a read of the log loads whole records.
   for (const entries of pages) storage.append(ops, { entries, hardState })
   await store.batch(ops, { sync: true })

@@ -87,7 +87,7 @@ async function switchGroup (storage: GroupStorage, ports: ChosenGroupPorts): Pro
   if (keepsOtherGroup === true) {
     throw new ForeignClusterError(`This node has ${storage.namespace} as cluster ${hex(identity.clusterId)}, not as ${clusterId}`)
   }
-  if (machine?.appliedIndex !== undefined && machine.reset === undefined) {
+  if (machine?.reset === undefined && (await machine?.appliedIndex?.() ?? 0) > 0) {
     throw new InvalidArgumentError(`The state machine of ${storage.namespace} keeps the state of cluster ${hex(identity.clusterId)} and ` +
       `has no reset(): give it one, or clear that state, to join cluster ${clusterId}`)
   }
