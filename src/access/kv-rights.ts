@@ -93,6 +93,7 @@ export function rightsForQuery (query: Query): RequiredRight[] {
     case 'rows': case 'changes': return [{ role: 'read', span: query.span }]
     case 'keepAlive': return [{ role: 'write', some: 'keep leases alive' }]
     case 'absorbed': case 'leaseStatus': case 'leases': return [{ role: 'read', some: 'look at leases' }]
+    case 'machine': return [{ role: 'read', span: { from: new Uint8Array(0) } }]
     case 'quota': return [{ role: 'read', some: 'see the quota' }]
     case 'items': return [{ role: 'write', span: toSpan({ prefix: queueKeys(query.queue).prefix }) }]
     case 'unattended': return [{ role: 'read', key: queueKeys(query.queue).counters }]

@@ -78,6 +78,8 @@ export interface Client
   readonly closed: boolean
   /** Whether the client has learned that its group was deleted. All its calls then fail with NamespaceDeletedError. */
   readonly deleted: boolean
+  /** Reads from the group's own state machine: see `Cluster.query`. Needs the right to read the whole namespace. */
+  query: (query: Uint8Array, options?: ReadOptions) => Promise<Uint8Array>
   /** Sends a command to the group's own state machine: see `Cluster.apply`. */
   apply: (command: Uint8Array, options?: Pick<ReadOptions, 'signal' | 'peer'>) => Promise<{ index: number, result: Uint8Array }>
   /** Opens a session, whose writes are done exactly once: see `Cluster.session`. */

@@ -7,7 +7,7 @@ import type { QuotaOperations, QuotaStatus } from './quota.js'
 import type { ClusterState, ClusterStats, OtherGroup } from './stats.js'
 import type { VerifyOperations } from './verification.js'
 import type { Recipes } from '../recipes/recipes.js'
-import type { KeyValue, WriteOptions } from '../recipes/key-value.js'
+import type { KeyValue, ReadOptions, WriteOptions } from '../recipes/key-value.js'
 import type { Session, SessionOptions } from '../recipes/session.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { PeerId, TypedEventTarget } from '@libp2p/interface'
@@ -60,6 +60,13 @@ export interface Cluster
    * UnknownOutcomeError: the command may have been done
    */
   apply: (command: Uint8Array, options?: WriteOptions) => Promise<{ index: number, result: Uint8Array }>
+  /**
+   * Reads from a state machine of your own, without a log entry. Resolves with the answer of the option `query`. It has the consistencies
+   * of `get`, and is linearizable by default.
+   *
+   * @throws InvalidArgumentError if that option is missing or throws; TooLargeError; UnavailableError
+   */
+  query: (query: Uint8Array, options?: ReadOptions) => Promise<Uint8Array>
   /** Opens a session: a handle whose writes are done exactly once, even if a response is lost and the write is sent again. */
   session: (options?: SessionOptions) => Promise<Session>
   /**

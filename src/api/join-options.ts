@@ -121,6 +121,11 @@ export interface JoinOptions extends AbortOptions {
    * throw InvalidArgumentError.
    */
   machine?: StateMachine | undefined
+  /**
+   * Answers the calls of `query` from the state of `machine`, which it must not change. It must be synchronous, and never runs during an
+   * `apply` or a `restore`. If it throws, only that call fails.
+   */
+  query?: ((query: Uint8Array) => Uint8Array) | undefined
   /** `learner`: this member holds all data and serves reads, but never votes. Default `voter`. */
   role?: 'voter' | 'learner' | undefined
   /**

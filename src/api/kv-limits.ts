@@ -40,6 +40,9 @@ export function checkCommand (command: unknown, limits: Limits): asserts command
   checkSize('The command', command, 'command', limits)
 }
 
+/** A query and its answer have the limit of a command, so that they fit into a frame. */
+export function checkQuerySize (what: string, bytes: Uint8Array, limits: Limits): void { checkSize(what, bytes, 'command', limits) }
+
 /**
  * Decodes a command for the key-value store, and checks it against the limits. Every member does this with each command from its program or
  * from a client, before the command gets into the log.

@@ -55,6 +55,7 @@ export interface ResolvedJoinOptions extends PoolHooks {
   /** The limits that the program has set, and that therefore do not follow the quota. */
   readonly fixedLimits?: { readonly history: boolean, readonly trailing: boolean, readonly retain: boolean }
   readonly machine?: StateMachine
+  readonly query?: JoinOptions['query']
   readonly role: 'voter' | 'learner'
   readonly maxVoters: number
   readonly minVoters: number
@@ -113,7 +114,7 @@ export const REST_AFTER = Symbol('rest after')
 const JOIN_OPTIONS = [
   'signal', 'bootstrap', 'preset', 'timeouts', 'snapshots', 'limits', 'history', 'machine', 'role', 'maxVoters', 'minVoters',
   'replaceAfter', 'removeAfter', 'leaseReads', 'encryptionKey', 'encryptAtRest', 'admission', 'onSplit', 'clusterId', 'repair', 'advertise',
-  'useDht', 'backups', 'optional'
+  'useDht', 'backups', 'optional', 'query'
 ]
 
 /**
@@ -149,6 +150,7 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
       retain: options.snapshots?.retain !== undefined
     },
     machine: checkMachine(options.machine),
+    query: checkQuery(options),
     role: checkOneOf(options.role, ['voter', 'learner'], 'voter', 'role'),
     maxVoters,
     minVoters: checkNumber(options.minVoters, Math.min(3, maxVoters), 'minVoters', { min: 1, max: maxVoters, integer: true }),
@@ -459,6 +461,11 @@ function resolveLimits (own: LimitOptions | undefined): InNumbers<LimitOptions> 
     append: checkSize(own?.append, defaultLimits.append, 'limits.append', { min: 1_024, max: 4 << 20, integer: true }),
     uncommitted: checkSize(own?.uncommitted, defaultLimits.uncommitted, 'limits.uncommitted', { min: 1_024, max: 2 ** 31, integer: true })
   }
+}
+
+function checkQuery ({ query, machine }: JoinOptions): JoinOptions['query'] {
+  if (query === undefined || (typeof query === 'function' && machine !== undefined)) return query
+  throw new InvalidArgumentError('query must be a function, and goes with a state machine of your own')
 }
 
 function checkMachine (machine: unknown): StateMachine | undefined {

@@ -122,6 +122,8 @@ export interface ClusterStats {
   readonly repairs?: number | undefined
   /** Number of the command set that the group uses. It rises by itself once all members run a newer version. Absent without a group. */
   readonly commandSet?: number | undefined
+  /** Whether a state machine of your own is wrapped in `ExactlyOnce`. Absent for the key-value store, and if this member cannot tell. */
+  readonly machineKind?: 'plain' | 'exactly-once' | undefined
   /** On the leader: peer ids of the members that keep the group from a newer command set. Absent if there are none. */
   readonly outdated?: readonly string[] | undefined
   /** The quota and its usage, as this member has applied them. Absent if the namespace has no quota. */

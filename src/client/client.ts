@@ -83,8 +83,9 @@ export class Client extends AdminHandle implements ClientApi {
   readonly #reads: GatheredReads
   readonly #backlog: BacklogContext
   #madePolls: LongPolls | undefined
-  /** Revision that the newest barrier has confirmed. No later read may come from an older state. */
+  /** Revision and index that the newest barrier has confirmed. No later read may come from an older state. */
   #barrierRevision = 0
+  #barrierIndex = 0
 
   /** It has the operator token, which `console.dir` would show in an ordinary property. */
   readonly #init: ClientInit
@@ -177,14 +178,15 @@ export class Client extends AdminHandle implements ClientApi {
   }
 
   #ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
-    return this.#barrierRevision > 0 && mayBeStale(query) ? this.#askAfterBarrier(query, options) : this.#request(query, options)
+    return this.#barrierIndex > 0 && mayBeStale(query) ? this.#askAfterBarrier(query, options) : this.#request(query, options)
   }
 
   /** Repeats the read as a linearizable one if its member is behind the barrier, which another member may have confirmed. */
   async #askAfterBarrier<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
-    const required = this.#barrierRevision
+    const [revision, index] = [this.#barrierRevision, this.#barrierIndex]
     const answer = await this.#request(query, options)
-    return (answer as Freshness).revision >= required ? answer : await this.#request(withoutStaleness(query), options)
+    const isFresh = query.type === 'machine' ? (answer as Answer<'machine'>).index >= index : (answer as Freshness).revision >= revision
+    return isFresh ? answer : await this.#request(withoutStaleness(query), options)
   }
 
   #request<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
@@ -245,6 +247,7 @@ export class Client extends AdminHandle implements ClientApi {
     const { index, revision = 0 } = await this.#requests.request('barrier', { barrier: {} },
       (response, peer) => requireField(response.index, 'an index', peer), this.#route(options))
     this.#barrierRevision = Math.max(this.#barrierRevision, revision)
+    this.#barrierIndex = Math.max(this.#barrierIndex, index)
     return index
   }
 

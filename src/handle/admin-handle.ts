@@ -1,9 +1,14 @@
 import { authorizeEdit, cancelMergeEdit, deauthorizeEdit, roleEdit } from '../access/policy-edits.js'
 import { warnOfBypass, warnOfListedPeer } from '../access/role-warning.js'
 import { traceCalls } from '../base/caller-stack.js'
+import { describe } from '../base/arguments.js'
+import { copyOf } from '../base/bytes.js'
+import { isBytes } from '../base/realms.js'
+import { InvalidArgumentError } from '../errors.js'
 import { KvHandle } from './handle.js'
+import { resolveRead } from './kv-operations.js'
 import type { PolicyEdit } from '../access/policy-edits.js'
-import type { ChangeOptions, Role, RoleOptions, VoteResult } from '../api/api.js'
+import type { ChangeOptions, ReadOptions, Role, RoleOptions, VoteResult } from '../api/api.js'
 import type { MemberChanges } from '../protocol/member-changes.js'
 import type { PeerId } from '@libp2p/interface'
 
@@ -16,13 +21,18 @@ export interface ChangedPolicy {
   readonly bypassesRole: boolean
 }
 
-/** The methods that change the members and the policy, which a member's handle and a client offer alike. */
+/** The methods that a member's handle and a client offer alike, but no session. Most of them change the members or the policy. */
 export abstract class AdminHandle extends KvHandle {
   static { traceCalls(this.prototype) }
 
   protected abstract memberChanges (): MemberChanges
   /** `what`: the name of the method, for errors. */
   protected abstract changePolicy (what: string, edit: PolicyEdit, options: ChangeOptions | undefined): Promise<ChangedPolicy>
+
+  async query (query: Uint8Array, options?: ReadOptions): Promise<Uint8Array> {
+    if (!isBytes(query)) throw new InvalidArgumentError(`The query must be a Uint8Array, got ${describe(query)}`)
+    return copyOf((await this.ask({ type: 'machine', data: copyOf(query), ...resolveRead(options) }, this.askOptions(options))).result)
+  }
 
   async addVoter (...change: Arguments<'addVoter'>): Promise<VoteResult> { return await this.memberChanges().addVoter(...change) }
   async addLearner (...change: Arguments<'addLearner'>): Promise<void> { await this.memberChanges().addLearner(...change) }

@@ -235,12 +235,12 @@ export abstract class KvHandle implements KeyValue, Recipes {
   async read (key: Key, options?: ReadOptions): Promise<ReadResult> {
     const bytes = toKey(key)
     const { consistency, maxAge } = resolveRead(options)
-    return await this.ask({ type: 'row', key: bytes, consistency, maxAge }, this.#askOptions(options))
+    return await this.ask({ type: 'row', key: bytes, consistency, maxAge }, this.askOptions(options))
   }
 
   async keys (options?: KeysOptions): Promise<string[]> {
     const { limit, ...query } = resolveKeys(options)
-    const asking = this.#askOptions(options)
+    const asking = this.askOptions(options)
     const found: string[] = []
     let { span } = query
     while (found.length < limit) {
@@ -256,7 +256,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
 
   async scan (options?: ScanOptions): Promise<Page> {
     const query = resolveScan(options)
-    const { rows, more, revision, age, ttls } = await this.ask({ type: 'rows', ...query }, this.#askOptions(options))
+    const { rows, more, revision, age, ttls } = await this.ask({ type: 'rows', ...query }, this.askOptions(options))
     if (query.ttls === true && ttls !== true) {
       throw new ProtocolVersionError(`A member of ${this.namespace} is too old to report ttls: upgrade it, or scan without the option ttls`)
     }
@@ -435,7 +435,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
     return sendToKnownGroup(this.#presentGroup, clusterId => this.propose(what, command, { ...options, clusterId }))
   }
 
-  #askOptions (options: ReadOptions | undefined): AskOptions | undefined {
+  protected askOptions (options: ReadOptions | undefined): AskOptions | undefined {
     if (options === undefined) return undefined
     this.#checkPeer(options)
     const barrier = resolveBarrier(options.barrier)

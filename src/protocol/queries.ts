@@ -117,6 +117,8 @@ export interface Queries {
     answer: { readonly leases: readonly LeaseTtl[], readonly more: boolean }
   }
   quota: { asks: RequiredFreshness, answer: PageFreshness & { readonly status: QuotaStatus } }
+  /** A query of a program's own state machine. The result includes all log entries up to `index`. */
+  machine: { asks: RequiredFreshness & { readonly data: Uint8Array }, answer: { readonly result: Uint8Array, readonly index: number } }
   publish: { asks: { readonly topic: string, readonly data: Uint8Array }, answer: number }
   listen: {
     asks: { readonly topic: string, readonly position: TopicPosition, readonly waitMs: number }
@@ -152,6 +154,7 @@ export const queryNames: Readonly<Record<QueryType, string>> = {
   leaseStatus: 'timeToLive',
   leases: 'a list of leases',
   quota: 'quota',
+  machine: 'query',
   publish: 'publish',
   listen: 'subscribe',
   items: 'a wait for items',

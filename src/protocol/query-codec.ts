@@ -71,6 +71,13 @@ const quota: QueryCodec<'quota'> = {
   }
 }
 
+const machine: QueryCodec<'machine'> = {
+  encodeRequest: query => ({ machineQuery: { data: query.data as Bytes, ...encodeRequiredFreshness(query) } }),
+  decodeRequest: ({ machineQuery: query }) => query && { type: 'machine', data: query.data, ...decodeRequiredFreshness(query) },
+  encodeResponse: ({ result, index }) => ({ machineAnswer: { result: result as Bytes, index } }),
+  decodeResponse: (response, peer) => requireField(response.machineAnswer, 'the answer to a query', peer)
+}
+
 const rows: QueryCodec<'rows'> = {
   encodeRequest: ({ span, limit, keysOnly, reverse, ttls, ...wanted }) => ({
     scan: { ...encodeSpan(span), limit, keysOnly, reverse, ...ttlsField(ttls), ...encodeRequiredFreshness(wanted) }
@@ -274,7 +281,7 @@ export function decodeWaitAnswer<K extends WaitType> (answer: WaitAnswer, query:
 
 export const queryCodecs: { readonly [K in QueryType]: QueryCodec<K> } = {
   row, rowsOf, rows, changes, keepAlive, absorbed, leaseStatus, leases, quota, publish, listen, items, unattended, backlogs, tickets,
-  updateWaits, pollWaits
+  updateWaits, pollWaits, machine
 }
 
 /** Returns the query in a request, or undefined if the request is something else. */

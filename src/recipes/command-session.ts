@@ -123,13 +123,24 @@ function unanswered (id: number, cause: unknown): UnknownOutcomeError {
 export async function openCommandSession (
   group: CommandTarget, { signal, clock = systemClock }: AbortOptions & { clock?: Clock | undefined } = {}
 ): Promise<CommandSession> {
+  // Another machine would get the first command, and may throw on all members.
+  if (await kindOf(group, signal) === 'plain') throw notWrapped()
   const secret = new Uint8Array(randomBytes(SECRET_BYTES))
   const { index, result } = await retry(async () => await group.apply(encodeOpen(secret), { signal }), {
     clock, signal, backoff: RETRY,
     check: (error, { count }) => { if (!(error instanceof UnknownOutcomeError) || count === OPEN_TRIES) throw error }
   })
-  if (!equalBytes(result, encodeOpened(secret))) {
-    throw new InvalidArgumentError('The state machine of this namespace is not an ExactlyOnce: pass one to join, on all members')
-  }
+  if (!equalBytes(result, encodeOpened(secret))) throw notWrapped()
   return new CommandSession(group, index, secret, clock)
+}
+
+/** A target that is neither a member nor a client names no kind, and neither does an older member. */
+async function kindOf (group: CommandTarget, signal: AbortSignal | undefined): Promise<string | undefined> {
+  if (!('namespace' in group && 'stats' in group && typeof group.stats === 'function')) return undefined
+  return (await group.stats({ signal }) as { machineKind?: string } | undefined)?.machineKind
+}
+
+function notWrapped (): Error {
+  return new InvalidArgumentError('The state machine of this namespace is not an ExactlyOnce, so it has no sessions: use apply. ' +
+    'A new namespace can get that wrapper, on all members')
 }

@@ -12,6 +12,7 @@ export class PipedClient extends PipedHandle<Client, ClientReport> implements Cl
   readonly addLearner = this.forward('addLearner')
   readonly addVoter = this.forward('addVoter')
   readonly apply = this.forward('apply')
+  readonly query = this.forward('query')
   readonly authorize = this.forward('authorize')
   readonly cancelMerge = this.forward('cancelMerge')
   readonly deauthorize = this.forward('deauthorize')

@@ -40,6 +40,7 @@ export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements
   readonly addLearner = this.forward('addLearner')
   readonly addVoter = this.forward('addVoter')
   readonly apply = this.forward('apply')
+  readonly query = this.forward('query')
   readonly authorize = this.forward('authorize')
   readonly cancelMerge = this.forward('cancelMerge')
   readonly deauthorize = this.forward('deauthorize')

@@ -230,11 +230,11 @@ export const reads = [
       caughtBy: 'test/wire/link/link.test.ts'
     }
   ]),
-  ...inFile('src/kv-service/local/local-kv.ts', [
+  ...inFile('src/kv-service/local/fresh-state.ts', [
     {
       name: 'stale-read-of-empty-store',
       bug: 'A member that was removed and has joined again answers a stale read from its empty store',
-      find: 'mayBeOld && !this.#isCatchingUp',
+      find: 'mayBeOld && !isCatchingUp(current())',
       replace: 'mayBeOld',
       caughtBy: 'nodes',
       seeds: 200

@@ -91,7 +91,7 @@ export const recipes = [
       caughtBy: 'test/simulation/nodes/restore.test.ts'
     }
   ]),
-  ...inFile('src/kv-service/local/local-kv.ts', [
+  ...inFile('src/kv-service/local/fresh-state.ts', [
     {
       name: 'bounded-read-of-any-age',
       bug: 'A bounded read returns local data of any age',

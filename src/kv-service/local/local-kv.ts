@@ -1,9 +1,10 @@
-import { InvalidArgumentError, messageOf, UnavailableError, UnknownOutcomeError } from '../../errors.js'
+import { InvalidArgumentError, messageOf, UnknownOutcomeError } from '../../errors.js'
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { encodeKvCommand, isPlainWrite, quotaBudget } from '../../machine/index.js'
 import { hasDatedPush } from '../../machine/kv/definitions/dated-pushes.js'
 import { ChangeFeed } from './change-feed.js'
 import { CronOnDemand } from './cron-on-demand.js'
+import { followAdmission, loadingError, whenFresh } from './fresh-state.js'
 import { ClockKeeper, noStampError, withStamp } from '../leader/clock-keeper.js'
 import { HistoryKeeper } from '../leader/history-keeper.js'
 import { IdleConsumers } from '../leader/idle-consumers.js'
@@ -12,7 +13,6 @@ import { LiveTopics } from '../leader/live.js'
 import { LockMonitor } from '../leader/lock-monitor.js'
 import { QueueMonitor } from '../leader/queue-monitor.js'
 import { QuotaCounter } from '../leader/quota-counter.js'
-import { isMember } from '../../protocol/group-view.js'
 import { CRON_ROWS } from '../../machine/kv/commands/kv-types.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
 import { TicketCounter } from './ticket-counter.js'
@@ -23,36 +23,17 @@ import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { RequestOptions } from '../../protocol/leader-call.js'
 import type { RequiredFreshness } from '../../protocol/queries.js'
 import type { CronScheduler } from '../../recipes/cron/scheduler.js'
-import type { Clock } from '../../base/async/clock.js'
+import type { FreshStateInit, OpenState } from './fresh-state.js'
 import type { GroupHandle } from '../../engine/index.js'
 import type { KvState } from '../../machine/index.js'
 import type { Log } from '../../base/log.js'
-import type { PeerId } from '@libp2p/interface'
-
-/** The facts about this member that reads need. */
-export interface ReadingMember {
-  readonly namespace: string
-  /** Undefined while no group is open. */
-  readonly group: GroupHandle | undefined
-  readonly leader: PeerId | undefined
-  /** Time (monotonic, ms) up to which this member is known to have applied everything committed. */
-  readonly upToDateAt: number
-  readonly checkOpen: () => void
-  readonly whenGroup: (ms: number, signal?: AbortSignal) => Promise<GroupHandle>
-}
 
 /** A member counts as one with readers for this long after a read, in ms. */
 const READERS_STAY_MS = 10_000
 
-export interface LocalKvInit {
-  readonly member: ReadingMember
+export interface LocalKvInit extends FreshStateInit {
   readonly options: Pick<ResolvedJoinOptions, 'history' | 'fixedLimits' | 'machine' | 'timings'>
-  readonly clock: Clock
   readonly log: Log
-  /**
-   * Resolves once this member has applied everything that was committed before the call. `lease`: a leader's lease is enough to confirm it.
-   */
-  readonly readIndex: (lease: boolean, options: RequestOptions) => Promise<number>
   readonly makeScheduler: () => CronScheduler
   readonly exchangeClocks: ClockKeeperInit['exchange']
 }
@@ -73,7 +54,7 @@ interface LeaderServices {
   readonly consumers: IdleConsumers
 }
 
-interface OpenKv {
+interface OpenKv extends OpenState {
   readonly group: GroupHandle
   readonly state: KvState
   readonly feed: ChangeFeed
@@ -86,12 +67,6 @@ interface OpenKv {
   queues?: QueueMonitor | undefined
   /** Set from the first scrape at which this member leads. */
   locks?: LockMonitor | undefined
-  /**
-   * Log index that the state must have applied before it answers a read without the leader: that of the configuration that made this
-   * incarnation a member. It comes after everything that an earlier incarnation on this node has applied, so no read goes back behind an
-   * earlier barrier. 0 for a node that was a member when the group opened. Infinity until that configuration arrives.
-   */
-  readableFrom: number
 }
 
 /** The built-in KV on this member while a group is open: reads and watches, and on the leader also leases, topics, history and cron. */
@@ -168,16 +143,8 @@ export class LocalKv {
     const cron = new CronOnDemand({ state, feed, makeScheduler, prefix: CRON_ROWS, log })
     const time = new ClockKeeper({ group, state, clock, log, exchange: exchangeClocks })
     time.offer(lastReading)
-    const open = this.#open = { group, state, feed, cron, time, tickets: new TicketCounter(state), readableFrom: 0 }
-    if (isMember(group.status().configuration, group.self)) return
-    open.readableFrom = Infinity
-    const onConfiguration = (): void => {
-      const { configuration, configurationIndex } = group.status()
-      if (!isMember(configuration, group.self)) return
-      open.readableFrom = configurationIndex
-      group.removeEventListener('configuration', onConfiguration)
-    }
-    group.addEventListener('configuration', onConfiguration)
+    this.#open = { group, state, feed, cron, time, tickets: new TicketCounter(state), readableFrom: 0 }
+    followAdmission(this.#open, group)
   }
 
   /** Starts or stops what only a leader does: leases, topics, history and cron. `term`: the term in which this member leads, if it does. */
@@ -235,38 +202,19 @@ export class LocalKv {
     this.#open = undefined
   }
 
-  /**
-   * Resolves with the KV once this member has applied everything that the consistency asks for. Until a new member has caught up, all its
-   * reads are linearizable.
-   */
-  async readable ({ consistency, maxAge }: RequiredFreshness, options: RequestOptions): Promise<ReadableKv> {
-    const { clock, member, readIndex } = this.init
-    this.#readAt = clock.now()
-    const endsAt = this.#readAt + options.timeoutMs
-    for (;;) {
-      const timeoutMs = Math.max(0, endsAt - clock.now())
-      const mayBeOld = consistency === 'stale' || (consistency === 'bounded' && clock.now() - member.upToDateAt <= maxAge)
-      const isHere = mayBeOld && !this.#isCatchingUp
-      const { group } = member
-      if (!isHere) await readIndex(consistency === 'lease', { ...options, timeoutMs })
-      member.checkOpen()
-      // If this node was removed and taken in again meanwhile, the index was the old member's, and the new one starts with an empty state.
-      if (member.group !== undefined && member.group === group && this.#open !== undefined) {
-        const { state, feed, tickets, time } = this.#open
-        return { kv: state, feed, tickets, clock: time, age: isHere ? () => clock.now() - member.upToDateAt : () => 0 }
-      }
-      if (clock.now() >= endsAt) throw this.#loading()
-      await member.whenGroup(endsAt - clock.now(), options.signal)
-    }
+  /** Resolves with the KV once this member has applied everything that the consistency asks for. */
+  readable (wanted: RequiredFreshness, options: RequestOptions): Promise<ReadableKv> {
+    this.#readAt = this.init.clock.now()
+    return whenFresh(this.init, () => this.#open, wanted, options, readableOf)
   }
-
-  get #isCatchingUp (): boolean { return this.#open !== undefined && this.#open.state.appliedIndex < this.#open.readableFrom }
 
   #leaderServices (open: OpenKv): LeaderServices { return open.leader ??= makeLeaderServices(open, this.init) }
 
-  #loading (): UnavailableError {
-    return new UnavailableError(`${this.init.member.namespace} is being loaded on this node: try again`)
-  }
+  #loading (): Error { return loadingError(this.init.member.namespace) }
+}
+
+function readableOf ({ state, feed, tickets, time }: OpenKv, age: () => number): ReadableKv {
+  return { kv: state, feed, tickets, clock: time, age }
 }
 
 function makeLeaderServices ({ group, state, feed, time }: OpenKv, init: LocalKvInit): LeaderServices {

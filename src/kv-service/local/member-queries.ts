@@ -22,7 +22,9 @@ import { LeaderWaits } from './leader-waits.js'
 import { WaitSets } from './wait-sets.js'
 import { misclaimed } from '../../base/lease-claim.js'
 import type { WaitCaller } from './wait-sets.js'
-import type { LocalKv, ReadableKv, ReadingMember } from './local-kv.js'
+import type { ReadingMember } from './fresh-state.js'
+import type { LocalKv, ReadableKv } from './local-kv.js'
+import type { MachineQueries } from './machine-queries.js'
 import type { Access } from '../../access/access.js'
 import type { LeaseAccess } from '../../access/lease-rights.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
@@ -51,6 +53,8 @@ export interface MemberQueriesInit {
   readonly kv: Pick<LocalKv, 'atLeader' | 'queues' | 'readable' | 'state'>
   readonly access: Pick<Access, 'basisOf' | 'check' | 'ownerFor'> & LeaseAccess
   readonly workers: Pick<CronWorkerPresence, 'kept' | 'lostElsewhere' | 'serves'>
+  /** Exists if the program has given the option `query`. */
+  readonly machineQueries?: MachineQueries | undefined
   readonly callLeader: CallLeader
   /** Throws CutOffError if this member has followed no leader for an election timeout, or if its disk takes no entries. */
   readonly checkRoute: () => void
@@ -159,6 +163,16 @@ export class MemberQueries {
       const { kv, age } = await this.init.kv.readable(query, options)
       sender?.check()
       return { status: quotaStatus(kv.quota), revision: kv.revision, index: kv.appliedIndex, age: age() }
+    },
+    machine: async (query, options, sender) => {
+      const { machineQueries, member, node } = this.init
+      if (machineQueries === undefined) {
+        throw new InvalidArgumentError(`Peer ${node.self.toString()} answers no queries in ${member.namespace}: ` +
+          'they are for a state machine of your own, and all members need the option "query"')
+      }
+      const answer = await machineQueries.ask(query, options)
+      sender?.check()
+      return answer
     },
     publish: async (query, options, sender) => {
       checkAnyTopic(query.topic)

@@ -21,6 +21,7 @@ const COPIES: { readonly [K in QueryType]: (answer: Answer<K>) => Answer<K> } = 
   unattended: waits => waits,
   backlogs: found => found,
   tickets: counted => counted,
+  machine: copied => copied,
   updateWaits: refusals => refusals,
   pollWaits: found => ({ ...found, answers: found.answers.map(copyResponseBytes) }),
   publish: listeners => listeners,

@@ -150,6 +150,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     const own = copyOf(command)
     try {
       if (this.#isStarting) await this.#whenStarted(options)
+      this.host.machineKind?.checkCommand(own)
       return await this.#writes.apply(own, options)
     } catch (error) {
       throw forCaller(error, options)
@@ -169,7 +170,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   }
 
   async ask<K extends QueryType> (query: Query<K>, options?: AskOptions): Promise<Answer<K>> {
-    this.host.kv.checkBuiltIn(queryNames[query.type])
+    if (query.type !== 'machine') this.host.kv.checkBuiltIn(queryNames[query.type])
     if ('key' in query) checkKey(query.key, this.host.options.limits)
     // A member serves these from its own disk, without a leader.
     const isLocal = query.type === 'changes' || ('consistency' in query && query.consistency === 'stale')
@@ -345,7 +346,8 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     if (lost.length > 0) Object.assign(stats, { unreachableSince: Object.fromEntries(lost) })
     if (formation.missingPath !== undefined) Object.assign(stats, { missingPath: formation.missingPath })
     if (this.host.options.isOptional || node.pools.hasOptional(this.namespace)) Object.assign(stats, { optional: true })
-    const { catchUp } = this.host
+    const { catchUp, machineKind } = this.host
+    if (machineKind?.kind !== undefined) Object.assign(stats, { machineKind: machineKind.kind })
     if (catchUp !== undefined) Object.assign(stats, { catchUp })
     if (node.space !== undefined) Object.assign(stats, { disk: node.space.stats() })
     if (node.health?.isStalled === true) Object.assign(stats, { diskStalled: true })

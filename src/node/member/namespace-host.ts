@@ -31,6 +31,7 @@ import { SnapshotReads } from './requests/snapshot-reads.js'
 import { splitWarning } from './membership/split-warning.js'
 import { policyOf } from '../../access/policy-edits.js'
 import { LocalKv } from '../../kv-service/local/local-kv.js'
+import { MachineQueries } from '../../kv-service/local/machine-queries.js'
 import { MemberQueries } from '../../kv-service/local/member-queries.js'
 import { CronWorkerPresence } from '../../kv-service/leader/cron-worker-presence.js'
 import { deletedError, untilDeleted } from '../../protocol/deletion.js'
@@ -93,6 +94,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   readonly workers: CronWorkerPresence
   readonly snapshots: SnapshotReads
   readonly cluster: Cluster
+  readonly machineQueries: MachineQueries | undefined
   readonly machineKind: MachineKindGuard | undefined
   repairs = 0
   #phase: Phase = { name: 'loading' }
@@ -151,9 +153,10 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       checkDestroy: async ({ signal }) => { if (options.machine === undefined) await checkNoPoolNames(this.cluster, { signal }) },
       datesCheckedAfter: write => this.kv.datesCheckedAfter(write)
     })
+    const readIndex: MemberOperations['readIndex'] = (lease, options) => this.operations.readIndex(lease, options)
+    this.machineQueries = options.query && new MachineQueries({ member, clock, options, readIndex, deadlines: node.deadlines })
     this.kv = new LocalKv({
-      member, clock, options, log,
-      readIndex: (lease, options) => this.operations.readIndex(lease, options),
+      member, clock, options, log, readIndex,
       makeScheduler: () => this.cluster.makeScheduler(this.workers),
       exchangeClocks: async (peer, memberClocks) => {
         const response = await peers.request(peer, { memberClocks }, undefined, CLOCKS_MS)
@@ -202,11 +205,11 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
 
   get queries (): MemberQueries {
     if (this.#queries !== undefined) return this.#queries
-    const { member, node, options, access, kv, workers, operations: { callLeader, checkFollowing } } = this
+    const { member, node, options, access, kv, machineQueries, workers, operations: { callLeader, checkFollowing: checkRoute } } = this
     // A follower whose disk takes no entries sees no changes, so its waiting watches must go to the leader.
     const moveWatches = (): void => { if (this.operations.diskFault !== undefined) kv.wakeWatches() }
     if (!member.isStopping) node.health?.watch(this.#onNodeFacts = moveWatches)
-    return this.#queries = new MemberQueries({ member, node, options, access, kv, workers, callLeader, checkRoute: checkFollowing })
+    return this.#queries = new MemberQueries({ member, node, options, access, kv, machineQueries, workers, callLeader, checkRoute })
   }
 
   get merger (): Merger {

@@ -30,7 +30,7 @@ import type { Entry, MemberId } from '../../raft/types.js'
 import type { GroupStorage, OrderedStore, StoreOp } from '../../storage/index.js'
 import type { BackupSchedule } from '../backups/backup-schedule.js'
 import type { ComparisonNotes } from './damage/comparison-notes.js'
-import type { MachineKindGuard } from './machine-kind.js'
+import type { MachineQueries } from '../../kv-service/local/machine-queries.js'
 import type { MemberState } from './member-state.js'
 import type { MembershipHost } from './membership/membership.js'
 import type { MemberParts } from './requests/member-parts.js'
@@ -48,8 +48,7 @@ const isWriteToKv = (entry: Entry): boolean => isCommand(entry) && !isUpkeep(ent
 /** The namespace that a group belongs to. Its parts outlive the group. */
 export interface GroupHost extends MemberParts, MembershipHost {
   readonly member: MemberState
-  /** Exists if the program has a state machine of its own. */
-  readonly machineKind: MachineKindGuard | undefined
+  readonly machineQueries: MachineQueries | undefined
   /** Whether a state machine of the program's own may have got state. */
   isMachineUsed: boolean
   /** Called when the group is open, and before its first event. */
@@ -101,7 +100,7 @@ export class OpenGroup {
     const isSuspect = scrubsAll || notes.contradicting.length > 0 || node.store?.isSuspect === true
     const machine = options.machine !== undefined
       ? new MachineAdapter(options.machine, {
-        clock: node.clock, warn: fault => { node.warn(`The state machine of ${namespace} ${fault}`) }
+        clock: node.clock, warn: fault => { node.warn(`The state machine of ${namespace} ${fault}`, 'machine') }
       })
       : new KvMachine({
         namespace, store: node.store as OrderedStore, vault: storage.vault, slot: storage.slot, log: storage,
@@ -149,6 +148,7 @@ export class OpenGroup {
     const { group, machine, host, host: { formation, kv, member, options } } = this
     host.onOpened(this)
     if (machine instanceof KvMachine) kv.open(group, machine, lastReading)
+    else if (host.machineQueries !== undefined) this.#stops.of(host.machineQueries).open(group, machine)
     this.#stops.add(kv)
     if (options.backups !== undefined) this.openBackups()
     let announced: LeaderChange | undefined

@@ -28,6 +28,7 @@ const CODES = {
   dht: 'RAFTMESH_DHT',
   split: 'RAFTMESH_SPLIT',
   founders: 'RAFTMESH_FEW_FOUNDERS',
+  machine: 'RAFTMESH_STATE_MACHINE',
   skipped: 'RAFTMESH_COMMANDS_SKIPPED',
   waiting: 'RAFTMESH_WAITING',
   outage: 'RAFTMESH_WAITING',

@@ -165,6 +165,7 @@ export function requestBytes (r: Request): number {
   if (r.get !== undefined) return size + r.get.key.byteLength
   if (r.getMany !== undefined) return r.getMany.keys.reduce((sum, key) => sum + key.byteLength + ELEMENT_BYTES, size)
   if (r.changes !== undefined) return size + r.changes.from.byteLength + (r.changes.to?.byteLength ?? 0)
+  if (r.machineQuery !== undefined) return size + r.machineQuery.data.byteLength
   if (r.scan !== undefined) size += r.scan.from.byteLength + (r.scan.to?.byteLength ?? 0)
   if (r.keepAlive !== undefined) size += 10 * r.keepAlive.leases.length + claimBytes(r.keepAlive)
   if (r.publish !== undefined) size += r.publish.data.byteLength + textBytes(r.publish.topic)
@@ -206,6 +207,7 @@ export function responseBytes (r: Response): number {
   if (r.gotMany !== undefined) {
     return r.gotMany.values.reduce((sum, { value }) => sum + value.byteLength + 2 * ELEMENT_BYTES, size) + refusedBytes(r.gotMany.refused)
   }
+  if (r.machineAnswer !== undefined) return size + r.machineAnswer.result.byteLength
   if (r.failure !== undefined) size += failureBytes(r.failure)
   if (r.compaction !== undefined) size += textBytes(r.compaction.phase, r.compaction.error ?? '')
   if (r.outstanding !== undefined) size += textBytes(...r.outstanding.missing, ...r.outstanding.alarms)

@@ -139,7 +139,7 @@ export class SimGroup {
         if (query.type === 'backlogs') return await this.queues.backlogs(query.limit)
         return await this.tickets.count(semaphorePrefix(query.semaphore), query.permits)
       }
-      case 'quota': throw new Error('quotas are not simulated here')
+      case 'quota': case 'machine': throw new Error(`a query of the type ${query.type} is not simulated here`)
       case 'updateWaits': case 'pollWaits': throw new Error('sets of waits are not simulated here')
       case 'publish':
       case 'listen': throw new Error('live topics are not simulated here')

@@ -182,7 +182,7 @@ const NAMESPACE_ROUTES: { readonly [F in Exclude<Field, keyof typeof NODE_ROUTES
   propose: { state: 'member', right: byContent, serve: propose },
   get: QUERY, getMany: QUERY, scan: QUERY, changes: QUERY, keepAlive: QUERY, leaseStatus: QUERY, listLeases: QUERY, readQuota: QUERY,
   publish: QUERY, listen: QUERY, waitForItems: QUERY, readUnattended: QUERY, listBacklogs: QUERY, countTickets: QUERY,
-  updateWaits: QUERY, pollWaits: QUERY,
+  updateWaits: QUERY, pollWaits: QUERY, machineQuery: QUERY,
   barrier: {
     state: 'member', right: reader('ask for a barrier'),
     serve: async call => ({ index: await whileLed(call, false, async options => await call.host.operations.latest(options)) })
@@ -437,6 +437,7 @@ async function proposeToMachine ({ host, by }: Call, command: Uint8Array, option
   }
   checkCommand(command, host.options.limits)
   access.checkApply(by)
+  host.machineKind?.checkCommand(command)
   return answerToWrite(host, await host.operations.propose(PendingWrite.of(command), false, options))
 }
 
@@ -478,7 +479,7 @@ function answerToWrite (host: RequestHost, { index, result, refused, isRecorded 
 async function answerQuery (call: Call): Promise<Answer> {
   const { host, by, peer, sender, request } = call
   const query = decodeQuery(request) ?? refuseUnknown(host, request)
-  host.kv.checkBuiltIn(query.type)
+  if (query.type !== 'machine') host.kv.checkBuiltIn(query.type)
   if (query.type === 'rowsOf') return await answerMany(call, query)
   if ('key' in query) checkKey(query.key, host.options.limits)
   const { access } = host

@@ -559,6 +559,7 @@ export interface Request {
   pollWaits?: PollWaits
   findHosts?: FindHosts
   stopHosting?: StopHosting
+  machineQuery?: MachineQuery
 }
 
 export namespace Request {
@@ -909,6 +910,11 @@ export namespace Request {
         if (obj.stopHosting != null) {
           w.uint32(1290)
           StopHosting.codec().encode(obj.stopHosting, w)
+        }
+
+        if (obj.machineQuery != null) {
+          w.uint32(1442)
+          MachineQuery.codec().encode(obj.machineQuery, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1312,6 +1318,12 @@ export namespace Request {
               })
               break
             }
+            case 180: {
+              obj.machineQuery = MachineQuery.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.machineQuery
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -1378,6 +1390,7 @@ export interface Response {
   ticketCount?: TicketCount
   waitAnswers?: WaitAnswers
   hosts?: Hosts
+  machineAnswer?: MachineAnswer
 }
 
 export namespace Response {
@@ -1598,6 +1611,11 @@ export namespace Response {
         if (obj.hosts != null) {
           w.uint32(1282)
           Hosts.codec().encode(obj.hosts, w)
+        }
+
+        if (obj.machineAnswer != null) {
+          w.uint32(1442)
+          MachineAnswer.codec().encode(obj.machineAnswer, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1859,6 +1877,12 @@ export namespace Response {
             case 160: {
               obj.hosts = Hosts.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.hosts
+              })
+              break
+            }
+            case 180: {
+              obj.machineAnswer = MachineAnswer.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.machineAnswer
               })
               break
             }
@@ -2590,6 +2614,158 @@ export namespace ReadQuota {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ReadQuota>): ReadQuota {
     return decodeMessage(buf, ReadQuota.codec(), opts)
+  }
+}
+
+export interface MachineQuery {
+  data: Uint8Array
+  consistency: Consistency
+  maxAgeMs?: number
+}
+
+export namespace MachineQuery {
+  let _codec: Codec<MachineQuery>
+
+  export const codec = (): Codec<MachineQuery> => {
+    if (_codec == null) {
+      _codec = message<MachineQuery>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.data != null && obj.data.byteLength > 0)) {
+          w.uint32(10)
+          w.bytes(obj.data)
+        }
+
+        if (obj.consistency != null && __ConsistencyValues[obj.consistency] !== 0) {
+          w.uint32(16)
+          Consistency.codec().encode(obj.consistency, w)
+        }
+
+        if (obj.maxAgeMs != null) {
+          w.uint32(24)
+          w.uint32(obj.maxAgeMs)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          data: noBytes,
+          consistency: Consistency.LINEARIZABLE
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.data = reader.bytes()
+              break
+            }
+            case 2: {
+              obj.consistency = Consistency.codec().decode(reader)
+              break
+            }
+            case 3: {
+              obj.maxAgeMs = reader.uint32()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<MachineQuery>): Uint8Array {
+    return encodeMessage(obj, MachineQuery.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<MachineQuery>): MachineQuery {
+    return decodeMessage(buf, MachineQuery.codec(), opts)
+  }
+}
+
+export interface MachineAnswer {
+  result: Uint8Array
+  index: number
+}
+
+export namespace MachineAnswer {
+  let _codec: Codec<MachineAnswer>
+
+  export const codec = (): Codec<MachineAnswer> => {
+    if (_codec == null) {
+      _codec = message<MachineAnswer>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.result != null && obj.result.byteLength > 0)) {
+          w.uint32(10)
+          w.bytes(obj.result)
+        }
+
+        if ((obj.index != null && obj.index !== 0)) {
+          w.uint32(16)
+          w.uint64Number(obj.index)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          result: noBytes,
+          index: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.result = reader.bytes()
+              break
+            }
+            case 2: {
+              obj.index = reader.uint64Number()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<MachineAnswer>): Uint8Array {
+    return encodeMessage(obj, MachineAnswer.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<MachineAnswer>): MachineAnswer {
+    return decodeMessage(buf, MachineAnswer.codec(), opts)
   }
 }
 
