@@ -17,6 +17,8 @@ export interface NodeFacts {
   readonly stalled: ReadonlySet<string>
   /** Those of them whose write only waits for a thread. */
   readonly lackThreads?: ReadonlySet<string> | undefined
+  /** Members whose state machine hangs, by their member ids. The other groups of their nodes are not affected. */
+  readonly hung?: ReadonlySet<string> | undefined
   readonly shortages: ReadonlyMap<string, Shortage>
   /** Nodes that have begun to shut down. They still vote, but not for long. */
   readonly draining: ReadonlySet<string>
@@ -56,6 +58,7 @@ const REASONS = {
   failed: 'has a copy that has failed',
   stalled: 'has a disk that does not finish its writes',
   threads: 'has a full thread pool, so its writes do not finish',
+  hung: 'has a state machine that hangs',
   short: 'is short of disk space',
   full: 'has a full disk'
 }
@@ -93,7 +96,8 @@ function safetyWithout (view: SafetyView, excluded: readonly Shortage[]): GroupS
     const shortage = excluded.find(kind => kind === nodes.shortages.get(nodeOf(voter)))
     const draining = nodes.draining.has(nodeOf(voter)) ? 'draining' : undefined
     const stall = nodes.lackThreads?.has(nodeOf(voter)) === true ? 'threads' : 'stalled'
-    const fault = absence !== 'stopping' && nodes.stalled.has(nodeOf(voter)) ? stall : absence ?? draining ?? shortage
+    const hung = nodes.hung?.has(voter) === true ? 'hung' : undefined
+    const fault = absence !== 'stopping' && nodes.stalled.has(nodeOf(voter)) ? stall : absence ?? hung ?? draining ?? shortage
     if (fault === undefined) working.push(voter)
     else faults.push(`node ${nodes.describe(nodeOf(voter))} ${REASONS[fault]}`)
   }

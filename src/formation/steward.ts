@@ -203,7 +203,7 @@ export class Steward implements AsyncDisposable {
     const { clock, group, records } = this.ports
     const now = clock.now()
     const status = group.status()
-    health.observe(now, status, plannedMs, this.ports.nodes?.()?.stalled)
+    health.observe(now, status, plannedMs, this.ports.nodes?.()?.stalled, this.ports.nodes?.()?.hung)
     return {
       wall: clock.wall(),
       status,

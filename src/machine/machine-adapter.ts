@@ -5,6 +5,8 @@ import { copyOf } from '../base/bytes.js'
 import { isPromise } from '../base/realms.js'
 import { ClosedError, messageOf } from '../errors.js'
 import { ON_RESULT } from './exactly-once.js'
+import { ApplyError } from './apply-error.js'
+import { MachineCalls } from './machine-calls.js'
 import { countsAsBytes, typeOf } from './machine-bytes.js'
 import { startReading } from './start-reading.js'
 import type { SnapshotPieces } from './start-reading.js'
@@ -42,6 +44,7 @@ export interface MachineAdapterInit {
  * The machine shares no bytes with the log or with callers: commands, results and the pieces of its snapshots are copied here.
  */
 export class MachineAdapter implements HostedMachine {
+  readonly calls: MachineCalls
   readonly #machine: StateMachine
   #applied = 0
   #durable = 0
@@ -58,7 +61,8 @@ export class MachineAdapter implements HostedMachine {
   #hasWarnedOfResult = false
 
   constructor (machine: StateMachine, private readonly init: MachineAdapterInit = {}) {
-    this.#machine = machine
+    this.calls = new MachineCalls(machine, init.clock ?? systemClock, fault => init.warn?.(fault))
+    this.#machine = this.calls.machine
     if (ON_RESULT in machine) machine[ON_RESULT] = (result: unknown) => { this.#checkResult(result) }
   }
 
@@ -188,8 +192,9 @@ export class MachineAdapter implements HostedMachine {
   }
 
   #finish (entries: readonly Entry[], commands: readonly Command[], answers: readonly Uint8Array[]): Uint8Array[] {
-    if (answers.length !== commands.length) {
-      throw new Error(`The state machine returned ${answers.length} results for ${commands.length} commands: return one for each, in order`)
+    if (answers?.length !== commands.length) {
+      throw new ApplyError(commands[0].index, commands[commands.length - 1].index, new Error(
+        `The state machine returned ${answers?.length ?? 0} results for ${commands.length} commands: return one for each, in order`))
     }
     for (let i = 0; i < answers.length; i++) this.#checkResult(answers[i])
     let next = 0

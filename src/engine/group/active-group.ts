@@ -3,6 +3,7 @@ import { checkCommandSet, commandSetOf } from '../../base/command-set.js'
 import {
   GroupFailedError, ProtocolVersionError, StoreCorruptError, StorePoisonedError, UnknownOutcomeError, asError
 } from '../../errors.js'
+import { ApplyError } from '../../machine/apply-error.js'
 import { WrongMachineError } from '../../machine/wrong-machine.js'
 import { LostEntriesError } from '../../raft/assert.js'
 import { isMark } from '../../raft/mark.js'
@@ -21,7 +22,7 @@ import { MessageBatcher } from './message-batcher.js'
 import { endedError, Proposals } from './proposals.js'
 import { Reads } from './reads.js'
 import { refusalError } from './refusals.js'
-import { firstCandidate, nextLeader } from './next-leader.js'
+import { firstCandidate, isStalled, nextLeader, nextLeaders } from './next-leader.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { NodeFacts } from '../../base/group-safety.js'
 import type { Log } from '../../base/log.js'
@@ -248,6 +249,20 @@ export class ActiveGroup {
     signal?.throwIfAborted()
     this.#runOrThrow(core => core.transfer(to ?? this.#nextLeader))
     await raceSignal(this.#transfers.wait(this.#host.clock.now() + this.#leaderWaitMs), signal)
+  }
+
+  standAside (): void {
+    const { namespace } = this.#init
+    this.run(core => {
+      if (!this.isLeading) {
+        this.#proposals.end(this.#refusal('not-leader', ''), new UnknownOutcomeError(
+          `The state machine of ${namespace} hangs on its former leader. Others may have applied the write: read before trying again`))
+        return
+      }
+      const status = core.status()
+      const next = nextLeaders(this.#clusterId, status, this.#host.facts).find(({ member }) => !isStalled(this.#host.facts, member))
+      if (next !== undefined && status.transferTarget === undefined) core.transfer(next.member)
+    })
   }
 
   get #nextLeader (): MemberId | undefined { return nextLeader(this.#clusterId, this.#core.status(), this.#host.facts) }
@@ -877,12 +892,15 @@ export class ActiveGroup {
   }
 }
 
-function groupFailure (namespace: string, error: Error): GroupFailedError {
+function groupFailure (namespace: string, thrown: Error): GroupFailedError {
+  const error = thrown instanceof ApplyError ? thrown.cause : thrown
   const cause = error instanceof LostEntriesError
     ? corruptError(namespace, 'its log lacks entries that it has acknowledged, as an older copy of the data directory does', error)
     : error
   if (cause instanceof StoreCorruptError) return new GroupFailedError(cause.message, { cause })
   return new GroupFailedError(cause instanceof ProtocolVersionError || cause instanceof WrongMachineError
     ? `${namespace} stopped on this node: ${cause.message}`
-    : `${namespace} stopped on this node (${cause.message}): restart the process, and report this if it happens again`, { cause })
+    : thrown instanceof ApplyError
+      ? `${namespace} stopped on this node: ${thrown.message}`
+      : `${namespace} stopped on this node (${cause.message}): restart the process, and report this if it happens again`, { cause })
 }

@@ -81,6 +81,11 @@ export interface GroupHandle {
   vouch: (members: Iterable<MemberId>, index: number) => void
   /** Starts a pre-vote now, without waiting for an election timeout. This cannot disturb a working leader. */
   campaign: () => void
+  /**
+   * Call it repeatedly while the state machine hangs. A leader begins a hand-over. Any other member rejects the writes that it took as
+   * the leader, because their results would never come.
+   */
+  standAside: () => void
   /** Hands leadership to `to`, or to the most up-to-date voter. Resolves once another member leads. Leader only. */
   transfer: (to?: MemberId, options?: WaitOptions) => Promise<void>
   /**

@@ -97,6 +97,8 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
   trustedPeers (): ReadonlySet<string> { return this.wake().trustedPeers }
   vouch (members: Iterable<MemberId>, index: number): void { this.wake().vouch(members, index) }
 
+  standAside (): void { this.wake().standAside() }
+
   campaign (): void { this.#wakeOrThrow().run(core => { core.campaign() }) }
 
   async transfer (to?: MemberId, { signal }: WaitOptions = {}): Promise<void> { await this.#wakeOrThrow().transfer(to, signal) }

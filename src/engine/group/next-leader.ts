@@ -31,7 +31,7 @@ export function nextLeaders (clusterId: Uint8Array, status: RaftStatus, nodes: N
   const active = progress.filter(({ member, recentlyActive }) => recentlyActive && member !== id && voters.includes(member))
   const first = turnOf(clusterId, active.length)
   return [...active.slice(first), ...active.slice(0, first)]
-    .map(voter => ({ ...voter, trouble: troubleOf(peerOf(voter.member), nodes) }))
+    .map(voter => ({ ...voter, trouble: isStalled(nodes, voter.member) ? 3 : troubleOf(peerOf(voter.member), nodes) }))
     .sort((a, b) => a.trouble - b.trouble || b.match - a.match)
     .map(({ member, trouble, state, match }) => ({ member, isFit: trouble === 0 && state === 'replicate' && lastIndex - match <= MAX_LAG }))
 }
@@ -42,8 +42,12 @@ export function nextLeader (clusterId: Uint8Array, status: RaftStatus, nodes?: N
   return best === undefined ? undefined : status.transferTarget ?? best.member
 }
 
-/** A node that is short of space or shuts down hands leadership on. A full one refuses writes, and a stalled one cannot vote. */
-function troubleOf (peer: string, { stalled, shortages, draining }: NodeFacts): number {
-  if (stalled.has(peer)) return 3
+/** Returns whether a member could finish no write as the leader, because of its disk or its state machine. */
+export function isStalled (nodes: NodeFacts | undefined, member: MemberId): boolean {
+  return nodes?.stalled.has(peerOf(member)) === true || nodes?.hung?.has(member) === true
+}
+
+/** A node that is short of space or shuts down hands leadership on. A full one refuses writes. */
+function troubleOf (peer: string, { shortages, draining }: NodeFacts): number {
   return shortages.get(peer) === 'full' ? 2 : Number(shortages.has(peer) || draining.has(peer))
 }

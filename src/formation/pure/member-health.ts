@@ -34,8 +34,9 @@ export class MemberHealth {
   /**
    * @param plannedMs - the pause that was planned after the last observation. Any more time was a delay of this process
    * @param stalled - peer ids of the nodes whose disk is stalled
+   * @param hung - members whose state machine hangs
    */
-  observe (now: number, status: RaftStatus, plannedMs = 0, stalled?: ReadonlySet<string>): void {
+  observe (now: number, status: RaftStatus, plannedMs = 0, stalled?: ReadonlySet<string>, hung?: ReadonlySet<MemberId>): void {
     const passed = Math.min(now - (this.#lookedAt ?? now), Math.max(this.options.maxStepMs, plannedMs))
     this.#lookedAt = now
     const isSilent = (member: MemberId): boolean => this.isSilent(member)
@@ -46,7 +47,8 @@ export class MemberHealth {
     for (const member of present) this.#missedBy.set(member, this.#missedBy.get(member)?.filter(isSilent) ?? [...this.#silent.keys()])
     for (const progress of status.progress) {
       const { member } = progress
-      const active = member === status.id || (progress.recentlyActive && stalled?.has(peerOf(member)) !== true)
+      const works = stalled?.has(peerOf(member)) !== true && hung?.has(member) !== true
+      const active = member === status.id || (progress.recentlyActive && works)
       if (active && progress.answered > 0) this.#heard.add(member)
       if (active) this.#silent.delete(member)
       // Silence before the first observation of it doesn't count, because this leader itself may have been suspended.

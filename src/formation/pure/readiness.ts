@@ -45,7 +45,8 @@ export function safetyAtLeader (
 export function readinessOf (view: ReadinessView): LeaderReadiness {
   const { status, health, liveMembers, record, options, nodes } = view
   const { voters } = status.configuration
-  const counts = (member: MemberId): boolean => !health.isStopping(member) && nodes?.stalled.has(peerOf(member)) !== true
+  const counts = (member: MemberId): boolean =>
+    !health.isStopping(member) && nodes?.stalled.has(peerOf(member)) !== true && nodes?.hung?.has(member) !== true
   const alive = voters.filter(voter => liveMembers.has(voter) && counts(voter))
   const { faultTolerance: tolerance, faults } = safetyAtLeader(view, voter => liveMembers.has(voter), nodes)
   const not = (why: string): Readiness => ({ ready: false, faultTolerance: tolerance, why })

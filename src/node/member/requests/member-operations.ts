@@ -62,7 +62,7 @@ import type { PeerId } from '@libp2p/interface'
 /** The parts of `OpenGroup` that carry out calls. */
 interface GroupParts {
   readonly throttle: Throttle, readonly entries: SharedEntries, readonly reads: SharedReads, readonly scrubber: Scrubber
-  readonly membership: Membership, readonly writes: RecentWrites
+  readonly membership: Membership, readonly writes: RecentWrites, readonly hang?: string | undefined
 }
 
 export interface MemberOperationsInit extends MemberSource {
@@ -356,6 +356,7 @@ export class MemberOperations {
   #refusal (): CutOffError | undefined {
     const { namespace, leading, leader } = this.init.member
     if (leading || leader === undefined) return undefined
+    if (this.init.openGroup()?.hang !== undefined) return new CutOffError(`The state machine of ${namespace} hangs here: ask another`)
     const fault = this.diskFault
     if (fault !== undefined) return new CutOffError(`The disk of this member of ${namespace} is ${fault}, so it falls behind: ask another`)
     return this.#isFarBehind ? new CutOffError(`This member of ${namespace} is still catching up with its leader`) : undefined
@@ -367,7 +368,7 @@ export class MemberOperations {
     const behind = this.diskFault === undefined
       ? 'this member is still catching up with its leader. Try again, or wait until it is ready'
       : `the disk of this member is ${this.diskFault}, so it falls behind. Mend the disk, or use another node`
-    const why = this.#isFarBehind ? behind : member.whyUnserved(origin)
+    const why = this.init.openGroup()?.hang ?? (this.#isFarBehind ? behind : member.whyUnserved(origin))
     return new UnavailableError(`A read in ${member.namespace} was not confirmed within ${Math.round(timeoutMs)} ms: ${why}`)
   }
 

@@ -98,6 +98,7 @@ async function look (parts: MemberParts, timeoutMs: number, signal: AbortSignal 
   if (health?.isStalled === true) return notReady('the disk of this node does not finish its writes')
   const status = member.group?.status()
   if (status === undefined) return notReady(member.damage ?? parts.formation.withMissingPath('its group is forming'))
+  if (health?.facts.hung?.has(status.id) === true && parts.whyBehind !== undefined) return notReady(parts.whyBehind)
   if (parts.membership?.stranded !== undefined) return notReady(parts.membership.stranded)
   if (status.configurationPending || !isMember(status.configuration, status.id)) return notReady(whyJoining(parts))
   const encrypting = encryptionLeft(parts)

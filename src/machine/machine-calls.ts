@@ -1,0 +1,135 @@
+import { isPromise } from '../base/realms.js'
+import { ClosedError, messageOf } from '../errors.js'
+import { ApplyError } from './apply-error.js'
+import type { Command, StateMachine } from './types.js'
+import type { Clock, Timer } from '../base/async/clock.js'
+
+/** Longest wait of a stopping member for a call of its machine, in ms. */
+export const STOP_WAIT_MS = 10_000
+
+/** A call of `apply` that has not ended, with the indexes of its commands. `hangs` is set by `HangWatch`. */
+export interface RunningApply { readonly first: number, readonly last: number, readonly since: number, hangs?: boolean }
+
+interface Call { readonly method: string, readonly ended: Promise<void>, readonly reject: (error: Error) => void }
+
+/** Tracks the running calls of a program's machine, so that a member can find one that hangs, and can stop without it. */
+export class MachineCalls {
+  /** Stands in for the program's machine. */
+  readonly machine: StateMachine
+  applying: RunningApply | undefined
+  /** Called when `applying` has changed. */
+  onApply: (() => void) | undefined
+  readonly #running = new Set<Call>()
+  #isStopping = false
+  #signal: AbortSignal | undefined
+  #timer: Timer | undefined
+  #abandoned: Error | undefined
+
+  /** `warn` gets the rest of a sentence about the machine. */
+  constructor (private readonly own: StateMachine, private readonly clock: Clock, readonly warn: (trouble: string) => void) {
+    this.machine = {
+      apply: commands => this.#apply(commands),
+      snapshot: (...context) => this.#pieces(this.#call('snapshot', () => own.snapshot(...context))),
+      restore: (source, meta) => this.#call('restore', () => own.restore(source, meta)),
+      close: async () => { await this.#close() }
+    }
+    const { digest, appliedIndex } = own
+    if (digest != null) this.machine.digest = () => this.#call('digest', () => digest.call(own))
+    if (appliedIndex != null) this.machine.appliedIndex = () => this.#call('appliedIndex', () => appliedIndex.call(own))
+  }
+
+  /** Whether the member has given up a call. The machine then gets only its `close`, after that call has ended. */
+  get isAbandoned (): boolean { return this.#abandoned !== undefined }
+
+  /** Calls {@link limitWaits} when the signal aborts. */
+  stopWith (signal: AbortSignal): void {
+    this.#signal = signal
+    if (signal.aborted) this.limitWaits()
+    else signal.addEventListener('abort', this.limitWaits)
+  }
+
+  /** Call it when the member begins to stop. From then on, a call rejects if it takes too long, or is known to hang. */
+  readonly limitWaits = (): void => {
+    this.#isStopping = true
+    this.#updateTimer()
+  }
+
+  #apply (commands: readonly Command[]): ReturnType<StateMachine['apply']> {
+    const [first, last] = [commands[0].index, commands[commands.length - 1].index]
+    const fail = (error: unknown): never => { throw this.#abandoned ?? new ApplyError(first, last, error) }
+    try {
+      const results = this.#call('apply', () => this.own.apply(commands))
+      if (!isPromise(results)) return results
+      this.#setApplying({ first, last, since: this.clock.now() })
+      return results.catch(fail).finally(() => { this.#setApplying(undefined) })
+    } catch (error) {
+      return fail(error)
+    }
+  }
+
+  #setApplying (applying: RunningApply | undefined): void {
+    this.applying = applying
+    this.onApply?.()
+  }
+
+  #pieces<T> (snapshot: AsyncIterable<T>): AsyncIterable<T> {
+    // The reader says what is wrong with any other value.
+    if (typeof snapshot?.[Symbol.asyncIterator] !== 'function') return snapshot
+    const pieces = snapshot[Symbol.asyncIterator]()
+    const end = async (): Promise<IteratorResult<T>> => await pieces.return?.() ?? { done: true, value: undefined }
+    return {
+      [Symbol.asyncIterator]: () => ({
+        next: () => this.#call('snapshot', () => pieces.next()),
+        return: async () => await this.#call('snapshot', end)
+      })
+    }
+  }
+
+  async #close (): Promise<void> {
+    if (this.isAbandoned) {
+      // Not now, because a durable machine might store half of a command.
+      Promise.all([...this.#running].map(({ ended }) => ended)).then(() => this.own.close?.())
+        .catch((error: unknown) => { this.warn(`failed to close: ${messageOf(error)}`) })
+      return
+    }
+    try {
+      await this.#call('close', () => this.own.close?.())
+    } catch (error) {
+      if (!this.isAbandoned) throw error
+    } finally {
+      this.#signal?.removeEventListener('abort', this.limitWaits)
+      // A snapshot that was given up earlier may still run.
+      this.#running.clear()
+      this.#updateTimer()
+    }
+  }
+
+  #call<T> (method: string, call: () => T): T {
+    if (this.#abandoned !== undefined) throw this.#abandoned
+    const result = call()
+    if (!isPromise(result)) return result
+    return new Promise((resolve, reject) => {
+      const ended = Promise.resolve(result).then(resolve, reject).then(() => {
+        this.#running.delete(running)
+        this.#updateTimer()
+      })
+      const running: Call = { method, ended, reject }
+      this.#running.add(running)
+      this.#updateTimer()
+    }) as T
+  }
+
+  #updateTimer (): void {
+    if (!this.#isStopping || this.isAbandoned) return
+    this.#timer?.cancel()
+    const ms = this.applying?.hangs === true ? 0 : STOP_WAIT_MS
+    if (this.#running.size > 0) this.#timer = this.clock.setTimer(ms, () => { this.#abandon() })
+  }
+
+  #abandon (): void {
+    const methods = [...new Set([...this.#running].map(({ method }) => `${method}()`))].join(' and ')
+    this.#abandoned = new ClosedError(`This member has stopped, and its state machine has not finished ${methods}`)
+    this.warn(`has not finished ${methods}, so this member stops without waiting for it. Restart the process before you join again`)
+    for (const { reject } of this.#running) reject(this.#abandoned)
+  }
+}
