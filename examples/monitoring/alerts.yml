@@ -47,6 +47,22 @@ groups:
           summary: '{{ or $labels.exported_namespace $labels.namespace }} is damaged on {{ $labels.instance }}, and is not repaired'
           description: '"raftmesh status" on that node says what the repair waits for. See docs/operating/damage.md.'
 
+      - alert: RaftSnapshotFailing
+        expr: raft_snapshot_failing == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} cannot take a snapshot of {{ or $labels.exported_namespace $labels.namespace }}'
+          description: 'Its log grows. "raftmesh status" on that node shows the error of the state machine.'
+
+      - alert: RaftDigestFailing
+        expr: raft_digest_failing == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} cannot compare its state of {{ or $labels.exported_namespace $labels.namespace }}'
+          description: '"raftmesh status" on that node shows the error of the state machine. Mend it, and run "raftmesh verify".'
+
       - alert: RaftRepaired
         expr: increase(raft_repairs_total[60m]) > 0
         labels: { severity: warning }

@@ -116,6 +116,10 @@ export interface ClusterStats {
   readonly damage?: string | undefined
   /** Says that the members' states differ, and that no majority of at least two voters says who is right. Mostly absent. */
   readonly dispute?: string | undefined
+  /** Why the last snapshot of the program's own state machine has failed on this member. Absent once one succeeds. */
+  readonly snapshotFailure?: string | undefined
+  /** Why `digest` of the program's own state machine has failed at the last comparison. Absent once it succeeds. */
+  readonly digestFailure?: string | undefined
   /** When this member last compared its whole state with the others', in ms since 1970. Absent if it never has. */
   readonly comparedAt?: number | undefined
   /** Number of times that this node has repaired damaged data of the namespace since `join`. Absent if it never has. */

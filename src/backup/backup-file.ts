@@ -35,7 +35,7 @@ export interface BackupHeader {
   readonly createdAt: string
   /** The settings that a pool's directory has for the namespace. Absent outside a pool, and if an older member has served the backup. */
   readonly poolSettings?: object | undefined
-  /** True if another voter contradicted the state of the member that made the backup, so that it may be wrong. Absent otherwise. */
+  /** True if another member contradicted the state of the member that made the backup, so that it may be wrong. Absent otherwise. */
   readonly disputed?: boolean | undefined
   /**
    * Present if the backup has data that a node had set aside. `createdAt` is then the time at which it did so, and the backup has only the

@@ -25,6 +25,7 @@ const troubles: ReadonlyArray<(stats: ClusterStats, cluster: Cluster) => boolean
   (_stats, cluster) => whyNotServing(cluster) !== undefined,
   ({ quota }) => (quotaShare(quota) ?? 0) >= NEAR_QUOTA,
   ({ cronJobsAhead = 0 }) => cronJobsAhead > 0,
+  ({ snapshotFailure, digestFailure }) => snapshotFailure !== undefined || digestFailure !== undefined,
   ({ backups }) => backups?.state === 'overdue' || backups?.state === 'failing',
   ({ faultTolerance, configuration }) => faultTolerance === 0 && configuration.voters.length > 2,
   ({ state, damage, dispute, otherGroups }) => state === 'failed' || damage !== undefined || dispute !== undefined || otherGroups.length > 0

@@ -50,7 +50,7 @@ describe('the examples for monitoring', () => {
     const grafana = JSON.parse(readFileSync(`${folder}grafana.json`, 'utf8')) as { panels: Array<{ targets: Array<{ expr: string }> }> }
     const alerts = [...readFileSync(`${folder}alerts.yml`, 'utf8').matchAll(/^ +expr: (.*)$/mg)].map(([, expression = '']) => expression)
     const panels = grafana.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr))
-    expect([alerts.length, panels.length]).toEqual([26, 13])
+    expect([alerts.length, panels.length]).toEqual([28, 13])
     const used = usedBy([...alerts, ...panels])
     expect(used.length).toBeGreaterThan(15)
     expect(used.filter(([name, labels]) => !exported.has(name) || labels.some(label => exported.get(name)?.has(label) !== true))).toEqual([])
@@ -92,6 +92,8 @@ describe.each([['outside of Kubernetes', {}], ['in Kubernetes', { namespace: 'pr
     ['RaftNoFaultTolerance /raft/240', { faultTolerance: 0 }],
     ['RaftTwoGroups /raft/240', { otherGroups: [{}] }],
     ['RaftCronJobAhead /raft/240 node0', { cronJobsAhead: 1 }],
+    ['RaftSnapshotFailing /raft/240 node0', { snapshotFailure: 'a bug' }],
+    ['RaftDigestFailing /raft/240 node0', { digestFailure: 'a bug' }],
     ['RaftDamage /raft/240 node0', { dispute: {} }]
   ])('find %s among groups that are well', async (alert, trouble) => {
     expect(await alertsOf(namespace => namespace === '/raft/240' ? trouble as Partial<ClusterStats> : {})).toEqual([alert])

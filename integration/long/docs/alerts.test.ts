@@ -235,6 +235,23 @@ const situations: Record<string, () => Promise<void>> = {
     await expect.poll(alerts, wait).toEqual(['a', 'b', 'c'].map(instance => `RaftDamage /raft/disputed ${instance}`))
   },
 
+  RaftSnapshotFailing: async () => {
+    const [leader] = await form('/raft/unsaved', instance => ({
+      machine: { ...machineWith(async () => {})(instance).machine as StateMachine, snapshot: () => { throw new Error('a bug') } }
+    }))
+    await expect(leader.backup()[Symbol.asyncIterator]().next()).rejects.toThrow('a bug')
+    await expect.poll(alerts, wait).toEqual(['RaftSnapshotFailing /raft/unsaved a'])
+  },
+
+  RaftDigestFailing: async () => {
+    const [leader] = await form('/raft/uncompared', machineWithDigest(instance => {
+      if (instance === 'c') throw new Error('a bug')
+      return 'right'
+    }))
+    await leader.verify()
+    await expect.poll(alerts, wait).toEqual(['RaftDigestFailing /raft/uncompared c'])
+  },
+
   RaftRepaired: async () => {
     const [leader] = await form('/raft/repaired', machineWithDigest(instance => instance === 'c' ? 'wrong' : 'right'))
     await leader.verify()

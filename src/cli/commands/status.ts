@@ -131,6 +131,7 @@ function statusLines (stats: ClusterStats, backlogs: Backlogs): string[] {
   }
   if (needsDecision !== undefined) lines.push('', `TO DECIDE: ${needsDecision}`)
   for (const trouble of [damage, dispute]) if (trouble !== undefined) lines.push('', `DAMAGE: ${trouble}`)
+  for (const failure of [stats.snapshotFailure, stats.digestFailure]) if (failure !== undefined) lines.push('', `FAILING: ${failure}`)
   if (outdated !== undefined) lines.push('', `New features wait until these members run a newer version: ${outdated.join(', ')}`)
   const followers = progress.filter(({ peer }) => peer !== leader)
   if (followers.length > 0) {

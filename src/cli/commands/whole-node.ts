@@ -46,7 +46,7 @@ export function problemsOf (stats: ClusterStats): string[] {
     ...faults,
     catchUp !== undefined && 'this node is catching up',
     otherGroups.length > 0 && 'another group has the same name',
-    needsDecision, damage, dispute,
+    needsDecision, damage, dispute, stats.snapshotFailure, stats.digestFailure,
     disk !== undefined && disk.state !== 'ok' && 'this node is short of disk space',
     (backups?.state === 'failing' || backups?.state === 'overdue') && `the backups are ${backups.state}`,
     ...(['bytes', 'keys'] as const).map(unit =>

@@ -1,4 +1,4 @@
-import { DiskFullError, StoreCorruptError, UnavailableError } from '../../errors.js'
+import { DiskFullError, messageOf, StoreCorruptError, UnavailableError } from '../../errors.js'
 import { SnapshotInstalls } from '../snapshots/snapshot-install.js'
 import { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
 import type { Clock } from '../../base/async/clock.js'
@@ -74,6 +74,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   readonly snapshotPhase: number
   /** Bytes that the running build has read from the state machine. Undefined while none runs. */
   builtBytes: number | undefined
+  needsRetry = false
   readonly #host: SnapshotHost
   readonly #parts: SnapshotParts
   /** Index of the newest snapshot or checkpoint. */
@@ -163,10 +164,21 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   async buildSnapshot (signal: AbortSignal, purpose: Purpose): Promise<void> {
     try {
       await this.#build(signal, purpose)
+      this.#report(purpose, undefined)
     } catch (error) {
       this.stopIfDamaged(error)
+      // A stop and an install are no faults, and a full disk has an alarm of its own.
+      const isExplained = signal.aborted || this.#parts.group.ended || this.installs.inProgress || error instanceof DiskFullError
+      if (!isExplained) this.#report(purpose, messageOf(error))
       throw error
     }
+  }
+
+  #report (purpose: Purpose, failure: string | undefined): void {
+    const { machine, onSnapshot } = this.#parts.init
+    if (machine.isInStore === true || purpose === 'trim' || purpose === 'shrink') return
+    this.needsRetry = failure !== undefined
+    onSnapshot?.(failure)
   }
 
   /** Stops the group if a snapshot could not be built or read because of damage. Every further attempt would fail in the same way. */

@@ -129,6 +129,8 @@ export interface GroupInit {
    * reject.
    */
   readonly onMark?: (index: number) => Promise<void> | undefined
+  /** Called after each attempt at a snapshot of a state that is not in the store, with its error if it failed. It must not throw. */
+  readonly onSnapshot?: (failure: string | undefined) => void
   /** Missing for a state machine without a fingerprint. */
   readonly fingerprints?: FingerprintPorts | undefined
   /** Called with each applied page of entries. `liveTerm`: the present term, if this member knows its leader. It must not throw. */

@@ -32,6 +32,8 @@ export interface Buildable {
    * Random part of the interval, in [0, 1), by which this group's checks are shifted, so that groups don't all build at the same moment.
    */
   readonly snapshotPhase: number
+  /** Whether the last snapshot has failed. The next interval then has another one, also in an idle group. */
+  readonly needsRetry?: boolean
   buildSnapshot: (signal: AbortSignal, purpose: Purpose) => Promise<void>
 }
 
@@ -179,6 +181,7 @@ export class SnapshotBuilder<G extends Buildable> {
       state.running = undefined
       if (state.queued !== undefined) this.#laneOf(state).order.push(group)
       else this.#states.delete(group)
+      if (group.needsRetry === true && !abort.signal.aborted) this.watch(group)
       ended.resolve()
       this.#pump()
     })

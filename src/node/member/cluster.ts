@@ -357,6 +357,10 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     if (relayed.length > 0) Object.assign(stats, { relayed })
     const cronJobsAhead = this.host.kv.scheduler?.jobsAhead ?? 0
     if (cronJobsAhead > 0) Object.assign(stats, { cronJobsAhead })
+    const snapshotFailure = this.host.openGroup?.snapshotAlarm?.message
+    if (snapshotFailure !== undefined) Object.assign(stats, { snapshotFailure })
+    const digestFailure = this.host.openGroup?.scrubber.digestAlarm?.message
+    if (digestFailure !== undefined) Object.assign(stats, { digestFailure })
     const backups = this.host.openGroup?.backups?.stats()
     if (backups !== undefined) Object.assign(stats, { backups })
     const accepts = access.policy?.merge?.accepts ?? []

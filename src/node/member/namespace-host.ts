@@ -173,7 +173,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       publish: async (topic, data) => await this.queries.ask({ type: 'publish', topic, data }, { timeoutMs: options.requestMs })
     })
     this.snapshots = new SnapshotReads({
-      member, clock, operations: this.operations, storage: () => this.#storage, isInDoubt: () => this.openGroup?.isInDoubt === true,
+      member, clock, operations: this.operations, storage: () => this.#storage, isInDoubt: () => this.openGroup?.isDisputed === true,
       makeSalvage: group => new Salvage({ member, node, log, peers }, group)
     })
     this.cluster = new Cluster(this)

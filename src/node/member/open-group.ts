@@ -8,6 +8,7 @@ import { requireField } from '../../protocol/requests.js'
 import { peerIdOf } from '../../wire/index.js'
 import { Stops } from '../context/stops.js'
 import { GroupUptime } from '../merge/group-uptime.js'
+import { MachineAlarm } from './damage/machine-alarm.js'
 import { ProgressWatch } from './progress-watch.js'
 import { readComparisonNotes } from './damage/comparison-notes.js'
 import { Scrubber } from './damage/scrubber.js'
@@ -65,6 +66,8 @@ export interface GroupHost extends MemberParts, MembershipHost {
 export class OpenGroup {
   readonly membership: Membership
   readonly scrubber: Scrubber
+  /** Exists once a snapshot of the program's state machine has failed. */
+  snapshotAlarm: MachineAlarm | undefined
   readonly #stops = new Stops()
   #backups: BackupSchedule | undefined
   /** Exists until this member has caught up. Copies in a pool have none, because no probe covers them. */
@@ -123,6 +126,7 @@ export class OpenGroup {
         closes: closesLog,
         checkConfiguration: host.machineKind?.check ?? (configuration => { checkBuiltIn(namespace, configuration) }),
         hasReaders: machine instanceof KvMachine ? () => kv.hasReaders : undefined,
+        onSnapshot: failure => { if (open !== undefined) open.#noteSnapshot(failure) },
         onMark: index => open?.scrubber.onMark(index),
         fingerprints: machine instanceof KvMachine
           ? {
@@ -190,6 +194,9 @@ export class OpenGroup {
   /** See `FingerprintWatch.isInDoubt`. */
   get isInDoubt (): boolean { return this.scrubber.fingerprints?.isInDoubt === true }
 
+  /** Whether this member knows that the members differ, so that its backups may be wrong. */
+  get isDisputed (): boolean { return this.isInDoubt || this.scrubber.dispute !== undefined }
+
   get whyBehind (): string | undefined { return this.#stops.hasEnded ? undefined : this.#readiness?.whyBehind() }
 
   get catchUp (): CatchUpProgress | undefined {
@@ -249,6 +256,13 @@ export class OpenGroup {
     this.scrubber.onApplied(entries)
     const write = entries.findLast(this.machine instanceof KvMachine ? isWriteToKv : isCommand)
     this.uptime.noteWork(write, write?.term === liveTerm, this.#storeUptime)
+  }
+
+  #noteSnapshot (failure: string | undefined): void {
+    if (failure === undefined) return this.snapshotAlarm?.clear()
+    this.snapshotAlarm ??= new MachineAlarm(this.host.node)
+    this.snapshotAlarm.raise(`A snapshot of ${this.group.namespace} has failed. Until one succeeds, the log of this member grows, and it ` +
+      `cannot copy its state to backups or other members. Check snapshot() of the state machine: ${failure}`)
   }
 
   readonly #storeUptime = (): void => { void this.storeNotes(undefined) }

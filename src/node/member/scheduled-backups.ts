@@ -4,7 +4,7 @@ import { signsOfLife } from '../../backup/store/event-markers.js'
 import { hex } from '../../base/bytes.js'
 import { DiskFullError, messageOf, UnavailableError } from '../../errors.js'
 import { KvMachine } from '../../machine/index.js'
-import { peerIdOf } from '../../wire/index.js'
+import { peerIdOf, peerOf } from '../../wire/index.js'
 import { hashOf } from '../backups/backup-record.js'
 import { BackupSchedule } from '../backups/backup-schedule.js'
 import { GroupRetention } from '../backups/group-retention.js'
@@ -18,6 +18,7 @@ import type { BackupMaker } from '../backups/backup-schedule.js'
 import type { BackupTargets } from '../backups/backup-targets.js'
 import type { TargetWork } from '../backups/target-queue.js'
 import type { ResolvedBackupOptions } from '../../api/backup-options.js'
+import type { ClusterStats } from '../../api/stats.js'
 import type { SnapshotReader } from '../../backup/backup.js'
 import type { GroupHandle } from '../../engine/index.js'
 import type { MachineAdapter } from '../../machine/index.js'
@@ -36,7 +37,7 @@ interface BackedUpGroup {
   readonly group: GroupHandle
   readonly machine: KvMachine | MachineAdapter
   readonly storage: GroupStorage
-  readonly isInDoubt: boolean
+  readonly isDisputed: boolean
 }
 
 /** Starts the schedule of backups for a member's open group. */
@@ -130,7 +131,9 @@ function makerOf (parts: MemberParts, open: BackedUpGroup, options: ResolvedBack
     make: async signal => await queue.run(make, signal),
     hasBacklog: () => retention.hasBacklog,
     prune: async caller => {
-      if (open.isInDoubt) throw new UnavailableError('another voter contradicts the state of this member, so its backups may be wrong')
+      if (await isDisputedElsewhere(parts, open.group, caller) || open.isDisputed) {
+        throw new UnavailableError('the states of the members differ, so new backups may be wrong. Run "raftmesh verify"')
+      }
       await use(async (signal, onActivity) => { await retention.prune({ keys, signal, onActivity }) }, caller)
     },
     exists: async (file, caller, isThorough) => await use(async (signal, onActivity) => {
@@ -152,6 +155,23 @@ function makerOf (parts: MemberParts, open: BackedUpGroup, options: ResolvedBack
   }
 }
 
+/** Asks the other members, because one that is new or was away may have missed the comparison. */
+async function isDisputedElsewhere ({ peers, log }: MemberParts, group: GroupHandle, signal: AbortSignal): Promise<boolean> {
+  const others = allMembers(group.status().configuration).filter(member => member !== group.self).map(peerOf)
+  const answers = await Promise.all(others.map(async peer => {
+    try {
+      const { stats } = await peers.request(peer, { stats: {} }, signal, REPORT_MS)
+      return (JSON.parse(requireField(stats, 'its state', peerIdOf(peer)).json) as ClusterStats).dispute !== undefined
+    } catch (error) {
+      signal.throwIfAborted()
+      // A member that is down must not make the backups grow for ever.
+      log('%s has not said whether it knows of a dispute: %s', peer, messageOf(error))
+      return false
+    }
+  }))
+  return answers.includes(true)
+}
+
 async function takeSnapshot (
   { snapshots, node }: MemberParts, open: BackedUpGroup, signal: AbortSignal
 ): Promise<SnapshotReader> {
@@ -162,6 +182,6 @@ async function takeSnapshot (
     // A program's own machine takes a snapshot as a sign that the state is stored.
     if (!(error instanceof DiskFullError) || !(machine instanceof KvMachine)) throw error
     const reader = memoryReader(group, await group.copyToMemory(node.newId(), MEMORY_BYTES))
-    return open.isInDoubt ? { ...reader, manifest: { ...reader.manifest, disputed: true } } : reader
+    return open.isDisputed ? { ...reader, manifest: { ...reader.manifest, disputed: true } } : reader
   }
 }

@@ -61,6 +61,12 @@ const ofNamespace: Readonly<Record<string, readonly [help: string, read: Read]>>
   raft_leadership_changes_total: ['Number of times that this node got a new leader', stats => stats.leaderChanges],
   // The name that other Raft systems use.
   raft_leadership_changes: ['The same as raft_leadership_changes_total', stats => stats.leaderChanges],
+  raft_snapshot_failing: [
+    "1 if the last snapshot of the program's state machine has failed, otherwise 0", stats => Number(stats.snapshotFailure !== undefined)
+  ],
+  raft_digest_failing: [
+    "1 if the last digest of the program's state machine has failed, otherwise 0", stats => Number(stats.digestFailure !== undefined)
+  ],
   raft_snapshots_taken_total: ['Number of snapshots that this node has taken', stats => stats.snapshotsTaken],
   raft_snapshots_installed_total: ['Number of snapshots that this node got because it was far behind', stats => stats.snapshotsInstalled]
 }

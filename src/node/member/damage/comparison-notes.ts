@@ -1,6 +1,7 @@
 /** Stores the results of a member's comparisons across restarts. A new incarnation ignores the notes of an earlier one. */
 import { Reader, Writer } from '../../../base/codec.js'
 import { decodeStored } from '../../../storage/index.js'
+import type { Dispute } from './dispute.js'
 import type { MemberId } from '../../../raft/types.js'
 import type { GroupStorage, OrderedStore, StoreOp } from '../../../storage/index.js'
 
@@ -9,19 +10,24 @@ type Target = Pick<GroupStorage, 'putStable' | 'identity'>
 
 const DOUBT = 'doubt'
 const COMPARED = 'compared'
+const DISPUTE = 'dispute'
 
 export interface ComparisonNotes {
   /** The members whose fingerprint differs from this one's, while no majority has decided. */
   readonly contradicting: readonly MemberId[]
   /** When the members last compared their whole states, in ms since 1970. */
   readonly comparedAt: number | undefined
+  readonly dispute?: Dispute | undefined
 }
 
 export async function readComparisonNotes (storage: Source): Promise<ComparisonNotes> {
-  const [contradicting = [], comparedAt] = await Promise.all([
-    read(storage, DOUBT, body => Array.from({ length: body.u32() }, () => body.text())), read(storage, COMPARED, body => body.u64())
+  const [contradicting = [], comparedAt, dispute] = await Promise.all([
+    read(storage, DOUBT, body => Array.from({ length: body.u32() }, () => body.text())), read(storage, COMPARED, body => body.u64()),
+    read(storage, DISPUTE, (body): Dispute => ({
+      index: body.u64(), digests: new Map(Array.from({ length: body.u32() }, () => [body.text(), body.text()]))
+    }))
   ])
-  return { contradicting, comparedAt }
+  return { contradicting, comparedAt, dispute }
 }
 
 async function read<T> (storage: Source, name: string, decode: (body: Reader) => T): Promise<T | undefined> {
@@ -37,6 +43,14 @@ export async function writeDoubt (store: OrderedStore, storage: Target, contradi
   for (const member of contradicting) body.text(member)
   const ops: StoreOp[] = []
   storage.putStable(ops, DOUBT, contradicting.length === 0 ? undefined : body.finish())
+  await store.batch(ops, { sync: true })
+}
+
+export async function writeDispute (store: OrderedStore, storage: Target, dispute: Dispute | undefined): Promise<void> {
+  const body = dispute && noteOf(storage).u64(dispute.index).u32(dispute.digests.size)
+  for (const [member, digest] of dispute?.digests ?? []) body?.text(member).text(digest)
+  const ops: StoreOp[] = []
+  storage.putStable(ops, DISPUTE, body?.finish())
   await store.batch(ops, { sync: true })
 }
 

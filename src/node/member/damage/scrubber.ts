@@ -2,13 +2,15 @@ import { LazyAbortController } from '../../../base/async/lazy-abort-controller.j
 import { commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
 import { ClosedError, messageOf, StoreCorruptError, UnavailableError } from '../../../errors.js'
 import { KvMachine } from '../../../machine/index.js'
-import { allMembers } from '../../../protocol/group-view.js'
 import { incarnationOf, peerOf } from '../../../wire/index.js'
+import { MachineAlarm } from './machine-alarm.js'
 import { compareDigests } from './comparison.js'
-import { writeComparedAt } from './comparison-notes.js'
+import { writeComparedAt, writeDispute } from './comparison-notes.js'
+import { digestIn, disputeAfter, isSettledByRemoval, partiesOf } from './dispute.js'
 import { FingerprintWatch } from './fingerprint-watch.js'
 import type { ComparisonNotes } from './comparison-notes.js'
-import type { Digests, MemberDigest } from './comparison.js'
+import type { MemberDigest } from './comparison.js'
+import type { Dispute } from './dispute.js'
 import type { MemberView } from '../member-state.js'
 import type { NamespacePeers } from '../membership/namespace-peers.js'
 import type { Verification } from '../../../api/api.js'
@@ -49,8 +51,9 @@ export class Scrubber implements Visited {
   readonly fingerprints: FingerprintWatch | undefined
   /** When this member last compared its whole state with the others, in ms since 1970. */
   comparedAt: number | undefined
-  /** Set if the digests at the newest mark differ, and none of them has a majority. */
-  #dispute: { readonly message: string, readonly digests: Digests } | undefined
+  /** Exists once `digest` has thrown. */
+  digestAlarm: MachineAlarm | undefined
+  #dispute: Dispute | undefined
   /** When this member last began a comparison as leader. In a new group, the time of the founding counts as the first one. */
   #triedAt: number | undefined
   /** The term in which this member has appended a mark because fingerprints differ. */
@@ -67,9 +70,11 @@ export class Scrubber implements Visited {
   #idle: Promise<unknown> | undefined
 
   constructor (private readonly init: ScrubberInit) {
-    const { group, machine, notes: { comparedAt, contradicting }, node: { scrubs } } = init
+    const { group, machine, notes: { comparedAt, contradicting, dispute }, node: { scrubs, warn } } = init
     this.#openedAt = group.status().lastIndex
     this.comparedAt = comparedAt
+    this.#dispute = dispute
+    if (dispute !== undefined) warn(this.#describe(dispute), 'damage')
     if (machine instanceof KvMachine) {
       this.fingerprints = new FingerprintWatch({ ...init, machine, contradicting, onDispute: () => { this.#onDispute() } })
     }
@@ -77,16 +82,7 @@ export class Scrubber implements Visited {
     if (machine instanceof KvMachine && !machine.isScrubbed) this.#scrubAlone()
   }
 
-  get dispute (): string | undefined {
-    if (this.#dispute !== undefined) {
-      const { digests } = this.#dispute
-      const left = new Set(allMembers(this.init.group.status().configuration).flatMap(member => digests.get(member) ?? []))
-      // A member that offers no digest is no party to the dispute.
-      left.delete('')
-      if (left.size < 2) this.#dispute = undefined
-    }
-    return this.fingerprints?.dispute ?? this.#dispute?.message
-  }
+  get dispute (): string | undefined { return this.fingerprints?.dispute ?? (this.#dispute && this.#describe(this.#dispute)) }
 
   get isBusy (): boolean { return this.#running > 0 }
 
@@ -107,7 +103,13 @@ export class Scrubber implements Visited {
   onApplied (entries: readonly Entry[]): void {
     // The first entry of a log has no time. The second begins the first term.
     if (entries[0].index <= 2) this.#triedAt ??= entries.find(({ index }) => index === 2)?.time
-    this.fingerprints?.onApplied(entries[entries.length - 1].index)
+    const { index } = entries[entries.length - 1]
+    this.fingerprints?.onApplied(index)
+    // A replay passes configurations from before the dispute.
+    if (this.#dispute === undefined || index <= this.#dispute.index) return
+    if (isSettledByRemoval(this.#dispute, this.init.group.status().committedConfiguration)) {
+      this.#watch(this.#noteDispute(undefined), this.#closing)
+    }
   }
 
   visit (): void {
@@ -140,8 +142,9 @@ export class Scrubber implements Visited {
   /** Returns this member's digest at a mark, or undefined if it is not ready yet. */
   digestAt (index: number): MemberDigest | undefined {
     const { group } = this.init
-    // This member has no digest of a mark that it has only replayed, or has skipped with a snapshot.
-    const digest = this.#check?.index === index ? this.#check.digest : group.status().applied >= index ? '' : undefined
+    // Of a mark that it has only replayed, or has skipped with a snapshot, this member knows at most a disputed digest.
+    const past = group.status().applied >= index ? digestIn(this.#dispute, index, group.self) : undefined
+    const digest = this.#check?.index === index ? this.#check.digest : past
     return digest === undefined ? undefined : { incarnation: incarnationOf(group.self), digest }
   }
 
@@ -197,7 +200,7 @@ export class Scrubber implements Visited {
       group, clock, log,
       ask: async (peer, index, signal) => (await peers.request(peer, { readDigest: { index } }, signal)).stateDigest
     }, index, check.digest, signal)
-    this.#noteDispute(verification, digests)
+    await this.#noteDispute(disputeAfter(this.#dispute, { index, digests }, group.status().configuration))
     this.#endNeedlessDispute(verification)
     // A member without the digest of another one has compared nothing.
     if (verification.members.filter(({ digest }) => digest !== undefined).length >= Math.min(2, verification.members.length)) {
@@ -207,16 +210,20 @@ export class Scrubber implements Visited {
     return verification
   }
 
-  #noteDispute ({ index, members }: Verification, digests: Digests): void {
-    const { group, machine, node: { warn } } = this.init
-    const disputed = new Set(members.filter(({ result }) => result === 'disputed').map(({ peer }) => peer))
-    this.#dispute = undefined
-    if (disputed.size === 0) return
-    const message = `The states of ${group.namespace} at log index ${index} differ, and no majority of the voters agrees ` +
-      `(${[...disputed].join(', ')}). No member is set aside. Start the missing voters and run "raftmesh verify", or check ` +
-      (machine instanceof KvMachine ? 'the disks' : 'that the state machine is deterministic')
-    this.#dispute = { message, digests }
-    warn(message)
+  async #noteDispute (dispute: Dispute | undefined): Promise<void> {
+    const { storage, node: { store, warn } } = this.init
+    if (dispute === this.#dispute) return
+    this.#dispute = dispute
+    if (dispute !== undefined) warn(this.#describe(dispute), 'damage')
+    await writeDispute(store as OrderedStore, storage, dispute)
+  }
+
+  #describe (dispute: Dispute): string {
+    const { group, machine } = this.init
+    return `The states of ${group.namespace} at log index ${dispute.index} differ, and no majority of the voters agrees ` +
+      `(${partiesOf(dispute).join(', ')}). No member is set aside, and no backup is deleted. Start the missing voters and run ` +
+      `"raftmesh verify", or check ${machine instanceof KvMachine ? 'the disks' : 'that the state machine is deterministic'}. ` +
+      'See docs/operating/members-differ.md'
   }
 
   #scrubAlone (): void {
@@ -251,10 +258,14 @@ export class Scrubber implements Visited {
   /** Never rejects: a member whose machine cannot compute a digest offers none. */
   async #ownDigest (machine: MachineAdapter): Promise<string> {
     try {
-      return await machine.digest() ?? ''
+      const digest = await machine.digest()
+      this.digestAlarm?.clear()
+      return digest ?? ''
     } catch (error) {
       const { node, group } = this.init
-      node.warn(`The state machine of ${group.namespace} is not compared, because digest() threw: ${messageOf(error)}`)
+      if (this.#closing.aborted) return ''
+      this.digestAlarm ??= new MachineAlarm(node)
+      this.digestAlarm.raise(`The state machine of ${group.namespace} is not compared, because digest() threw: ${messageOf(error)}`)
       return ''
     }
   }
