@@ -66,7 +66,7 @@ export const layers = {
   'keyv': { uses: ['recipes'] },
   'nestjs': { uses: ['recipes', 'node', 'create-node.ts', 'index.ts', 'spawn'] },
   'node-cron': { uses: ['recipes'] },
-  'testing': { uses: ['recipes', 'api', 'node', 'create-node.ts'] },
+  'testing': { uses: ['raft', 'machine', 'recipes', 'api', 'node', 'create-node.ts'] },
   'cli': {
     uses: ['crypto', 'storage', 'wire', 'machine', 'backup', 'recipes', 'api', 'pool', 'protocol', 'net', 'client', 'node', 'gateway', 'create-node.ts', 'offline'],
     rooms: ['.', 'commands', 'args.ts', 'help.ts', 'environment.ts', 'main.ts']

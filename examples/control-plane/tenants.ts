@@ -28,10 +28,8 @@ export class Tenants implements StateMachine {
     })
   }
 
-  snapshot (): AsyncIterable<Uint8Array> {
-    // Copied now. The body of a generator would run after later mutations.
-    const state = new TextEncoder().encode(JSON.stringify([...this.#names]))
-    return (async function * () { yield state })()
+  async * snapshot (): AsyncIterable<Uint8Array> {
+    yield new TextEncoder().encode(JSON.stringify([...this.#names]))
   }
 
   async restore (source: AsyncIterable<Uint8Array>): Promise<void> {

@@ -42,11 +42,8 @@ export class Ledger implements StateMachine {
     return balance
   }
 
-  // Not a generator: its body would run only at the first read, when later commands have already been applied. This method copies the
-  // state at once.
-  snapshot (): AsyncIterable<Uint8Array> {
-    const state = encode([...this.#balances].sort(([a], [b]) => a < b ? -1 : 1))
-    return (async function * () { yield state })()
+  async * snapshot (): AsyncIterable<Uint8Array> {
+    yield encode([...this.#balances].sort(([a], [b]) => a < b ? -1 : 1))
   }
 
   async restore (source: AsyncIterable<Uint8Array>): Promise<void> {

@@ -20,7 +20,7 @@ async function openBank (name: string, bootstrap: readonly string[]): Promise<Ba
   const node = await createNode({ dataDir: join(directory, name), listen: ['/ip4/127.0.0.1/tcp/0'], bootstrap: [...bootstrap] })
   const ledger = new Ledger()
   const cluster = await node.raft.join(NAMESPACE, {
-    // Each command runs once, even if its response is lost and it is sent again. Otherwise a deposit could be made twice.
+    // The group stores the results, so a session can learn the outcome of a deposit even after a long outage.
     machine: new ExactlyOnce(ledger),
     preset: 'local',
     bootstrap: { mode: 'expect', expect: 3 },

@@ -56,10 +56,8 @@ export class ScoreMachine implements StateMachine {
     return results
   }
 
-  snapshot (): AsyncIterable<Uint8Array> {
-    // Encoded now. The body of a generator would run after later commands.
-    const state = new TextEncoder().encode(JSON.stringify(this.#state))
-    return (async function * () { yield state })()
+  async * snapshot (): AsyncIterable<Uint8Array> {
+    yield new TextEncoder().encode(JSON.stringify(this.#state))
   }
 
   async restore (source: AsyncIterable<Uint8Array>): Promise<void> {

@@ -253,6 +253,6 @@ function checkReady (clusters: readonly Cluster[]): Check<void> {
 }
 
 function withDefaults (own: JoinOptions, founders: string[]): JoinOptions {
-  const { preset = 'local', bootstrap = {} } = own
-  return { ...own, preset, bootstrap: bootstrap.mode === undefined ? { ...bootstrap, mode: 'founders', founders } : bootstrap }
+  const { preset = 'local', useDht = false, bootstrap = {} } = own
+  return { ...own, preset, useDht, bootstrap: bootstrap.mode === undefined ? { ...bootstrap, mode: 'founders', founders } : bootstrap }
 }

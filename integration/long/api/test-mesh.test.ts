@@ -25,6 +25,14 @@ afterEach(() => {
 })
 
 describe('a test mesh', () => {
+  it.each([1, 3])('starts %i nodes and a client without a warning about the DHT', async nodes => {
+    using warnings = vi.spyOn(process, 'emitWarning')
+    await using mesh = await testMesh({ nodes })
+    await (await mesh.client()).set('key', 'value')
+    await mesh.at(0).restart()
+    expect(JSON.stringify(warnings.mock.calls)).not.toContain('RAFTMESH_DHT')
+  })
+
   it('has nodes with a leader and clients, and leaves nothing behind', async () => {
     const mesh = await testMesh({ nodes: 3 })
     onTestFinished(async () => { await mesh.close() })
