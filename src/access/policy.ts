@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { toString as bytesToString } from 'uint8arrays/to-string'
 import { fromString } from 'uint8arrays/from-string'
 import { InvalidArgumentError } from '../errors.js'
+import { checkMachineVersion, machineVersionField } from '../base/machine-version.js'
 import { prefixEnd } from '../base/bytes.js'
 import { isClusterId, isGroupOrigin } from '../lineage/origin.js'
 import { withoutAncestors } from '../lineage/facts.js'
@@ -61,6 +62,8 @@ export interface Policy {
   readonly roles: readonly RoleRule[]
   /** Whether the program's own state machine is wrapped in `ExactlyOnce`. Absent for the built-in one, and before command set 8. */
   readonly machine?: OwnMachineKind
+  /** Version of the program's own state machine. Absent for version 0, and so before command set 14. */
+  readonly machineVersion?: number
   /** Absent unless the group was restored or recovered, and before command set 9. */
   readonly origin?: GroupOrigin | undefined
   /** The group's notes on its members, such as removals. Absent if there are none. */
@@ -101,9 +104,12 @@ export function digestOfRules ({ admission, roles }: Policy): string {
 }
 
 /** Encodes a policy. Equal policies result in the same text, so texts can be compared. */
-export function encodePolicy ({ deleted, provisional, merge, admission, authorized, roles, machine, origin, record }: Policy): string {
+export function encodePolicy (policy: Policy): string {
+  const { deleted, machineVersion, provisional, merge, admission, authorized, roles, machine, origin, record } = policy
   return JSON.stringify({
+    // `isDeleted` and `machineVersionOf` rely on the places of these two.
     ...(deleted === undefined ? {} : { deleted }),
+    ...machineVersionField(machineVersion),
     ...(provisional === undefined ? {} : { provisional }),
     ...(merge === undefined ? {} : { merge }),
     ...(admission === undefined ? {} : { admission }),
@@ -115,8 +121,14 @@ export function encodePolicy ({ deleted, provisional, merge, admission, authoriz
   })
 }
 
+/** Returns the text of a policy with another version of the state machine. */
+export function withMachineVersion (policy: string | undefined, machineVersion: number): string {
+  return encodePolicy({ ...policy === undefined ? emptyPolicy : decodePolicy(policy), machineVersion })
+}
+
 /** Returns the policy without the facts that no client needs, and that an old one cannot decode. */
-export function policyForClients ({ deleted: _deleted, machine: _machine, origin: _origin, ...policy }: Policy): Policy {
+export function policyForClients (whole: Policy): Policy {
+  const { deleted: _deleted, machine: _machine, machineVersion: _version, origin: _origin, ...policy } = whole
   const { merge, record } = policy
   return {
     ...policy,
@@ -136,7 +148,7 @@ export function decodePolicy (text: string): Policy {
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
     throw new InvalidArgumentError('The policy is not a JSON object')
   }
-  const { deleted, provisional, merge, admission, authorized, roles, machine, origin, members, ...rest } =
+  const { deleted, provisional, merge, admission, authorized, roles, machine, machineVersion = 0, origin, members, ...rest } =
     parsed as Record<string, unknown>
   const unknown = Object.keys(rest)
   if (unknown.length > 0) {
@@ -168,6 +180,7 @@ export function decodePolicy (text: string): Policy {
     ...(admission === undefined ? {} : { admission }),
     authorized: authorized.map(checkedPeer),
     roles: roles.map(readRule),
+    ...machineVersionField(checkMachineVersion(machineVersion, 'The machine version of the policy')),
     ...(machine === undefined ? {} : { machine }),
     ...(origin === undefined ? {} : { origin }),
     ...decodeRecord(members)

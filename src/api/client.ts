@@ -1,4 +1,5 @@
 import type { BackupOperations } from './backup.js'
+import type { ApplyOptions } from './cluster.js'
 import type { DeletionOperations } from './deletion.js'
 import type { Preset } from './join-options.js'
 import type { LeaveOptions, MemberOperations, ReadyOptions, VoteResult } from './membership.js'
@@ -81,7 +82,7 @@ export interface Client
   /** Reads from the group's own state machine: see `Cluster.query`. Needs the right to read the whole namespace. */
   query: (query: Uint8Array, options?: ReadOptions) => Promise<Uint8Array>
   /** Sends a command to the group's own state machine: see `Cluster.apply`. */
-  apply: (command: Uint8Array, options?: Pick<ReadOptions, 'signal' | 'peer'>) => Promise<{ index: number, result: Uint8Array }>
+  apply: (command: Uint8Array, options?: Pick<ReadOptions, 'peer'> & ApplyOptions) => Promise<{ index: number, result: Uint8Array }>
   /** Opens a session, whose writes are done exactly once: see `Cluster.session`. */
   session: (options?: SessionOptions) => Promise<Session>
   /** Resolves with a log index that includes everything that was committed before the call. Later `stale` reads include it, too. */

@@ -12,6 +12,12 @@ import type { Session, SessionOptions } from '../recipes/session.js'
 import type { AbortOptions } from '../base/async/signals.js'
 import type { PeerId, TypedEventTarget } from '@libp2p/interface'
 
+/** Options of a command for a state machine of your own. */
+export interface ApplyOptions extends AbortOptions {
+  /** Version of the state machine that the command needs. Until the group has it, the call throws MembershipError. Default 0. */
+  needsVersion?: number | undefined
+}
+
 /** Events of a {@link Cluster}, by name. The data is in `event.detail`. */
 export interface ClusterEvents {
   /** The leader or the term changed. `leader` is absent while this member knows no leader. */
@@ -59,7 +65,15 @@ export interface Cluster
    * @throws InvalidArgumentError if the namespace has the key-value store; TooLargeError; NoLeaderError, BusyError: nothing was done;
    * UnknownOutcomeError: the command may have been done
    */
-  apply: (command: Uint8Array, options?: WriteOptions) => Promise<{ index: number, result: Uint8Array }>
+  apply: (command: Uint8Array, options?: WriteOptions & ApplyOptions) => Promise<{ index: number, result: Uint8Array }>
+  /**
+   * Raises the version of the group's own state machine, if every member says now that it knows this version. Older programs are refused
+   * from then on, so the deploy cannot be rolled back any more. Does nothing if the group has this version or a higher one.
+   *
+   * @throws MembershipError with the members that are too old or do not respond; InvalidArgumentError if the version is above this
+   * member's option `machineVersion`; UnknownOutcomeError: call it again
+   */
+  raiseMachineVersion: (version: number, options?: AbortOptions) => Promise<void>
   /**
    * Reads from a state machine of your own, without a log entry. Resolves with the answer of the option `query`. It has the consistencies
    * of `get`, and is linearizable by default.

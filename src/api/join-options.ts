@@ -122,6 +122,11 @@ export interface JoinOptions extends AbortOptions {
    */
   machine?: StateMachine | undefined
   /**
+   * Highest version of `machine` that this program knows. A group with a higher version refuses this node. A new group begins with the
+   * lowest version of its founders, and only `raiseMachineVersion` changes it. Default 0.
+   */
+  machineVersion?: number | undefined
+  /**
    * Answers the calls of `query` from the state of `machine`, which it must not change. It must be synchronous, and never runs during an
    * `apply` or a `restore`. If it throws, only that call fails.
    */

@@ -1,6 +1,7 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import { isMultiaddr } from '@multiformats/multiaddr'
 import { isBytes, isPromise } from '../base/realms.js'
+import { checkMachineVersion } from '../base/machine-version.js'
 import { InvalidArgumentError } from '../errors.js'
 import { warnIfBlank } from '../base/warn.js'
 import { MAX_BATCH_OPERATIONS, MAX_COMMAND_BYTES, MAX_KEY_BYTES, MAX_VALUE_BYTES } from '../base/size-limits.js'
@@ -55,6 +56,7 @@ export interface ResolvedJoinOptions extends PoolHooks {
   /** The limits that the program has set, and that therefore do not follow the quota. */
   readonly fixedLimits?: { readonly history: boolean, readonly trailing: boolean, readonly retain: boolean }
   readonly machine?: StateMachine
+  readonly machineVersion?: number | undefined
   readonly query?: JoinOptions['query']
   readonly role: 'voter' | 'learner'
   readonly maxVoters: number
@@ -114,7 +116,7 @@ export const REST_AFTER = Symbol('rest after')
 const JOIN_OPTIONS = [
   'signal', 'bootstrap', 'preset', 'timeouts', 'snapshots', 'limits', 'history', 'machine', 'role', 'maxVoters', 'minVoters',
   'replaceAfter', 'removeAfter', 'leaseReads', 'encryptionKey', 'encryptAtRest', 'admission', 'onSplit', 'clusterId', 'repair', 'advertise',
-  'useDht', 'backups', 'optional', 'query'
+  'useDht', 'backups', 'optional', 'machineVersion', 'query'
 ]
 
 /**
@@ -150,6 +152,7 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
       retain: options.snapshots?.retain !== undefined
     },
     machine: checkMachine(options.machine),
+    machineVersion: resolveMachineVersion(options),
     query: checkQuery(options),
     role: checkOneOf(options.role, ['voter', 'learner'], 'voter', 'role'),
     maxVoters,
@@ -180,6 +183,12 @@ export function resolveJoinOptions (options: JoinOptions = {}): ResolvedJoinOpti
 export function checkClusterId (clusterId: unknown): string {
   if (typeof clusterId === 'string' && /^[0-9a-f]{64}$/.test(clusterId)) return clusterId
   throw new InvalidArgumentError(`clusterId must be 64 hex digits, as "raftmesh status" prints them, got ${describe(clusterId)}`)
+}
+
+function resolveMachineVersion ({ machineVersion, machine }: JoinOptions): number | undefined {
+  if (machineVersion === undefined) return undefined
+  if (machine === undefined) throw new InvalidArgumentError('machineVersion is only for a state machine of your own: leave it out')
+  return checkMachineVersion(machineVersion, 'machineVersion')
 }
 
 function resolveOnSplit ({ onSplit, machine }: JoinOptions): OnSplit | undefined {

@@ -126,6 +126,10 @@ export interface ClusterStats {
   readonly repairs?: number | undefined
   /** Number of the command set that the group uses. It rises by itself once all members run a newer version. Absent without a group. */
   readonly commandSet?: number | undefined
+  /** Committed version of the group's own state machine. Absent for the key-value store, and without a group. */
+  readonly machineVersion?: number | undefined
+  /** This member's option `machineVersion`, or 0. Absent for the key-value store, and without a group. */
+  readonly knownMachineVersion?: number | undefined
   /** Whether a state machine of your own is wrapped in `ExactlyOnce`. Absent for the key-value store, and if this member cannot tell. */
   readonly machineKind?: 'plain' | 'exactly-once' | undefined
   /** On the leader: peer ids of the members that keep the group from a newer command set. Absent if there are none. */

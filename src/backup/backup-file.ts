@@ -70,6 +70,11 @@ export interface BackupManifest {
   readonly disputed?: boolean | undefined
   /** Only in format 2: the log after the snapshot follows, up to this index. If `index` is 0, there is only the log. */
   readonly lastIndex?: number
+  /**
+   * Only with a log, which has no configurations: each version of the state machine above 0, and the index from which it is in force.
+   * `policy` has the last one.
+   */
+  readonly machineVersions?: ReadonlyArray<readonly [index: number, version: number]>
 }
 
 export interface OpenedBackup {
@@ -239,6 +244,10 @@ function parseManifest (bytes: Uint8Array): BackupManifest {
   const { lastIndex } = manifest
   if (lastIndex !== undefined && (!isCount(lastIndex) || lastIndex <= index || (index === 0 && chunks > 0))) {
     throw invalidBackup('its manifest has an invalid log')
+  }
+  const { machineVersions = [] } = manifest
+  if (!Array.isArray(machineVersions) || !machineVersions.every(pair => Array.isArray(pair) && pair.length === 2 && pair.every(isCount))) {
+    throw invalidBackup('its manifest has invalid versions of the state machine')
   }
   if (chunks > MAX_CHUNKS) throw invalidBackup(`it has ${chunks} chunks, and at most ${MAX_CHUNKS} are possible`)
   if (policy.length > MAX_POLICY_LENGTH) {

@@ -26,7 +26,7 @@ import { decodePolicy } from '../access/policy.js'
 import { viewPolicy } from '../access/policy-edits.js'
 import { untilDeleted } from '../protocol/deletion.js'
 import { readResult } from '../protocol/kv-results.js'
-import { explainError, explainRefused, outdatedError } from '../protocol/outdated.js'
+import { explainError, explainRefused, explainUnknown, outdatedError } from '../protocol/outdated.js'
 import { PendingWrite } from '../protocol/pending-write.js'
 import { queryCodecs } from '../protocol/query-codec.js'
 import { requireField } from '../protocol/requests.js'
@@ -39,7 +39,7 @@ import { causeIn } from '../protocol/retry.js'
 import { checkSignal, warnOfIgnored } from '../base/arguments.js'
 import { printAs } from '../base/print-as.js'
 import type {
-  ChangeOptions, Client as ClientApi, ClusterStats, GroupPolicy, LeaveOptions, ReadyOptions, RemoteMembers, Session,
+  ApplyOptions, ChangeOptions, Client as ClientApi, ClusterStats, GroupPolicy, LeaveOptions, ReadyOptions, RemoteMembers, Session,
   ReadOptions, SessionOptions, Verification, VerifyOptions, VoteResult
 } from '../api/api.js'
 import type { QuotaOptions, QuotaStatus } from '../api/quota.js'
@@ -132,8 +132,8 @@ export class Client extends AdminHandle implements ClientApi {
   /** Not longer than the client waits for a member that does not respond at all. */
   protected get pollMs (): number { return clientPollMs(this.#init.options.attemptMs) }
 
-  async apply (command: Uint8Array, options?: CallOptions): Promise<Proposed> {
-    warnOfIgnored(options, 'apply', [...CALL_OPTIONS, 'timeoutMs'])
+  async apply (command: Uint8Array, options?: CallOptions & ApplyOptions): Promise<Proposed> {
+    warnOfIgnored(options, 'apply', [...CALL_OPTIONS, 'needsVersion', 'timeoutMs'])
     if (!isBytes(command)) throw new InvalidArgumentError('The command must be a Uint8Array')
     // Copied, because it may be sent later or again, and the caller may reuse its buffer.
     try {
@@ -155,11 +155,14 @@ export class Client extends AdminHandle implements ClientApi {
     const read: Read<Proposed> = (response, peer) => {
       return explainRefused(requireField(response.proposed, 'the result of a proposal', peer, true), write, { namespace, peer })
     }
-    const { absorbed: absorbedRevision, claims } = options ?? {}
-    const propose = { command: command as Uint8Array<ArrayBuffer>, kv, absorbedRevision, ...claimsField(claims) }
+    const { absorbed: absorbedRevision, claims, needsVersion } = options ?? {}
+    const propose = { command: command as Uint8Array<ArrayBuffer>, kv, absorbedRevision, needsVersion, ...claimsField(claims) }
     return this.#requests.request(what, { propose }, read, {
       signal: options?.signal, write: true, timeoutMs: options?.timeoutMs, attemptMs: options?.attemptMs, at: this.#chosen(options?.peer),
-      clusterId: options?.clusterId, explain: (error, peer) => explainError(error, write, { namespace, peer })
+      clusterId: options?.clusterId,
+      explain: (error, peer) => needsVersion === undefined
+        ? explainError(error, write, { namespace, peer })
+        : explainUnknown(error, 'needsVersion', { namespace, peer })
     })
   }
 

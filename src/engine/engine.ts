@@ -1,4 +1,5 @@
 import { systemClock } from '../base/async/clock.js'
+import { machineVersionOf } from '../base/machine-version.js'
 import { byteString } from '../base/bytes.js'
 import { commandSetOf } from '../base/command-set.js'
 import { ClosedError, InvalidArgumentError, StorePoisonedError, asError } from '../errors.js'
@@ -14,7 +15,7 @@ import { SnapshotSendQueue } from './snapshots/snapshot-send-queue.js'
 import { Ticker } from './loop/ticker.js'
 import { WriteQueue } from './loop/write-queue.js'
 import { silentLog } from '../base/log.js'
-import type { InitialState } from '../raft/types.js'
+import type { Configuration, InitialState } from '../raft/types.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 import type { Log } from '../base/log.js'
 import type { NodeFacts } from '../base/group-safety.js'
@@ -219,6 +220,7 @@ export class Engine implements GroupHost {
       this.#assertRunning(namespace)
       for (const { configuration } of initial.configurations.slice(-1)) checkConfiguration?.(configuration)
       machine.setCommandSet?.(appliedCommandSet(initial))
+      machine.setVersion?.(machineVersionOf(appliedConfiguration(initial) ?? {}))
       group.start(initial)
     } catch (thrown) {
       await machine.close().catch((error: unknown) => {
@@ -332,11 +334,13 @@ export class Engine implements GroupHost {
   }
 }
 
+export function appliedCommandSet (initial: InitialState): number { return commandSetOf(appliedConfiguration(initial) ?? {}) }
+
 /**
- * Returns the command set at the applied index. Earlier versions could store a snapshot whose configuration is ahead of the state, and that
- * one is the nearest then.
+ * Returns the configuration at the applied index. Earlier versions could store a snapshot whose configuration is ahead of the state, and
+ * that one is the nearest then.
  */
-export function appliedCommandSet ({ configurations, applied }: InitialState): number {
+function appliedConfiguration ({ configurations, applied }: InitialState): Configuration | undefined {
   const known = configurations.findLast(({ index }) => index <= applied) ?? configurations.at(0)
-  return commandSetOf(known?.configuration ?? {})
+  return known?.configuration
 }

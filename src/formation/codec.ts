@@ -1,4 +1,5 @@
 import { commandSetField, commandSetOf } from '../base/command-set.js'
+import { machineVersionField } from '../base/machine-version.js'
 import { FormationError, MalformedFrameError, ProtocolVersionError, StoreCorruptError } from '../errors.js'
 import { decoding } from '../wire/stream/checks.js'
 import { checkedIncarnation, isIncarnation } from '../wire/link/member-id.js'
@@ -32,6 +33,7 @@ export function encodeView (view: PeerView): Uint8Array {
     contacts: view.contacts.map(c => ({ ...c, ageMs: duration(c.ageMs) })),
     readyMs: view.readyMs === undefined ? undefined : duration(view.readyMs),
     commandSet: view.commandSet,
+    machineVersion: view.machineVersion,
     knowsGroup: view.knowsGroup,
     hasBacklog: view.hasBacklog,
     floor: view.record.floor,
@@ -68,6 +70,7 @@ export function decodeView (bytes: Uint8Array): PeerView {
     contacts: pb.contacts,
     readyMs: pb.readyMs,
     ...commandSetField(commandSetOf(pb)),
+    ...machineVersionField(pb.machineVersion),
     ...(pb.knowsGroup === true ? { knowsGroup: true } : {}),
     ...(pb.hasBacklog === true ? { hasBacklog: true } : {}),
     // Copied, because the message may be a view of a socket's buffer.

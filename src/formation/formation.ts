@@ -229,6 +229,7 @@ export class Formation implements AsyncDisposable {
       maxFounders,
       known: this.options.known,
       commandSet: this.options.commandSet ?? COMMAND_SET,
+      machineVersion: this.options.machineVersion,
       entries: this.ports.entryPoints,
       silences: this.ports.silences,
       usesDht: this.ports.search !== undefined,
@@ -424,10 +425,12 @@ export class Formation implements AsyncDisposable {
     if (outcome.kind === 'refused') throw this.#refusedBy(outcome.by)
     const { incarnation } = core.record
     if (outcome.kind === 'join') return { kind: 'join', clusterId: outcome.clusterId, via: outcome.via, incarnation }
-    const { clusterId, founders, policy } = outcome
+    const { clusterId, founders, policy, machineVersion } = outcome
     // Only `auto` founds a group without knowing the number of nodes, so another group may exist that this node cannot reach.
     const provisional = policy === AUTO
-    const genesis = genesisEntry(founders, provisional ? this.options.provisionalPolicy : undefined, outcome.commandSet)
+    const plain = provisional ? this.options.provisionalPolicy : undefined
+    const first = machineVersion === undefined ? plain : this.options.withMachineVersion?.(plain, machineVersion)
+    const genesis = genesisEntry(founders, first, outcome.commandSet)
     return { kind: 'founded', clusterId, incarnation, founders, provisional, genesis }
   }
 }

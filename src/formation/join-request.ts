@@ -40,7 +40,8 @@ export async function signJoin (
     nonce: new Uint8Array(randomBytes(NONCE_BYTES)),
     configurationIndex: claim.configurationIndex,
     byHand: claim.byHand === true,
-    commandSet: claim.commandSet ?? COMMAND_SET
+    commandSet: claim.commandSet ?? COMMAND_SET,
+    machineVersion: claim.machineVersion
   })
   return { body, publicKey: publicKeyToProtobuf(privateKey.publicKey), signature: await privateKey.sign(signed(body)) }
 }

@@ -1,4 +1,5 @@
 import { commandSetOf } from '../base/command-set.js'
+import { machineVersionOf } from '../base/machine-version.js'
 import { asError, BusyError, ClosedError, MembershipError, NotLeaderError, RemovedError } from '../errors.js'
 import { memberId, peerOf } from '../wire/link/member-id.js'
 import { isRemoved, pruneRecord } from './pure/group-record.js'
@@ -166,6 +167,11 @@ export class Steward implements AsyncDisposable {
       throw new MembershipError(`peer ${claim.peer} runs a version of raftmesh that is too old for this group: it knows command set ` +
         `${commandSet}, and the group requires ${commandSetOf(status.configuration)}. Upgrade that node, and it joins`)
     }
+    const { machineVersion = 0 } = claim
+    if (machineVersion < machineVersionOf(status.configuration)) {
+      throw new MembershipError(`the state machine of this group has version ${machineVersionOf(status.configuration)}, and the program ` +
+        `of peer ${claim.peer} knows only version ${machineVersion}. Start that node with the newer program, and it joins`)
+    }
     if (isCommittedMember(status, member)) {
       this.#noteCandidate(member, claim.voter)
       // A quiet leader sends nothing to a member that it takes for dead. A new member would never get the log then.
@@ -194,7 +200,7 @@ export class Steward implements AsyncDisposable {
       throw new BusyError(`${MAX_WAITING} nodes are already waiting to join: try again later`)
     }
     this.#noteCandidate(member, claim.voter)
-    await this.#wait({ member, byHand: claim.byHand, replaces, commandSet }, signal)
+    await this.#wait({ member, byHand: claim.byHand, replaces, commandSet, machineVersion }, signal)
   }
 
   /** Returns this leader's current view of the group. Throws NotLeaderError or ClosedError. */

@@ -15,6 +15,10 @@ export interface FormationOptions {
   readonly threshold: number
   /** The newest command set that this node knows. Default: that of this version. */
   readonly commandSet?: number | undefined
+  /** Highest version of its own state machine that the node's program knows. Absent: 0. */
+  readonly machineVersion?: number | undefined
+  /** Returns the policy of a new group that begins with a version above 0. `policy`: the one that it would have otherwise. */
+  readonly withMachineVersion?: (policy: string | undefined, version: number) => string
   /** `expect` only: the exact number of founders. */
   readonly expect?: number
   /** `founders` only: peer ids of the founders, sorted. */
@@ -116,6 +120,8 @@ export interface JoinClaim {
   readonly byHand: boolean
   /** Number of the newest command set that the node knows. Absent: 1. */
   readonly commandSet?: number
+  /** Highest version of its own state machine that the node's program knows. Absent: 0. */
+  readonly machineVersion?: number | undefined
 }
 
 /** A signed {@link JoinClaim} as it is sent (`Join` in command.proto). */

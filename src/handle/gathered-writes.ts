@@ -1,4 +1,5 @@
 import { LeaseNotFoundError } from '../errors.js'
+import { neededVersion } from '../base/machine-version.js'
 import { unshared } from '../base/bytes.js'
 import { copyCommands } from '../wire/command/single-use.js'
 import { Gatherer } from '../base/async/gatherer.js'
@@ -97,7 +98,11 @@ export class GatheredWrites {
     this.init.engine?.noteCall()
     this.#machineCommands ??= new SingleRequests(this.init, WINDOW)
     const load = loadOfMachineCommand(command)
-    const apply = (limits: ProposeOptions): Promise<Proposed> => this.init.sendWrite('apply', command, false, limits, load).then(forProgram)
+    const needsVersion = neededVersion(options)
+    const apply = (limits: ProposeOptions): Promise<Proposed> => {
+      const all = limits.needsVersion === needsVersion ? limits : { ...limits, needsVersion }
+      return this.init.sendWrite('apply', command, false, all, load).then(forProgram)
+    }
     return this.#machineCommands.run(apply, options, load, command.byteLength)
   }
 

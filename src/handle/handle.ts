@@ -81,6 +81,8 @@ export interface ProposeOptions extends WriteOptions {
   readonly claims?: readonly LeaseClaim[] | undefined
   /** The write is refused with a LeaseNotFoundError if the group's absorbed revision is higher than this. See outside-holders.ts. */
   readonly absorbed?: number | undefined
+  /** See `ApplyOptions.needsVersion`. */
+  readonly needsVersion?: number | undefined
   /** Default: the timeout of the handle. */
   readonly timeoutMs?: number
   /** How long a write that was sent waits for that peer, in ms. Its outcome is then unknown. Default: until the timeout. */

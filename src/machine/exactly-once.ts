@@ -4,7 +4,7 @@ import { copyOf } from '../base/bytes.js'
 import { CodecError, Reader, Writer } from '../base/codec.js'
 import { startReading } from './start-reading.js'
 import { StreamReader } from './stream-reader.js'
-import type { Command, StateMachine } from './types.js'
+import type { Command, SnapshotContext, StateMachine } from './types.js'
 import type { SnapshotMeta } from '../raft/types.js'
 
 export interface ExactlyOnceOptions {
@@ -165,10 +165,10 @@ export class ExactlyOnce implements StateMachine {
     return results
   }
 
-  snapshot (): AsyncIterable<Uint8Array> {
+  snapshot (...context: [context?: SnapshotContext]): AsyncIterable<Uint8Array> {
     const count = new Writer().u32(this.#sessions.size).finish()
     const sessions = [...this.#sessions].map(([id, session]) => writeSession(id, session))
-    const pieces = startReading(this.#machine.snapshot())
+    const pieces = startReading(this.#machine.snapshot(...context))
     return (async function * () {
       try {
         // Commands are applied again after the first piece, so that must wait for the machine's own.

@@ -1,14 +1,17 @@
 import { createHash } from 'node:crypto'
 import { systemClock } from '../base/async/clock.js'
+import { machineVersionOf } from '../base/machine-version.js'
+import { decodeConfiguration } from '../raft/configuration.js'
 import { untilSettled } from '../base/async/signals.js'
 import { copyOf } from '../base/bytes.js'
 import { isPromise } from '../base/realms.js'
-import { ClosedError, messageOf } from '../errors.js'
+import { ClosedError, messageOf, RaftMeshError } from '../errors.js'
 import { ON_RESULT } from './exactly-once.js'
 import { ApplyError } from './apply-error.js'
 import { MachineCalls } from './machine-calls.js'
 import { countsAsBytes, typeOf } from './machine-bytes.js'
 import { startReading } from './start-reading.js'
+import { WrongMachineError } from './wrong-machine.js'
 import type { SnapshotPieces } from './start-reading.js'
 import type { Clock } from '../base/async/clock.js'
 import type { Command, HostedMachine, PreparedRestore, StateMachine } from './types.js'
@@ -29,6 +32,8 @@ export interface MachineAdapterInit {
   /** Whether the caller closes the machine, because it may still reset it, and use it with another adapter. */
   readonly keepsOpen?: boolean
   readonly notes?: SnapshotNotes
+  /** Whether the program has the option `machineVersion`. Only then `snapshot` gets an argument. */
+  readonly hasVersions?: boolean
   readonly clock?: Clock
   /** Reports a mistake of the machine. `fault` is a sentence without its subject. */
   readonly warn?: (fault: string) => void
@@ -49,6 +54,8 @@ export class MachineAdapter implements HostedMachine {
   #applied = 0
   #durable = 0
   #changed = 0
+  /** The version in force after the last entry that the machine has got. */
+  #version = 0
   /** The index that the machine reports once its present state is durable. */
   #expected = 0
   #isClosed = false
@@ -89,12 +96,16 @@ export class MachineAdapter implements HostedMachine {
     return this.#applied
   }
 
+  setVersion (version: number): void { this.#version = version }
+
   apply (entries: readonly Entry[]): Uint8Array[] | Promise<Uint8Array[]> {
     const first = entries[0]?.index
     if (first !== undefined && first !== this.#applied + 1) throw new Error(`Cannot apply entry ${first} after entry ${this.#applied}`)
-    const commands = entries
-      .filter(({ kind }) => kind === 'command')
-      .map(({ index, term, time, data }): Command => ({ index, term, time, data: copyOf(data) }))
+    const commands: Command[] = []
+    for (const { kind, index, term, time, data } of entries) {
+      if (kind === 'command') commands.push({ index, term, time, data: copyOf(data), version: this.#version })
+      else if (kind === 'config') this.#version = machineVersionOf(decodeConfiguration(data))
+    }
     this.#isWhole = false
     const results = commands.length > 0 ? this.#machine.apply(commands) : []
     if (!isPromise(results)) return this.#finish(entries, commands, results)
@@ -125,7 +136,8 @@ export class MachineAdapter implements HostedMachine {
     if (this.#isClosed) throw new ClosedError('The state machine is closed: no snapshot is taken')
     if (this.#hasLateSnapshot) throw new Error('An earlier snapshot() of the state machine still has not yielded its first piece')
     const [index, ownIndex] = [this.#applied, this.#expected]
-    const pieces = startReading(this.#machine.snapshot())
+    const context = this.init.hasVersions === true ? [{ version: this.#version }] : []
+    const pieces = startReading(this.#machine.snapshot(...context))
     const beginning = this.#awaitFirst(pieces)
     // This copy is only for waiting. The caller gets the error.
     this.#busy = Promise.allSettled([this.#busy, beginning]).then(() => {})
@@ -208,7 +220,15 @@ export class MachineAdapter implements HostedMachine {
 
   async #restore (source: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
     this.#isWhole = false
-    await this.#machine.restore(source, meta)
+    this.#version = machineVersionOf(meta.configuration)
+    try {
+      await this.#machine.restore(source, { ...meta, version: this.#version })
+    } catch (cause) {
+      // Damage of the stored snapshot keeps its class, so that it is repaired.
+      if (cause instanceof RaftMeshError) throw cause
+      throw new WrongMachineError(`restore() of the state machine has failed for the snapshot at index ${meta.index} ` +
+        `(${messageOf(cause)}). Nothing is lost. If a newer program has written that snapshot, start this node with it`, { cause })
+    }
     this.#isWhole = true
     this.#applied = this.#changed = meta.index
     this.#durable = await this.#ownIndex() ?? meta.index

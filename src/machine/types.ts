@@ -15,6 +15,14 @@ export interface Command {
   readonly time: number
   /** The bytes that were passed to `apply`. They are the machine's own copy. */
   readonly data: Uint8Array
+  /** Version of the state machine that was in force at `index`, also in a replay. Apply its rules. raftmesh always sets it. */
+  readonly version?: number | undefined
+}
+
+/** The argument of `snapshot`, if `join` has the option `machineVersion`. */
+export interface SnapshotContext {
+  /** The version that is in force. Write the form of this version, because a program that knows no higher one may restore it. */
+  readonly version: number
 }
 
 /**
@@ -31,8 +39,12 @@ export interface StateMachine {
    * Returns the state after the last applied command, in pieces of any size. The engine calls it between two calls of `apply`, and requests
    * the first piece before the next `apply`. It reads the rest while later commands are applied. So copy everything that can change before
    * the first `yield`.
+   *
+   * With the option `machineVersion`, it gets a {@link SnapshotContext}. The type is open, because a machine without that option may have
+   * a parameter of its own.
    */
-  snapshot: () => AsyncIterable<Uint8Array>
+  // oxlint-disable-next-line typescript/no-explicit-any
+  snapshot: (context?: any) => AsyncIterable<Uint8Array>
   /** Replaces the whole state. */
   restore: (source: AsyncIterable<Uint8Array>, meta: SnapshotMeta) => Promise<void>
   /** Returns the index of the last command in the machine's durable state. Only for a machine that has durable state of its own. */
@@ -73,6 +85,8 @@ export interface HostedMachine {
    * snapshots that it gets. Missing for a machine whose rules do not depend on the set.
    */
   setCommandSet?: (commandSet: number) => void
+  /** Like `setCommandSet`, for the version of a program's own machine. */
+  setVersion?: (version: number) => void
   /**
    * Applies entries of all kinds, so that the machine knows the last index. Returns a result for each. It is empty for noop and config
    * entries.

@@ -1,4 +1,5 @@
 import { encodeBackup } from '../backup/backup-file.js'
+import { machineVersionOf } from '../base/machine-version.js'
 import { StoreInUseError } from '../errors.js'
 import { describeSnapshot } from '../node/member/requests/describe-snapshot.js'
 import { openSetAside } from '../node/restore/set-aside-group.js'
@@ -96,7 +97,7 @@ async function * kvChunks (kv: KvMachine, step: Step, { signal, onBytes }: SetAs
 }
 
 /** Only the program can apply the commands of its own state machine. So the backup has the newest snapshot, and the log after it. */
-function ownContents ({ membership, storage, end }: SetAsideGroup, { onBytes }: SetAsideBackupOptions): Contents {
+function ownContents ({ membership, storage, end, configurations }: SetAsideGroup, { onBytes }: SetAsideBackupOptions): Contents {
   const snapshot = storage.snapshots().at(0)
   const none = { id: membership.incarnation, chunks: 0, storedBytes: 0, bytes: 0, digest: new ChunkTally().digest() }
   const { index = 0, term = 0, time = 0 } = snapshot?.meta ?? {}
@@ -111,5 +112,8 @@ function ownContents ({ membership, storage, end }: SetAsideGroup, { onBytes }: 
     }
   }
   if (index === end.index) return { manifest, chunks: chunks() }
-  return { manifest: { ...manifest, lastIndex: end.index }, chunks: chunks(), log: storedPages(storage, index + 1, end.index) }
+  const machineVersions = configurations.map(({ index, configuration }) => [index, machineVersionOf(configuration)] as const)
+    .filter(([, version], i, all) => version > (all[i - 1]?.[1] ?? 0))
+  const withLog = { ...manifest, lastIndex: end.index, ...machineVersions.length === 0 ? {} : { machineVersions } }
+  return { manifest: withLog, chunks: chunks(), log: storedPages(storage, index + 1, end.index) }
 }

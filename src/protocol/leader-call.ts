@@ -18,6 +18,8 @@ export interface RequestOptions {
   readonly claims?: readonly LeaseClaim[] | undefined
   /** See `ProposeOptions.absorbed`. */
   readonly absorbed?: number | undefined
+  /** See `ApplyOptions.needsVersion`. */
+  readonly needsVersion?: number | undefined
   /** Cluster id of this member's group when a peer's request arrived. The peer has chosen that group, so no other one serves it. */
   readonly arrivedIn?: string | undefined
   /** The id with which the write of a peer has come. */

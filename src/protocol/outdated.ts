@@ -23,6 +23,12 @@ export function explainError (error: unknown, write: PendingWrite, refuser: Refu
   return error instanceof InvalidArgumentError && !write.isBundle ? asOutdated(error.message, write.commands[0], refuser) ?? error : error
 }
 
+/** Returns {@link outdatedError} if an older member has refused a request as unknown, and else `error`. */
+export function explainUnknown (error: unknown, feature: string, { namespace, peer }: Refuser): unknown {
+  const isUnknown = error instanceof InvalidArgumentError && error.message.startsWith(UNKNOWN_REQUEST)
+  return isUnknown ? outdatedError(feature, namespace, [peer?.toString() ?? 'its leader']) : error
+}
+
 /** Like {@link explainError}, for the commands of a bundle that were refused. */
 export function explainRefused (proposed: Proposed, write: PendingWrite, refuser: Refuser): Proposed {
   if (proposed.refused === undefined || proposed.refused.length === 0 || !write.isBundle) return proposed

@@ -73,6 +73,8 @@ export interface SnapshotMeta {
   readonly configuration: Configuration
   /** Index of the entry that set `configuration`. */
   readonly configurationIndex: number
+  /** Version of a program's own state machine at `index`. Its `restore` always gets it. */
+  readonly version?: number | undefined
 }
 
 interface Base { readonly from: MemberId, readonly to: MemberId, readonly term: number }

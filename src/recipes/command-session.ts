@@ -23,7 +23,11 @@ export interface CommandTarget { apply: (command: Uint8Array, options?: AbortOpt
 export interface SessionCommandOptions extends AbortOptions {
   /** ms for which a command is sent again while nobody knows whether it was run. Default 30,000. */
   timeout?: Duration | undefined
+  /** Version of the state machine that the command needs. Until the group has it, the call throws MembershipError. Default 0. */
+  needsVersion?: number | undefined
 }
+
+type SendOptions = Omit<SessionCommandOptions, 'timeout'>
 
 /**
  * Commands of one session, each run exactly once: where an answer was lost, the same command is sent again, and answered from what the
@@ -51,8 +55,8 @@ export class CommandSession {
    * are pending, and the errors of the group's `apply`
    */
   async apply (command: Uint8Array, options: SessionCommandOptions = {}): Promise<Uint8Array> {
-    checkOptions(options, ['timeout', 'signal'], 'the options of apply')
-    const { signal, timeout: given = 30_000 } = options
+    checkOptions(options, ['timeout', 'signal', 'needsVersion'], 'the options of apply')
+    const { timeout: given = 30_000, ...sending } = options
     const timeout = checkWait(given, 'timeout')
     if (!isBytes(command)) throw new InvalidArgumentError(`A command must be a Uint8Array, got ${typeof command}`)
     // A copy, because a retry must send the same bytes even if the caller reuses its buffer.
@@ -60,17 +64,17 @@ export class CommandSession {
     const sequence = this.#next++
     this.#underWay.add(sequence)
     try {
-      return await this.#untilAnswered(sequence, own, this.#clock.now() + timeout, signal)
+      return await this.#untilAnswered(sequence, own, this.#clock.now() + timeout, sending)
     } finally {
       // This also applies to commands that were given up. The next command acknowledges them, and then the group refuses delayed copies.
       this.#underWay.delete(sequence)
     }
   }
 
-  async #untilAnswered (sequence: number, command: Uint8Array, until: number, signal: AbortSignal | undefined): Promise<Uint8Array> {
+  async #untilAnswered (sequence: number, command: Uint8Array, until: number, options: SendOptions): Promise<Uint8Array> {
     const givenUp = ({ last }: Failures): Error => unanswered(this.id, last)
-    return await retry(async ({ doubt }) => await this.#send(sequence, command, doubt !== undefined, signal), {
-      clock: this.#clock, signal, backoff: RETRY, abortError: givenUp, deadline: { at: until, error: givenUp },
+    return await retry(async ({ doubt }) => await this.#send(sequence, command, doubt !== undefined, options), {
+      clock: this.#clock, signal: options.signal, backoff: RETRY, abortError: givenUp, deadline: { at: until, error: givenUp },
       check: (error, { doubt }) => {
         // The refusal `full` is also retried if an earlier copy may still be executed.
         if (doubt === undefined || error instanceof SessionExpiredError || error instanceof ForeignMachineError) throw error
@@ -80,10 +84,10 @@ export class CommandSession {
     })
   }
 
-  async #send (sequence: number, command: Uint8Array, doubtful: boolean, signal: AbortSignal | undefined): Promise<Uint8Array> {
+  async #send (sequence: number, command: Uint8Array, doubtful: boolean, options: SendOptions): Promise<Uint8Array> {
     const [acknowledged = sequence] = this.#underWay
     const request = encodeOnce({ session: this.id, secret: this.#secret, sequence, acknowledged, command })
-    const { result } = await this.#group.apply(request, { signal })
+    const { result } = await this.#group.apply(request, options)
     const answer = decodeOnceAnswer(result)
     if (answer === undefined) {
       throw new ForeignMachineError(

@@ -51,6 +51,7 @@ export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements
   readonly leave = this.forward('leave')
   readonly promote = this.forward('promote')
   readonly quota = this.forward('quota')
+  readonly raiseMachineVersion = this.forward('raiseMachineVersion')
   readonly ready = this.forward('ready')
   readonly removeServer = this.forward('removeServer')
   readonly replace = this.forward('replace')

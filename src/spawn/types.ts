@@ -8,7 +8,7 @@ import type { TypedEventTarget } from '@libp2p/interface'
 export type SpawnNodeOptions = Omit<CreateNodeOptions, 'libp2p'>
 
 /** Options of {@link SpawnedNode.join}: those of `join`, without a state machine of your own. Functions run in the application. */
-export type SpawnedJoinOptions = Omit<JoinOptions, 'machine' | 'query'>
+export type SpawnedJoinOptions = Omit<JoinOptions, 'machine' | 'machineVersion' | 'query'>
 
 /** Options of {@link SpawnedNode.pool}: those of `pool`, with the same options for all namespaces. */
 export interface SpawnedPoolOptions extends Omit<PoolOptions, 'namespaces'> {

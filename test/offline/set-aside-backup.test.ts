@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { emptyPolicy, encodePolicy } from '../../src/access/policy.js'
 import { encodeBackup, openBackup } from '../../src/backup/backup-file.js'
 import { verifyBackup } from '../../src/backup/store/verify.js'
+import { machineVersionOf } from '../../src/base/machine-version.js'
 import { BackupError, EncryptionKeyError, NotFoundError, StoreCorruptError } from '../../src/errors.js'
 import { KvMachine } from '../../src/machine/index.js'
 import { foundFromBackup } from '../../src/node/restore/from-backup.js'
@@ -146,6 +147,22 @@ describe("a backup of a program's own state machine that was set aside", () => {
     expect(log.map(plain)).toEqual([...commands((snapshotAt ?? 1) + 1, 4, 1), ...commands(6, 3_000, 2)].map(plain))
     const states = await Promise.all(copy.snapshots().map(async each => text(Buffer.concat(await collect(copy.openSnapshot(each))))))
     expect(states).toEqual(snapshotAt === undefined ? [] : ['state'])
+  })
+
+  it.each([[0, [[1, 1], [4, 2], [7, 3]]], [5, [[5, 2], [7, 3]]]])('keeps the index of each raise (snapshot: %s)', async (snapshotAt, expected) => {
+    const on = new MemoryOrderedStore()
+    const group = await open(on)
+    const having = (machineVersion: number): ReturnType<typeof configuration> =>
+      ({ ...configuration('a'), policy: encodePolicy({ ...emptyPolicy, machine: 'plain', machineVersion }) })
+    const [first, second, third] = [1, 4, 7].map((index, i) => configurationEntry({ index, term: 1, time: 0 }, having(i + 1)))
+    await group.create(identity, first)
+    await store(group, on, write([...commands(2, 3, 1), second, ...commands(5, 6, 1), third, command(8, 1)], { term: 1, commit: 8 }))
+    const meta = { ...metaAt(5, 1, 'a'), configuration: having(2), configurationIndex: 4 }
+    if (snapshotAt > 0) await group.saveSnapshot(meta, stream('state'), { retain: 1 })
+    await setAside(group)
+    const [, copy] = await restore(await backUp(on))
+    const { configurations } = await copy.initial(snapshotAt)
+    expect(configurations.map(each => [each.index, machineVersionOf(each.configuration)])).toEqual(expected)
   })
 
   it('has the older format if no entry follows the snapshot', async () => {

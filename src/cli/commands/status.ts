@@ -121,6 +121,9 @@ function statusLines (stats: ClusterStats, backlogs: Backlogs): string[] {
     ...stats.quota === undefined ? [] : quotaRows(stats.quota),
     ...backupRows(stats.backups),
     ...backlogTexts(backlogs).map(text => ['backlog', text]),
+    ...stats.machineVersion === undefined
+      ? []
+      : [['machine', `version ${stats.machineVersion}, and this member knows ${stats.knownMachineVersion}`]],
     ...commandSet === undefined ? [] : [['command set', String(commandSet)]]
   ])
   if (stats.missingPath !== undefined) lines.push('', `No leader here: ${fitAdvice(stats.missingPath, 'cli')}`)

@@ -18,6 +18,7 @@ export interface FormationView {
   commandSet?: number
   knowsGroup?: boolean
   hasBacklog?: boolean
+  machineVersion?: number
 }
 
 export namespace FormationView {
@@ -90,6 +91,11 @@ export namespace FormationView {
         if (obj.hasBacklog != null) {
           w.uint32(112)
           w.bool(obj.hasBacklog)
+        }
+
+        if (obj.machineVersion != null) {
+          w.uint32(120)
+          w.uint32(obj.machineVersion)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -165,6 +171,10 @@ export namespace FormationView {
             }
             case 14: {
               obj.hasBacklog = reader.bool()
+              break
+            }
+            case 15: {
+              obj.machineVersion = reader.uint32()
               break
             }
             default: {
@@ -294,6 +304,7 @@ export interface Proposal {
   policy: string
   founders: string[]
   commandSet?: number
+  machineVersion?: number
 }
 
 export namespace Proposal {
@@ -326,6 +337,11 @@ export namespace Proposal {
         if (obj.commandSet != null) {
           w.uint32(32)
           w.uint32(obj.commandSet)
+        }
+
+        if (obj.machineVersion != null) {
+          w.uint32(40)
+          w.uint32(obj.machineVersion)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -362,6 +378,10 @@ export namespace Proposal {
             }
             case 4: {
               obj.commandSet = reader.uint32()
+              break
+            }
+            case 5: {
+              obj.machineVersion = reader.uint32()
               break
             }
             default: {

@@ -35,6 +35,8 @@ export interface CoreOptions extends FormationTimings {
   readonly known?: KnownGroup | undefined
   /** Number of the newest command set that this node knows. Default 1. */
   readonly commandSet?: number
+  /** Highest version of its own state machine that the node's program knows. Absent: 0. */
+  readonly machineVersion?: number | undefined
   /** `expect:n` only: the number of founders. */
   readonly expect?: number
   /** `founders:…` only: peer ids of the founders, sorted. */

@@ -1,6 +1,7 @@
 import { backoffMs } from '../../base/async/backoff.js'
+import { machineVersionField } from '../../base/machine-version.js'
 import { hex } from '../../base/bytes.js'
-import { commandSetField, commandSetOf } from '../../base/command-set.js'
+import { commandSetField, commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { memberId, peerOf } from '../../wire/link/member-id.js'
 import { AwakeClock } from './awake-clock.js'
 import { Ballot } from './ballot.js'
@@ -148,6 +149,7 @@ export class FormationCore {
       contacts: reported.map(c => ({ peer: c.peer, incarnation: c.view.record.incarnation, ageMs: at - c.heardAt })),
       readyMs: this.#readyAt === undefined ? undefined : at - this.#readyAt,
       ...commandSetField(commandSetOf(this.options)),
+      ...machineVersionField(this.options.machineVersion),
       ...(this.#formed === undefined && this.#knowsGroup ? { knowsGroup: true } : {}),
       clusterId: this.#formed
     }
@@ -315,6 +317,7 @@ export class FormationCore {
     if (this.#readyAt === undefined || this.#knowsGroup) return false
     if (this.#contacts.alive(at).some(({ view }) => view.clusterId !== undefined || view.knowsGroup === true)) return false
     if (commandSetOf(proposal) > commandSetOf(this.options)) return false
+    if ((proposal.machineVersion ?? 0) > (this.options.machineVersion ?? 0)) return false
     // Two sets may be proposed at the same time. The set whose first founder has the higher id always yields.
     if (rivalSets(this.#member, this.#contacts.alive(at)).some(rival => rival.founders[0] < proposal.founders[0])) return false
     // A node in `auto` accepts every policy, because a node with a fixed policy knows how many founders there should be.
@@ -353,7 +356,8 @@ export class FormationCore {
     const isOnDisk = promise.founders.some(founder => sameBytes(this.#founder(founder)?.view.clusterId, clusterId))
     if (this.#ballot.isFounded || isOnDisk) {
       const { founders, policy } = promise
-      this.#outcome = { kind: 'founded', clusterId, founders, policy, ...commandSetField(commandSetOf(promise)) }
+      const versions = { ...commandSetField(commandSetOf(promise)), ...machineVersionField(promise.machineVersion) }
+      this.#outcome = { kind: 'founded', clusterId, founders, policy, ...versions }
       // The view contains the cluster id only once storage has it (setFormed). Otherwise joining nodes could wait for a group that was lost
       // in a crash. A founder that crashes before then finds its promise on disk, and the responses of the others lead it to this point
       // again.
@@ -502,8 +506,10 @@ export class FormationCore {
     }
     // Back off after a refusal: the node that refused needs time to found or drop the set that it has promised.
     this.#proposeAfter = at + backoffMs(this.#failedProposals, { minMs: interval, maxMs: timeout / 4 })
-    const known = founders.map(member => commandSetOf(member === this.#member ? this.options : this.#founder(member)?.view ?? {}))
-    const proposal = { attempt, policy, founders, ...commandSetField(Math.min(...known)) }
+    const known = founders.map(member => member === this.#member ? this.options : this.#founder(member)?.view)
+    const commandSet = Math.min(...known.map(node => commandSetOf(node ?? {})))
+    const machineVersion = commandSet < NEEDED_SETS.machineVersions ? 0 : Math.min(...known.map(node => node?.machineVersion ?? 0))
+    const proposal = { attempt, policy, founders, ...commandSetField(commandSet), ...machineVersionField(machineVersion) }
     this.#promise(at, proposal)
     this.#pursue(at, proposal, this.#contacts.alive(at)) // Needed for a single founder, whose set is complete now.
   }

@@ -13,6 +13,8 @@ export interface Proposal {
   readonly founders: readonly MemberId[]
   /** The command set that the group begins with. It is part of the proposal, because all founders must write the same first entry. */
   readonly commandSet?: number
+  /** The version that the program's own state machine begins with. Absent: 0. */
+  readonly machineVersion?: number
 }
 
 /** Vote of a founder on the set that it has promised: found the group, or abandon the set. Each founder votes once. */
@@ -46,7 +48,8 @@ export const MAX_ATTEMPT = 1_000_000
 
 export function sameProposal (a: Proposal | undefined, b: Proposal | undefined): boolean {
   if (a === undefined || b === undefined) return false
-  return a.attempt === b.attempt && a.policy === b.policy && a.commandSet === b.commandSet && sameList(a.founders, b.founders)
+  return a.attempt === b.attempt && a.policy === b.policy && a.commandSet === b.commandSet && a.machineVersion === b.machineVersion &&
+    sameList(a.founders, b.founders)
 }
 
 export function sameList (a: readonly string[], b: readonly string[]): boolean {

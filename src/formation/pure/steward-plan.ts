@@ -1,4 +1,5 @@
 import { commandSetOf } from '../../base/command-set.js'
+import { machineVersionOf } from '../../base/machine-version.js'
 import { faultTolerance } from '../../raft/quorum.js'
 import { peerOf } from '../../wire/link/member-id.js'
 import { isAppointed, recordAbsent, recordReturn } from './group-record.js'
@@ -39,6 +40,8 @@ export interface Applicant {
   readonly replaces: readonly MemberId[]
   /** Number of the newest command set that the node knows. Absent: 1. */
   readonly commandSet?: number
+  /** Highest version of its own state machine that the node's program knows. Absent: 0. */
+  readonly machineVersion?: number | undefined
 }
 
 /** The facts from which the leader plans changes. */
@@ -207,8 +210,9 @@ function admit ({ status, health, applicants, record, options }: StewardView): P
   const applying = new Set(applicants.map(({ member }) => peerOf(member)))
   const absent = learners.filter(learner => record.absent[learner] !== undefined && !health.isActive(learner))
     .filter(learner => !applying.has(peerOf(learner))).sort((a, b) => record.absent[a] - record.absent[b])
-  // The group may have required a newer command set while a request waited.
+  // The group may have required a newer command set or machine version while a request waited.
   const newEnough = applicants.filter(applicant => commandSetOf(applicant) >= commandSetOf(status.configuration))
+    .filter(({ machineVersion = 0 }) => machineVersion >= machineVersionOf(status.configuration))
   for (const { member, byHand, replaces } of newEnough.sort((a, b) => a.member < b.member ? -1 : 1)) {
     const peer = peerOf(member)
     if (voters.includes(member) || learners.includes(member) || peers.has(peer) || peer === peerOf(status.id)) continue

@@ -20,6 +20,8 @@ export interface PeerView {
   readonly readyMs?: number
   /** Number of the newest command set that the node knows. Absent: 1. */
   readonly commandSet?: number
+  /** Highest version of its own state machine that the node's program knows. Absent: 0. */
+  readonly machineVersion?: number | undefined
   /** Set once the node is a member of a group. */
   readonly clusterId?: Uint8Array
   /** The node knows that the namespace has a group, although it has not reached it. */

@@ -14,13 +14,13 @@ interface JoiningNode { readonly components: Pick<RaftComponents, 'addressManage
  * @throws InvalidArgumentError if it hosts none
  */
 export async function signOwnJoin (
-  node: JoiningNode, namespace: string, group: CurrentGroup, incarnation: string | undefined
+  node: JoiningNode, namespace: string, group: CurrentGroup, incarnation: string | undefined, machineVersion?: number
 ): Promise<Join> {
   if (incarnation === undefined) {
     throw new InvalidArgumentError(`This node does not host ${namespace}, so it cannot become a voter: call join('${namespace}') instead`)
   }
   const { privateKey, addressManager } = node.components
   const addresses = addressManager.getAddresses().map(String)
-  const { commandSet } = node
-  return await signJoin(privateKey, { namespace, ...group, incarnation, voter: true, addresses, byHand: true, commandSet }) as Join
+  const known = { commandSet: node.commandSet, machineVersion }
+  return await signJoin(privateKey, { namespace, ...group, incarnation, voter: true, addresses, byHand: true, ...known }) as Join
 }

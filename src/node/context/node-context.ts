@@ -38,7 +38,8 @@ import type { BackupPiece, GroupKeyRings, LeaderLoad } from '../../wire/index.js
 import type { ComponentLogger, PeerId } from '@libp2p/interface'
 import type { RunningWork } from '../../recipes/shared/running-work.js'
 
-type GuestOptions = Pick<Partial<RequestOptions>, 'signal' | 'timeoutMs' | 'attemptMs' | 'clusterId' | 'claims' | 'absorbed'>
+type GuestOptions =
+  Pick<Partial<RequestOptions>, 'signal' | 'timeoutMs' | 'attemptMs' | 'clusterId' | 'claims' | 'absorbed' | 'needsVersion'>
 
 /** A client for a namespace that this node hosts while it is not a member. It uses only other nodes. */
 export interface GuestClient {

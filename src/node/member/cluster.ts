@@ -1,4 +1,5 @@
 import { InvalidArgumentError, UnavailableError } from '../../errors.js'
+import { checkMachineVersion, machineVersionOf } from '../../base/machine-version.js'
 import { forCaller, traceCalls, traceStream } from '../../base/caller-stack.js'
 import { checkSignal, warnOfIgnored } from '../../base/arguments.js'
 import { copyOf } from '../../base/bytes.js'
@@ -7,6 +8,7 @@ import { availabilityOf } from './requests/availability.js'
 import { checkLeave, memberChanges, requestVote } from '../../protocol/member-changes.js'
 import { whenReady } from './requests/when-ready.js'
 import { RestartWait } from './requests/restart-wait.js'
+import { raiseMachineVersion } from './requests/machine-version.js'
 import { emptyPolicy } from '../../access/policy.js'
 import { policyOf, viewPolicy } from '../../access/policy-edits.js'
 import { checkCommand, checkKey, checkKvCommand } from '../../api/kv-limits.js'
@@ -45,7 +47,7 @@ import type { MemberChanges } from '../../protocol/member-changes.js'
 import type { PolicyEdit } from '../../access/policy-edits.js'
 import type {
   ChangeOptions, Cluster as ClusterApi, ClusterEvents, ClusterState, ClusterStats, GroupPolicy, LeaveOptions, Member, ReadyOptions,
-  Session, SessionOptions, Verification, VerifyOptions, VoteResult, WriteOptions
+  Session, SessionOptions, Verification, VerifyOptions, VoteResult, WriteOptions, ApplyOptions
 } from '../../api/api.js'
 import type { MemberInternals, WithInternals } from '../context/internals.js'
 import type { QuotaOptions, QuotaStatus } from '../../api/quota.js'
@@ -139,8 +141,8 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   /** Returns a scheduler for the cron jobs of the namespace. It runs while this member leads. */
   makeScheduler (presence: NodePresence): CronScheduler { return new CronScheduler(this.recipes, presence) }
 
-  async apply (command: Uint8Array, options?: WriteOptions): Promise<Proposed> {
-    warnOfIgnored(options, 'apply', ['signal', 'forward', 'timeoutMs'])
+  async apply (command: Uint8Array, options?: WriteOptions & ApplyOptions): Promise<Proposed> {
+    warnOfIgnored(options, 'apply', ['signal', 'forward', 'needsVersion', 'timeoutMs'])
     checkCommand(command, this.host.options.limits)
     if (this.host.options.machine === undefined) {
       throw new InvalidArgumentError(`${this.namespace} has the built-in KV: use set, delete or batch; ` +
@@ -317,6 +319,20 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     return await this.host.operations.verify({ ...limits, timeoutMs: Math.min(limits.timeoutMs, endsAt - clock.now()) })
   }
 
+  async raiseMachineVersion (version: number, options?: AbortOptions): Promise<void> {
+    warnOfIgnored(options, 'raiseMachineVersion')
+    const { operations, log, options: { machine, machineVersion: known = 0 } } = this.host
+    if (machine === undefined) throw new InvalidArgumentError(`${this.namespace} has the built-in KV, which has no version to raise`)
+    if (checkMachineVersion(version, 'version') > known) {
+      throw new InvalidArgumentError(`Cannot raise ${this.namespace} to version ${version}: this program knows only version ${known}`)
+    }
+    if (this.#isStarting) await this.#whenStarted(options)
+    const limits = this.#requestOptions({ signal: options?.signal })
+    await raiseMachineVersion(this.host, version, limits)
+    // So that `stats()` shows the version. An error here must not tell the caller that a rollback is still possible.
+    await operations.barrier(limits).catch((error: unknown) => { log('this member has not applied the raise yet: %e', error) })
+  }
+
   async transferLeadership (to?: PeerId | string, options?: AbortOptions): Promise<void> {
     warnOfIgnored(options, 'transferLeadership')
     const peer = to === undefined ? undefined : checkPeer(to, 'to').toString()
@@ -349,6 +365,10 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     const { catchUp, machineKind } = this.host
     if (machineKind?.kind !== undefined) Object.assign(stats, { machineKind: machineKind.kind })
     if (catchUp !== undefined) Object.assign(stats, { catchUp })
+    if (group !== undefined && this.host.options.machine !== undefined) {
+      const machineVersion = machineVersionOf(group.status().committedConfiguration)
+      Object.assign(stats, { machineVersion, knownMachineVersion: this.host.options.machineVersion ?? 0 })
+    }
     if (node.space !== undefined) Object.assign(stats, { disk: node.space.stats() })
     if (node.health?.isStalled === true) Object.assign(stats, { diskStalled: true })
     const late = node.health?.lateness
@@ -468,7 +488,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
   #requestOptions (options: ProposeOptions | undefined): RequestOptions {
     this.#member.checkOpen()
     const timeoutMs = options?.timeoutMs ?? this.host.options.requestMs
-    const { attemptMs, signal, forward, clusterId, claims, absorbed } = options ?? {}
-    return { timeoutMs, attemptMs, signal, forward, clusterId, claims, absorbed }
+    const { attemptMs, signal, forward, clusterId, claims, absorbed, needsVersion } = options ?? {}
+    return { timeoutMs, attemptMs, signal, forward, clusterId, claims, absorbed, needsVersion }
   }
 }

@@ -14,6 +14,7 @@ import { readComparisonNotes } from './damage/comparison-notes.js'
 import { Scrubber } from './damage/scrubber.js'
 import { VoterReadiness } from './voter-readiness.js'
 import { checkBuiltIn } from './machine-kind.js'
+import { checkProgram } from './requests/machine-version.js'
 import { Membership } from './membership/membership.js'
 import { retentionFor } from './quota-retention.js'
 import { MovableRequests } from './requests/movable-requests.js'
@@ -103,6 +104,7 @@ export class OpenGroup {
     const isSuspect = scrubsAll || notes.contradicting.length > 0 || node.store?.isSuspect === true
     const machine = options.machine !== undefined
       ? new MachineAdapter(options.machine, {
+        hasVersions: options.machineVersion !== undefined,
         clock: node.clock, warn: fault => { node.warn(`The state machine of ${namespace} ${fault}`, 'machine') }
       })
       : new KvMachine({
@@ -124,7 +126,11 @@ export class OpenGroup {
         namespace, storage, machine, timings, snapshots, leaseReads,
         peerId: node.self.toString(),
         closes: closesLog,
-        checkConfiguration: host.machineKind?.check ?? (configuration => { checkBuiltIn(namespace, configuration) }),
+        checkConfiguration: configuration => {
+          if (host.machineKind === undefined) checkBuiltIn(namespace, configuration)
+          else host.machineKind.check(configuration)
+          checkProgram(namespace, configuration, options.machineVersion)
+        },
         hasReaders: machine instanceof KvMachine ? () => kv.hasReaders : undefined,
         onSnapshot: failure => { if (open !== undefined) open.#noteSnapshot(failure) },
         onMark: index => open?.scrubber.onMark(index),

@@ -1,5 +1,6 @@
 import { fromString } from 'uint8arrays/from-string'
 import { BackupError, isError, MalformedFrameError } from '../../errors.js'
+import { withMachineVersion } from '../../access/policy.js'
 import { isKvSnapshot } from '../../backup/backup.js'
 import { decompressChunk, invalidBackup } from '../../backup/backup-file.js'
 import { KvMachine } from '../../machine/index.js'
@@ -56,15 +57,18 @@ export async function foundFromBackup (
 async function foundWithLog (
   { store, identity, now }: Founding, storage: GroupStorage, backup: OpenedBackup, configuration: Configuration, signal?: AbortSignal
 ): Promise<void> {
-  const { index, term, time } = backup.manifest
-  const meta: SnapshotMeta = { index, term, time, configuration, configurationIndex: index }
+  const { index, term, time, machineVersions = [] } = backup.manifest
+  const configurationAt = (at: number): Configuration =>
+    ({ ...configuration, policy: withMachineVersion(configuration.policy, machineVersions.findLast(([from]) => from <= at)?.[1] ?? 0) })
+  // Without a snapshot, the first entry has the configuration. Each raise returns to its index, so that old commands keep their rules.
+  const changes = new Set([1, ...machineVersions.map(([from]) => from)])
+  const meta: SnapshotMeta = { index, term, time, configuration: configurationAt(index), configurationIndex: index }
   const manifest = index === 0 ? undefined : await stage(storage, backup, meta, signal)
   const pages: Entry[][] = []
   try {
     for await (const page of backup.log) {
       signal?.throwIfAborted()
-      // Without a snapshot, the first entry has the configuration.
-      pages.push(page.map(entry => entry.index === 1 ? configurationEntry(entry, configuration) : entry))
+      pages.push(page.map(entry => changes.has(entry.index) ? configurationEntry(entry, configurationAt(entry.index)) : entry))
     }
   } catch (error) {
     await storage.discardStaged()

@@ -74,12 +74,13 @@ export function firstConfiguration (
   peer: string, { incarnation }: GroupIdentity, policy: string | undefined, replaces?: Uint8Array, origin?: GroupOrigin
 ): Configuration {
   const old = policy === undefined ? emptyPolicy : decodePolicy(policy)
-  const { admission, authorized, roles, machine, merge, record } = old
+  const { admission, authorized, roles, machine, machineVersion, merge, record } = old
   const { removed = [] } = record ?? {}
   const rules = {
     // The others drop the messages of a member that is not on the allow-list.
     authorized: admission === undefined || authorized.includes(peer) ? authorized : [...authorized, peer].sort(),
     roles,
+    machineVersion,
     ...(machine === undefined ? {} : { machine }),
     ...(removed.length === 0 ? {} : { record: { removed, learners: [], absent: {} } }),
     ...(admission === undefined ? {} : { admission }),

@@ -35,6 +35,8 @@ export interface SetAsideGroup extends AsyncDisposable {
   readonly lastIndex: number
   /** The last entry that is included, and the configuration at that entry. */
   readonly end: SnapshotMeta
+  /** The configuration of the newest snapshot, and the later ones up to `end`. */
+  readonly configurations: InitialState['configurations']
   /** The built-in KV, with all entries up to `end`. Undefined for a program's own state machine, which only that program can run. */
   readonly kv: KvMachine | undefined
 }
@@ -69,7 +71,8 @@ export async function openSetAside (original: OrderedStore, namespace: string, o
     const committedRevision = kv === undefined ? undefined : await applyUpTo(committed, kv, storage, options)
     if (kv !== undefined) await applyUpTo(last, kv, storage, options)
     const end = await metaAt(last, storage, initial)
-    return { membership, others, storage, committed, committedRevision, lastIndex, end, kv, [Symbol.asyncDispose]: close }
+    const configurations = initial.configurations.filter(({ index }) => index <= last)
+    return { membership, others, storage, committed, committedRevision, lastIndex, end, configurations, kv, [Symbol.asyncDispose]: close }
   } catch (error) {
     await close()
     throw error

@@ -485,7 +485,8 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
         return new RestingFinder({ clock: node.clock, afterMs, makeFinder, onRest: isResting => { this.#keepClient(client, isResting) } })
       },
       signJoin: async (group, incarnation) => {
-        return await signOwnJoin(node, namespace, group, incarnation ?? this.#hosts.get(namespace)?.incarnation)
+        const host = this.#hosts.get(namespace)
+        return await signOwnJoin(node, namespace, group, incarnation ?? host?.incarnation, host?.options.machineVersion)
       },
       onClose: () => {
         this.#clients.delete(client)

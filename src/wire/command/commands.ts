@@ -109,7 +109,9 @@ export function decodeCommandFrame (bytes: Uint8Array): CommandFrame {
 
 /** Returns a request as it is encoded. Only the wire has the field `proposeOnce`, and {@link decodeCommandFrame} takes it back. */
 export function onWire (request: Request): Request {
-  return request.propose?.once === undefined ? request : { ...request, propose: undefined, proposeOnce: request.propose }
+  const { propose } = request
+  const isForAll = propose?.once === undefined && propose?.needsVersion === undefined
+  return isForAll ? request : { ...request, propose: undefined, proposeOnce: propose }
 }
 
 function checkBox ({ keyId, sequence }: { keyId: Uint8Array, sequence: number }): void {

@@ -388,7 +388,7 @@ export class Membership {
 
   /** Signs this node's own request to join. */
   async #sign (configurationIndex: number, byHand: boolean): Promise<SignedJoin> {
-    const { group, host: { member: { namespace }, node: { components, commandSet }, options: { role } } } = this
+    const { group, host: { member: { namespace }, node: { components, commandSet }, options: { role, machineVersion } } } = this
     return await signJoin(components.privateKey, {
       namespace,
       clusterId: group.clusterId,
@@ -397,7 +397,8 @@ export class Membership {
       addresses: components.addressManager.getAddresses().map(String),
       configurationIndex,
       byHand,
-      commandSet
+      commandSet,
+      machineVersion
     })
   }
 

@@ -2,7 +2,7 @@ import { Formation } from '../../../formation/index.js'
 import { isRefusal } from '../../../formation/refusal.js'
 import { MissingPaths } from './missing-paths.js'
 import { rolloutOf } from './rollout.js'
-import { encodePolicy, provisionalPolicy } from '../../../access/policy.js'
+import { encodePolicy, provisionalPolicy, withMachineVersion } from '../../../access/policy.js'
 import { NEAREST } from '../../../net/dht/distance.js'
 import { requireField } from '../../../protocol/requests.js'
 import { peerIdOf } from '../../../wire/index.js'
@@ -263,7 +263,7 @@ export class NamespaceFormation {
       promises: { load: async () => await this.#load(), save: async record => { await this.#save(record) } },
       discovery: peers.candidates,
       onProgress: (phase, detail) => { this.report(phase, detail) }
-    }, { ...formationOptions(options), commandSet: node.commandSet, known: options.binding })
+    }, { ...formationOptions(options), commandSet: node.commandSet, machineVersion: options.machineVersion, known: options.binding })
     if (this.#clusterId !== undefined) formation.setFormed(this.#clusterId)
     return formation
   }
@@ -292,7 +292,7 @@ export class NamespaceFormation {
 }
 
 // A node that founds nothing now needs the policy too, because it may have promised to found a group when it ran with other options.
-const COMMON = { provisionalPolicy: encodePolicy(provisionalPolicy) }
+const COMMON = { provisionalPolicy: encodePolicy(provisionalPolicy), withMachineVersion }
 
 /**
  * All founders are voters. So a node that wants to be a learner founds nothing, and if many nodes start at the same time, only as many of

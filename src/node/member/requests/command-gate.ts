@@ -1,8 +1,10 @@
 import { NEEDED_SETS } from '../../../base/command-set.js'
+import { machineVersionOf } from '../../../base/machine-version.js'
 import { MembershipError } from '../../../errors.js'
 import { decodeKvCommand, featureOf, neededSet } from '../../../machine/index.js'
 import { spansClock } from '../../../machine/kv/rules/clock.js'
 import type { CommandSets } from '../membership/command-sets.js'
+import type { GroupHandle } from '../../../engine/index.js'
 import type { KvCommand } from '../../../machine/index.js'
 import type { PendingCommand, PendingWrite } from '../../../protocol/pending-write.js'
 
@@ -16,6 +18,14 @@ export function checkKnown (write: PendingWrite, sets: Sets): PendingWrite | Pro
   const { current } = sets
   const tooNew = write.commands.filter(({ decoded }) => neededSet(decoded) > current || endangersClock(decoded, current))
   return tooNew.length === 0 ? write : raiseFor(tooNew, sets).then(refusals => write.check(command => refusals.get(command)))
+}
+
+/** Refuses a command on the leader. The newest configuration counts, because the command would commit only after it. */
+export function checkNeededVersion (group: GroupHandle, needed: number): void {
+  const version = machineVersionOf(group.status().configuration)
+  if (needed <= version) return
+  throw new MembershipError(`The command needs version ${needed} of the state machine, and ${group.namespace} has version ${version}: ` +
+    'update all members, and then raise the version')
 }
 
 async function raiseFor (commands: readonly PendingCommand[], sets: Sets): Promise<Map<PendingCommand, Error>> {

@@ -6,6 +6,7 @@ import { encodeSnapshotFacts } from '../../../backup/backup.js'
 import { equalBytes } from '../../../base/bytes.js'
 import { commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
 import { checkIncarnation, decodeChanges } from '../../../protocol/member-changes.js'
+import { raiseMachineVersion } from './machine-version.js'
 import { guestError } from '../member-state.js'
 import { safetyFromWire, safetyOnWire } from '../membership/group-health.js'
 import { whenReady } from './when-ready.js'
@@ -202,6 +203,14 @@ const NAMESPACE_ROUTES: { readonly [F in Exclude<Field, keyof typeof NODE_ROUTES
     state: 'member', right: admin('delete the namespace'),
     serve: async ({ host, options }) => await host.operations.destroy(options).then(() => ({ deleted: {} }))
   },
+  // A new member does not know yet who the other members are.
+  readMachineVersion: {
+    state: 'working', right: anybody, serve: ({ host }) => ({ machineVersion: { version: host.options.machineVersion ?? 0 } })
+  },
+  raiseMachineVersion: {
+    state: 'member', right: admin('raise the version of the state machine'),
+    serve: async ({ host, options }, { version }) => ({ index: { index: await raiseMachineVersion(host, version, options) } })
+  },
   // The next two requests change only the sender's own member, so they need no right.
   knownCommands: {
     state: 'member', right: anybody,
@@ -310,6 +319,7 @@ export async function handleRequest (host: RequestHost | undefined, request: Inc
     asIntermediary: request.relayed === true,
     arrivedIn: member.clusterId,
     once: request.propose?.once,
+    needsVersion: request.propose?.needsVersion,
     signal: undefined,
     // Set for members too, because the member that gets this next may know already that the caller was removed.
     origin: by

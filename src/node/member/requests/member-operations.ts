@@ -12,7 +12,7 @@ import { withoutResults } from '../../../machine/kv/definitions/dropped-results.
 import { leasesEndedBy } from '../../../machine/kv/definitions/ended-leases.js'
 import { claimsField, misclaimed } from '../../../base/lease-claim.js'
 import { ArrivalOrder } from './arrival-order.js'
-import { checkKnown } from './command-gate.js'
+import { checkKnown, checkNeededVersion } from './command-gate.js'
 import { ReserveAllowance } from './reserve-allowance.js'
 import { append } from './shared-writes.js'
 import { noteOf } from './write-notes.js'
@@ -24,7 +24,7 @@ import { deletedError } from '../../../protocol/deletion.js'
 import { allMembers, isVoter, memberList } from '../../../protocol/group-view.js'
 import { givenUpError } from '../../../protocol/kv-results.js'
 import { isFirstHop } from '../../../protocol/leader-call.js'
-import { explainError, explainRefused, outdatedError } from '../../../protocol/outdated.js'
+import { explainError, explainRefused, explainUnknown, outdatedError } from '../../../protocol/outdated.js'
 import { withQuotaErrors } from '../../../protocol/quota-results.js'
 import { bothRefused } from '../../../protocol/refused-items.js'
 import { RepeatedWrite, WriteSender } from '../../../protocol/repeated-write.js'
@@ -177,14 +177,16 @@ export class MemberOperations {
       } catch (error) {
         // A peer goes to the members itself. This node would hold its write, and send it with this node's own rights.
         if (!(error instanceof NotMemberError) || options.origin !== undefined) {
-          throw explainError(error, write, { namespace: member.namespace, peer: member.leader })
+          const refuser = { namespace: member.namespace, peer: member.leader }
+          throw options.needsVersion === undefined ? explainError(error, write, refuser) : explainUnknown(error, 'needsVersion', refuser)
         }
       }
     }
     // This node is not a member, or was removed before it had sent the write.
-    const { signal, attemptMs, clusterId, claims, absorbed } = options
+    const { signal, attemptMs, clusterId, claims, absorbed, needsVersion } = options
     const timeoutMs = Math.max(0, endsAt - clock.now())
-    return write.settle(await guest().send('a write', write.bytes, kv, { signal, attemptMs, timeoutMs, clusterId, claims, absorbed }))
+    const passed = { signal, attemptMs, timeoutMs, clusterId, claims, absorbed, needsVersion }
+    return write.settle(await guest().send('a write', write.bytes, kv, passed))
   }
 
   #callWith (write: PendingWrite, kv: boolean, options: RequestOptions, elsewhere: boolean): Promise<Proposed> {
@@ -204,7 +206,8 @@ export class MemberOperations {
       action: () => {
         const id = idOfCopy()
         const once = id === undefined || write.refused.length === 0 ? id : { ...id, leftOut: bothRefused(id.leftOut, write.refused) }
-        return { propose: { command: write.bytes, kv, once, absorbedRevision: options.absorbed, ...claimsField(options.claims) } }
+        const { absorbed: absorbedRevision, claims, needsVersion } = options
+        return { propose: { command: write.bytes, kv, once, absorbedRevision, needsVersion, ...claimsField(claims) } }
       },
       read: (response, peer) => {
         const done = requireField(response.proposed, 'the result of a proposal', peer, true)
@@ -233,7 +236,7 @@ export class MemberOperations {
   /** A write that waits for no command set is queued before this returns, so writes keep their order. */
   async #append (
     group: GroupHandle, open: GroupParts, { write, checked }: EntryWrite, kv: boolean,
-    { origin, leaseOwner, claims, absorbed }: RequestOptions, waitMs: number
+    { origin, leaseOwner, claims, absorbed, needsVersion }: RequestOptions, waitMs: number
   ): Promise<Proposed> {
     const { member, node, options } = this.init
     // The founder sets the quota before the group is ready.
@@ -244,7 +247,13 @@ export class MemberOperations {
     const noSpace = node.space?.reports.refusal(group)
     if (!kv && noSpace !== undefined) throw noSpace
     const request = { origin, waitMs }
-    if (!kv) return await open.throttle.run(write, request, ms => append(group, write.bytes, ms, noteOf([{ write, checked }])))
+    if (!kv) {
+      return await open.throttle.run(write, request, async ms => {
+        // After the wait, in which a change of the leader may have taken back a raise.
+        if (needsVersion !== undefined) checkNeededVersion(group, needsVersion)
+        return await append(group, write.bytes, ms, noteOf([{ write, checked }]))
+      })
+    }
 
     if (absorbed !== undefined && absorbed < (this.init.state()?.absorbedRevision ?? 0)) {
       throw new LeaseNotFoundError(`${member.namespace} has absorbed another group, so the id of the lease may be another holder's`)

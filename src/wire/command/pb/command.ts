@@ -533,6 +533,8 @@ export interface Request {
   getMany?: GetMany
   readSnapshot?: ReadSnapshot
   knownCommands?: KnownCommands
+  readMachineVersion?: ReadMachineVersion
+  raiseMachineVersion?: MachineVersion
   readDigest?: ReadDigest
   verify?: Verify
   destroy?: Destroy
@@ -780,6 +782,16 @@ export namespace Request {
         if (obj.knownCommands != null) {
           w.uint32(370)
           KnownCommands.codec().encode(obj.knownCommands, w)
+        }
+
+        if (obj.readMachineVersion != null) {
+          w.uint32(1522)
+          ReadMachineVersion.codec().encode(obj.readMachineVersion, w)
+        }
+
+        if (obj.raiseMachineVersion != null) {
+          w.uint32(1530)
+          MachineVersion.codec().encode(obj.raiseMachineVersion, w)
         }
 
         if (obj.readDigest != null) {
@@ -1162,6 +1174,18 @@ export namespace Request {
               })
               break
             }
+            case 190: {
+              obj.readMachineVersion = ReadMachineVersion.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.readMachineVersion
+              })
+              break
+            }
+            case 191: {
+              obj.raiseMachineVersion = MachineVersion.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.raiseMachineVersion
+              })
+              break
+            }
             case 47: {
               obj.readDigest = ReadDigest.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.readDigest
@@ -1376,6 +1400,7 @@ export interface Response {
   knownGroup?: KnownGroup
   snapshotPart?: SnapshotPart
   stateDigest?: StateDigest
+  machineVersion?: MachineVersion
   verified?: Verified
   deleted?: Deleted
   quotaState?: QuotaState
@@ -1541,6 +1566,11 @@ export namespace Response {
         if (obj.stateDigest != null) {
           w.uint32(378)
           StateDigest.codec().encode(obj.stateDigest, w)
+        }
+
+        if (obj.machineVersion != null) {
+          w.uint32(1522)
+          MachineVersion.codec().encode(obj.machineVersion, w)
         }
 
         if (obj.verified != null) {
@@ -1796,6 +1826,12 @@ export namespace Response {
               })
               break
             }
+            case 190: {
+              obj.machineVersion = MachineVersion.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.machineVersion
+              })
+              break
+            }
             case 48: {
               obj.verified = Verified.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.verified
@@ -2047,6 +2083,7 @@ export interface Propose {
   claims?: LeaseClaims
   absorbedRevision?: number
   once?: WriteId
+  needsVersion?: number
 }
 
 export namespace Propose {
@@ -2082,6 +2119,11 @@ export namespace Propose {
         if (obj.once != null) {
           w.uint32(42)
           WriteId.codec().encode(obj.once, w)
+        }
+
+        if (obj.needsVersion != null) {
+          w.uint32(48)
+          w.uint32(obj.needsVersion)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -2121,6 +2163,10 @@ export namespace Propose {
               obj.once = WriteId.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.once
               })
+              break
+            }
+            case 6: {
+              obj.needsVersion = reader.uint32()
               break
             }
             default: {
@@ -7339,6 +7385,7 @@ export interface JoinBody {
   configurationIndex: number
   byHand: boolean
   commandSet?: number
+  machineVersion?: number
 }
 
 export namespace JoinBody {
@@ -7401,6 +7448,11 @@ export namespace JoinBody {
         if (obj.commandSet != null) {
           w.uint32(80)
           w.uint32(obj.commandSet)
+        }
+
+        if (obj.machineVersion != null) {
+          w.uint32(88)
+          w.uint32(obj.machineVersion)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -7467,6 +7519,10 @@ export namespace JoinBody {
             }
             case 10: {
               obj.commandSet = reader.uint32()
+              break
+            }
+            case 11: {
+              obj.machineVersion = reader.uint32()
               break
             }
             default: {
@@ -9135,6 +9191,113 @@ export namespace KnownCommands {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<KnownCommands>): KnownCommands {
     return decodeMessage(buf, KnownCommands.codec(), opts)
+  }
+}
+
+export interface ReadMachineVersion {}
+
+export namespace ReadMachineVersion {
+  let _codec: Codec<ReadMachineVersion>
+
+  export const codec = (): Codec<ReadMachineVersion> => {
+    if (_codec == null) {
+      _codec = message<ReadMachineVersion>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {}
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<ReadMachineVersion>): Uint8Array {
+    return encodeMessage(obj, ReadMachineVersion.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<ReadMachineVersion>): ReadMachineVersion {
+    return decodeMessage(buf, ReadMachineVersion.codec(), opts)
+  }
+}
+
+export interface MachineVersion {
+  version: number
+}
+
+export namespace MachineVersion {
+  let _codec: Codec<MachineVersion>
+
+  export const codec = (): Codec<MachineVersion> => {
+    if (_codec == null) {
+      _codec = message<MachineVersion>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.version != null && obj.version !== 0)) {
+          w.uint32(8)
+          w.uint32(obj.version)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          version: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.version = reader.uint32()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<MachineVersion>): Uint8Array {
+    return encodeMessage(obj, MachineVersion.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<MachineVersion>): MachineVersion {
+    return decodeMessage(buf, MachineVersion.codec(), opts)
   }
 }
 
