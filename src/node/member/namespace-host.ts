@@ -14,6 +14,7 @@ import { Cluster } from './cluster.js'
 import { readDamageMark, writeDamageMark } from './damage/damage-mark.js'
 import { MachineKindGuard } from './machine-kind.js'
 import { OpenGroup } from './open-group.js'
+import { checkOwnState, ForeignStateError } from './own-state.js'
 import { foundersWarning } from './membership/founders-warning.js'
 import { LeaderRoute } from './requests/leader-route.js'
 import { requestRemoval } from './requests/leaving.js'
@@ -101,6 +102,9 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   /** Undefined until it is loaded, and during a repair. */
   #storage: GroupStorage | undefined
   isMachineUsed = false
+  /** Whether `join` has succeeded. */
+  #isJoined = false
+  #isMachineClosed = false
   isWanted = false
   /** The guest clients by cluster id. The client of a former group stays open, because it may still have calls. */
   #guests: Map<string | undefined, GuestClient> | undefined
@@ -273,13 +277,18 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
    * wrong key, if that is known soon; ConflictError if the node was recovered, and another group is at work
    */
   async open (options: AbortOptions = {}): Promise<void> {
+    await this.#open(options)
+    this.#isJoined = true
+  }
+
+  async #open (options: AbortOptions): Promise<void> {
     const { store } = this.node
     if (store === undefined) {
       throw new InvalidArgumentError('This node has no dataDir, so it can host no namespace: create it with one, or use client()')
     }
     await this.node.deletions?.opening(this.namespace)
     const loading = this.#load(store, options).catch(async (error: unknown) => {
-      if (!(error instanceof StoreCorruptError)) throw error
+      if (!(error instanceof StoreCorruptError) || error instanceof ForeignStateError) throw error
       return await this.#prepareRepair(error)
     })
     // A close waits for this, and then closes what was opened.
@@ -310,6 +319,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   async #load (store: OrderedStore, options: AbortOptions): Promise<GroupStorage> {
     const { storage, recovery } = await this.#inTurn(store, options, async () => {
       const storage = await this.#loadStorage(store, options)
+      if (this.options.machine !== undefined) await checkOwnState(this.options.machine, storage, store)
       const recovery = await readRecoveryMark(storage)
       if (recovery === undefined) await this.#resume(store, storage)
       return { storage, recovery }
@@ -427,7 +437,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     // A state machine of the program's own still holds the state of the old membership, and only the program can clear it.
     const comesBack = machine === undefined || machine.reset !== undefined
     await this.#retire(comesBack ? 'joining' : 'removed', winner)
-    if (comesBack) await this.#comeBack()
+    await (comesBack ? this.#comeBack() : this.#closeMachine())
   }
 
   /** The group has stopped because of damage. From now on, the other members serve this node's callers. */
@@ -510,6 +520,8 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     await this.#closeGroup(next, winner)
     // Otherwise a restore could not tell which of the two groups is meant.
     if (winner !== undefined) await this.#endBackupsOf(clusterId, retired)
+    // Before the data is set aside, because a crash must not leave the machine's stored state without its log.
+    if (next === 'joining') await this.options.machine?.reset?.()
     const reason = winner === undefined ? 'removed from the group' : `merged into cluster ${hex(winner)}`
     await this.#storage?.setAside({ reason, at: this.node.clock.wall(), rejoin: winner ?? clusterId })
   }
@@ -530,12 +542,12 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   /** Joins as a new member, after the data of the old one was set aside. */
   async #comeBack (): Promise<void> {
     if (this.member.isStopping) return
-    await this.options.machine?.reset?.()
     const store = this.node.store as OrderedStore
     await this.#anyStorage?.close()
     this.#phase = { name: 'loading' }
     const storage = await this.#openStorage(store)
     this.#storage = storage
+    if (this.options.machine !== undefined) await checkOwnState(this.options.machine, storage, store)
     await noteOutdatedChoice(storage, this.#choice(store))
     this.formation.start(storage)
     this.log('joins again as a new incarnation')
@@ -593,6 +605,18 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     await this.#endBackupsOf(clusterId)
     await this.node.deletions?.record(this.namespace, clusterId)
     await this.options.machine?.reset?.()
+  }
+
+  /** A `join` that has failed before it used the machine leaves it open, because the program may try again with it. */
+  async #closeMachine (): Promise<void> {
+    if (this.#isMachineClosed || !(this.#isJoined || this.isMachineUsed)) return
+    this.#isMachineClosed = true
+    try {
+      await this.options.machine?.close?.()
+    } catch (error) {
+      if (this.#isJoined && this.member.failure === undefined) throw error
+      this.log.error('the state machine could not be closed after a failure: %e', error)
+    }
   }
 
   #onOtherGroups (): void {
@@ -664,7 +688,8 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     const { member } = this
     this.node.deletions?.closed(this.namespace)
     try {
-      if (member.isDeleted) await this.#recordDeletion()
+      if (member.isDeleted) await this.#recordDeletion().finally(async () => { await this.#closeMachine() })
+      else if (this.options.machine !== undefined) await this.#closeMachine()
     } finally {
       member.leading = false
       member.setState('closed')

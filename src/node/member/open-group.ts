@@ -9,6 +9,7 @@ import { peerIdOf } from '../../wire/index.js'
 import { Stops } from '../context/stops.js'
 import { GroupUptime } from '../merge/group-uptime.js'
 import { MachineAlarm } from './damage/machine-alarm.js'
+import { snapshotNotes } from './own-state.js'
 import { ProgressWatch } from './progress-watch.js'
 import { readComparisonNotes } from './damage/comparison-notes.js'
 import { Scrubber } from './damage/scrubber.js'
@@ -104,6 +105,7 @@ export class OpenGroup {
     const isSuspect = scrubsAll || notes.contradicting.length > 0 || node.store?.isSuspect === true
     const machine = options.machine !== undefined
       ? new MachineAdapter(options.machine, {
+        keepsOpen: true, notes: snapshotNotes(storage, node.store as OrderedStore, host.log),
         hasVersions: options.machineVersion !== undefined,
         clock: node.clock, warn: fault => { node.warn(`The state machine of ${namespace} ${fault}`, 'machine') }
       })
