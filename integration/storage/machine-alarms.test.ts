@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers'
 import { expect, it } from 'vitest'
 import { problemsOf } from '../../src/cli/commands/whole-node.js'
-import { form, PATIENCE, start, stop, useDamagedGroup, warnings } from './damaged-group.js'
+import { PATIENCE, start, useDamagedGroup, warnings } from './damaged-group.js'
 import { FaultySum } from './faulty-sum.js'
 import type { Cluster, JoinOptions } from '../../src/index.js'
 
@@ -33,6 +33,13 @@ it('a snapshot for a backup counts too', async () => {
   expect(cluster.stats().snapshotFailure).toBeUndefined()
 })
 
+it('a piece that is no bytes counts too', async () => {
+  const { machine, cluster } = await alone(undefined)
+  machine.snapshot = async function * () { yield { sum: 1 } as never }
+  await expect(buffer(cluster.backup())).rejects.toThrow('Uint8Array')
+  expect(cluster.stats().snapshotFailure).toContain('Uint8Array')
+})
+
 it('a digest that throws is reported until one succeeds', async () => {
   const { machine, cluster } = await alone('digest')
   await cluster.verify()
@@ -41,17 +48,4 @@ it('a digest that throws is reported until one succeeds', async () => {
   machine.fault = undefined
   await cluster.verify()
   expect(cluster.stats().digestFailure).toBeUndefined()
-})
-
-it('a dispute outlasts a restart of all members, and so does its end', async () => {
-  let members = await form(name => ({ machine: new FaultySum(name.charCodeAt(0)) }))
-  const disputes = (): number => members.filter(({ cluster }) => problemsOf(cluster.stats()).join().includes('members-differ')).length
-  await members[0].cluster.apply(Uint8Array.of(0))
-  for (const expected of [3, 0]) {
-    await members[0].cluster.verify()
-    await expect.poll(disputes, PATIENCE).toBe(expected)
-    await Promise.all(['a', 'b', 'c'].map(stop))
-    members = await form(() => ({ machine: new FaultySum() }))
-    expect(disputes()).toBe(expected)
-  }
 })

@@ -73,3 +73,15 @@ it('the key-value store keeps a dispute and its backups across a restart', async
   await members[0].cluster.verify()
   await expect.poll(async () => [disputes(members), await count()], PATIENCE).toEqual([0, 1])
 })
+
+it('a dispute outlasts a restart of all members, and so does its end', async () => {
+  let members = await form(name => ({ machine: new FaultySum(name.charCodeAt(0)) }))
+  await members[0].cluster.apply(Uint8Array.of(0))
+  for (const expected of [3, 0]) {
+    await members[0].cluster.verify()
+    await expect.poll(() => disputes(members), PATIENCE).toBe(expected)
+    await Promise.all(NAMES.map(stop))
+    members = await form(() => ({ machine: new FaultySum() }))
+    expect(disputes(members)).toBe(expected)
+  }
+})

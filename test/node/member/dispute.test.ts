@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest'
+import { readComparisonNotes, writeDispute } from '../../../src/node/member/damage/comparison-notes.js'
 import { digestIn, disputeAfter, isSettledByRemoval } from '../../../src/node/member/damage/dispute.js'
+import { MemoryOrderedStore } from '../../../src/storage/index.js'
 import { statusOf } from '../../formation/group.js'
 import type { Dispute } from '../../../src/node/member/damage/dispute.js'
 import type { Configuration } from '../../../src/raft/types.js'
@@ -28,4 +30,17 @@ it('removals end a dispute only if the rest is known to be equal', () => {
 it('a dispute gives out only the digests of its own mark', () => {
   const dispute = compare(compare(undefined, 'xyz'), 'xy-')
   expect([digestIn(dispute, 2, 'A.1'), digestIn(dispute, 1, 'A.1'), digestIn(dispute, 2, 'C.1')]).toEqual(['x', '', ''])
+})
+
+it('a dispute and its end are stored', async () => {
+  const values = new Map<string, Uint8Array | undefined>()
+  const storage = {
+    identity: { incarnation: '1' },
+    getStable: async (name: string) => values.get(name),
+    putStable: (_ops: unknown, name: string, value?: Uint8Array) => values.set(name, value)
+  } as never
+  for (const dispute of [compare(undefined, 'xy?'), undefined]) {
+    await writeDispute(new MemoryOrderedStore(), storage, dispute)
+    expect((await readComparisonNotes(storage)).dispute).toEqual(dispute)
+  }
 })
