@@ -22,6 +22,8 @@ async function snippets (): Promise<Source[]> {
     for (const { line, code } of snippetsOf(await readFile(root + page, 'utf8'))) {
       // Helia is too large for a dependency. `integration/long/api/helia.test.ts` installs it, and compiles that snippet.
       if (code.includes("from 'helia'")) continue
+      // Other snippets import this one.
+      if (code.startsWith('// votes.mts')) found.push({ where: `${page}:${line}`, path: `${root}test/docs/votes.mts`, text: code })
       const variants = FIRST_PAGES.includes(page) ? KINDS.map(kind => withKind(code, kind)) : [code]
       for (const variant of variants) {
         found.push({ where: `${page}:${line}`, path: `${root}test/docs/snippet-${found.length}.ts`, text: `${variant}\nexport {}\n` })

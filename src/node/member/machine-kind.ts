@@ -13,7 +13,7 @@ import type { NodeContext } from '../context/node-context.js'
 
 /** Time between two warnings about skipped commands, in ms. The first one comes sooner, when a replay has mostly ended. */
 const WARNING = { firstMs: 250, nextMs: 60_000 }
-const MIGRATION = 'To change that, copy the state into a new namespace: see docs/guide/state-machines.md'
+const MIGRATION = 'To change that, copy the state into a new namespace: see docs/reference/state-machines.md'
 
 /** @throws InvalidArgumentError if the group has a state machine of a program, and so cannot be served by the built-in one */
 export function checkBuiltIn (namespace: string, configuration: Configuration): void {
