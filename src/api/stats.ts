@@ -94,6 +94,8 @@ export interface ClusterStats {
   readonly relayed?: readonly RelayedLink[] | undefined
   /** True while a write to this node's disk is overdue. The node is not ready then, and does not count as a voter. Otherwise absent. */
   readonly diskStalled?: boolean | undefined
+  /** Says where the `apply` of the program's own machine hangs. The node is not ready then, and does not count as a voter. */
+  readonly machineHang?: string | undefined
   /** Why this member's node delays its groups. Absent if it does not. */
   readonly late?: Lateness | undefined
   /**

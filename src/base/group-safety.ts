@@ -96,8 +96,8 @@ function safetyWithout (view: SafetyView, excluded: readonly Shortage[]): GroupS
     const shortage = excluded.find(kind => kind === nodes.shortages.get(nodeOf(voter)))
     const draining = nodes.draining.has(nodeOf(voter)) ? 'draining' : undefined
     const stall = nodes.lackThreads?.has(nodeOf(voter)) === true ? 'threads' : 'stalled'
-    const hung = nodes.hung?.has(voter) === true ? 'hung' : undefined
-    const fault = absence !== 'stopping' && nodes.stalled.has(nodeOf(voter)) ? stall : absence ?? hung ?? draining ?? shortage
+    const hung = absence !== 'stopping' && nodes.hung?.has(voter) === true ? 'hung' : undefined
+    const fault = absence !== 'stopping' && nodes.stalled.has(nodeOf(voter)) ? stall : hung ?? absence ?? draining ?? shortage
     if (fault === undefined) working.push(voter)
     else faults.push(`node ${nodes.describe(nodeOf(voter))} ${REASONS[fault]}`)
   }

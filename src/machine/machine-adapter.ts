@@ -8,10 +8,10 @@ import { isPromise } from '../base/realms.js'
 import { ClosedError, messageOf, RaftMeshError } from '../errors.js'
 import { ON_RESULT } from './exactly-once.js'
 import { ApplyError } from './apply-error.js'
-import { MachineCalls } from './machine-calls.js'
 import { countsAsBytes, typeOf } from './machine-bytes.js'
 import { startReading } from './start-reading.js'
 import { WrongMachineError } from './wrong-machine.js'
+import type { MachineCalls } from './machine-calls.js'
 import type { SnapshotPieces } from './start-reading.js'
 import type { Clock } from '../base/async/clock.js'
 import type { Command, HostedMachine, PreparedRestore, StateMachine } from './types.js'
@@ -34,6 +34,8 @@ export interface MachineAdapterInit {
   readonly notes?: SnapshotNotes
   /** Whether the program has the option `machineVersion`. Only then `snapshot` gets an argument. */
   readonly hasVersions?: boolean
+  /** If given, all calls of the machine go through it. */
+  readonly calls?: MachineCalls | undefined
   readonly clock?: Clock
   /** Reports a mistake of the machine. `fault` is a sentence without its subject. */
   readonly warn?: (fault: string) => void
@@ -49,7 +51,6 @@ export interface MachineAdapterInit {
  * The machine shares no bytes with the log or with callers: commands, results and the pieces of its snapshots are copied here.
  */
 export class MachineAdapter implements HostedMachine {
-  readonly calls: MachineCalls
   readonly #machine: StateMachine
   #applied = 0
   #durable = 0
@@ -68,8 +69,7 @@ export class MachineAdapter implements HostedMachine {
   #hasWarnedOfResult = false
 
   constructor (machine: StateMachine, private readonly init: MachineAdapterInit = {}) {
-    this.calls = new MachineCalls(machine, init.clock ?? systemClock, fault => init.warn?.(fault))
-    this.#machine = this.calls.machine
+    this.#machine = init.calls?.machine ?? machine
     if (ON_RESULT in machine) machine[ON_RESULT] = (result: unknown) => { this.#checkResult(result) }
   }
 
@@ -200,7 +200,7 @@ export class MachineAdapter implements HostedMachine {
   #checkResult (result: unknown): void {
     if (this.#hasWarnedOfResult || countsAsBytes(result)) return
     this.#hasWarnedOfResult = true
-    this.init.warn?.(`has returned a result of the type ${typeOf(result)} from apply(). Callers do not get its content: return a Uint8Array`)
+    this.init.warn?.(`has returned a result of the type ${typeOf(result)} from apply(). Callers lose its content: return a Uint8Array`)
   }
 
   #finish (entries: readonly Entry[], commands: readonly Command[], answers: readonly Uint8Array[]): Uint8Array[] {

@@ -21,7 +21,6 @@ export class MachineCalls {
   onApply: (() => void) | undefined
   readonly #running = new Set<Call>()
   #isStopping = false
-  #signal: AbortSignal | undefined
   #timer: Timer | undefined
   #abandoned: Error | undefined
 
@@ -34,22 +33,22 @@ export class MachineCalls {
       close: async () => { await this.#close() }
     }
     const { digest, appliedIndex } = own
-    if (digest != null) this.machine.digest = () => this.#call('digest', () => digest.call(own))
-    if (appliedIndex != null) this.machine.appliedIndex = () => this.#call('appliedIndex', () => appliedIndex.call(own))
+    if (typeof digest === 'function') this.machine.digest = () => this.#call('digest', () => digest.call(own))
+    if (typeof appliedIndex === 'function') this.machine.appliedIndex = () => this.#call('appliedIndex', () => appliedIndex.call(own))
   }
 
   /** Whether the member has given up a call. The machine then gets only its `close`, after that call has ended. */
   get isAbandoned (): boolean { return this.#abandoned !== undefined }
 
-  /** Calls {@link limitWaits} when the signal aborts. */
-  stopWith (signal: AbortSignal): void {
-    this.#signal = signal
-    if (signal.aborted) this.limitWaits()
-    else signal.addEventListener('abort', this.limitWaits)
+  /** Has no time limit, because a deletion must not leave data behind. */
+  async reset (): Promise<void> {
+    if (typeof this.own.reset !== 'function') return
+    if (this.#abandoned !== undefined) throw new ClosedError(`${this.#abandoned.message}. So the machine was not reset, and keeps its data`)
+    await this.own.reset()
   }
 
   /** Call it when the member begins to stop. From then on, a call rejects if it takes too long, or is known to hang. */
-  readonly limitWaits = (): void => {
+  limitWaits (): void {
     this.#isStopping = true
     this.#updateTimer()
   }
@@ -97,7 +96,6 @@ export class MachineCalls {
     } catch (error) {
       if (!this.isAbandoned) throw error
     } finally {
-      this.#signal?.removeEventListener('abort', this.limitWaits)
       // A snapshot that was given up earlier may still run.
       this.#running.clear()
       this.#updateTimer()

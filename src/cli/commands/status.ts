@@ -112,7 +112,7 @@ function statusLines (stats: ClusterStats, backlogs: Backlogs): string[] {
     ...stats.catchUp === undefined ? [] : [['catching up', describeCatchUp(stats.catchUp)]],
     ['leader', leader ?? 'none'],
     ['may fail', toleranceText(faultTolerance, stats.faults ?? [])],
-    ...(stats.faults ?? []).map(fault => ['fault', fault]),
+    ...[stats.machineHang ?? [], stats.faults ?? []].flat().map(fault => ['fault', fault]),
     ...(stats.relayed ?? []).map(link => ['relayed', relayedText(link)]),
     ['log', `${firstIndex} to ${lastIndex}, ${logBytes} bytes`],
     ...stats.disk === undefined ? [] : [['disk', diskText(stats.disk)]],

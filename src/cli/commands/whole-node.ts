@@ -43,6 +43,7 @@ export function problemsOf (stats: ClusterStats): string[] {
   return [
     ...stateProblems(state, leader !== undefined),
     diskStalled === true && 'the disk of this node does not finish its writes',
+    stats.machineHang,
     ...faults,
     catchUp !== undefined && 'this node is catching up',
     otherGroups.length > 0 && 'another group has the same name',

@@ -371,6 +371,8 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     }
     if (node.space !== undefined) Object.assign(stats, { disk: node.space.stats() })
     if (node.health?.isStalled === true) Object.assign(stats, { diskStalled: true })
+    const machineHang = this.host.openGroup?.hang
+    if (machineHang !== undefined) Object.assign(stats, { machineHang })
     const late = node.health?.lateness
     if (late !== undefined) Object.assign(stats, { late })
     const relayed = group === undefined ? [] : relayedLinks(stats.configuration, node.health?.facts.paths ?? [])

@@ -3,6 +3,7 @@ import { ClosedError, InvalidArgumentError, MembershipError, StoreCorruptError }
 import { hex } from '../../base/bytes.js'
 import { logFailure, logInfo, rareLog } from '../../base/log.js'
 import { GREETING_MS } from '../../formation/index.js'
+import { MachineCalls } from '../../machine/machine-calls.js'
 import { damageIn, openGroupStorage, preloadGroup } from '../../storage/index.js'
 import { incarnationOf, peerIdOf } from '../../wire/index.js'
 import { bounded, LinkedSignal, timeLimit } from '../../base/async/signals.js'
@@ -97,6 +98,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   readonly cluster: Cluster
   readonly machineQueries: MachineQueries | undefined
   readonly machineKind: MachineKindGuard | undefined
+  readonly machineCalls: MachineCalls | undefined
   repairs = 0
   #phase: Phase = { name: 'loading' }
   /** Undefined until it is loaded, and during a repair. */
@@ -132,6 +134,8 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       onState: change => { this.emit('state', change) }
     })
     this.machineKind = options.machine && new MachineKindGuard(namespace, options.machine, node)
+    this.machineCalls = options.machine &&
+      new MachineCalls(options.machine, clock, trouble => { node.warn(`The state machine of ${namespace} ${trouble}`, 'machine') })
     const route = this.route = new LeaderRoute({
       member, node, options, log,
       takesIds: () => this.operations.committed !== undefined,
@@ -319,7 +323,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
   async #load (store: OrderedStore, options: AbortOptions): Promise<GroupStorage> {
     const { storage, recovery } = await this.#inTurn(store, options, async () => {
       const storage = await this.#loadStorage(store, options)
-      if (this.options.machine !== undefined) await checkOwnState(this.options.machine, storage, store)
+      if (this.machineCalls !== undefined) await checkOwnState(this.machineCalls.machine, storage, store)
       const recovery = await readRecoveryMark(storage)
       if (recovery === undefined) await this.#resume(store, storage)
       return { storage, recovery }
@@ -521,7 +525,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     // Otherwise a restore could not tell which of the two groups is meant.
     if (winner !== undefined) await this.#endBackupsOf(clusterId, retired)
     // Before the data is set aside, because a crash must not leave the machine's stored state without its log.
-    if (next === 'joining') await this.options.machine?.reset?.()
+    if (next === 'joining') await this.machineCalls?.reset()
     const reason = winner === undefined ? 'removed from the group' : `merged into cluster ${hex(winner)}`
     await this.#storage?.setAside({ reason, at: this.node.clock.wall(), rejoin: winner ?? clusterId })
   }
@@ -547,7 +551,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     this.#phase = { name: 'loading' }
     const storage = await this.#openStorage(store)
     this.#storage = storage
-    if (this.options.machine !== undefined) await checkOwnState(this.options.machine, storage, store)
+    if (this.machineCalls !== undefined) await checkOwnState(this.machineCalls.machine, storage, store)
     await noteOutdatedChoice(storage, this.#choice(store))
     this.formation.start(storage)
     this.log('joins again as a new incarnation')
@@ -604,7 +608,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     // First, because a node that has recorded the deletion never opens this group again.
     await this.#endBackupsOf(clusterId)
     await this.node.deletions?.record(this.namespace, clusterId)
-    await this.options.machine?.reset?.()
+    await this.machineCalls?.reset()
   }
 
   /** A `join` that has failed before it used the machine leaves it open, because the program may try again with it. */
@@ -612,7 +616,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     if (this.#isMachineClosed || !(this.#isJoined || this.isMachineUsed)) return
     this.#isMachineClosed = true
     try {
-      await this.options.machine?.close?.()
+      await this.machineCalls?.machine.close?.()
     } catch (error) {
       if (this.#isJoined && this.member.failure === undefined) throw error
       this.log.error('the state machine could not be closed after a failure: %e', error)
@@ -661,6 +665,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     const { member, node: { clock } } = this
     // First, so that nothing new starts and all waits end.
     member.stop()
+    this.machineCalls?.limitWaits()
     if (this.#phase.name === 'forming') this.#phase.abort.abort(new ClosedError(`${this.namespace} is closing`))
     this.route.stop()
     this.machineKind?.close()

@@ -5,11 +5,12 @@ import { isUpkeep } from '../../machine/kv/definitions/kv-command.js'
 import { closesLog, isDeleted } from '../../access/policy.js'
 import { isMember, peerPart, viewMembers } from '../../protocol/group-view.js'
 import { requireField } from '../../protocol/requests.js'
-import { peerIdOf } from '../../wire/index.js'
+import { incarnationOf, peerIdOf } from '../../wire/index.js'
 import { Stops } from '../context/stops.js'
 import { GroupUptime } from '../merge/group-uptime.js'
 import { MachineAlarm } from './damage/machine-alarm.js'
 import { snapshotNotes } from './own-state.js'
+import { HangWatch } from './hang-watch.js'
 import { ProgressWatch } from './progress-watch.js'
 import { readComparisonNotes } from './damage/comparison-notes.js'
 import { Scrubber } from './damage/scrubber.js'
@@ -29,6 +30,7 @@ import type { ClusterEvents, ClusterStats } from '../../api/api.js'
 import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { Engine, GroupHandle, LeaderChange } from '../../engine/index.js'
 import type { ClockReading } from '../../kv-service/leader/member-clock.js'
+import type { MachineCalls } from '../../machine/machine-calls.js'
 import type { Entry, MemberId } from '../../raft/types.js'
 import type { GroupStorage, OrderedStore, StoreOp } from '../../storage/index.js'
 import type { BackupSchedule } from '../backups/backup-schedule.js'
@@ -52,6 +54,8 @@ const isWriteToKv = (entry: Entry): boolean => isCommand(entry) && !isUpkeep(ent
 export interface GroupHost extends MemberParts, MembershipHost {
   readonly member: MemberState
   readonly machineQueries: MachineQueries | undefined
+  /** Exists if the program has a state machine of its own. */
+  readonly machineCalls: MachineCalls | undefined
   /** Whether a state machine of the program's own may have got state. */
   isMachineUsed: boolean
   /** Called when the group is open, and before its first event. */
@@ -76,6 +80,8 @@ export class OpenGroup {
   #readiness: VoterReadiness | undefined
   /** Reports the progress until this member has caught up. For a copy in a pool, it ends when the configuration contains the copy. */
   #progressWatch: ProgressWatch | undefined
+  /** Exists if the program has a state machine of its own. */
+  #hangWatch: HangWatch | undefined
   #throttle: Throttle | undefined
   #entries: SharedEntries | undefined
   #reads: SharedReads | undefined
@@ -105,6 +111,7 @@ export class OpenGroup {
     const isSuspect = scrubsAll || notes.contradicting.length > 0 || node.store?.isSuspect === true
     const machine = options.machine !== undefined
       ? new MachineAdapter(options.machine, {
+        calls: host.machineCalls,
         keepsOpen: true, notes: snapshotNotes(storage, node.store as OrderedStore, host.log),
         hasVersions: options.machineVersion !== undefined,
         clock: node.clock, warn: fault => { node.warn(`The state machine of ${namespace} ${fault}`, 'machine') }
@@ -169,7 +176,10 @@ export class OpenGroup {
       if (this.#isCurrent) this.#onLeader(detail)
     })
     group.addEventListener('configuration', ({ detail: { index } }) => { if (this.#isCurrent) this.#onConfiguration(index) })
-    group.addEventListener('failed', ({ detail }) => { if (this.#isCurrent) host.onGroupFailure(detail) })
+    group.addEventListener('failed', ({ detail }) => {
+      if (this.#isCurrent && host.machineCalls?.isAbandoned !== true) host.onGroupFailure(detail)
+    })
+    if (host.machineCalls !== undefined) this.#watchHangs(host.machineCalls)
     this.#stops.add(() => { formation.endWait() })
     this.membership.start()
     this.#beginCatchUp()
@@ -185,6 +195,8 @@ export class OpenGroup {
 
   /** Stops the work at once, and resolves when the node has nothing of the group left but its storage. */
   async close (options: { readonly handOver: boolean, readonly signal?: AbortSignal }): Promise<void> {
+    // A member that comes back waits without a limit, because it uses the same machine again.
+    if (this.host.isLeaving) this.host.machineCalls?.limitWaits()
     this.host.snapshots.close()
     try {
       await Promise.all([this.#stops.end(), this.group.close(options)])
@@ -205,7 +217,10 @@ export class OpenGroup {
   /** Whether this member knows that the members differ, so that its backups may be wrong. */
   get isDisputed (): boolean { return this.isInDoubt || this.scrubber.dispute !== undefined }
 
-  get whyBehind (): string | undefined { return this.#stops.hasEnded ? undefined : this.#readiness?.whyBehind() }
+  /** See {@link HangWatch.hang}. */
+  get hang (): string | undefined { return this.#hangWatch?.hang }
+
+  get whyBehind (): string | undefined { return this.#stops.hasEnded ? undefined : this.hang ?? this.#readiness?.whyBehind() }
 
   get catchUp (): CatchUpProgress | undefined {
     const { member, operations } = this.host
@@ -289,7 +304,7 @@ export class OpenGroup {
   }
 
   #beginCatchUp (): void {
-    const { group, membership, host: { member, operations, options, peers, log, node: { clock } } } = this
+    const { group, membership, host: { member, operations, options, log, node: { clock } } } = this
     if (options.keepsVotes !== true) {
       this.#readiness = this.#stops.of(new VoterReadiness({
         group, member, clock, log,
@@ -301,11 +316,22 @@ export class OpenGroup {
     } else if (isMember(group.status().configuration, group.self)) return
     this.#progressWatch = this.#stops.of(new ProgressWatch({
       group, clock, log,
-      statsOf: async (leader, signal) => {
-        const { stats } = await peers.request(leader, { stats: {} }, signal)
-        return JSON.parse(requireField(stats, 'its state', peerIdOf(leader)).json) as ClusterStats
-      }
+      statsOf: async (leader, signal) => await this.#statsOf(leader, signal)
     }))
+  }
+
+  #watchHangs (calls: MachineCalls): void {
+    const { group, host: { options: { timings: { electionMs } }, log, node: { clock, health } } } = this
+    this.#hangWatch = this.#stops.of(new HangWatch({
+      group, calls, clock, log, electionMs,
+      appliedBy: async (voter, signal) => (await this.#statsOf(peerPart(voter), signal)).appliedIndex,
+      onChange: hangs => health?.noteHang(incarnationOf(group.self), hangs)
+    }))
+  }
+
+  async #statsOf (peer: string, signal: AbortSignal): Promise<ClusterStats> {
+    const { stats } = await this.host.peers.request(peer, { stats: {} }, signal)
+    return JSON.parse(requireField(stats, 'its state', peerIdOf(peer)).json) as ClusterStats
   }
 
   #endCatchUp (): void {

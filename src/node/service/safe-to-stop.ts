@@ -68,8 +68,9 @@ function isUncounted (cluster: Cluster, isDraining: boolean): boolean {
   return stats.state === 'failed' || (isVoter(stats, selfIn(cluster)) && (isDraining || storesNothing(stats) || needsLargerDisk(stats)))
 }
 
-/** A voter with a stalled or full disk is not counted, so the group has its majority without it. */
-const storesNothing = ({ diskStalled = false, disk }: ClusterStats): boolean => diskStalled || disk?.state === 'full'
+/** A voter with a stalled or full disk, or with a machine that hangs, is not counted, so the group has its majority without it. */
+const storesNothing = ({ diskStalled = false, disk, machineHang }: ClusterStats): boolean =>
+  diskStalled || disk?.state === 'full' || machineHang !== undefined
 
 /** Ordinary writes do not depend on a voter that is short of space, and it may need a restart to get a larger disk. */
 function needsLargerDisk ({ lacksOnlySpace = false, disk, configuration: { voters, outgoing } }: ClusterStats): boolean {

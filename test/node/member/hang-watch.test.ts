@@ -1,4 +1,5 @@
 import { expect, it, vi } from 'vitest'
+import { NO_NODE_FACTS, safetyOf } from '../../../src/base/group-safety.js'
 import { MachineCalls, STOP_WAIT_MS } from '../../../src/machine/machine-calls.js'
 import { HangWatch } from '../../../src/node/member/hang-watch.js'
 import { ManualClock } from '../support/manual-clock.js'
@@ -59,7 +60,7 @@ it.each(['snapshot', 'restore', 'digest'])('takes time in %s for no hang', async
 
 it.each(Object.keys(methods))('gives up %s in a stop, and closes the machine only after that call', async method => {
   const { clock, calls, close } = watched(2 * STOP_WAIT_MS, Infinity)
-  calls.stopWith(AbortSignal.abort())
+  calls.limitWaits()
   await Promise.all([expect(methods[method](calls.machine)).rejects.toThrow(`${method}()`), clock.advance(STOP_WAIT_MS)])
   await calls.machine.close?.()
   expect(close).not.toHaveBeenCalled()
@@ -73,4 +74,13 @@ it.each([[STOP_WAIT_MS - 1, false], [Infinity, true]])('ends a close of %d ms', 
   calls.limitWaits()
   await Promise.all([calls.machine.close?.(), clock.advance(STOP_WAIT_MS)])
   expect(calls.isAbandoned).toBe(isAbandoned)
+})
+
+it.each([undefined, 'silent'] as const)('names the hang of a voter whose absence is %s, only in its own group', absence => {
+  const safety = (hung: string) => safetyOf({
+    configuration: { voters: ['a.1', 'b.1', 'c.1'], outgoing: [] }, leader: 'a.1', nodeOf: voter => voter[0],
+    absenceOf: voter => voter === hung ? absence : undefined, nodes: { ...NO_NODE_FACTS, hung: new Set([hung]) }
+  })
+  expect(safety('b.1')).toEqual({ faultTolerance: 0, faults: ['node b has a state machine that hangs'] })
+  expect(safety('b.2')).toEqual({ faultTolerance: 1, faults: [] })
 })

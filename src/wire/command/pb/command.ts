@@ -8934,6 +8934,7 @@ export interface HealthReport {
   lacksThreads?: boolean
   draining?: boolean
   working?: boolean
+  hung?: HungMembers
 }
 
 export namespace HealthReport {
@@ -8978,6 +8979,11 @@ export namespace HealthReport {
         if (obj.working != null) {
           w.uint32(40)
           w.bool(obj.working)
+        }
+
+        if (obj.hung != null) {
+          w.uint32(58)
+          HungMembers.codec().encode(obj.hung, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -9030,6 +9036,12 @@ export namespace HealthReport {
               obj.working = reader.bool()
               break
             }
+            case 7: {
+              obj.hung = HungMembers.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.hung
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -9050,6 +9062,72 @@ export namespace HealthReport {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<HealthReport>): HealthReport {
     return decodeMessage(buf, HealthReport.codec(), opts)
+  }
+}
+
+export interface HungMembers {
+  incarnations: string[]
+}
+
+export namespace HungMembers {
+  let _codec: Codec<HungMembers>
+
+  export const codec = (): Codec<HungMembers> => {
+    if (_codec == null) {
+      _codec = message<HungMembers>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if (obj.incarnations != null && obj.incarnations.length > 0) {
+          for (const value of obj.incarnations) {
+            w.uint32(10)
+            w.string(value)
+          }
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          incarnations: []
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              if (opts.limits?.incarnations != null && obj.incarnations.length === opts.limits.incarnations) {
+                throw new MaxLengthError('Decode error - repeated field "incarnations" had too many elements')
+              }
+
+              obj.incarnations.push(reader.string())
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<HungMembers>): Uint8Array {
+    return encodeMessage(obj, HungMembers.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<HungMembers>): HungMembers {
+    return decodeMessage(buf, HungMembers.codec(), opts)
   }
 }
 
