@@ -20,7 +20,7 @@ export async function checkOwnState (machine: StateMachine, storage: GroupStorag
   const [index, restoredTerm] = [await machine.appliedIndex?.() ?? 0, await readRestoreMark(storage)]
   const why = index > 0 ? await whyForeign(index, storage, restoredTerm) : undefined
   if (why !== undefined) {
-    throw new ForeignStateError(`The state machine of ${storage.namespace} has stored state of its own, up to index ${index}, but ${why}. ` +
+    throw new ForeignStateError(`The state machine of ${storage.namespace} has its own stored state up to index ${index}, but ${why}. ` +
       "Nothing was erased. If this is the right data directory, move the machine's own files or database aside, and join again")
   }
   if (restoredTerm === undefined) return
