@@ -32,7 +32,7 @@ it.skipIf(!await hasCheckout(SET_13_RELEASE))('a member of 0.5.0 keeps its group
   await cluster.ready()
   const client = await outside.client(NAMESPACE)
   for (const { peerId: leader } of [b, a]) {
-    await cluster.transferLeadership(leader.toString())
+    if (!(await cluster.waitForLeader()).equals(leader.toString())) await cluster.transferLeadership(leader.toString())
     await cluster.apply(deposit(1_000), { needsVersion: 0 })
     await expect(cluster.raiseMachineVersion(1)).rejects.toThrow(OUTDATED)
     await expect(cluster.apply(deposit(1), { needsVersion: 1 })).rejects.toThrow(current.MembershipError)

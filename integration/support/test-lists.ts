@@ -66,6 +66,7 @@ export const SLOW = [
   'integration/api/leases.test.ts',
   'integration/api/locks.test.ts',
   'integration/api/machine-queries.test.ts',
+  'integration/api/machine-versions.test.ts',
   'integration/api/other-callers.test.ts',
   'integration/api/package.test.ts',
   'integration/api/printing.test.ts',

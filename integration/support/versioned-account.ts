@@ -1,5 +1,10 @@
 import { text } from 'node:stream/consumers'
-import type { Command, SnapshotContext, SnapshotMeta, StateMachine } from '../../src/index.js'
+import { expect, onTestFinished } from 'vitest'
+import { testMesh } from '../../src/testing/index.js'
+import type { Command, JoinOptions, SnapshotContext, SnapshotMeta, StateMachine } from '../../src/index.js'
+import type { TestMesh } from '../../src/testing/index.js'
+
+export const TOO_OLD = /has version 1, and th.* knows only version 0/
 
 export const deposit = (amount: number): Uint8Array => Buffer.from(String(amount))
 
@@ -27,5 +32,41 @@ export class Account implements StateMachine {
   async restore (source: AsyncIterable<Uint8Array>, { version = 0 }: SnapshotMeta): Promise<void> {
     this.seen.snapshots.push(version)
     this.balance = (JSON.parse(await text(source)) as Record<string, number[]>)[Math.min(version, this.knows) === 0 ? 'old' : 'new'][0]
+  }
+}
+
+interface Deployment {
+  readonly mesh: TestMesh
+  readonly accounts: Account[]
+  deploy: (index: number, version: number) => Promise<void>
+  expectAll: (balance: number, machineVersion: number) => Promise<void>
+}
+
+/** Starts a node for each version. The program of version 0 does not have the option. */
+export async function start (versions: number[], more: (account: Account, index: number) => JoinOptions = () => ({})): Promise<Deployment> {
+  const accounts: Account[] = []
+  const mesh = await testMesh({
+    nodes: versions.length,
+    join: index => {
+      const machine = accounts[index] = new Account(versions[index])
+      return { machine, ...versions[index] === 0 ? {} : { machineVersion: versions[index] }, ...more(machine, index) }
+    }
+  })
+  onTestFinished(async () => { await mesh.close() })
+  return {
+    mesh,
+    accounts,
+    deploy: async (index, version) => {
+      versions[index] = version
+      await mesh.at(index).restart()
+      await mesh.at(index).cluster.ready()
+    },
+    expectAll: async (balance, machineVersion) => {
+      for (const { cluster, index } of mesh.nodes.filter(node => node.isRunning)) {
+        await cluster.barrier()
+        expect(accounts[index].balance).toBe(balance)
+        expect(cluster.stats()).toMatchObject({ machineVersion, knownMachineVersion: versions[index] })
+      }
+    }
   }
 }

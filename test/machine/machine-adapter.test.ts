@@ -1,7 +1,9 @@
 import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
+import { withMachineVersion } from '../../src/access/policy.js'
 import { MachineAdapter } from '../../src/machine/machine-adapter.js'
-import { bytes, collect, stream } from '../storage/support.js'
+import { configurationEntry } from '../../src/node/restore/restored-group.js'
+import { bytes, collect, configuration, stream } from '../storage/support.js'
 import { entry, kvPut, metaAt, noop } from './support.js'
 import type { Command, StateMachine } from '../../src/machine/types.js'
 import type { Entry } from '../../src/raft/types.js'
@@ -41,9 +43,10 @@ describe('MachineAdapter', () => {
     const names = new Names()
     const machine = new MachineAdapter(names)
     await machine.open()
-    const results = await machine.apply([noop(1), named(2, 'a'), { ...noop(3), kind: 'config' }, named(4, 'b')])
+    const raise = configurationEntry(noop(3), { ...configuration('a'), policy: withMachineVersion(undefined, 7) })
+    const results = await machine.apply([noop(1), named(2, 'a'), raise, named(4, 'b')])
     expect(results.map(result => new TextDecoder().decode(result))).toEqual(['', '1', '', '2'])
-    expect(names.seen).toEqual([{ index: 2, term: 1, time: 2, data: bytes('a') }, { index: 4, term: 1, time: 4, data: bytes('b') }])
+    expect(names.seen).toEqual([{ index: 2, term: 1, time: 2, data: bytes('a'), version: 0 }, { index: 4, term: 1, time: 4, data: bytes('b'), version: 7 }])
     expect(await machine.apply([noop(5)])).toHaveLength(1)
     expect(machine.appliedIndex).toBe(5)
   })
