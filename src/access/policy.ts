@@ -127,8 +127,9 @@ export function withMachineVersion (policy: string | undefined, machineVersion: 
 }
 
 /** Returns the policy without the facts that no client needs, and that an old one cannot decode. */
-export function policyForClients (whole: Policy): Policy {
-  const { deleted: _deleted, machine: _machine, machineVersion: _version, origin: _origin, ...policy } = whole
+export function policyForClients (
+  { deleted: _deleted, machine: _machine, machineVersion: _version, origin: _origin, ...policy }: Policy
+): Policy {
   const { merge, record } = policy
   return {
     ...policy,
