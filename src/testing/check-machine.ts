@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { inspect, isDeepStrictEqual, types } from 'node:util'
 import { checkNumber, checkOptions, describe } from '../base/arguments.js'
-import { InvalidArgumentError } from '../errors.js'
+import { InvalidArgumentError, messageOf } from '../errors.js'
 import { resolveJoinOptions } from '../api/options.js'
 import { MachineRun } from './machine-run.js'
 import type { StateMachine } from '../machine/index.js'
@@ -37,8 +37,8 @@ const RULES = {
 }
 
 /**
- * Checks a state machine without a network: it must be deterministic, its snapshots must hold one moment, `restore` and `reset` must replace
- * the whole state, and `appliedIndex` must match what a restart finds.
+ * Checks a state machine without a network: it must be deterministic, its snapshots must hold one moment, `restore` and `reset` must
+ * replace the whole state, and `appliedIndex` must match what a restart finds.
  *
  * `factory` returns a new machine at each call. A machine that stores its state must do so in `directory`, which is empty unless the check
  * restarts that machine. All machines are closed, and their directories are deleted.
@@ -120,7 +120,7 @@ class MachineCheck<Machine extends StateMachine> {
       if (run.machine.reset === undefined) return
       await run.advance(all)
       await run.machine.reset()
-      checkIndex(await run.adapter.open(), 0, 0)
+      checkIndex(await run.open(), 0, 0)
       await this.#expect(run, 0)
       await this.#expect(run, all)
     })
@@ -181,7 +181,7 @@ class MachineCheck<Machine extends StateMachine> {
     })
     if (restartAt !== undefined) {
       await this.#withMachine(directory, `${when} and restarts`, RULES.index, async run => {
-        checkIndex(await run.adapter.open(), promised, last)
+        checkIndex(await run.open(), promised, last)
         await this.#expect(run, restartAt)
         await this.#expect(run, this.steps.length)
       })
@@ -200,7 +200,7 @@ class MachineCheck<Machine extends StateMachine> {
     try {
       if (machine.isExactlyOnce === true) throw new InvalidArgumentError('Pass your machine to checkMachine without ExactlyOnce')
       await play(run).catch((cause: unknown) => {
-        throw new Error(`The state machine fails ${when}: ${types.isNativeError(cause) ? cause.message : String(cause)}. ${rule}`, { cause })
+        throw new Error(`The state machine fails ${when}: ${messageOf(cause)}. ${rule}`, { cause })
       })
     } finally {
       await run.adapter.close()
@@ -225,6 +225,7 @@ class MachineCheck<Machine extends StateMachine> {
 
   async #stateOf (run: MachineRun<Machine>): Promise<unknown> {
     const digest = await run.adapter.digest()
+    // oxlint-disable-next-line eslint-js/no-restricted-syntax -- The copy is compared only with other copies, which have its realm.
     return this.state === undefined ? digest ?? await run.snapshot() : { state: structuredClone(await this.state(run.machine)), digest }
   }
 }

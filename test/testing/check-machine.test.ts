@@ -151,13 +151,13 @@ describe('checkMachine', () => {
   it('passes versions on, and finds a restore that has forgotten an old form', async () => {
     const versions = new Set<string>()
     class Versioned extends List {
-      override itemOf (command: Command & { version?: number }): unknown {
+      override itemOf (command: Command): unknown {
         versions.add(`${Buffer.from(command.data).toString()}${command.version}`)
         return super.itemOf(command)
       }
 
       override async * snapshot (context?: { version: number }): Pieces { yield encode(context?.version === 0 ? this.items : [this.items]) }
-      isOld (meta: SnapshotMeta & { version?: number }): boolean { return meta.version === 0 }
+      isOld (meta: SnapshotMeta): boolean { return meta.version === 0 }
       override async restore (source: Pieces, meta: SnapshotMeta): Promise<void> {
         const read = await json(source) as unknown[][]
         this.items = this.isOld(meta) ? read : read[0]

@@ -50,4 +50,4 @@ const cluster = await node.join('/raft/test', {
 await cluster.ready()
 await cluster.barrier()
 if (point !== undefined) await new Promise(() => {})
-console.log(machine.digest())
+process.stdout.write(machine.digest())
