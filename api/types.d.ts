@@ -1,5 +1,6 @@
 declare module 'raftmesh' {
   const ANNOUNCE_STOP: any;
+  const ON_RESULT: any;
   const ON_SKIPPED: any;
   const SECRET: any;
   import type { AddressManager } from '@libp2p/interface-internal';
@@ -37,6 +38,9 @@ declare module 'raftmesh' {
     signal: AbortSignal;
   }) => boolean | Promise<boolean>;
   export type Applies = CommandTarget;
+  export interface ApplyOptions extends AbortOptions {
+    needsVersion?: number | undefined;
+  }
   export interface AtRest {
     readonly key?: string | undefined;
     readonly needs: readonly string[];
@@ -181,7 +185,8 @@ declare module 'raftmesh' {
     readonly clusterId: string | undefined;
     readonly closed: boolean;
     readonly deleted: boolean;
-    apply: (command: Uint8Array, options?: Pick<ReadOptions, 'signal' | 'peer'>) => Promise<{
+    query: (query: Uint8Array, options?: ReadOptions) => Promise<Uint8Array>;
+    apply: (command: Uint8Array, options?: Pick<ReadOptions, 'peer'> & ApplyOptions) => Promise<{
       index: number;
       result: Uint8Array;
     }>;
@@ -238,10 +243,12 @@ declare module 'raftmesh' {
     readonly clusterId: string | undefined;
     readonly isEncrypted: boolean;
     readonly limits: Readonly<Record<keyof LimitOptions, number>>;
-    apply: (command: Uint8Array, options?: WriteOptions) => Promise<{
+    apply: (command: Uint8Array, options?: WriteOptions & ApplyOptions) => Promise<{
       index: number;
       result: Uint8Array;
     }>;
+    raiseMachineVersion: (version: number, options?: AbortOptions) => Promise<void>;
+    query: (query: Uint8Array, options?: ReadOptions) => Promise<Uint8Array>;
     session: (options?: SessionOptions) => Promise<Session>;
     barrier: (options?: AbortOptions) => Promise<number>;
     isLeader: () => boolean;
@@ -308,6 +315,7 @@ declare module 'raftmesh' {
     readonly lacksOnlySpace?: boolean | undefined;
     readonly relayed?: readonly RelayedLink[] | undefined;
     readonly diskStalled?: boolean | undefined;
+    readonly machineHang?: string | undefined;
     readonly late?: Lateness | undefined;
     readonly unreachable?: readonly string[] | undefined;
     readonly unreachableSince?: Readonly<Record<string, number>> | undefined;
@@ -316,9 +324,14 @@ declare module 'raftmesh' {
     readonly needsDecision?: string | undefined;
     readonly damage?: string | undefined;
     readonly dispute?: string | undefined;
+    readonly snapshotFailure?: string | undefined;
+    readonly digestFailure?: string | undefined;
     readonly comparedAt?: number | undefined;
     readonly repairs?: number | undefined;
     readonly commandSet?: number | undefined;
+    readonly machineVersion?: number | undefined;
+    readonly knownMachineVersion?: number | undefined;
+    readonly machineKind?: 'plain' | 'exactly-once' | undefined;
     readonly outdated?: readonly string[] | undefined;
     readonly quota?: QuotaStatus | undefined;
     readonly backups?: BackupStats | undefined;
@@ -356,6 +369,7 @@ declare module 'raftmesh' {
     readonly term: number;
     readonly time: number;
     readonly data: Uint8Array;
+    readonly version?: number | undefined;
   }
   export interface CommandServerStats {
     readonly streams: number;
@@ -648,11 +662,14 @@ declare module 'raftmesh' {
   export class ExactlyOnce implements StateMachine {
     readonly isExactlyOnce?: boolean | undefined;
     [ON_SKIPPED]?: (() => void) | undefined;
+    [ON_RESULT]?: ((result?: unknown) => void) | undefined;
     readonly reset?: (() => Promise<void>) | undefined;
     readonly digest?: (() => Promise<Uint8Array>) | undefined;
     constructor(machine: StateMachine, { sessions, answers }?: ExactlyOnceOptions);
     apply(commands: readonly Command[]): Promise<Uint8Array[]>;
-    snapshot(): AsyncIterable<Uint8Array>;
+    snapshot(...context: [
+      context?: SnapshotContext
+    ]): AsyncIterable<Uint8Array>;
     restore(source: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void>;
     close(): Promise<void>;
   }
@@ -831,6 +848,8 @@ declare module 'raftmesh' {
     limits?: LimitOptions | undefined;
     history?: HistoryOptions | undefined;
     machine?: StateMachine | undefined;
+    machineVersion?: number | undefined;
+    query?: ((query: Uint8Array) => Uint8Array) | undefined;
     role?: 'voter' | 'learner' | undefined;
     maxVoters?: number | undefined;
     minVoters?: number | undefined;
@@ -2022,6 +2041,7 @@ declare module 'raftmesh' {
   }
   export interface SessionCommandOptions extends AbortOptions {
     timeout?: Duration | undefined;
+    needsVersion?: number | undefined;
   }
   export class SessionExpiredError extends RaftMeshError {
     readonly outcome: Outcome;
@@ -2052,12 +2072,16 @@ declare module 'raftmesh' {
     readonly count: number | undefined;
   }
   export type SkipReason = 'busy' | 'full' | 'late' | 'missed';
+  export interface SnapshotContext {
+    readonly version: number;
+  }
   export interface SnapshotMeta {
     readonly index: number;
     readonly term: number;
     readonly time: number;
     readonly configuration: Configuration;
     readonly configurationIndex: number;
+    readonly version?: number | undefined;
   }
   export interface SnapshotOptions {
     interval?: Duration | undefined;
@@ -2084,7 +2108,7 @@ declare module 'raftmesh' {
   export interface StateMachine {
     readonly isExactlyOnce?: boolean | undefined;
     apply: (commands: readonly Command[]) => Uint8Array[] | Promise<Uint8Array[]>;
-    snapshot: () => AsyncIterable<Uint8Array>;
+    snapshot: (context?: any) => AsyncIterable<Uint8Array>;
     restore: (source: AsyncIterable<Uint8Array>, meta: SnapshotMeta) => Promise<void>;
     appliedIndex?: (() => Promise<number>) | undefined;
     reset?: (() => Promise<void>) | undefined;
@@ -2413,6 +2437,7 @@ declare module 'raftmesh/spawn' {
   import { AbortOptions } from 'raftmesh';
   import { AckOptions } from 'raftmesh';
   import { AdmissionFunction } from 'raftmesh';
+  import { ApplyOptions } from 'raftmesh';
   import { AtRest } from 'raftmesh';
   import { BackupError } from 'raftmesh';
   import { BackupKeep } from 'raftmesh';
@@ -2741,6 +2766,7 @@ declare module 'raftmesh/spawn' {
   export { AbortOptions };
   export { AckOptions };
   export { AdmissionFunction };
+  export { ApplyOptions };
   export { AtRest };
   export { BackupError };
   export { BackupKeep };
@@ -3029,7 +3055,7 @@ declare module 'raftmesh/spawn' {
   export { SnapshotMeta };
   export { SnapshotOptions };
   export type SpawnNodeOptions = Omit<CreateNodeOptions, 'libp2p'>;
-  export type SpawnedJoinOptions = Omit<JoinOptions, 'machine'>;
+  export type SpawnedJoinOptions = Omit<JoinOptions, 'machine' | 'machineVersion' | 'query'>;
   export interface SpawnedNode extends Pick<RaftNode, 'peerId' | 'addresses' | 'bootstrap' | 'client' | 'compact' | 'pools' | 'stop' | 'safeToStop' | 'shutdown' | 'isReady'>, AsyncDisposable, TypedEventTarget<RaftNodeEvents> {
     readonly raft: SpawnedRaft;
     readonly pid: number;
@@ -3092,7 +3118,16 @@ declare module 'raftmesh/testing' {
   import { CreateNodeOptions } from 'raftmesh';
   import { JoinOptions } from 'raftmesh';
   import { RaftNode } from 'raftmesh';
+  import { StateMachine } from 'raftmesh';
   export {};
+  export interface CheckMachineOptions<Machine extends StateMachine = StateMachine> {
+    commands: readonly TestCommand[];
+    state?: ((machine: Machine) => unknown) | undefined;
+  }
+  export type TestCommand = Uint8Array | string | {
+    readonly data: Uint8Array | string;
+    readonly version: number;
+  };
   export type TestJoinOptions = JoinOptions | ((index: number) => JoinOptions);
   export interface TestMesh extends AsyncDisposable {
     readonly namespace: string;
@@ -3130,5 +3165,6 @@ declare module 'raftmesh/testing' {
     namespace?: string | undefined;
     timeout?: number | undefined;
   }
+  export function checkMachine<Machine extends StateMachine>(factory: (directory: string) => Machine | Promise<Machine>, options: CheckMachineOptions<Machine>): Promise<void>;
   export function testMesh(options?: TestMeshOptions): Promise<TestMesh>;
 }

@@ -114,7 +114,7 @@ export class ExactlyOnce implements StateMachine {
   /** Called for each command that has not the form of a session's. */
   [ON_SKIPPED]?: (() => void) | undefined = undefined;
   /** Called with each result of the machine, before it is converted. */
-  [ON_RESULT]?: ((result: unknown) => void) | undefined = undefined
+  [ON_RESULT]?: ((result?: unknown) => void) | undefined = undefined
   /** Sessions by id. The one that was silent for longest is first. */
   readonly #sessions = new Map<number, Session>()
   readonly #machine: StateMachine

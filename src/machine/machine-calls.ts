@@ -32,9 +32,11 @@ export class MachineCalls {
       restore: (source, meta) => this.#call('restore', () => own.restore(source, meta)),
       close: async () => { await this.#close() }
     }
-    const { digest, appliedIndex } = own
-    if (typeof digest === 'function') this.machine.digest = () => this.#call('digest', () => digest.call(own))
-    if (typeof appliedIndex === 'function') this.machine.appliedIndex = () => this.#call('appliedIndex', () => appliedIndex.call(own))
+    // A program may set or replace these after `join`.
+    for (const method of ['digest', 'appliedIndex'] as const) {
+      const call = (): unknown => this.#call(method, () => own[method]?.())
+      Object.defineProperty(this.machine, method, { get: () => typeof own[method] === 'function' ? call : undefined })
+    }
   }
 
   /** Whether the member has given up a call. The machine then gets only its `close`, after that call has ended. */
@@ -91,15 +93,11 @@ export class MachineCalls {
         .catch((error: unknown) => { this.warn(`failed to close: ${messageOf(error)}`) })
       return
     }
-    try {
-      await this.#call('close', () => this.own.close?.())
-    } catch (error) {
-      if (!this.isAbandoned) throw error
-    } finally {
-      // A snapshot that was given up earlier may still run.
-      this.#running.clear()
-      this.#updateTimer()
-    }
+    // A snapshot that was given up earlier may still run.
+    this.#running.clear()
+    this.#updateTimer()
+    // Without a time limit, because the machine may save its state here, and the program may exit afterwards.
+    await this.own.close?.()
   }
 
   #call<T> (method: string, call: () => T): T {

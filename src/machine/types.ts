@@ -36,7 +36,7 @@ export interface StateMachine {
   /** Applies commands. Returns one result for each, in order. A result may be empty. */
   apply: (commands: readonly Command[]) => Uint8Array[] | Promise<Uint8Array[]>
   /**
-   * Returns the state after the last applied command, in pieces of any size. The engine calls it between two calls of `apply`, and requests
+   * Returns the state after the last applied command, in pieces of any size. The engine calls it between two calls of `apply`, and awaits
    * the first piece before the next `apply`. It reads the rest while later commands are applied. So copy everything that can change before
    * the first `yield`.
    *

@@ -27,6 +27,7 @@ const ARGUMENTS: Record<string, unknown[] | undefined> = {
   batch: [[{ type: 'set', key: 'key', value: '1' }]],
   deleteRange: [{ prefix: '' }],
   pushMany: [[{ value: '1' }]],
+  query: [new Uint8Array(1)],
   'DeadLetters.remove': [[1]],
   'DeadLetters.retry': [[1]],
   'JsonCron.add': [{ name: 'job', every: 1_000, data: 1 }],

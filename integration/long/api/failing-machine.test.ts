@@ -85,7 +85,7 @@ it.each(['leader', 'follower'] as const)('goes on without a %s whose apply hangs
   await expect.poll(async () => await other.node.safeToStop(), PATIENT).toMatchObject({ ok: true })
 })
 
-it.each(['apply', 'snapshot', 'digest', 'restore', 'close'])('shuts down while %s hangs', async method => {
+it.each(['apply', 'snapshot', 'digest', 'restore'])('shuts down while %s hangs', async method => {
   await using group = await counters()
   const { mesh, machines, leader, follower } = group
   const machine = machines[follower.index]
@@ -95,7 +95,7 @@ it.each(['apply', 'snapshot', 'digest', 'restore', 'close'])('shuts down while %
   const verifying = Promise.allSettled([method === 'digest' && leader.cluster.verify()])
   if (method === 'restore') await expect.poll(() => leader.cluster.stats().firstIndex, PATIENT).toBeGreaterThan(20)
   await mesh.heal()
-  if (method !== 'close') await expect.poll(() => machine.resume, PATIENT).toBeDefined()
+  await expect.poll(() => machine.resume, PATIENT).toBeDefined()
   await follower.node.shutdown()
   machine.resume?.()
   await expect.poll(() => machine.calls.slice(machine.calls.indexOf('close'))).toEqual(['close'])

@@ -69,11 +69,15 @@ it.each(Object.keys(methods))('gives up %s in a stop, and closes the machine onl
   expect(() => methods[method](calls.machine)).toThrow('has stopped')
 })
 
-it.each([[STOP_WAIT_MS - 1, false], [Infinity, true]])('ends a close of %d ms', async (ms, isAbandoned) => {
-  const { clock, calls } = watched(ms, 0)
+it('waits for a slow close, in which a machine may save its state', async () => {
+  const { clock, calls } = watched(2 * STOP_WAIT_MS, Infinity)
+  const closed = vi.fn()
   calls.limitWaits()
-  await Promise.all([calls.machine.close?.(), clock.advance(STOP_WAIT_MS)])
-  expect(calls.isAbandoned).toBe(isAbandoned)
+  void calls.machine.close?.().then(closed)
+  await clock.advance(2 * STOP_WAIT_MS - 1)
+  expect(closed).not.toHaveBeenCalled()
+  await clock.advance(1)
+  expect([closed.mock.calls.length, calls.isAbandoned]).toEqual([1, false])
 })
 
 it.each([undefined, 'silent'] as const)('names the hang of a voter whose absence is %s, only in its own group', absence => {
