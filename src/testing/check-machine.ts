@@ -110,6 +110,12 @@ class MachineCheck<Machine extends StateMachine> {
       for (const count of this.#cuts.keys()) await this.#expect(run, count)
     })
     await this.#scene('with all commands in one call', RULES.deterministic, async run => { await this.#expect(run, all) })
+    for (const year of [2000, 2100]) {
+      await this.#scene(`with a clock in the year ${year}`, RULES.deterministic, async run => {
+        run.dateMs = Date.UTC(year, 0)
+        await this.#expect(run, all)
+      })
+    }
     // The empty state comes last. With it, a field that snapshots lack would look like a fault of `restore`.
     const [empty, ...others] = this.#cuts
     for (const [count, { snapshot }] of [...others, empty]) {

@@ -6,7 +6,7 @@ import type { StateMachine } from '../machine/index.js'
 import type { Configuration, Entry } from '../raft/types.js'
 
 const FIRST_TIME = Date.UTC(2030, 0)
-/** Bytes at the start of a snapshot that `restore` gets one by one, which splits lines and characters. */
+/** Bytes at the start of a snapshot that `restore` gets one by one, which splits lines. Characters are split everywhere. */
 const SINGLE_BYTES = 256
 
 /** A command, and the group's version at its index. No command has a version if the machine has none. */
@@ -20,9 +20,12 @@ const timeAt = (index: number): number => FIRST_TIME + index * 500
 /** Takes one machine through a made-up log. It uses the adapter of real members, so the same contract holds. */
 export class MachineRun<Machine extends StateMachine> {
   readonly adapter: MachineAdapter
+  /** The time that `Date` shows to `apply` until its first `await`. Default: the true one. */
+  dateMs: number | undefined
+  #fault: string | undefined
 
   constructor (readonly machine: Machine, private readonly steps: readonly Step[]) {
-    this.adapter = new MachineAdapter(machine, { hasVersions: steps[0].version !== undefined })
+    this.adapter = new MachineAdapter(machine, { hasVersions: steps[0].version !== undefined, warn: fault => { this.#fault ??= fault } })
   }
 
   /** Goes on from the machine's stored state. Returns its index. */
@@ -40,7 +43,9 @@ export class MachineRun<Machine extends StateMachine> {
       const data = kind === 'command' ? this.steps[index / 3 - 1].data : encodeConfiguration(this.#configurationAt(index))
       entries.push({ index, term: 1, time: timeAt(index), kind, data })
     }
-    return (await this.adapter.apply(entries)).filter((_, i) => entries[i].kind === 'command')
+    const results = await withDate(this.dateMs, () => this.adapter.apply(entries))
+    if (this.#fault !== undefined) throw new Error(`it ${this.#fault}`)
+    return results.filter((_, i) => entries[i].kind === 'command')
   }
 
   /** Returns the bytes of a snapshot. `meanwhile` runs before they are read. */
@@ -72,7 +77,26 @@ export class MachineRun<Machine extends StateMachine> {
   }
 }
 
+/** Replaces `Date` only during a synchronous call, so that no other code of the process sees it. */
+function withDate<T> (ms: number | undefined, run: () => T): T {
+  if (ms === undefined) return run()
+  const original = Date
+  globalThis.Date = new Proxy(original, {
+    construct: (target, args) => Reflect.construct(target, args.length === 0 ? [ms] : args) as Date,
+    get: (target, name): unknown => name === 'now' ? () => ms : Reflect.get(target, name)
+  })
+  try {
+    return run()
+  } finally {
+    globalThis.Date = original
+  }
+}
+
 async function * piecesOf (snapshot: Uint8Array): AsyncGenerator<Uint8Array> {
-  for (const byte of snapshot.subarray(0, SINGLE_BYTES)) yield Uint8Array.of(byte)
-  if (snapshot.length > SINGLE_BYTES) yield new Uint8Array(snapshot.subarray(SINGLE_BYTES))
+  for (let from = 0, end = 1; end <= snapshot.length; end++) {
+    const isInCharacter = snapshot[end - 1] >= 0xc0 && (snapshot[end] & 0xc0) === 0x80
+    if (end > SINGLE_BYTES && end < snapshot.length && !isInCharacter) continue
+    yield new Uint8Array(snapshot.subarray(from, end))
+    from = end
+  }
 }

@@ -80,6 +80,12 @@ const CORRECT: Record<string, typeof List> = {
 const FAULTY: Array<[string, RegExp, typeof List]> = [
   ['randomness', /must be deterministic/, class extends List { override itemOf (): unknown { return Math.random() } }],
   ['a clock', /must be deterministic/, class extends List { override itemOf (): unknown { return Date.now() } }],
+  ['an expiry by the clock', /with a clock in the year/, class extends List {
+    override itemOf ({ time }: Command): unknown { return time < Date.now() }
+  }],
+  ['results that are strings', /result of the type String/, class extends List {
+    override apply (batch: readonly Command[]): Uint8Array[] { return super.apply(batch).map(() => 'done' as never) }
+  }],
   ['a result that depends on the batch', /in one call: commands\[0\] returns '3', and not '1'/, class extends List {
     override apply (batch: readonly Command[]): Uint8Array[] { return super.apply(batch).map(() => encode(this.items.length)) }
   }],
@@ -101,6 +107,7 @@ const FAULTY: Array<[string, RegExp, typeof List]> = [
     override async restore (): Promise<void> { throw new Error('not written yet') }
   }],
   ['a restore that splits characters', /pieces of any size/, class extends List {
+    override snapshot (): Pieces { return Readable.from([' '.repeat(1_000), encode(this.items)]) }
     override async restore (source: Pieces): Promise<void> {
       let text = ''
       for await (const piece of source) text += Buffer.from(piece).toString()
