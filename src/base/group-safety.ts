@@ -19,6 +19,8 @@ export interface NodeFacts {
   readonly lackThreads?: ReadonlySet<string> | undefined
   /** Members whose state machine hangs, by their member ids. The other groups of their nodes are not affected. */
   readonly hung?: ReadonlySet<string> | undefined
+  /** Likewise, members whose state machine restores a snapshot. They cannot vote meanwhile, but need no replacement. */
+  readonly restoring?: ReadonlySet<string> | undefined
   readonly shortages: ReadonlyMap<string, Shortage>
   /** Nodes that have begun to shut down. They still vote, but not for long. */
   readonly draining: ReadonlySet<string>
@@ -59,6 +61,7 @@ const REASONS = {
   stalled: 'has a disk that does not finish its writes',
   threads: 'has a full thread pool, so its writes do not finish',
   hung: 'has a state machine that hangs',
+  restoring: 'has a state machine that is restoring a snapshot',
   short: 'is short of disk space',
   full: 'has a full disk'
 }
@@ -96,8 +99,8 @@ function safetyWithout (view: SafetyView, excluded: readonly Shortage[]): GroupS
     const shortage = excluded.find(kind => kind === nodes.shortages.get(nodeOf(voter)))
     const draining = nodes.draining.has(nodeOf(voter)) ? 'draining' : undefined
     const stall = nodes.lackThreads?.has(nodeOf(voter)) === true ? 'threads' : 'stalled'
-    const hung = absence !== 'stopping' && nodes.hung?.has(voter) === true ? 'hung' : undefined
-    const fault = absence !== 'stopping' && nodes.stalled.has(nodeOf(voter)) ? stall : hung ?? absence ?? draining ?? shortage
+    const machine = absence === 'stopping' ? undefined : machineFault(nodes, voter)
+    const fault = absence !== 'stopping' && nodes.stalled.has(nodeOf(voter)) ? stall : machine ?? absence ?? draining ?? shortage
     if (fault === undefined) working.push(voter)
     else faults.push(`node ${nodes.describe(nodeOf(voter))} ${REASONS[fault]}`)
   }
@@ -156,4 +159,9 @@ function describePath (path: WeakPath, { describe }: NodeFacts): string {
   const relays = relaysOfPath(path).map(relay => describe(relay))
   const how = relays.length === 0 ? 'do not reach each other' : `${ONLY_THROUGH} ${relays.join(' or ')}`
   return `nodes ${describe(a)} and ${describe(b)} ${how}`
+}
+
+/** Returns why a member cannot work because of its state machine, if that is so. */
+export function machineFault (nodes: NodeFacts | undefined, member: string): 'hung' | 'restoring' | undefined {
+  return nodes?.hung?.has(member) === true ? 'hung' : nodes?.restoring?.has(member) === true ? 'restoring' : undefined
 }

@@ -33,6 +33,11 @@ export const ON_RESULT = Symbol('on result')
 /** The wrappers that no `join` has got. */
 const unjoined = { wrappers: new WeakSet<StateMachine>(), count: 0 }
 
+const wrapped = new WeakMap<StateMachine, StateMachine>()
+
+/** Returns the machine inside an `ExactlyOnce`, and any other machine as it is. */
+export const unwrap = (machine: StateMachine): StateMachine => wrapped.get(machine) ?? machine
+
 export function noteJoined (machine: StateMachine): void { if (unjoined.wrappers.delete(machine)) unjoined.count-- }
 
 /** Returns whether a machine of this process may pass its commands on to an `ExactlyOnce` without saying so. */
@@ -138,6 +143,7 @@ export class ExactlyOnce implements StateMachine {
     this.#machine = machine
     unjoined.wrappers.add(this)
     unjoined.count++
+    wrapped.set(this, machine)
     this.#limits = { sessions, answers }
     if (machine.reset !== undefined) {
       this.reset = async () => {

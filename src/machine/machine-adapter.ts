@@ -2,25 +2,28 @@ import { createHash } from 'node:crypto'
 import { systemClock } from '../base/async/clock.js'
 import { machineVersionOf } from '../base/machine-version.js'
 import { decodeConfiguration } from '../raft/configuration.js'
-import { untilSettled } from '../base/async/signals.js'
 import { copyOf } from '../base/bytes.js'
 import { isPromise } from '../base/realms.js'
 import { ClosedError, messageOf, RaftMeshError } from '../errors.js'
 import { ON_RESULT } from './exactly-once.js'
 import { ApplyError } from './apply-error.js'
+import { CallLimit } from './call-limit.js'
 import { countsAsBytes, typeOf } from './machine-bytes.js'
 import { startReading } from './start-reading.js'
 import { WrongMachineError } from './wrong-machine.js'
 import type { MachineCalls } from './machine-calls.js'
-import type { SnapshotPieces } from './start-reading.js'
 import type { Clock } from '../base/async/clock.js'
 import type { Command, HostedMachine, PreparedRestore, StateMachine } from './types.js'
 import type { Entry, SnapshotMeta } from '../raft/types.js'
 
 const EMPTY = new Uint8Array(0)
 
-/** How long commands wait for the first piece of a snapshot, in ms. The limit doubles whenever it is reached. */
-const FIRST_PIECE = { firstMs: 5_000, maxMs: 160_000 }
+const FIRST_PIECE = {
+  method: 'snapshot', missing: 'yielded its first piece', firstMs: 5_000,
+  advice: 'Commands wait for it. Yield one, which may be empty, as soon as the state is copied, and await no call of the group before'
+}
+const LATER_PIECE = { method: 'snapshot', missing: 'yielded its next piece', firstMs: 60_000, advice: 'Check what it waits for' }
+const DIGEST = { method: 'digest', missing: 'returned', firstMs: 30_000, advice: 'Commands wait for it, so make it faster' }
 
 /** Says that a machine which reports `ownIndex` has the state of a snapshot at `index`, because no command lies between the two. */
 interface SnapshotNote { readonly index: number, readonly ownIndex: number }
@@ -63,13 +66,13 @@ export class MachineAdapter implements HostedMachine {
   /** Ends when the machine has applied its last entries. Until then it gets no other call. */
   #busy: Promise<unknown> = Promise.resolve()
   #isWhole = true
-  #firstPieceMs = FIRST_PIECE.firstMs
-  /** Whether a snapshot that was given up still runs. A second one might use the same temporary file. */
-  #hasLateSnapshot = false
+  readonly #limits: Readonly<Record<'firstPiece' | 'laterPiece' | 'digest', CallLimit>>
   #hasWarnedOfResult = false
 
   constructor (machine: StateMachine, private readonly init: MachineAdapterInit = {}) {
     this.#machine = init.calls?.machine ?? machine
+    const [firstPiece, laterPiece, digest] = [FIRST_PIECE, LATER_PIECE, DIGEST].map(rule => new CallLimit(init.clock ?? systemClock, rule))
+    this.#limits = { firstPiece, laterPiece, digest }
     if (ON_RESULT in machine) machine[ON_RESULT] = (result: unknown) => { this.#checkResult(result) }
   }
 
@@ -88,6 +91,7 @@ export class MachineAdapter implements HostedMachine {
   get changedIndex (): number { return this.#changed }
 
   async open (latest?: { meta: SnapshotMeta, source: () => AsyncIterable<Uint8Array> }): Promise<number> {
+    if (latest === undefined) await this.init.calls?.beginEmpty()
     const own = this.#expected = await this.#ownIndex() ?? 0
     const note = own > 0 ? await this.init.notes?.read() : undefined
     const reached = note?.ownIndex === own ? Math.max(own, Math.min(note.index, latest?.meta.index ?? 0)) : own
@@ -123,7 +127,10 @@ export class MachineAdapter implements HostedMachine {
 
   /** Returns 64 hex digits that stand for the machine's digest, or undefined if it has none. Apply nothing meanwhile. */
   async digest (): Promise<string | undefined> {
-    const computing = this.#busy.then(async () => this.#isClosed ? undefined : await this.#machine.digest?.())
+    const computing = this.#busy.then(async () => {
+      this.#limits.digest.checkIdle()
+      return this.#isClosed ? undefined : await this.#limits.digest.wait(Promise.resolve(this.#machine.digest?.()))
+    })
     // This copy is only for waiting. The caller gets the error.
     this.#busy = computing.catch(() => {})
     const digest = await computing
@@ -134,18 +141,27 @@ export class MachineAdapter implements HostedMachine {
   async snapshot (): Promise<{ index: number, source: AsyncIterable<Uint8Array>, close: () => Promise<void> }> {
     await this.#busy
     if (this.#isClosed) throw new ClosedError('The state machine is closed: no snapshot is taken')
-    if (this.#hasLateSnapshot) throw new Error('An earlier snapshot() of the state machine still has not yielded its first piece')
+    const { firstPiece, laterPiece } = this.#limits
+    firstPiece.checkIdle()
+    laterPiece.checkIdle()
     const [index, ownIndex] = [this.#applied, this.#expected]
     const context = this.init.hasVersions === true ? [{ version: this.#version }] : []
     const pieces = startReading(this.#machine.snapshot(...context))
-    const beginning = this.#awaitFirst(pieces)
+    const end = async (): Promise<void> => {
+      await pieces.return?.().catch((error: unknown) => { this.init.warn?.(`has thrown at the end of a snapshot: ${messageOf(error)}`) })
+    }
+    const beginning = firstPiece.wait(pieces.begun, end)
     // This copy is only for waiting. The caller gets the error.
     this.#busy = Promise.allSettled([this.#busy, beginning]).then(() => {})
     await beginning
-    let complete = false
+    let [complete, isAwaited] = [false, false]
     const source = async function * (): AsyncGenerator<Uint8Array> {
-      yield * pieces
-      complete = true
+      while (!complete) {
+        isAwaited = true
+        const piece = await laterPiece.wait(pieces.next().finally(() => { isAwaited = false }), end)
+        if (piece.done === true) complete = true
+        else yield piece.value
+      }
     }
     return {
       index,
@@ -153,7 +169,8 @@ export class MachineAdapter implements HostedMachine {
       close: async () => {
         // If the source was read to its end, the snapshot is stored. If storing it failed, nothing is compacted up to it.
         if (complete) await this.#snapshotTaken({ index, ownIndex })
-        else await pieces.return?.()
+        // A generator would end only after the piece that is late.
+        else if (!isAwaited) await end()
       }
     }
   }
@@ -180,20 +197,6 @@ export class MachineAdapter implements HostedMachine {
     this.#isWhole = false
     this.#isClosed = true
     if (this.init.keepsOpen !== true) await this.#machine.close?.()
-  }
-
-  async #awaitFirst (pieces: SnapshotPieces): Promise<void> {
-    const [{ clock = systemClock, warn }, ms] = [this.init, this.#firstPieceMs]
-    let hasBegun = false
-    await untilSettled(clock, ms, pieces.begun.then(() => { hasBegun = true }))
-    if (hasBegun) return
-    this.#firstPieceMs = Math.min(2 * ms, FIRST_PIECE.maxMs)
-    this.#hasLateSnapshot = true
-    void pieces.begun.then(async () => await pieces.return?.())
-      .catch((error: unknown) => { warn?.(`has thrown at the end of a snapshot that was given up: ${messageOf(error)}`) })
-      .then(() => { this.#hasLateSnapshot = false })
-    throw new Error(`snapshot() of the state machine has not yielded its first piece within ${ms / 1_000} s. Commands wait for that ` +
-      `piece, so yield it sooner, and await no call of the group before it. The next snapshot gets ${this.#firstPieceMs / 1_000} s`)
   }
 
   /** The conversion itself must stay, because members of different versions must have equal results. */

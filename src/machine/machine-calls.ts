@@ -1,6 +1,7 @@
 import { isPromise } from '../base/realms.js'
 import { ClosedError, messageOf } from '../errors.js'
 import { ApplyError } from './apply-error.js'
+import { unwrap } from './exactly-once.js'
 import type { Command, StateMachine } from './types.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 
@@ -12,6 +13,9 @@ export interface RunningApply { readonly first: number, readonly last: number, r
 
 interface Call { readonly method: string, readonly ended: Promise<void>, readonly reject: (error: Error) => void }
 
+/** The machines that keep their state in memory, and still had some when they were closed. */
+const used = new WeakSet<StateMachine>()
+
 /** Tracks the running calls of a program's machine, so that a member can find one that hangs, and can stop without it. */
 export class MachineCalls {
   /** Stands in for the program's machine. */
@@ -19,7 +23,11 @@ export class MachineCalls {
   applying: RunningApply | undefined
   /** Called when `applying` has changed. */
   onApply: (() => void) | undefined
+  isRestoring = false
+  /** Called when `isRestoring` has changed. */
+  onRestore: (() => void) | undefined
   readonly #running = new Set<Call>()
+  #hasState = false
   #isStopping = false
   #timer: Timer | undefined
   #abandoned: Error | undefined
@@ -29,7 +37,7 @@ export class MachineCalls {
     this.machine = {
       apply: commands => this.#apply(commands),
       snapshot: (...context) => this.#pieces(this.#call('snapshot', () => own.snapshot(...context))),
-      restore: (source, meta) => this.#call('restore', () => own.restore(source, meta)),
+      restore: async (source, meta) => { await this.#restore(source, meta) },
       close: async () => { await this.#close() }
     }
     // A program may set or replace these after `join`.
@@ -47,6 +55,16 @@ export class MachineCalls {
     if (typeof this.own.reset !== 'function') return
     if (this.#abandoned !== undefined) throw new ClosedError(`${this.#abandoned.message}. So the machine was not reset, and keeps its data`)
     await this.own.reset()
+    this.#hasState = false
+  }
+
+  /** Call it before a replay from the first command. A machine from an earlier `join` would apply the log a second time. */
+  async beginEmpty (): Promise<void> {
+    if (!used.delete(unwrap(this.own))) return
+    if (typeof this.own.reset === 'function') return await this.reset()
+    // No error, because the program may have cleared it, or its commands may be safe to repeat.
+    this.warn('was used by an earlier join, and gets all commands again. If it has kept its state, this member is now wrong: ' +
+      'join with a new machine, or give it reset()')
   }
 
   /** Call it when the member begins to stop. From then on, a call rejects if it takes too long, or is known to hang. */
@@ -58,6 +76,7 @@ export class MachineCalls {
   #apply (commands: readonly Command[]): ReturnType<StateMachine['apply']> {
     const [first, last] = [commands[0].index, commands[commands.length - 1].index]
     const fail = (error: unknown): never => { throw this.#abandoned ?? new ApplyError(first, last, error) }
+    this.#hasState = true
     try {
       const results = this.#call('apply', () => this.own.apply(commands))
       if (!isPromise(results)) return results
@@ -65,6 +84,17 @@ export class MachineCalls {
       return results.catch(fail).finally(() => { this.#setApplying(undefined) })
     } catch (error) {
       return fail(error)
+    }
+  }
+
+  async #restore (...snapshot: Parameters<StateMachine['restore']>): Promise<void> {
+    this.#hasState = this.isRestoring = true
+    this.onRestore?.()
+    try {
+      await this.#call('restore', () => this.own.restore(...snapshot))
+    } finally {
+      this.isRestoring = false
+      this.onRestore?.()
     }
   }
 
@@ -87,6 +117,7 @@ export class MachineCalls {
   }
 
   async #close (): Promise<void> {
+    if (this.#hasState && this.machine.appliedIndex === undefined) used.add(unwrap(this.own))
     if (this.isAbandoned) {
       // Not now, because a durable machine might store half of a command.
       Promise.all([...this.#running].map(({ ended }) => ended)).then(() => this.own.close?.())

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
+import { machineVersionOf } from '../../src/base/machine-version.js'
 import { resolveRelay } from '../../src/api/relay.js'
 import { resolveClientOptions, resolveInit, resolveJoinOptions } from '../../src/api/options.js'
 import { presets } from '../../src/api/presets.js'
@@ -60,6 +61,7 @@ describe('the numbers in the manual are those of the code', () => {
     expect(listen?.at(-1)).toBe(0)
     expect(defaults).toEqual({
       advertise: [resolveInit().advertise],
+      machineVersion: [machineVersionOf({})],
       'relay.maxCircuits': [resolveRelay(true)?.maxCircuits],
       'relay.maxReservations': [resolveRelay(true)?.maxReservations],
       bootstrap: [bootstrap.timeout, bootstrap.threshold],

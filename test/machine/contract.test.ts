@@ -4,6 +4,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { pause } from '../../src/base/async/signals.js'
 import { encodeOnce, encodeOpen, ExactlyOnce } from '../../src/machine/exactly-once.js'
 import { MachineAdapter } from '../../src/machine/machine-adapter.js'
+import { MachineCalls } from '../../src/machine/machine-calls.js'
 import { ManualClock } from '../node/support/manual-clock.js'
 import { entry, metaAt } from './support.js'
 import type { StateMachine } from '../../src/machine/types.js'
@@ -54,6 +55,34 @@ describe.each(['plain', 'wrapped'])('a %s machine', kind => {
     await clock.advance(2_000)
     expect(running).toBe(0)
     expect((await Promise.all([copy(), clock.advance(7_000)]))[0]).toBe('state')
+  })
+
+  it('may take long after an empty first piece, but not for ever', async () => {
+    const slow = (ms: number) => {
+      const { clock, copy } = hosted({ async * snapshot () { yield ''; await pause(clock, ms); yield 'state' } })
+      return Promise.all([copy(), clock.advance(60_000)])
+    }
+    expect((await slow(59_000))[0]).toBe('state')
+    await expect(slow(3_600_000)).rejects.toThrow('has not yielded its next piece')
+  })
+
+  it('loses a digest that is late, and gets more time for the next one', async () => {
+    const { clock, adapter } = hosted({ digest: async () => await pause(clock, 40_000).then(() => 'state') })
+    await Promise.all([expect(adapter.digest()).rejects.toThrow('has not returned within 30 s'), clock.advance(40_000)])
+    expect((await Promise.all([adapter.digest(), clock.advance(40_000)]))[0]).toHaveLength(64)
+  })
+
+  it.each([true, false])('is reset or warned of if a second join replays its log (reset: %s)', async hasReset => {
+    const [reset, warn] = [vi.fn(), vi.fn()]
+    const own = { apply: () => [new Uint8Array(0)], reset: hasReset ? reset : undefined } as unknown as StateMachine
+    for (const earlierJoins of [0, 1]) {
+      const machine = kind === 'plain' ? own : new ExactlyOnce(own)
+      const adapter = new MachineAdapter(machine, { calls: new MachineCalls(machine, new ManualClock(), warn) })
+      await adapter.open()
+      expect([reset.mock.calls.length, warn.mock.calls.length]).toEqual(hasReset ? [earlierJoins, 0] : [0, earlierJoins])
+      await adapter.apply([entry(1, encodeOpen(secret))])
+      await adapter.close()
+    }
   })
 
   it('may yield strings, and bytes of any form', async () => {

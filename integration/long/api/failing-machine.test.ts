@@ -85,6 +85,22 @@ it.each(['leader', 'follower'] as const)('goes on without a %s whose apply hangs
   await expect.poll(async () => await other.node.safeToStop(), PATIENT).toMatchObject({ ok: true })
 })
 
+it('calls no stop safe while a voter restores a snapshot', async () => {
+  await using group = await counters()
+  const { mesh, machines, leader, follower } = group
+  const machine = machines[follower.index]
+  machine.hangsIn = 'restore'
+  await mesh.partition([follower])
+  for (let i = 0; i < 40; i++) await leader.cluster.apply(ADD)
+  await expect.poll(() => leader.cluster.stats().firstIndex, PATIENT).toBeGreaterThan(20)
+  await mesh.heal()
+  await expect.poll(async () => JSON.stringify(await leader.node.safeToStop()), PATIENT).toContain('is restoring a snapshot')
+  machine.resume?.()
+  await expect.poll(async () => await leader.node.safeToStop(), PATIENT).toMatchObject({ ok: true })
+  await leader.stop()
+  expect([...(await follower.cluster.apply(ADD)).result]).toEqual([41])
+})
+
 it.each(['apply', 'snapshot', 'digest', 'restore'])('shuts down while %s hangs', async method => {
   await using group = await counters()
   const { mesh, machines, leader, follower } = group

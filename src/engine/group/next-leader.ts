@@ -1,4 +1,4 @@
-import { NO_NODE_FACTS } from '../../base/group-safety.js'
+import { machineFault, NO_NODE_FACTS } from '../../base/group-safety.js'
 import { peerOf } from '../../wire/link/member-id.js'
 import type { NodeFacts } from '../../base/group-safety.js'
 import type { MemberId, RaftStatus } from '../../raft/types.js'
@@ -44,7 +44,7 @@ export function nextLeader (clusterId: Uint8Array, status: RaftStatus, nodes?: N
 
 /** Returns whether a member could finish no write as the leader, because of its disk or its state machine. */
 export function isStalled (nodes: NodeFacts | undefined, member: MemberId): boolean {
-  return nodes?.stalled.has(peerOf(member)) === true || nodes?.hung?.has(member) === true
+  return nodes?.stalled.has(peerOf(member)) === true || machineFault(nodes, member) !== undefined
 }
 
 /** A node that is short of space or shuts down hands leadership on. A full one refuses writes. */

@@ -1,4 +1,4 @@
-import { describeShortfall, NO_NODE_FACTS, safetyOf } from '../../base/group-safety.js'
+import { machineFault, describeShortfall, NO_NODE_FACTS, safetyOf } from '../../base/group-safety.js'
 import { peerOf } from '../../wire/link/member-id.js'
 import { isAppointed } from './group-record.js'
 import { mayChange } from './steward-plan.js'
@@ -46,7 +46,7 @@ export function readinessOf (view: ReadinessView): LeaderReadiness {
   const { status, health, liveMembers, record, options, nodes } = view
   const { voters } = status.configuration
   const counts = (member: MemberId): boolean =>
-    !health.isStopping(member) && nodes?.stalled.has(peerOf(member)) !== true && nodes?.hung?.has(member) !== true
+    !health.isStopping(member) && nodes?.stalled.has(peerOf(member)) !== true && machineFault(nodes, member) === undefined
   const alive = voters.filter(voter => liveMembers.has(voter) && counts(voter))
   const { faultTolerance: tolerance, faults } = safetyAtLeader(view, voter => liveMembers.has(voter), nodes)
   const not = (why: string): Readiness => ({ ready: false, faultTolerance: tolerance, why })

@@ -41,8 +41,8 @@ const MAX_PATHS = 256
 /** Maximum number of relays in a report. The work to judge a group grows steeply with the number of nodes that may die. */
 const MAX_RELAYS = 4
 
-const summaryOf = ({ stalled, lackThreads, hung, shortages, draining, paths }: NodeFacts): string => {
-  return JSON.stringify([[stalled, lackThreads, hung, shortages, draining].map(those => [...those ?? []].sort()), paths])
+const summaryOf = ({ stalled, lackThreads, hung, restoring, shortages, draining, paths }: NodeFacts): string => {
+  return JSON.stringify([[stalled, lackThreads, hung, restoring, shortages, draining].map(those => [...those ?? []].sort()), paths])
 }
 
 /**
@@ -93,10 +93,10 @@ export class NodeHealth implements EngineObserver {
   /** Tells the neighbours at once that this node shuts down. `working`: whether its handlers or locks have yet to end. */
   noteDraining (working: boolean): void { this.#announce({ draining: true, working }) }
 
-  /** Tells the neighbours at once whether the state machine of one of this node's members hangs. */
-  noteHang (incarnation: string, hangs: boolean): void {
-    const incarnations = [...this.#own.hung?.incarnations.filter(other => other !== incarnation) ?? [], ...hangs ? [incarnation] : []]
-    this.#announce({ hung: incarnations.length === 0 ? undefined : { incarnations } })
+  /** Tells the neighbours at once whether the state machine of one of this node's members hangs, or restores a snapshot. */
+  noteMachine (fact: 'hung' | 'restoring', incarnation: string, holds: boolean): void {
+    const incarnations = [...this.#own[fact]?.incarnations.filter(other => other !== incarnation) ?? [], ...holds ? [incarnation] : []]
+    this.#announce({ [fact]: incarnations.length === 0 ? undefined : { incarnations } })
   }
 
   #announce (change: Partial<HealthReport>): void {
@@ -230,9 +230,11 @@ export class NodeHealth implements EngineObserver {
     const paths = [...byPair.keys()].sort().map(pair => byPair.get(pair) as WeakPath)
     const those = (fact: 'draining' | 'lacksThreads'): Set<string> => new Set([...reports.keys()].filter(peer => reports.get(peer)?.[fact]))
     const shortages = this.init.shortages?.() ?? NO_NODE_FACTS.shortages
-    const hung = new Set([...reports].flatMap(([peer, { hung }]) => hung?.incarnations.map(incarnation => `${peer}.${incarnation}`) ?? []))
+    const [hung, restoring] = (['hung', 'restoring'] as const).map(fact =>
+      new Set([...reports].flatMap(([peer, report]) => report[fact]?.incarnations.map(incarnation => `${peer}.${incarnation}`) ?? [])))
     const facts = {
-      stalled: new Set(stalled), lackThreads: those('lacksThreads'), hung, shortages, draining: those('draining'), paths, describe
+      stalled: new Set(stalled), lackThreads: those('lacksThreads'), shortages, draining: those('draining'), paths, describe,
+      hung, restoring
     }
     if (summaryOf(facts) === summaryOf(this.#facts)) return
     this.#facts = facts

@@ -42,7 +42,7 @@ export class MachineKindGuard {
   /** Undefined if the machine may be wrapped, but does not say so. Its sessions must go on working. */
   get kind (): OwnMachineKind | undefined { return this.#kind === 'plain' && mayHideWrapper() ? undefined : this.#kind }
 
-  /** @throws InvalidArgumentError if the group would drop the command. A record that is due counts, because a new group lacks it at first */
+  /** @throws InvalidArgumentError if the group would drop the command. A due record counts, because a new group lacks it at first */
   checkCommand (command: Uint8Array): void {
     if (this.#kind === 'plain' || isSessionCommand(command) || this.#configuration === undefined) return
     if (!this.#isRecorded && this.record(this.#configuration) === undefined) return

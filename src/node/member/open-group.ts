@@ -36,6 +36,7 @@ import type { GroupStorage, OrderedStore, StoreOp } from '../../storage/index.js
 import type { BackupSchedule } from '../backups/backup-schedule.js'
 import type { ComparisonNotes } from './damage/comparison-notes.js'
 import type { MachineQueries } from '../../kv-service/local/machine-queries.js'
+import type { MachineKindGuard } from './machine-kind.js'
 import type { MemberState } from './member-state.js'
 import type { MembershipHost } from './membership/membership.js'
 import type { MemberParts } from './requests/member-parts.js'
@@ -53,6 +54,7 @@ const isWriteToKv = (entry: Entry): boolean => isCommand(entry) && !isUpkeep(ent
 /** The namespace that a group belongs to. Its parts outlive the group. */
 export interface GroupHost extends MemberParts, MembershipHost {
   readonly member: MemberState
+  readonly machineKind: MachineKindGuard | undefined
   readonly machineQueries: MachineQueries | undefined
   /** Exists if the program has a state machine of its own. */
   readonly machineCalls: MachineCalls | undefined
@@ -325,8 +327,15 @@ export class OpenGroup {
     this.#hangWatch = this.#stops.of(new HangWatch({
       group, calls, clock, log, electionMs,
       appliedBy: async (voter, signal) => (await this.#statsOf(peerPart(voter), signal)).appliedIndex,
-      onChange: hangs => health?.noteHang(incarnationOf(group.self), hangs)
+      onChange: hangs => health?.noteMachine('hung', incarnationOf(group.self), hangs)
     }))
+    // A member stores neither votes nor entries during a restore, though it answers heartbeats.
+    const noteRestore = (isRestoring = calls.isRestoring): void => health?.noteMachine('restoring', incarnationOf(group.self), isRestoring)
+    calls.onRestore = noteRestore
+    this.#stops.add(() => {
+      calls.onRestore = undefined
+      if (calls.isRestoring) noteRestore(false)
+    })
   }
 
   async #statsOf (peer: string, signal: AbortSignal): Promise<ClusterStats> {

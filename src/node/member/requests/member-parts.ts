@@ -2,7 +2,6 @@ import type { CatchUpProgress } from '../../../base/catch-up-progress.js'
 import type { Log } from '../../../base/log.js'
 import type { LeaderRoute } from './leader-route.js'
 import type { MemberOperations } from './member-operations.js'
-import type { MachineKindGuard } from '../machine-kind.js'
 import type { MemberView } from '../member-state.js'
 import type { Membership } from '../membership/membership.js'
 import type { NamespaceFormation } from '../membership/namespace-formation.js'
@@ -39,7 +38,7 @@ export interface MemberParts {
   readonly queries: MemberQueries
   readonly kv: LocalKv
   /** Exists if the program has a state machine of its own. */
-  readonly machineKind: MachineKindGuard | undefined
+  readonly machineKind: { readonly kind: string | undefined, checkCommand: (command: Uint8Array) => void } | undefined
   readonly workers: CronWorkerPresence
   readonly snapshots: SnapshotReads
   /** State of the encryption of this member's disk. Undefined until its storage is open. */

@@ -8934,7 +8934,8 @@ export interface HealthReport {
   lacksThreads?: boolean
   draining?: boolean
   working?: boolean
-  hung?: HungMembers
+  hung?: OwnMembers
+  restoring?: OwnMembers
 }
 
 export namespace HealthReport {
@@ -8983,7 +8984,12 @@ export namespace HealthReport {
 
         if (obj.hung != null) {
           w.uint32(58)
-          HungMembers.codec().encode(obj.hung, w)
+          OwnMembers.codec().encode(obj.hung, w)
+        }
+
+        if (obj.restoring != null) {
+          w.uint32(66)
+          OwnMembers.codec().encode(obj.restoring, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -9037,8 +9043,14 @@ export namespace HealthReport {
               break
             }
             case 7: {
-              obj.hung = HungMembers.codec().decode(reader, reader.uint32(), {
+              obj.hung = OwnMembers.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.hung
+              })
+              break
+            }
+            case 8: {
+              obj.restoring = OwnMembers.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.restoring
               })
               break
             }
@@ -9065,16 +9077,16 @@ export namespace HealthReport {
   }
 }
 
-export interface HungMembers {
+export interface OwnMembers {
   incarnations: string[]
 }
 
-export namespace HungMembers {
-  let _codec: Codec<HungMembers>
+export namespace OwnMembers {
+  let _codec: Codec<OwnMembers>
 
-  export const codec = (): Codec<HungMembers> => {
+  export const codec = (): Codec<OwnMembers> => {
     if (_codec == null) {
-      _codec = message<HungMembers>((obj, w, opts = {}) => {
+      _codec = message<OwnMembers>((obj, w, opts = {}) => {
         if (opts.lengthDelimited !== false) {
           w.fork()
         }
@@ -9122,12 +9134,12 @@ export namespace HungMembers {
     return _codec
   }
 
-  export function encode (obj: Partial<HungMembers>): Uint8Array {
-    return encodeMessage(obj, HungMembers.codec())
+  export function encode (obj: Partial<OwnMembers>): Uint8Array {
+    return encodeMessage(obj, OwnMembers.codec())
   }
 
-  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<HungMembers>): HungMembers {
-    return decodeMessage(buf, HungMembers.codec(), opts)
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<OwnMembers>): OwnMembers {
+    return decodeMessage(buf, OwnMembers.codec(), opts)
   }
 }
 
