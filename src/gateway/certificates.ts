@@ -37,10 +37,31 @@ export function checkPair (tls: NonNullable<HttpServerOptions['tls']>, option = 
     // TLS accepts a key of another type than the certificate's, and then fails each handshake.
     if (!new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key))) throw new Error('key values mismatch')
   } catch (cause) {
-    throw new InvalidArgumentError(`The certificate and the key in the option ${option} cannot be used (${messageOf(cause)}): check that ` +
-      'they belong together, are not swapped, and that the key has no passphrase', { cause })
+    const advice = hasOwnCertificateLater(pair)
+      ? "the chain is in the wrong order. Put the server's own certificate first, and its issuers after it"
+      : 'check that they belong together, are not swapped, and that the key has no passphrase'
+    throw new InvalidArgumentError(
+      `The certificate and the key in the option ${option} cannot be used (${messageOf(cause)}): ${advice}`, { cause })
   }
   return pair
+}
+
+function hasOwnCertificateLater ({ cert, key }: Pair): boolean {
+  const chain = cert.toString().match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? []
+  try {
+    return chain.findIndex(pem => new X509Certificate(pem).checkPrivateKey(createPrivateKey(key))) > 0
+  } catch {
+    // The caller reports what cannot be read.
+    return false
+  }
+}
+
+/** Checks the dates of the certificate that a server starts with. It only warns, because the group needs its node in any case. */
+export function warnOfDates ({ cert }: Pair, now: number): void {
+  const { validFrom, validTo } = new X509Certificate(cert)
+  if (Date.parse(validFrom) <= now && now <= Date.parse(validTo)) return
+  const fault = now < Date.parse(validFrom) ? `is valid only from ${validFrom}` : `has expired on ${validTo}`
+  emitWarning(`The certificate of the gateway ${fault}, so clients refuse it: renew it, or check the clock`, 'RAFTMESH_CERTIFICATE')
 }
 
 /** The files of a certificate and its key, which another program renews. */

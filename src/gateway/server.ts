@@ -5,7 +5,7 @@ import { checkOptions, describe } from '../base/arguments.js'
 import { systemClock } from '../base/async/clock.js'
 import { warnOnce } from '../base/warn.js'
 import { InvalidArgumentError, isError } from '../errors.js'
-import { CertificateFiles, checkPair } from './certificates.js'
+import { CertificateFiles, checkPair, warnOfDates } from './certificates.js'
 import { isLoopbackAddress } from './connection.js'
 import { gateway } from './gateway.js'
 import { handleClientErrors } from './client-errors.js'
@@ -41,6 +41,7 @@ export async function serveHttp (node: GatewayNode, given: HttpServerOptions = {
   checkExposure(host, (content ?? tlsFiles) !== undefined, options)
   const files = tlsFiles === undefined ? undefined : await CertificateFiles.open(tlsFiles)
   const tls = content === undefined ? files?.first : checkPair(content)
+  if (tls !== undefined) warnOfDates(tls, systemClock.wall())
   const web = gateway(node, options)
   const settings = {
     headersTimeout: HEADERS_MS, requestTimeout: REQUEST_MS, keepAliveTimeout: IDLE_MS, connectionsCheckingInterval: 1_000,

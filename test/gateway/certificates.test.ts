@@ -1,9 +1,10 @@
 import { X509Certificate } from 'node:crypto'
-import { copyFile } from 'node:fs/promises'
+import { copyFile, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, it, vi } from 'vitest'
 import { systemClock } from '../../src/base/async/clock.js'
-import { CertificateFiles } from '../../src/gateway/certificates.js'
+import { CertificateFiles, checkPair } from '../../src/gateway/certificates.js'
+import { createNode } from '../../src/index.js'
 import { temporaryDirectory } from '../storage/support.js'
 
 it('uses a renewed certificate only once it is valid, and warns once until then', async () => {
@@ -28,4 +29,20 @@ it('uses a renewed certificate only once it is valid, and warns once until then'
   await vi.waitFor(() => { expect(looks).toBeGreaterThan(10) }, { timeout: 60_000 }).finally(async () => { await following.stop() })
   expect(used).toEqual([validFrom])
   expect(warn.mock.calls.map(([message]) => message)).toEqual([expect.stringContaining('is valid only from')])
+})
+
+const pem = async (name: string): Promise<string> => await readFile(new URL(`../fixtures/certificates/${name}`, import.meta.url), 'utf8')
+
+it('tells a chain in the wrong order from a wrong key', async () => {
+  const [own, issuer, key, otherKey] = await Promise.all(['node.crt', 'ca.crt', 'node.key', 'stranger.key'].map(pem))
+  expect(checkPair({ cert: own + issuer, key }).key).toBe(key)
+  expect(() => checkPair({ cert: issuer + own, key })).toThrow('the chain is in the wrong order')
+  expect(() => checkPair({ cert: issuer + own, key: otherKey })).toThrow('belong together')
+})
+
+it.each([['expired', 1], ['node', 0]])('a server that starts with %s.crt gives %d warnings', async (name, count) => {
+  await using node = await createNode()
+  using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  await (await node.serveHttp({ tls: { cert: await pem(`${name}.crt`), key: await pem(`${name}.key`) } })).close()
+  expect(warn.mock.calls.filter(([message]) => String(message).includes('has expired'))).toHaveLength(count)
 })

@@ -245,7 +245,7 @@ export class Queue {
         throw new InvalidArgumentError(`Item ${i} of pushMany must be an object such as { value }, got ${describe(item)}`)
       }
       checkOptions(item, ['value', ...ITEM_OPTIONS], `item ${i} of pushMany`)
-      return { ...item, type: 'push' as const, queue: this.name }
+      return { ...item, value: viewBytes(item.value, `The value of item ${i}`), type: 'push' as const, queue: this.name }
     })
     if (pushes.length === 0) return []
     const { results } = await this.#context.kv.txn({ then: pushes }, options)

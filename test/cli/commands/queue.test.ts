@@ -134,6 +134,7 @@ describe('queue work', () => {
 
   it('goes on while a failed item waits in the group, and gives up on the final exit code', async () => {
     const q = client.queue('q')
+    await expect(q.pushMany([{ value: '1' }, {} as never])).rejects.toThrow('The value of item 1 must be')
     await world.run(q.pushMany([{ value: '1' }, { value: '65' }]))
     const stop = new AbortController()
     const options = ['--retry', '1000d', '--max-retry', '1000d', '--final-code', '65', '--worker', 'w1']
