@@ -14,6 +14,8 @@ const CODES = {
   room: 'RAFTMESH_NO_ROOM',
   blocked: 'RAFTMESH_BLOCKED',
   repetition: 'RAFTMESH_WORKER_LOST',
+  stuck: 'RAFTMESH_HANDLER_STUCK',
+  ended: 'RAFTMESH_WORK_ENDED',
   damage: 'RAFTMESH_DAMAGE',
   repair: 'RAFTMESH_DAMAGE',
   stall: 'RAFTMESH_DISK_STALLED',
