@@ -6,11 +6,12 @@ import { keyInGroup } from '../shared/granting-group.js'
 import { retryForRoom, retryTransient } from '../shared/waiting.js'
 import { callCronHandler } from './handler-scope.js'
 import { fromBase64 } from './job.js'
-import { attemptsOf, decodeRecord, encodeRecord, jobKey, progressKey, runKey, seen, workerKey } from './rows.js'
+import { attemptsOf, decodeRecord, encodeRecord, isRepeated, jobKey, progressKey, runKey, seen, workerKey } from './rows.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
 import { turnToStart } from '../shared/handler-starts.js'
 import { counted } from '../shared/running-work.js'
+import { SLOW_END_MS, warnOfSlowEnd } from '../shared/slow-end.js'
 import type { HandlerScope } from './handler-scope.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { RunRecord, Seen } from './rows.js'
@@ -44,6 +45,9 @@ const suspectsByClock = new WeakMap<Clock, TaskLimit>()
 /** A run whose state `running` is committed, and the job at that time. */
 interface Begun { readonly run: Seen<RunRecord>, readonly definition: Definition }
 
+/** Why a call of a handler has not succeeded. `isInterrupted`: it threw after its signal had aborted, and not for its `timeout`. */
+interface CallError { readonly text: string, readonly isInterrupted?: boolean }
+
 /** One call of a handler. Its start is committed before the call, and its result after it. */
 export class Attempt {
   readonly ended: Promise<void>
@@ -63,7 +67,7 @@ export class Attempt {
   abort (reason: unknown): void { this.#over.abort(reason) }
 
   async #runAsSuspect (): Promise<void> {
-    if (!await this.#hasLimit()) return await this.#run()
+    if (await this.#readLimit() === undefined) return await this.#run()
     const { context: { clock }, lease, closing } = this.init
     const suspects = suspectsByClock.get(clock) ?? new TaskLimit(1)
     suspectsByClock.set(clock, suspects)
@@ -75,14 +79,14 @@ export class Attempt {
     }, waiting.signal).catch((error: unknown) => { if (hasBegun) throw error })
   }
 
-  /** Reads whether the job has `maxExpiries`. Older versions may have dropped it from either of its two rows. */
-  async #hasLimit (): Promise<boolean> {
+  /** Reads the job's `maxExpiries`. Older versions may have dropped it from either of its two rows. */
+  async #readLimit (): Promise<number | undefined> {
     const { context, job, lease: { signal } } = this.init
     const limits = await Promise.all(([['job', jobKey(job)], ['progress', progressKey(job)]] as const).map(async ([type, key]) => {
       const value = await retryTransient(context, signal, async () => await context.kv.get(key, { signal }))
       return value === undefined ? undefined : decodeRecord(type, value)?.maxExpiries
     }))
-    return limits.some(limit => limit !== undefined)
+    return limits.find(limit => limit !== undefined)
   }
 
   async #run (): Promise<void> {
@@ -134,7 +138,7 @@ export class Attempt {
   }
 
   /** Calls the handler. Returns its error, or undefined if it succeeded. */
-  async #call ({ run, definition }: Begun): Promise<string | undefined> {
+  async #call ({ run, definition }: Begun): Promise<CallError | undefined> {
     const { context, job, handler, tick, claim, lease } = this.init
     const { timeout, data } = definition
     using limited = new LinkedSignal([this.#over.signal, lease.signal])
@@ -145,6 +149,14 @@ export class Attempt {
         return new RaftMeshError(`The run of "${job}" was aborted: ${late}`)
       })
     }
+    using ending = new LinkedSignal([limited.signal, this.init.closing])
+    const cancelWarning = warnOfSlowEnd(context, ending.signal, SLOW_END_MS, () => ({
+      source: `job ${job}`,
+      message: `${this.#name} still goes on ${SLOW_END_MS / 1_000} s after ` +
+        `${limited.signal.aborted ? 'it was aborted' : 'its worker began to close'}, and may hold up later runs`,
+      error: `its handler ${limited.signal.aborted ? 'ignores its signal' : 'is slow'}, or awaits the end of its own subscription ` +
+        '(close() or closed), which waits for the handler'
+    }))
     try {
       limited.signal.throwIfAborted()
       await counted(context.work, 'handlers', async () => await callCronHandler(this.scope, handler, {
@@ -155,38 +167,58 @@ export class Attempt {
         data: fromBase64(data),
         signal: limited.signal
       }))
-      if (late !== undefined) this.#logFailure(run, late)
-      return late
+      if (late === undefined) return undefined
+      this.#logFailure(run, late)
+      return { text: late }
     } catch (error) {
       // A handler that gives up because its run was ended from outside has done what it should.
-      if (late !== undefined || !limited.signal.aborted) this.#logFailure(run, late ?? error)
-      return late ?? failureText(error).slice(0, MAX_ERROR)
+      const isInterrupted = late === undefined && limited.signal.aborted
+      if (!isInterrupted) this.#logFailure(run, late ?? error)
+      return { text: late ?? failureText(error).slice(0, MAX_ERROR), isInterrupted }
+    } finally {
+      cancelWarning()
     }
   }
 
+  get #name (): string { return `the run of cron job ${this.init.job} at ${new Date(this.init.tick).toISOString()}` }
+
   #logFailure (run: Seen<RunRecord>, error: unknown): void {
-    const { context, job, tick } = this.init
-    const message = `the handler failed for the run of cron job ${job} at ${new Date(tick).toISOString()}, ` +
-      `on attempt ${attemptsOf(run.record)}`
+    const { context, job } = this.init
+    const message = `the handler failed for ${this.#name}, on attempt ${attemptsOf(run.record)}`
     logFailure(context.log, { kind: 'handler', source: `job ${job}`, message, error })
   }
 
-  async #end ({ run, definition }: Begun, error: string | undefined, signal: AbortSignal): Promise<void> {
+  async #end ({ run, definition }: Begun, error: CallError | undefined, signal: AbortSignal): Promise<void> {
     const { context, job, lease, tick, closing } = this.init
     const key = keyInGroup(runKey(job, tick), lease)
-    const value = encodeRecord(outcome(run.record, definition, error, context.clock.wall()))
-    const write = async (): Promise<unknown> => await retryTransient(context, signal, async () => await context.kv.txn({
+    const rules = error?.isInterrupted === true ? { ...definition, maxExpiries: await this.#readLimit() ?? Infinity } : definition
+    const record = outcome(run.record, rules, error, context.clock.wall())
+    const value = encodeRecord(record)
+    const write = async (): Promise<{ succeeded: boolean }> => await retryTransient(context, signal, async () => await context.kv.txn({
       compare: [{ key, modRevision: run.revision }],
       then: [{ type: 'set', key, value }]
     }, { signal }))
     // Without this write the run counts as lost, and may be repeated. Only a worker that ends does not wait for room.
     using waiting = new LinkedSignal([signal, this.#over.signal, closing])
-    await retryForRoom(context, `a finished run of cron job ${job}`, waiting.signal, write)
+    const { succeeded } = await retryForRoom(context, `a finished run of cron job ${job}`, waiting.signal, write)
+    if (!succeeded || error?.isInterrupted !== true) return
+    const fate = record.state === 'waiting' ? 'is repeated' : `ends as ${record.state}`
+    const message = `${this.#name} was aborted because its worker ends, and ${fate}`
+    logFailure(context.log, { kind: 'repetition', source: `job ${job}`, message, error: error.text })
   }
 }
 
-function outcome (run: RunRecord, { delivery, retries }: Definition, error: string | undefined, endedAt: number): RunRecord {
-  if (error === undefined) return { ...run, state: 'done', endedAt, error: undefined }
+function outcome (run: RunRecord, definition: Definition, thrown: CallError | undefined, endedAt: number): RunRecord {
+  if (thrown === undefined) return { ...run, state: 'done', endedAt, error: undefined }
+  const { delivery, retries } = definition
+  const error = thrown.text
+  // The scheduler would count a loss if the handler had ignored its signal. Obeying must not cost the run more than that.
+  if (thrown.isInterrupted === true && delivery === 'at-least-once') {
+    const losses = run.losses + 1
+    if (isRepeated(definition, losses)) return { state: 'waiting', failures: run.failures, losses, error }
+    // A deploy does not end a run that has a retry left.
+    if (run.failures >= retries.max) return { ...run, state: 'lost', losses, endedAt, error }
+  }
   const failures = run.failures + 1
   if (delivery === 'at-most-once' || failures > retries.max) return { ...run, state: 'failed', failures, endedAt, error }
   return { state: 'waiting', failures, losses: run.losses, error }

@@ -8,6 +8,7 @@ import type { Clock } from '../../base/async/clock.js'
 export interface HandlerScope {
   /** Whether it has waited for a worker to close. */
   isClosing?: boolean
+  hasEnded?: boolean
 }
 
 /** Number of frames that may lie between a handler and the call that it waits for. */
@@ -21,17 +22,21 @@ export async function callCronHandler (scope: HandlerScope, handler: RunHandler,
   try {
     await scopes.run(scope, handler, run)
   } finally {
+    scope.hasEnded = true
     // Before Node 24, an enabled storage slows all promises of the process down.
     if (--running === 0) scopes.disable()
   }
 }
+
+/** Returns the handler that has started the caller, whether or not it waits for it. */
+export const callingHandler = (): HandlerScope | undefined => scopes.getStore()
 
 /**
  * Resolves with the handler that waits for the caller, if one does. The scope is not enough, because work that a handler has only started
  * has it too. But V8's stack has a frame for each function that awaits the present one.
  */
 export async function waitingHandler (clock: Clock): Promise<HandlerScope | undefined> {
-  const scope = scopes.getStore()
+  const scope = callingHandler()
   if (scope === undefined) return undefined
   await nextTurn(clock)
   const { stackTraceLimit } = Error

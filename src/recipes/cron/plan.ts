@@ -120,14 +120,14 @@ class Draft {
     const { missed, grace, overlap } = this.#definition
     if (missed !== 'skip' || overlap !== 'skip') return
     for (const [tick, run] of this.#runs) {
-      if (!this.#mayStart(tick, run) || attemptsOf(run) > 0 || tick >= this.moment.wall - grace) continue
+      if (!this.#mayStart(tick, run) || attemptsOf(run) > 0 || run.queued === true || tick >= this.moment.wall - grace) continue
       this.#changed.set(tick, undefined)
       this.#skip('late', [tick])
     }
   }
 
   decideTicks (): void {
-    const { missed, grace, overlap } = this.#definition
+    const { missed, grace, overlap, schedule } = this.#definition
     const { ticks } = this.view
     const { wall } = this.moment
     // Without a worker, ticks stay undecided. When one subscribes, `missed` determines what happens to them.
@@ -138,11 +138,13 @@ class Draft {
       const wanted = due.filter(tick => !this.view.runs.has(tick) && (missed !== 'skip' || tick >= wall - grace))
       const open = this.#runs.filter(([, run]) => !isOver(run))
       const waiting = open.filter(([, run]) => run.state === 'waiting').length
-      const room = overlap === 'skip' && open.length > 0 ? 0 : Math.max(0, MAX_WAITING - waiting)
+      const isBusy = overlap === 'skip' && open.length > 0
+      // A single time waits, because no later tick would make up for it.
+      const room = isBusy && !('at' in schedule) ? 0 : Math.max(0, MAX_WAITING - waiting)
       this.#noteMissed(due, wanted)
       this.#skip(overlap === 'skip' ? 'busy' : 'full', wanted.slice(room))
       const taken = wanted.slice(0, room)
-      for (const tick of taken) this.#changed.set(tick, { state: 'waiting', failures: 0, losses: 0 })
+      for (const tick of taken) this.#changed.set(tick, { state: 'waiting', failures: 0, losses: 0, ...isBusy && { queued: true } })
       // Up to the newest tick, not to the current time. A clock that is ahead for a moment then decides no future ticks.
       this.#advance(newest, Math.min(...taken, ...due.filter(tick => this.view.runs.has(tick))))
     }

@@ -15,7 +15,7 @@ import type { Row } from '../key-value.js'
 
 export interface RunRecord {
   readonly state: RunState
-  /** Number of calls of the handler that threw. `losses` counts those whose worker was lost. */
+  /** Number of calls of the handler that threw. `losses` counts those whose worker was lost or aborted them. */
   readonly failures: number
   readonly losses: number
   readonly worker?: number
@@ -25,6 +25,8 @@ export interface RunRecord {
   readonly startedAt?: number
   readonly endedAt?: number
   readonly error?: string
+  /** Set for a single time that came due during another run. It is never skipped as late. Older schedulers ignore the field. */
+  readonly queued?: true
 }
 
 export interface WorkerRecord {

@@ -4,7 +4,7 @@ import { JobStates } from './job-states.js'
 import { followRows } from '../shared/follow-rows.js'
 import { isIdle, plan } from './plan.js'
 import { aheadBy } from './rewind.js'
-import { encodeRecord, jobKey, progressKey, ROOT, runKey, workerKey } from './rows.js'
+import { encodeRecord, jobKey, parseKey, progressKey, ROOT, runKey, workerKey } from './rows.js'
 import { logFailure } from '../../base/log.js'
 import { nextTurn } from '../../base/async/clock.js'
 import { LinkedSignal, pause } from '../../base/async/signals.js'
@@ -128,8 +128,7 @@ export class CronScheduler {
             isLoading = true
           },
           onChange: (key, row, revision) => {
-            if (jobs.put(key, row, revision, context.clock.now())) return
-            context.log('cron: the row %s is not valid and is ignored', Buffer.from(key).toString())
+            if (!jobs.put(key, row, revision, context.clock.now())) this.#onInvalidRow(key)
           },
           onCaughtUp: () => {
             // Workers that register from now on are connected. Earlier ones may have died before this scheduler started, for example with
@@ -146,6 +145,20 @@ export class CronScheduler {
       }
     }
     this.#forget()
+  }
+
+  #onInvalidRow (bytes: Uint8Array): void {
+    const { log } = this.context
+    const key = parseKey(bytes)
+    if (key?.type !== 'job' && key?.type !== 'progress') {
+      return log('cron: the row %s is not valid and is ignored', Buffer.from(bytes).toString())
+    }
+    logFailure(log, {
+      kind: 'ended',
+      source: `job ${key.job}`,
+      message: `the cron job ${key.job} cannot be scheduled`,
+      error: 'this node cannot read its rows, or does not know its time zone. Upgrade the node, or remove the job and add it again'
+    })
   }
 
   #forget (): void {
@@ -187,7 +200,7 @@ export class CronScheduler {
       else if (next.delay !== undefined) this.#stepLater(Math.max(1, Math.min(next.delay, MAX_DELAY_MS)), state, stepState, signal)
     } catch (error) {
       // One broken job must not stop the others.
-      log('cron: the job "%s" is skipped: %s', state.name, (error as Error).message)
+      logFailure(log, { kind: 'ended', source: `job ${state.name}`, message: `the cron job ${state.name} cannot be scheduled`, error })
     }
   }
 
@@ -214,7 +227,10 @@ export class CronScheduler {
     let wait = 0
     try {
       const { succeeded, revision } = await this.context.kv.txn(stepOf(state.name, view, next), { signal, forward: false })
-      if (succeeded) this.#warnOfLosses(state.name, lost)
+      if (succeeded) {
+        this.#warnOfLosses(state.name, lost)
+        this.#warnIfOnlyTickSkipped(state.name, view, next)
+      }
       // A failed transaction means that there was a change. It is reported soon, or already was during the transaction. Its revision is
       // unknown, so count changes instead.
       stepState.waitsFor = succeeded ? { revision, changes: 0 } : { revision: 0, changes: changeCount + 1 }
@@ -240,6 +256,19 @@ export class CronScheduler {
         error: 'the process has died, was cut off, or has blocked its event loop for longer than the ttl of its worker'
       })
     }
+  }
+
+  #warnIfOnlyTickSkipped (name: string, { job: { record: { schedule } }, progress }: JobView, { progress: { skips } }: Plan): void {
+    const skip = skips === progress.record.skips ? undefined : skips?.at(-1)
+    if (!('at' in schedule) || skip?.to !== schedule.at) return
+    logFailure(this.context.log, {
+      kind: 'ended',
+      source: `job ${name}`,
+      message: `the cron job ${name} has skipped its only time, ${new Date(schedule.at).toISOString()}, and does not run again`,
+      error: skip.reason === 'busy' || skip.reason === 'full'
+        ? 'too many runs were waiting. Give it a new time'
+        : 'no worker started it within its grace. Give it a new time, and set missed to "once" if it may run late'
+    })
   }
 
   #stepLater (ms: number, state: JobState, stepState: StepState, signal: AbortSignal): void {

@@ -33,7 +33,7 @@ export type Missed = 'skip' | 'once' | 'all'
 
 /**
  * Decides if a tick that comes due while an earlier one is unfinished is skipped, queued, or run at the same time. At
- * most 100 ticks of a job wait. Further ones are skipped.
+ * most 100 ticks of a job wait. Further ones are skipped. With `skip`, a single time `{ at }` is queued.
  */
 export type Overlap = 'skip' | 'queue' | 'allow'
 
@@ -56,8 +56,8 @@ export interface JobOptions {
   /** For `at-least-once` jobs. Default `{ max: 5, backoff: 1_000, maxBackoff: 60_000 }`. */
   readonly retries?: Retries | undefined
   /**
-   * For `at-least-once` jobs: a run ends as `lost` when it has lost its worker this many times. A shutdown is no such loss. Default 0: the
-   * run is repeated without a limit.
+   * For `at-least-once` jobs: a run ends as `lost` when it has lost its worker this many times. A handler that gives up at a shutdown
+   * counts too, but its run goes on if it has a retry left. Default 0: the run is repeated without a limit.
    */
   readonly maxExpiries?: number | undefined
   /** Data for the handler, at most 65,536 bytes. Default: empty. */
@@ -186,7 +186,7 @@ export interface RunOptions extends LeaseOptions {
 
 /** A worker that runs a job. */
 export interface Subscription extends AsyncDisposable {
-  /** Accepts no more runs. Resolves when the current ones have finished, or at once if one of their handlers calls it. */
+  /** Accepts no more runs. Resolves when the current ones have finished, or at once if one of their handlers awaits it directly. */
   close: () => Promise<void>
   /** Resolves when the subscription has ended, by `close`, its `signal` or the end of the handle. Rejects if it cannot continue. */
   readonly closed: Promise<void>

@@ -6,11 +6,14 @@ import { keyInGroup, nameHolder } from '../shared/granting-group.js'
 import { retryForRoom, retryTransient } from '../shared/waiting.js'
 import { followRows } from '../shared/follow-rows.js'
 import { Attempt } from './attempt.js'
-import { waitingHandler } from './handler-scope.js'
+import { callingHandler, waitingHandler } from './handler-scope.js'
 import { encodeRecord, parseKey, runsPrefix, seen, workerKey } from './rows.js'
 import { LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
 import { counted } from '../shared/running-work.js'
+import { warnOfSlowEnd } from '../shared/slow-end.js'
+import { logFailure } from '../../base/log.js'
 import { printAs } from '../../base/print-as.js'
+import type { HandlerScope } from './handler-scope.js'
 import type { RunRecord, Seen } from './rows.js'
 import type { Lease, LeaseOptions, Row } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -27,6 +30,8 @@ export interface WorkerInit {
 }
 
 const RESTART_MS = 1_000
+/** Time in ms after which a handler that has called `close` and still runs is suspected of waiting for itself. */
+const OWN_CLOSE_MS = 5_000
 
 /**
  * A worker for one job. It registers with a row under its lease, and runs what the scheduler assigns to that lease. If the lease is lost,
@@ -48,6 +53,8 @@ export class Worker implements Subscription {
   /** Without a lease, the worker has ended already. */
   private constructor (private readonly init: WorkerInit, lease: Lease | undefined) {
     const { work } = init.context
+    // Each run adds a listener.
+    setMaxListeners(0, this.#closing.signal)
     this.#aborting = new LinkedSignal([init.signal, init.context.signal, work?.overdue])
     const ignoreShutdown = work === undefined ? undefined : whenAborted(work.stopping, () => { this.#closing.abort() })
     this.closed = counted(work, 'workers', async () => { if (lease !== undefined) await this.#serve(lease) }).finally(() => {
@@ -55,7 +62,8 @@ export class Worker implements Subscription {
       ignoreShutdown?.()
     })
     this.closed.catch((error: unknown) => {
-      init.context.log('cron: the subscription to "%s" has ended: %s', init.job, (error as Error).message)
+      const message = `the worker of cron job ${init.job} has ended, and gets no more runs until it is started again`
+      logFailure(init.context.log, { kind: 'ended', source: `job ${init.job}`, message, error })
     })
   }
 
@@ -72,10 +80,24 @@ export class Worker implements Subscription {
 
   async close (): Promise<void> {
     this.#closing.abort()
+    const caller = callingHandler()
     const handler = await waitingHandler(this.init.context.clock)
     if (handler !== undefined) handler.isClosing = true
     // A handler must not wait for a worker that has a handler in `close`. It could wait for itself, or the two for each other.
-    if (handler === undefined || ![...this.#attempts.values()].some(({ scope }) => scope.isClosing)) await this.closed
+    if (handler !== undefined && [...this.#attempts.values()].some(({ scope }) => scope.isClosing)) return
+    await this.closed.finally(this.#warnOfOwnClose(caller))
+  }
+
+  /** Behind a promise of its own, a handler that awaits `close` looks like one that does not. So it can only get a warning. */
+  #warnOfOwnClose (caller: HandlerScope | undefined): (() => void) | undefined {
+    if (![...this.#attempts.values()].some(({ scope }) => scope === caller)) return undefined
+    const { context, job } = this.init
+    return warnOfSlowEnd(context, this.#closing.signal, OWN_CLOSE_MS, () => caller?.hasEnded === true ? undefined : {
+      source: `job ${job}`,
+      message: `a handler of cron job ${job} called close() of its own subscription ${OWN_CLOSE_MS / 1_000} s ago, and still runs`,
+      error: 'if it awaits that call through another promise, as with p-retry or p-limit, each waits for the other forever. ' +
+        'Await close() directly, or do not await it'
+    })
   }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.close() }

@@ -10,6 +10,7 @@ import { GIVE_BACK_MS, Taker } from './queue-taker.js'
 import { retryTransient } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { counted } from '../shared/running-work.js'
+import { SLOW_END_MS, warnOfSlowEnd } from '../shared/slow-end.js'
 import type { HandlingInit } from './queue-handling.js'
 import type { QueueItem, TakenItem } from './queue-item.js'
 import type { ItemLimits } from './queue-taker.js'
@@ -92,6 +93,11 @@ async function takeAndHandle (queue: Source, context: RecipeContext, handler: Ha
     : taker.itemLimits(visibility / 4, signal).then(limits => Math.max(1, item.attempts - (limits?.maxExpiries ? expiriesOf(item) : 0)))
   const init = { ...checked, queue: queue.name, context, handler, encodeResult, validate, giveBack, attemptsOf, ending: signal }
   const work = new ConsumerItems(new ConsumerHandling(init))
+  const cancelWarning = warnOfSlowEnd(context, signal, SLOW_END_MS, () => work.handlers === 0 ? undefined : {
+    source: `queue ${queue.name}`,
+    message: `a handler of queue ${queue.name} still runs ${SLOW_END_MS / 1_000} s after its consumer began to end`,
+    error: 'it is slow, or awaits the end of its own consumer (the promise of consume), which waits for the handler'
+  })
   const pop = async (limit: number): Promise<TakenItem[]> =>
     await retryTransient(context, signal, async () => await taker.pop({ limit, visibility, worker, wait: Infinity }, signal))
   const findSuspect = async (items: readonly TakenItem[]): Promise<TakenItem | undefined> => {
@@ -117,6 +123,7 @@ async function takeAndHandle (queue: Source, context: RecipeContext, handler: Ha
   } finally {
     ending.abort()
     await Promise.all([work.untilIdle(), taker.untilGivenBack(GIVE_BACK_MS)])
+    cancelWarning()
   }
   if (options.signal?.aborted !== true && context.work?.stopping.aborted !== true) throw context.signal.reason
 }
@@ -164,7 +171,9 @@ class ConsumerItems {
    */
   async runAlone (item: TakenItem): Promise<void> {
     if (this.#held.size > 0) await this.handling.keepUntil(item, this.untilIdle())
+    this.handlers++
     await this.handling.handle(item, () => {})
+    this.handlers--
   }
 
   async untilHandlerEnds (): Promise<void> { await new Promise<void>(resolve => { this.#wake = resolve }) }
