@@ -43,6 +43,6 @@ it('tells a chain in the wrong order from a wrong key', async () => {
 it.each([['expired', 1], ['node', 0]])('a server that starts with %s.crt gives %d warnings', async (name, count) => {
   await using node = await createNode()
   using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-  await (await node.serveHttp({ tls: { cert: await pem(`${name}.crt`), key: await pem(`${name}.key`) } })).close()
+  await (await node.serveHttp({ tls: { cert: await pem(`${name}.crt`), key: await pem('node.key') } })).close()
   expect(warn.mock.calls.filter(([message]) => String(message).includes('has expired'))).toHaveLength(count)
 })
