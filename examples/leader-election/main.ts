@@ -25,11 +25,15 @@ async function observe (observer: Observer): Promise<void> {
 }
 
 async function instance (name: string, cluster: Cluster, work: () => Promise<void>): Promise<void> {
-  await using leadership = await cluster.election('printer').campaign(name, { ttl: 5_000 })
-  // Work of the leader must stop when `leadership.signal` aborts. The fence makes a write fail if somebody else leads by then.
-  await cluster.txn({ compare: [leadership.fence()], then: [{ type: 'set', key: 'last-leader', value: name }] })
-  await work()
-  await leadership.proclaim(`${name}, about to resign`)
+  const retire = new AbortController()
+  await cluster.election('printer').lead(name, async leadership => {
+    // Work of the leader must stop when `leadership.signal` aborts. The fence makes a write fail if somebody else leads by then.
+    await cluster.txn({ compare: [leadership.fence()], then: [{ type: 'set', key: 'last-leader', value: name }] })
+    await work()
+    await leadership.proclaim(`${name}, about to resign`)
+    // Without this, the instance would campaign again, until its node shuts down.
+    retire.abort()
+  }, { ttl: 5_000, signal: retire.signal })
 }
 
 const directory = await mkdtemp(join(tmpdir(), 'raftmesh-election-'))

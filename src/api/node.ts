@@ -365,6 +365,8 @@ export interface Raft extends TypedEventTarget<RaftEvents> {
    * and they get two more seconds. At last everything that is held is released, unless a handler still runs. While other members
    * drain too and need this node's vote, it then waits for them, until `grace` is over.
    *
+   * The function of `Election.lead` counts as a handler, but its signal aborts at once.
+   *
    * Reads and writes go on. Further calls return the result of the first.
    *
    * @throws InvalidArgumentError for a wrong option

@@ -1,4 +1,5 @@
 /** A shutdown that begins at any moment of a call that acquires something. */
+import { once } from 'node:events'
 import { syncBuiltinESMExports } from 'node:module'
 import timers from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
@@ -58,6 +59,7 @@ describe('a shutdown leaves nothing behind', () => {
     ['acquire', async () => await own.semaphore('x', 2).acquire(LONG)],
     ['tryAcquire', async () => await own.semaphore('x', 2).tryAcquire(LONG)],
     ['campaign', async () => await own.election('x').campaign('me', LONG)],
+    ['lead', async () => { await own.election('x').lead('me', ({ signal }) => once(signal, 'abort'), LONG) }],
     ['enter', async () => await own.doubleBarrier('x', 2).enter(LONG)],
     ['cron.run', async () => await own.cron.run('x', () => {}, LONG)]
   ])('of a call of %s', async (_, call) => {
@@ -210,6 +212,79 @@ it('a shutdown ends although the group responds to nothing, and does not spend i
   const calls = Promise.all([own.lock('x', LONG), own.queue('q').pop({ wait: graceMs }), own.cron.run('x', () => {})].map(outcomeOf))
   const startedAt = world.clock.now()
   expect(await shutDown(graceMs)).toEqual({ finished: true, abandoned: 0 })
-  expect(world.clock.now() - startedAt).toBeLessThan(3_000)
+  // The leader gets two seconds, and its release gets two more.
+  expect(world.clock.now() - startedAt).toBeLessThan(5_000)
   expect(await world.run(calls)).not.toContain('resolved')
+})
+
+describe.each([['endWork', endWork], ['endBackgroundWork', endBackgroundWork]])('%s', (_, end) => {
+  const leads = async (): Promise<boolean> => await world.run(other.election('x').leader()) !== undefined
+  beforeEach(() => { world.slowness = 1 })
+
+  it.each([true, false])('gives a leader two seconds, unless it resigns: %s', async resigns => {
+    const leadership = await world.run(own.election('x').campaign('me', LONG))
+    const ending: Promise<unknown> = end(work, 60_000)
+    await world.advance(1_000)
+    expect([leadership.signal.aborted, await leads()]).toEqual([true, true])
+    if (resigns) await world.run(leadership.resign())
+    await world.advance(800)
+    expect([await settled(ending), await leads()]).toEqual([resigns, !resigns])
+    await world.advance(400)
+    expect([await settled(ending), await leads()]).toEqual([true, false])
+  })
+
+  it('does not wait for a standby', async () => {
+    await world.run(other.election('x').campaign('other', LONG))
+    const calls = Promise.all([own.election('x').campaign('me'), own.election('x').lead('me', () => {})].map(outcomeOf))
+    await world.advance(100)
+    const ending: Promise<unknown> = end(work, 60_000)
+    await world.advance(200)
+    expect([await settled(ending), await calls]).toEqual([true, ['LockLostError', 'resolved']])
+  })
+
+  it.each([60_000, 0])('aborts the handler of lead at once, and keeps its leadership until it ends, with the grace %i', async grace => {
+    const [elected, go] = [defer<AbortSignal>(), defer()]
+    const leading = own.election('x').lead('me', async ({ signal }) => {
+      elected.resolve(signal)
+      await go.promise
+    }, LONG)
+    const signal = await world.run(elected.promise)
+    const ending: Promise<unknown> = end(work, grace)
+    expect(signal.aborted).toBe(true)
+    await world.advance(10_000)
+    expect([await settled(ending), await leads()]).toEqual([grace === 0, true])
+    go.resolve()
+    await world.advance(100)
+    expect([await settled(Promise.all([ending, leading])), await leads()]).toEqual([true, false])
+  })
+})
+
+it('a participant of a double barrier gets time to leave its round', async () => {
+  const barrier = own.doubleBarrier('x', 1)
+  const signal = await world.run(barrier.enter(LONG))
+  const ending = endWork(work, 60_000)
+  await world.advance(1_000)
+  expect([signal.aborted, await settled(ending)]).toEqual([true, false])
+  await world.run(Promise.all([barrier.leave(), ending]))
+})
+
+it.each<[string, () => Promise<unknown>]>([
+  ['lock', () => own.lock('x')],
+  ['lock with a wait', () => own.lock('x', { wait: 0 })],
+  ['tryLock', () => own.tryLock('x')],
+  ['acquire', () => own.semaphore('x', 2).acquire()],
+  ['campaign', () => own.election('x').campaign('me')],
+  ['lead', () => own.election('x').lead('me', () => {})],
+  ['observe', () => own.election('x').observe().next()],
+  ['enter', () => own.doubleBarrier('x', 2).enter()],
+  ['wait', () => own.namedBarrier('x').wait()],
+  ['pop', () => own.queue('q').pop()],
+  ['consume', () => own.queue('q').consume(() => {})],
+  ['cron.run', () => own.cron.run('x', () => {})]
+])('a loop of %s cannot spin after a shutdown', async (name, call) => {
+  await shutDown()
+  const outcome = outcomeOf(call())
+  await world.advance(50)
+  expect(await settled(outcome)).toBe(false)
+  expect(await world.run(outcome)).toBe(name === 'consume' ? 'resolved' : 'ClosedError')
 })

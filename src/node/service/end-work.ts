@@ -5,7 +5,7 @@ import type { Drained, DrainOptions } from '../../api/node.js'
 import type { RunningWork } from '../../recipes/shared/running-work.js'
 
 const GRACE_MS = 10_000
-/** Time that handlers and holders of locks get after their signals have aborted, in ms. */
+/** Time that handlers, leaders and holders of locks get after their signals have aborted, in ms. */
 const WIND_DOWN_MS = 2_000
 /** Maximum of that time in a process that is too busy to send its last acknowledgements and releases. */
 const BUSY_WIND_DOWN_MS = 10_000
@@ -33,7 +33,7 @@ export async function endBackgroundWork (work: RunningWork, graceMs: number): Pr
   if (!await until(isIdle, graceMs)) work.abortHandlers(graceIsOver(graceMs))
   work.hasResigned = true
   for (const position of work.positions) if (position.isRole || sections.has(position)) position.warn()
-  await until(isIdle, WIND_DOWN_MS)
+  await until(() => isIdle() && !work.positions.some(({ isHeld, isRole }) => isHeld && isRole), WIND_DOWN_MS)
   if (work.handlers > 0) {
     // A handler may obey only the signal of its lock, and nothing tells that lock from those of requests.
     for (const position of work.positions) position.warn()
@@ -52,7 +52,7 @@ export async function endWork (work: RunningWork, graceMs: number): Promise<Drai
   work.close()
   work.abortHandlers(graceIsOver(graceMs))
   for (const position of work.positions) position.warn()
-  await windDown(work, isIdle)
+  await windDown(work, () => isIdle() && !work.positions.some(({ isHeld }) => isHeld))
   // A handler that ignores its signal may still work under any of the locks. They end after their ttl, as after a crash.
   const abandoned = work.handlers
   const givingUp = abandoned === 0 ? work.positions.map(async held => { await held.giveUp() }) : []

@@ -12,6 +12,7 @@ import {
 } from './rows.js'
 import { Worker } from './worker.js'
 import { printAs } from '../../base/print-as.js'
+import { slowDown } from '../shared/waiting.js'
 import type { Definition, JobProgress } from './types.js'
 import type { RunRecord, Seen } from './rows.js'
 import type {
@@ -204,6 +205,7 @@ export class Cron implements CronApi {
   async run (name: string, handler: RunHandler, options: RunOptions = {}): Promise<Subscription> {
     checkOptions(options, ['concurrency', 'ttl', 'signal'], 'the options of run')
     if (typeof handler !== 'function') throw new InvalidArgumentError(`The handler of run must be a function, got ${typeof handler}`)
+    if (this.context.work?.stopping.aborted === true) await slowDown()
     return await Worker.begin({
       context: this.context,
       job: checkName(name, 'The name of a job'),

@@ -1,7 +1,7 @@
 import { withSummary } from '../../base/print-as.js'
 import { checkOptions } from '../../base/arguments.js'
 import { ownPrefix } from '../shared/names.js'
-import { retryTransient, watchUntil } from '../shared/waiting.js'
+import { hasShutDown, retryTransient, slowDown, watchUntil } from '../shared/waiting.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
@@ -36,6 +36,7 @@ export function namedBarrier (context: RecipeContext, name: string): NamedBarrie
     },
     async wait (options) {
       checkOptions(options, ['signal'], 'the options of wait')
+      if (hasShutDown(context)) await slowDown()
       const signal = options?.signal ?? context.signal
       let closed: number | undefined
       for (;;) {

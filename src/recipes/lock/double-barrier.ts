@@ -67,6 +67,7 @@ class TicketDoubleBarrier implements DoubleBarrier {
       const entry = new BarrierEntry(this.context, this.#queue, ticket, this.count, linked.signal)
       const round = await giveUpOnError(ticket, options.signal, async () => await entry.waitForRound())
       this.#entered = { ticket, round }
+      ticket.isHeld = true
       return ticket.signal
     } catch (error) {
       this.#entering = false

@@ -1,18 +1,20 @@
 import { raceSignal } from 'race-signal'
-import { LockLostError } from '../../errors.js'
+import { InvalidArgumentError, LockLostError } from '../../errors.js'
 import { checkOptions, toBytes, warnOfIgnored } from '../../base/arguments.js'
 import { byteString, copyOf, equalBytes } from '../../base/bytes.js'
 import { ClosableIterator } from '../shared/closable-iterator.js'
 import { WaitQueue } from './wait-queue.js'
 import { ownPrefix } from '../shared/names.js'
+import { resolveTtl } from '../shared/lease-ttl.js'
+import { lead } from './lead.js'
 import { HeldTicket } from './ticket.js'
 import { takeTurn } from './turns.js'
-import { handleWatchError, retryTransient } from '../shared/waiting.js'
+import { handleWatchError, hasShutDown, retryTransient, slowDown } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { printAs, withSummary } from '../../base/print-as.js'
 import type { Held, Ticket } from './ticket.js'
 import type { TurnOptions } from './turns.js'
-import type { Row, Value, WatchEvent } from '../key-value.js'
+import type { LeaseOptions, Row, Value, WatchEvent } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
 import type { AbortOptions } from '../../base/async/signals.js'
 
@@ -29,7 +31,20 @@ export interface Leadership extends Held {
 
 export interface Election {
   readonly name: string
-  /** Waits until all earlier candidates are gone, then leads. Observers see `value`: an address or a name, for example. */
+  /**
+   * Runs `handler` whenever this process leads. The handler should work until the signal of its leadership aborts. When it returns or
+   * throws, the leadership passes on, and this process campaigns again after a back-off. It does so after an outage, too. Calls of the
+   * handler never overlap, and its errors become warnings. Observers see `value`.
+   *
+   * A shutdown or `options.signal` aborts the handler's signal at once. The call then resolves when the handler has ended.
+   *
+   * @throws ClosedError if the handle is closed; an error that no further campaign can mend, such as NotAuthorizedError
+   */
+  lead: (value: Value, handler: (leadership: Leadership) => unknown, options?: LeaseOptions) => Promise<void>
+  /**
+   * Waits until all earlier candidates are gone, then leads. Observers see `value`: an address or a name, for example. Unlike `lead`, it
+   * rejects if an outage outlasts the `ttl`.
+   */
   campaign: (value: Value, options?: TurnOptions) => Promise<Leadership>
   leader: (options?: AbortOptions) => Promise<Leader | undefined>
   /**
@@ -43,6 +58,19 @@ export function election (context: RecipeContext, name: string): Election {
   const queue = new WaitQueue(context, `The leadership of "${String(name)}"`, ownPrefix('election', name), true)
   return withSummary('Election', ['name'], {
     name,
+    async lead (value, handler, options = {}) {
+      checkOptions(options, ['ttl', 'signal'], 'the options of lead')
+      const turn = { value: toBytes(value, 'The value of a leader'), permits: 1 }
+      if (typeof handler !== 'function') throw new InvalidArgumentError(`The handler of lead must be a function, got ${typeof handler}`)
+      const { ttl } = options
+      // During a shutdown, no campaign would check it.
+      resolveTtl(ttl)
+      await lead(context, {
+        name,
+        campaign: async signal => await takeTurn(context, queue, turn, { ttl, signal }),
+        handler: ticket => handler(new HeldLeadership(context, name, ticket))
+      }, options.signal)
+    },
     async campaign (value, options = {}) {
       checkOptions(options, ['ttl', 'signal', 'wait'], 'the options of a campaign')
       const bytes = toBytes(value, 'The value of a leader')
@@ -68,8 +96,6 @@ class HeldLeadership extends HeldTicket implements Leadership {
 
   constructor (private readonly own: RecipeContext, name: string, ticket: Ticket) {
     super(own, name, ticket)
-    // A leader never ends by itself, so a shutdown does not wait for it.
-    ticket.isSection = false
     this.#written = ticket.token
   }
 
@@ -115,6 +141,7 @@ class HeldLeadership extends HeldTicket implements Leadership {
 async function * observe (
   context: RecipeContext, queue: WaitQueue, until: ReadonlyArray<AbortSignal | undefined>
 ): AsyncGenerator<Leader | undefined, void, undefined> {
+  if (hasShutDown(context)) await slowDown()
   using linked = new LinkedSignal([context.signal, ...until])
   const { signal } = linked
   let reported: { leader: Leader | undefined } | undefined

@@ -38,6 +38,7 @@ export interface WaitQueueView { readonly tickets: readonly Row[], readonly revi
 
 /** A participant's position in a wait queue: a key and the lease that it is deleted with. */
 export class Ticket implements HeldPosition {
+  isHeld = false
   isSection = false
   /** Lazy, because most locks are released before anybody looks at their signal. */
   readonly #ended = new LazyAbortController()
@@ -55,7 +56,7 @@ export class Ticket implements HeldPosition {
   /** A release whose response is still on its way has not ended the ticket yet. */
   get isOver (): boolean { return this.#leaving === undefined && this.lease.remaining() <= 0 }
 
-  warn (): void { this.#ended.abort(() => new LockLostError(`${this.what} ends, because its node shuts down`)) }
+  warn (why = 'its node shuts down'): void { this.#ended.abort(() => new LockLostError(`${this.what} ends, because ${why}`)) }
 
   get signal (): AbortSignal {
     this.#check()
@@ -156,7 +157,8 @@ export class HeldTicket implements Held {
   static { printAs(this, 'Lock', ['token'], ['name']) }
 
   constructor (private readonly context: RecipeContext, readonly name: string, protected readonly ticket: Ticket) {
-    ticket.isSection = true
+    ticket.isHeld = true
+    ticket.isSection = !ticket.isRole
   }
 
   /** Renews the lease now. Rejects if it may be lost. */

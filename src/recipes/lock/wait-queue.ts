@@ -5,7 +5,7 @@ import { numberedKey } from '../shared/names.js'
 import { enterQueue } from './entry.js'
 import { Ticket, failureReason, revokeSoon } from './ticket.js'
 import { counted } from '../shared/running-work.js'
-import { retryTransient, waitForStop, watchUntil } from '../shared/waiting.js'
+import { hasShutDown, retryTransient, slowDown, waitForStop, watchUntil } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { keyInGroup } from '../shared/granting-group.js'
 import type { GrantedLease } from '../shared/granting-group.js'
@@ -166,6 +166,7 @@ export class WaitQueue {
 
   /** Returns whether fewer than `permits` tickets are taken. */
   async hasRoom ({ permits, check, counter }: TurnRule, options: AbortOptions): Promise<boolean> {
+    if (hasShutDown(this.context)) await slowDown()
     const limit = counter === undefined ? permits : FEW_TICKETS
     const { rows } = await this.context.kv.scan({ ...options, prefix: this.prefix, limit })
     check?.(rows)

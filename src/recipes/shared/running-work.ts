@@ -2,7 +2,9 @@ import { setMaxListeners } from 'node:events'
 
 /** A position in the wait queue of a lock, a semaphore, an election or a barrier. */
 export interface HeldPosition {
-  /** Whether the program works under it, and is expected to release it soon. */
+  /** Whether its turn has come, so that the program works under it. */
+  readonly isHeld: boolean
+  /** Whether it is held, and the program is expected to release it soon. A leader ends only when its signal aborts. */
   readonly isSection: boolean
   /** Whether it is a candidacy or a leadership, which lasts until something ends it. */
   readonly isRole: boolean

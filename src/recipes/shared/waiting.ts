@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import {
   BusyError, CompactedError, DiskFullError, GroupFailedError, NoLeaderError, NotLeaderError, QuotaExceededError, RaftMeshError,
   StorePoisonedError, UnavailableError, UnknownNamespaceError
@@ -44,17 +45,28 @@ export async function retryTransient<T> (
   })
 }
 
+/** Returns whether a shutdown has closed the handle. */
+export const hasShutDown = ({ work, signal }: RecipeContext): boolean => work?.stopping.aborted === true && signal.aborted
+
+/**
+ * Delays a call that normally waits, but that a shutdown would end at once. A loop of such calls would block the event loop, and so the
+ * shutdown. The timers of the clock do not fit, because the process could exit before the call has ended.
+ */
+export async function slowDown (): Promise<void> { await sleep(DRAINED_MS) }
+
 /**
  * Rejects when the handle closes or `signal` aborts. A call that comes too late in a shutdown ends this way, because a program that retries
  * an immediate error would spin.
  */
 export async function waitForStop (context: RecipeContext, signal: AbortSignal | undefined): Promise<never> {
+  if (hasShutDown(context)) await slowDown()
   using ended = new LinkedSignal([signal, context.signal])
   return await new Promise((_resolve, reject) => { whenAborted(ended.signal, () => { reject(ended.signal.reason) }) })
 }
 
 /** Like {@link waitForStop}, but returns when the `wait` of the call is over. Never returns at once. */
 export async function waitAfterDrain (context: RecipeContext, waitMs: number, signal: AbortSignal | undefined): Promise<void> {
+  if (hasShutDown(context)) await slowDown()
   using ended = new LinkedSignal([signal, context.signal])
   await pause(context.clock, Math.max(DRAINED_MS, waitMs), ended.signal)
 }
