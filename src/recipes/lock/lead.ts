@@ -3,6 +3,7 @@ import { Backoff } from '../../base/async/backoff.js'
 import { LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
 import { logFailure } from '../../base/log.js'
 import { counted } from '../shared/running-work.js'
+import { SLOW_END_MS, warnOfSlowEnd } from '../shared/slow-end.js'
 import { isTransient, retryForRoom, slowDown } from '../shared/waiting.js'
 import type { Ticket } from './ticket.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -47,16 +48,24 @@ async function campaignUntil (context: RecipeContext, candidate: Candidate, endi
 }
 
 /** Calls the handler for one leadership, and gives that up when the handler has ended. */
-async function serve ({ work, log }: RecipeContext, { name, handler }: Candidate, ticket: Ticket, ending: AbortSignal): Promise<void> {
+async function serve (context: RecipeContext, { name, handler }: Candidate, ticket: Ticket, ending: AbortSignal): Promise<void> {
+  const { work, log } = context
+  const source = `election ${name}`
+  const cancelWarning = warnOfSlowEnd(context, ticket.signal, SLOW_END_MS, () => ({
+    source,
+    message: `the handler of the election "${name}" still runs ${SLOW_END_MS / 1_000} s after its signal has aborted`,
+    error: 'it ignores the signal, or awaits its own call of lead. This process does not campaign until it ends'
+  }))
   const unlisten = whenAborted(ending, () => { ticket.warn(work?.stopping.aborted === true ? undefined : 'its call of lead ends') })
   try {
     if (!ticket.signal.aborted) await counted(work, 'handlers', () => handler(ticket))
   } catch (error) {
     const message = `the leader of the election "${name}" has failed, and resigns`
     const hasObeyed = ticket.signal.aborted && (error instanceof LeaseLostError || (isError(error) && error.name === 'AbortError'))
-    if (!hasObeyed) logFailure(log, { kind: 'handler', source: `election ${name}`, message, error })
+    if (!hasObeyed) logFailure(log, { kind: 'handler', source, message, error })
   } finally {
     unlisten()
+    cancelWarning()
     await ticket.giveUp()
   }
 }

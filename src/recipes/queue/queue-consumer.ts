@@ -7,7 +7,7 @@ import { ConsumerHandling, MAX_BACKOFF_MS } from './queue-handling.js'
 import { checkVisibility } from './queue-item.js'
 import { checkDelay } from './queue-operations.js'
 import { GIVE_BACK_MS, Taker } from './queue-taker.js'
-import { retryTransient } from '../shared/waiting.js'
+import { retryTransient, slowDown } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { counted } from '../shared/running-work.js'
 import { SLOW_END_MS, warnOfSlowEnd } from '../shared/slow-end.js'
@@ -72,6 +72,7 @@ type Handler = (item: QueueItem) => unknown
 interface Source extends Pick<HandlingInit, 'encodeResult' | 'validate'> { readonly name: string }
 
 export async function consume (queue: Source, context: RecipeContext, handler: Handler, options: ConsumeOptions): Promise<void> {
+  if (context.work?.stopping.aborted === true) await slowDown()
   await counted(context.work, 'workers', async () => { await takeAndHandle(queue, context, handler, options) })
 }
 
