@@ -129,7 +129,11 @@ export class UnknownOutcomeError extends RaftMeshError {
   override readonly outcome = 'unknown' as const
 }
 /** A read or an admin request could not be served in time. Nothing was written. */
-export class UnavailableError extends RaftMeshError { static override readonly name: string = 'UnavailableError' }
+export class UnavailableError extends RaftMeshError {
+  static override readonly name: string = 'UnavailableError'
+  /** `NOT_FREE` if the `wait` for a lock, permit or leadership is over because others are ahead, and the group responds. */
+  declare readonly code?: string | undefined
+}
 /** The peer does not host this namespace. */
 export class UnknownNamespaceError extends RaftMeshError { static override readonly name: string = 'UnknownNamespaceError' }
 /** The handle, group, node or client is closed. */

@@ -82,7 +82,7 @@ async function useKeys (tour: Tour): Promise<void> {
 
 async function useLocks (tour: Tour): Promise<void> {
   const { lease } = await tour.call(200, 'POST /v1/locks/backup', { ttl: '60s' })
-  await tour.call(409, 'POST /v1/locks/backup', { ttl: '60s' })
+  expect(await tour.call(409, 'POST /v1/locks/backup', { ttl: '60s' })).toMatchObject({ error: { name: 'LockedError', code: 'NOT_FREE' } })
   await tour.call(200, 'GET /v1/locks')
   await tour.call(200, 'GET /v1/locks/backup')
   await tour.call(200, `PUT /v1/leases/${lease}`)

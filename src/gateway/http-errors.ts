@@ -12,7 +12,8 @@ import type { Reply } from './reply.js'
 /** An error with the HTTP status and headers of its response. */
 export class HttpError extends Error {
   constructor (
-    readonly status: number, name: string, message: string, readonly headers: Readonly<Record<string, string>> = {}
+    readonly status: number, name: string, message: string, readonly headers: Readonly<Record<string, string>> = {},
+    readonly code?: string
   ) {
     super(hideSecrets(message))
     this.name = name
@@ -62,7 +63,7 @@ export function describeTemporary (error: unknown): { name: string, message: str
 export function errorResponse (error: unknown, report: (error: unknown) => void): Reply {
   if (error instanceof HttpError) {
     const outcome = error.name === BusyError.name ? 'refused' : undefined
-    return respond(error.status, error.name, fitAdvice(error.message, 'http'), outcome, error.headers)
+    return respond(error.status, error.name, fitAdvice(error.message, 'http'), outcome, error.headers, error.code)
   }
   if (error instanceof ZodError) return respond(400, InvalidArgumentError.name, describeIssues(error))
   const status = statusOf(error)
@@ -76,10 +77,10 @@ export function errorResponse (error: unknown, report: (error: unknown) => void)
 }
 
 function respond (
-  status: number, name: string, message: string, outcome?: string, headers?: Readonly<Record<string, string>>
+  status: number, name: string, message: string, outcome?: string, headers?: Readonly<Record<string, string>>, code?: string
 ): Reply {
   const own = Object.fromEntries(Object.entries(headers ?? {}).map(([header, value]) => [header.toLowerCase(), value]))
-  return json({ error: { name, message, ...(outcome === undefined ? {} : { outcome }) } }, status, own)
+  return json({ error: { name, message, outcome, code } }, status, own)
 }
 
 /** Says which fields of a request are wrong. */

@@ -6,7 +6,8 @@ const error = z.object({
   error: z.object({
     name: z.string().describe('Kind of the error, such as ConflictError. It does not change between versions'),
     message: z.string(),
-    outcome: z.enum(['refused', 'unknown']).optional().describe('Whether a write certainly did not happen, or may have happened')
+    outcome: z.enum(['refused', 'unknown']).optional().describe('Whether a write certainly did not happen, or may have happened'),
+    code: z.string().optional().describe('NOT_FREE if others hold a lock, and the group responds')
   })
 })
 

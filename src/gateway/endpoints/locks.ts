@@ -118,10 +118,10 @@ export const lockEndpoints: readonly Endpoint[] = [
       const lock = body.wait === 0
         ? await client.tryLock(name, { ttl: body.ttl, signal })
         : await client.lock(name, { ...body, signal }).catch((error: unknown) => {
-          if (error instanceof WaitOverError) return undefined
-          throw error
+          if (error instanceof WaitOverError && error.code !== undefined) return undefined
+          throw error instanceof WaitOverError ? new HttpError(409, 'LockedError', error.message) : error
         })
-      if (lock === undefined) throw new HttpError(409, 'LockedError', `Others hold the lock "${name}"`)
+      if (lock === undefined) throw new HttpError(409, 'LockedError', `Others hold the lock "${name}"`, {}, 'NOT_FREE')
       try {
         return await handOver(call, lock, body.ttl)
       } catch (error) {

@@ -12,7 +12,7 @@ import type { Duration } from '../../base/values.js'
 export interface TurnOptions extends LeaseOptions {
   /**
    * Maximum time in ms to wait for those ahead, then UnavailableError is thrown. Counts from when it is known that others are ahead, so a
-   * free lock is acquired even with `wait: 0`. Default: no limit.
+   * free lock is acquired even with `wait: 0`. The error has the `code` `NOT_FREE`, unless the group does not respond. Default: no limit.
    */
   wait?: Duration | undefined
 }
@@ -20,7 +20,7 @@ export interface TurnOptions extends LeaseOptions {
 /** Minimum time to join the wait queue and read it. Even a caller with a short `wait` must be able to get a free lock. */
 const JOIN_TIMEOUT_MS = 10_000
 
-/** `wait` is over because others were ahead. Tells this case apart from a group that could not be reached. */
+/** `wait` is over because others were ahead. It has no `code` if the group has stopped responding since. */
 export class WaitOverError extends UnavailableError { static override readonly name: string = 'UnavailableError' }
 
 /** The rule of a wait queue, and the value for the ticket. */
@@ -58,10 +58,23 @@ export async function takeTurn (
   const ahead = await giveUpOnError(ticket, joining, async () => await queue.inTheWay(position, turn, joining))
   if (ahead === undefined) return ticket
 
-  using waitLimit = limited(wait ?? 0, () => new WaitOverError(`${what} was not free within ${wait} ms: others hold it or wait for it`))
+  using waitLimit = limited(wait ?? 0, () => new WaitOverError(`${what} was not free within ${wait} ms`))
   const waiting = waitLimit?.signal ?? signal
-  await giveUpOnError(ticket, waiting, async () => { await queue.waitForTurn(ticket, ahead, turn, waiting) })
-  return ticket
+  let responds = false
+  try {
+    await giveUpOnError(ticket, waiting, async () => {
+      await queue.waitForTurn(ticket, ahead, turn, waiting).catch((error: unknown) => {
+        // A watch is as silent in an outage as behind a holder. The revocation, which `giveUpOnError` shares, tells them apart.
+        if (waiting?.aborted === true) ticket.lease.revoke().then(() => { responds = true }, () => { /* logged by `giveUp` */ })
+        throw error
+      })
+    })
+    return ticket
+  } catch (error) {
+    if (!(error instanceof WaitOverError) || error === signal?.reason) throw error
+    if (responds) throw Object.assign(new WaitOverError(`${error.message}: others hold it or wait for it`), { code: 'NOT_FREE' })
+    throw new WaitOverError(`${error.message}: the group does not respond, so it is unknown whether others still hold it`)
+  }
 }
 
 /** Like `takeTurn`, but returns undefined if it is not this participant's turn at once. */

@@ -35,6 +35,23 @@ describe('the option wait', () => {
     expect((await world.run(acquire(late))).token).toBeGreaterThan(0)
   })
 
+  describe.each<[string, (client: SimClient) => Promise<unknown>]>([
+    ['a lock', async client => await client.lock('x', { wait: 2_000 })],
+    ['a permit', async client => await client.semaphore('x', 1).acquire({ wait: 2_000 })],
+    ['a leadership', async client => await client.election('x').campaign('me', { wait: 2_000 })]
+  ])('for %s', (_, acquire) => {
+    it.each([['NOT_FREE', 'done'], [undefined, 'refused'], [undefined, 'lost']] as const)('ends with the code %s if writes are %s by then', async (code, fate) => {
+      await world.run(acquire(world.client()))
+      const waiter = world.client()
+      const failure = acquire(waiter).catch((error: unknown) => error)
+      await world.advance(1_000)
+      waiter.fate = () => fate
+      const error = await world.run(failure) as UnavailableError
+      expect(error).toBeInstanceOf(UnavailableError)
+      expect([error.name, error.code]).toEqual(['UnavailableError', code])
+    })
+  })
+
   it('limits the wait for other clients', async () => {
     const [a, b] = [world.client(), world.client()]
     await world.run(a.lock('x'))
