@@ -11,7 +11,8 @@ import type { ChildProcess } from 'node:child_process'
 /** Exit code of shells for a command that does not exist. */
 export const NOT_FOUND = 127
 
-const GRACE_MS = 5_000
+/** Default time from SIGTERM to SIGKILL, in ms. */
+export const GRACE_MS = 5_000
 /** Errors of a machine that is too busy. A later attempt may succeed. */
 const PASSING = ['EAGAIN', 'EMFILE', 'ENFILE', 'ENOMEM']
 

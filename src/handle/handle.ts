@@ -17,6 +17,7 @@ import { sendToKnownGroup, txnForGroup } from './group-bound.js'
 import { jsonView } from './json/json-view.js'
 import { holdLease, keepLease } from './lease.js'
 import { holdingsOf } from '../recipes/shared/granting-group.js'
+import { ttlInGroup } from '../recipes/shared/lease-ttl.js'
 import { NewerCommand } from '../recipes/shared/newer-command.js'
 import { Renewals } from '../recipes/shared/renewals.js'
 import { sendWithDates } from './dated-writes.js'
@@ -387,7 +388,9 @@ export abstract class KvHandle implements KeyValue, Recipes {
       keepRenewing: lease => this.#leaseContext.renewals.keep(lease),
       run: (command, options) => {
         const { type } = command
-        const bytes = encode(command)
+        const bytes = encode(type === 'line-join'
+          ? { ...command, ttl: ttlInGroup(this, command.ttl) }
+          : type === 'queue-take' ? { ...command, visibility: ttlInGroup(this, command.visibility) } : command)
         if (type === 'queue-take' || type === 'line-join') {
           return this.#grant(type, bytes, type === 'queue-take' ? { ...options, last: true } : options).then(grantOf, rethrowFor(options))
         }
@@ -410,7 +413,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
     const cleanUp = { kv: base, clock, random, log, signal: base.context.signal }
     const leases: LeaseContext['leases'] = {
       revoke: async (id, options) => { await revoke(signal.aborted ? base : this, id, options) },
-      grant: async ({ ttl, signal }) => ({ ...await this.#grantClaimed(ttl, signal), ttl })
+      grant: async ({ ttl, signal }) => ({ ...await this.#grantClaimed(ttlInGroup(this, ttl), signal), ttl })
     }
     const { hasClaim, renew } = this.recipes
     return this.#madeLeaseContext = { namespace, clock, log, signal, clusterId, hasClaim, renew, renewals, leases, cleanUp }

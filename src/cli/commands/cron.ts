@@ -1,6 +1,7 @@
 import { LeaseNotFoundError, NotAuthorizedError, NotFoundError } from '../../errors.js'
 import { UsageError } from '../usage-error.js'
-import { runCommand } from '../child.js'
+import { addLeaseGrace } from '../../recipes/shared/lease-ttl.js'
+import { GRACE_MS, runCommand } from '../child.js'
 import { printLines, table, textField, toJson } from '../output.js'
 import { MAX_WAITING } from '../../recipes/cron/types.js'
 import { LinkedSignal } from '../../base/async/signals.js'
@@ -200,8 +201,9 @@ export const triggerJob: RecipeHandler = async (client, { positionals: [, name =
  * Subscribes to a job and runs a command for each run. The run succeeds if the command ends with 0. After a stop signal, no more runs are
  * taken, and the current ones continue to their end.
  */
-const runJob: Handler = async (client, parsed, { signal, output }) => {
+export const runJob: Handler = async (client, parsed, { signal, output }) => {
   const [, name = ''] = parsed.positionals
+  addLeaseGrace(client, GRACE_MS)
   // `signal` only aborts the start of the subscription. Later it must not abort current runs.
   using beginning = new LinkedSignal([signal])
   const subscription = await client.cron.run(name, async run => {
@@ -355,7 +357,7 @@ export const cronCommands = {
     summary: 'run a command each time that a job is due; exit code 0 means success',
     options: {
       concurrency: { type: 'string', value: 'N', help: 'maximum number of commands at a time (default 1)' },
-      ttl: { type: 'string', value: 'MS', help: 'if raftmesh dies, others take over after this many ms (default 10000)' },
+      ttl: { type: 'string', value: 'MS', help: 'if raftmesh dies, others take over after this many ms (default 10000) plus 5 s' },
       ...reach
     },
     run: withClient(runJob)

@@ -1,7 +1,8 @@
 import { RaftMeshError } from '../../errors.js'
 import { HeldTicket } from '../../recipes/lock/ticket.js'
 import { WaitOverError } from '../../recipes/lock/turns.js'
-import { runCommand } from '../child.js'
+import { addLeaseGrace } from '../../recipes/shared/lease-ttl.js'
+import { GRACE_MS, runCommand } from '../child.js'
 import { toJson } from '../output.js'
 import { reach } from '../shared-options.js'
 import { withClient } from '../with-client.js'
@@ -19,10 +20,13 @@ const LOST = 76
 export async function runLock (client: Recipes, parsed: Parsed, context: DataContext): Promise<number> {
   const { signal, output, json } = context
   const [, name = ''] = parsed.positionals
-  const graceMs = parsed.number('grace')
+  const graceMs = parsed.number('grace') ?? GRACE_MS
+  addLeaseGrace(client, graceMs)
   const lock = await acquire(client, name, parsed, signal)
-  if (lock === undefined) {
-    output.err(json ? toJson({ lock: name, held: false }) : `the lock "${name}" is not free`)
+  if (lock === undefined || lock instanceof WaitOverError) {
+    const code = lock === undefined ? 'NOT_FREE' : lock.code
+    const text = lock !== undefined && code === undefined ? lock.message : `the lock "${name}" is not free`
+    output.err(json ? toJson({ lock: name, held: false, code }) : text)
     return NOT_FREE
   }
   const env = { RAFTMESH_LOCK_NAME: lock.name, RAFTMESH_LOCK_TOKEN: String(lock.token) }
@@ -62,13 +66,13 @@ export async function runWhileHeld (held: Held, command: readonly string[], opti
   return LOST
 }
 
-async function acquire (client: Recipes, name: string, parsed: Parsed, signal: AbortSignal): Promise<Lock | undefined> {
+async function acquire (client: Recipes, name: string, parsed: Parsed, signal: AbortSignal): Promise<Lock | WaitOverError | undefined> {
   const [ttl, wait] = [parsed.number('ttl'), parsed.number('timeout')]
   if (parsed.flag('try')) return await client.tryLock(name, { ttl, signal })
   try {
     return await client.lock(name, { ttl, wait, signal })
   } catch (error) {
-    if (error instanceof WaitOverError) return undefined
+    if (error instanceof WaitOverError) return error
     throw error
   }
 }
@@ -80,7 +84,7 @@ export const lockCommands = {
     summary: 'run a command while holding a lock, and exit with its exit code',
     options: {
       ...reach,
-      ttl: { type: 'string', value: 'MS', help: 'if raftmesh dies, others get the lock after this many ms (default 10000)' },
+      ttl: { type: 'string', value: 'MS', help: 'if raftmesh dies, others get the lock after this many ms (default 10000) plus --grace' },
       try: { type: 'boolean', help: 'do not wait: exit with 75 if others hold the lock' },
       timeout: { type: 'string', value: 'MS', help: 'wait at most this many ms, then exit with 75 (default: no limit)' },
       grace: {

@@ -1,5 +1,6 @@
 import { describe } from '../../base/arguments.js'
-import { NOT_FOUND, runCommand } from '../child.js'
+import { addLeaseGrace } from '../../recipes/shared/lease-ttl.js'
+import { GRACE_MS, NOT_FOUND, runCommand } from '../child.js'
 import { JSON_FILE, readTextOrInput, valueOrInput } from '../input-file.js'
 import { nameHolders } from '../node-names.js'
 import { printLines, table, textField, toJson } from '../output.js'
@@ -232,6 +233,7 @@ export async function runWorker (
   if (wantsResult && (await client.queue(name).settings({ signal })).keep === undefined) {
     throw new InvalidArgumentError(`Queue ${name} keeps no results, so --result would lose the output: run "raftmesh queue keep" first`)
   }
+  addLeaseGrace(client, GRACE_MS)
   const missing = new AbortController()
   using stopped = new LinkedSignal([signal, missing.signal])
   output.err(`raftmesh: working on queue ${name}`)
@@ -303,7 +305,7 @@ export const queueCommands = {
     summary: 'run a command for each item, with the value as its standard input; exit code 0 acknowledges the item',
     options: {
       concurrency: { type: 'string', value: 'N', help: 'maximum number of commands at a time (default 1)' },
-      visibility: { type: 'string', value: 'MS', help: 'if raftmesh dies, others get its items after this many ms (default 30000)' },
+      visibility: { type: 'string', value: 'MS', help: 'if raftmesh dies, others get its items after this time (default 30000) plus 5 s' },
       'timeout-run': { type: 'string', value: 'MS', least: 1, help: 'end a command that takes longer; its attempt has then failed' },
       backoff: { type: 'string', value: 'MS', help: 'pause before a failed item is tried again, doubled for each attempt (default 1000)' },
       retry: { type: 'string', value: 'MS', help: 'instead of --backoff: a failed item waits this long in the group, not in the worker' },

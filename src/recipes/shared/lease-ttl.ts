@@ -7,3 +7,14 @@ const DEFAULT_TTL_MS = 10_000
 export function resolveTtl (ttl: unknown): number {
   return checkDuration(ttl, DEFAULT_TTL_MS, 'ttl', { min: MIN_LEASE_TTL, max: MAX_LEASE_TTL, integer: true })
 }
+
+const graces = new WeakMap<object, number>()
+
+/**
+ * Makes the group keep the later leases of a handle for `ms` beyond their ttl. Their holders still renew them and give them up by the ttl,
+ * so they have that time to stop before others take over.
+ */
+export function addLeaseGrace (handle: object, ms: number): void { graces.set(handle, Math.max(0, Math.ceil(ms))) }
+
+/** Returns the ttl that a handle asks the group for. */
+export const ttlInGroup = (handle: object, ttl: number): number => Math.min(ttl + (graces.get(handle) ?? 0), MAX_LEASE_TTL)

@@ -17,13 +17,21 @@ async function lock (client: SimClient, ...options: string[]): Promise<unknown> 
   const parsed = parseCommand(['lock', '/raft/simulated', 'x', ...options, '--', 'true'])
   if (!('command' in parsed)) throw new Error('not a command')
   const output = { out: (line: string) => { said.push(line) }, err: (line: string) => { said.push(line) } }
-  return await world.run(runLock(client, parsed, { signal: new AbortController().signal, json: false, output }).catch((error: unknown) => error))
+  return await world.run(runLock(client, parsed, { signal: new AbortController().signal, json: parsed.flag('json'), output }).catch((error: unknown) => error))
 }
 
 it('reports that the lock is not free after the timeout', async () => {
   await world.run(world.client().lock('x'))
   expect(await lock(world.client(), '--timeout', '500')).toBe(NOT_FREE)
   expect(said).toEqual(['the lock "x" is not free'])
+})
+
+it.each([['NOT_FREE', 'done'], [undefined, 'refused']] as const)('prints the code %s if its last request is %s', async (code, fate) => {
+  await world.run(world.client().lock('x'))
+  const client = world.client()
+  client.fate = what => what === 'revoke' ? fate : 'done'
+  expect(await lock(client, '--timeout', '500', '--json')).toBe(NOT_FREE)
+  expect(JSON.parse(said[0])).toEqual({ lock: 'x', held: false, code })
 })
 
 it('reports that no peer was reachable, and not that the lock is taken', async () => {
