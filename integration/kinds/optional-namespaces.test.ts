@@ -5,63 +5,10 @@ import { describe, expect, it, vi } from 'vitest'
 import { EncryptionKeyError } from '../../src/index.js'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { ALONE, Nodes, WAIT } from './kinds.js'
+import { encryptionKey, JOIN, MAIL, OPTIONAL, PLAIN, Replicas, SHOP, TENANTS, THREE, withMail } from './replicas.js'
 import type { AnyNode } from './kinds.js'
-import type { Cluster, JoinOptions, Pool } from '../../src/index.js'
-import type { Kind } from '../../test/docs/either-kind.js'
-
-const [SHOP, MAIL, TENANTS] = ['/raft/shop', '/raft/mail', '/raft/tenants']
-const encryptionKey = randomBytes(32)
-const THREE = { encryptionKey, bootstrap: { mode: 'expect', expect: 3 } } as const
-const JOIN = { encryptionKey, bootstrap: { mode: 'join' } } as const
-
-/** A version of the application opens what it has beside the shop. */
-type Version = (node: AnyNode) => Promise<unknown>
-const PLAIN: Version = async () => {}
-const withMail = (options: JoinOptions): Version => async node => await node.join(MAIL, options)
-const OPTIONAL = withMail({ ...THREE, optional: true })
-
-/** Three replicas with lasting disks and addresses. */
-class Replicas implements AsyncDisposable {
-  readonly all: AnyNode[] = []
-  readonly warnings: string[] = []
-  readonly #addresses: string[] = []
-
-  private constructor (readonly nodes: Nodes, private readonly kind: Kind) {}
-
-  static async start (kind: Kind, version: Version): Promise<Replicas> {
-    const replicas = new Replicas(await Nodes.create(), kind)
-    for (const i of [0, 1, 2]) await replicas.start(i, version)
-    await replicas.cluster(0, SHOP).ready()
-    for (const i of [0, 1, 2]) await replicas.whenReady(i)
-    return replicas
-  }
-
-  cluster (i: number, namespace = MAIL): Cluster { return this.all[i].raft.joined(namespace)! }
-
-  async start (i: number, version: Version): Promise<void> {
-    const logger = { debug: () => {}, info: () => {}, error: console.error, warn: (line: string) => { this.warnings.push(line) } }
-    const node = this.all[i] = await this.nodes.add(this.kind, `web-${i}`, {
-      name: `web-${i}`, logger, listen: [this.#addresses[i] ?? '127.0.0.1:0'], bootstrap: this.#addresses
-    })
-    this.#addresses[i] = node.addresses()[0].toString().replace(/\/p2p\/.*/, '')
-    await Promise.all([node.join(SHOP, THREE), version(node)])
-  }
-
-  async whenReady (i: number): Promise<void> { await vi.waitFor(() => { expect(this.all[i].isReady()).toBe(true) }, WAIT) }
-  async whenSafe (i: number): Promise<void> { await vi.waitFor(async () => { expect((await this.all[i].safeToStop()).reasons).toEqual({}) }, WAIT) }
-
-  /** Replaces these replicas one by one. The others must stay ready, which only an election in the shop may interrupt. */
-  async roll (version: Version, order = [2, 1, 0]): Promise<void> {
-    for (const i of order) {
-      await this.whenSafe(i)
-      await this.all[i].shutdown()
-      await this.start(i, version)
-      for (const each of [i, 0, 1, 2]) await this.whenReady(each)
-    }
-  }
-
-  async [Symbol.asyncDispose] (): Promise<void> { await this.nodes[Symbol.asyncDispose]() }
-}
+import type { Version } from './replicas.js'
+import type { Pool } from '../../src/index.js'
 
 describe.each(KINDS)('replicas of %s', kind => {
   it('add an optional namespace, roll back, and try again', async () => {
@@ -184,4 +131,12 @@ it.each(KINDS)('%s adds an optional pool, drops it, and adds it again', async ki
   await replicas.roll(withPool, [1, 0])
   expect(await listed).toMatchObject([{ name: 'acme' }])
   expect(await (await opened).getText('plan')).toBe('gold')
+})
+
+it('is not safe to stop if a voter runs without an optional namespace, and on an empty disk', async () => {
+  await using replicas = await Replicas.start('createNode', OPTIONAL, { hasVolumes: false })
+  await replicas.cluster(0).ready()
+  await replicas.roll(PLAIN, [2])
+  await replicas.cluster(0, SHOP).ready()
+  await vi.waitFor(async () => { expect((await replicas.all[1].safeToStop()).reasons[MAIL]).toContain('destroy it first') }, WAIT)
 })

@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events'
+import { UnknownNamespaceError } from '../errors.js'
 import { faultTolerance } from '../raft/quorum.js'
 import { peerOf } from '../wire/link/member-id.js'
 import { areVotersSilent, judgeRemoval } from './pure/removal-proof.js'
@@ -25,7 +26,7 @@ export interface Findings {
   readonly reassured: boolean
   /** A peer that counts this member in, and leads or is a new member. A leader is preferred. */
   readonly contact?: Contact | undefined
-  /** The voters that do not run the group. Set only if the rest is no majority, and no peer knows a leader. */
+  /** The voters that say that they run without the group. Set only if no majority runs it within reach, and no peer knows a leader. */
   readonly missingVoters?: readonly string[] | undefined
 }
 
@@ -48,6 +49,8 @@ const MAX_OTHERS = 16
  */
 export class RemovalInquiry {
   #silentSince: number | undefined
+  /** The peers that have said in this inquiry that they do not host the namespace. */
+  #absent: string[] | undefined
 
   constructor (private readonly ports: RemovalInquiryPorts) {}
 
@@ -59,6 +62,7 @@ export class RemovalInquiry {
     // Each request listens to the signal, and Node would warn of a leak at the eleventh.
     setMaxListeners(0, signal)
     const reports = new Map<string, MembersReport>()
+    this.#absent = undefined
     if (leader !== undefined) {
       await this.#ask([leader], reports, signal)
       const report = reports.get(leader)
@@ -94,7 +98,8 @@ export class RemovalInquiry {
     const runs = (peer: string): boolean => peer === peerOf(group.self) || reports.has(peer)
     const halves = [configuration, committedConfiguration].flatMap(({ voters, outgoing }) => [voters.map(peerOf), outgoing.map(peerOf)])
     const isLost = halves.some(half => half.length > 0 && faultTolerance(half, runs) < 0)
-    return isLost && this.#leaderOf(reports).leader === undefined ? [...new Set(halves.flat())].filter(peer => !runs(peer)) : undefined
+    if (!isLost || this.#leaderOf(reports).leader !== undefined) return undefined
+    return [...new Set(halves.flat())].filter(peer => !runs(peer) && this.#absent?.includes(peer) === true)
   }
 
   #contactIn (reports: ReadonlyMap<string, MembersReport>): Contact | undefined {
@@ -114,7 +119,9 @@ export class RemovalInquiry {
   async #ask (peers: readonly string[], reports: Map<string, MembersReport>, signal: AbortSignal): Promise<void> {
     const self = peerOf(this.ports.group.self)
     await Promise.all([...new Set(peers)].filter(peer => peer !== self && !reports.has(peer)).map(async peer => {
-      const report = await requestMembers(this.ports, peer, signal)
+      const report = await requestMembers(this.ports, peer, signal, error => {
+        if (error instanceof UnknownNamespaceError) (this.#absent ??= []).push(peer)
+      })
       if (report !== undefined) reports.set(peer, report)
     }))
     signal.throwIfAborted()

@@ -33,11 +33,14 @@ export function listsMembersOf (clusterId: Uint8Array, report: MembersReport): b
  * Requests the list of members of this group from a peer. Resolves with undefined if the peer is unreachable, does not serve the namespace
  * or is in another group of that name. Never rejects.
  */
-export async function requestMembers (ports: MembersPorts, peer: string, signal: AbortSignal): Promise<MembersReport | undefined> {
+export async function requestMembers (
+  ports: MembersPorts, peer: string, signal: AbortSignal, onError?: (error: unknown) => void
+): Promise<MembersReport | undefined> {
   try {
     const report = await limited(ports.clock, RESPONSE_MS, signal, async limit => await ports.members(peer, { signal: limit }))
     return listsMembersOf(ports.clusterId, report) ? report : undefined
-  } catch {
+  } catch (error) {
+    onError?.(error)
     return undefined
   }
 }

@@ -130,9 +130,11 @@ export class FormationCore {
     const mayHaveGroup = this.#knowsGroup || dormant.length > 0 || contacts.isRefused || this.signsOfGroups.length > 0 ||
       contacts.alive(at).some(({ view }) => view.clusterId !== undefined || view.knowsGroup === true) ||
       this.#witnesses.unreached(at, 0).some(({ clusterId }) => clusterId !== undefined)
+    const { reached, missing } = this.#entryQuorum(peer => contacts.isInTouch(peer))
     const hasAsked = contacts.allTried && this.options.entries().every(({ tried }) => tried) &&
-      this.#entryQuorum(peer => contacts.isInTouch(peer)).reached && !this.#rollCall.awaitsBlocked(at)
-    return { findsNoGroup: hasAsked && !mayHaveGroup, absent: contacts.absentees(), dormant }
+      reached && !this.#rollCall.awaitsBlocked(at)
+    const unanswered = this.#policy === JOIN ? missing : []
+    return { findsNoGroup: hasAsked && !mayHaveGroup, unanswered, absent: contacts.absentees(), dormant }
   }
 
   /** Returns this node's view, to be sent to peers. Call it only after the record of the last step is on disk. */

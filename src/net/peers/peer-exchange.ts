@@ -214,6 +214,12 @@ export class PeerExchange {
   /** Returns whether a peer hosts or looks for a namespace of this node, in whichever group. */
   sharesNamespace (peer: string): boolean { return this.#table.hasReported(peer, this.#stands) }
 
+  /** Whether this node is in a group of any namespace, or knows the directory of a pool. */
+  get hasAnyGroup (): boolean {
+    for (const presence of this.#presences.keys()) if (presence.clusterId() !== undefined) return true
+    return this.known.namespaces().length > 0
+  }
+
   /** Returns the addresses that a peer has sent in its last request, for messages. */
   addressesOf (peer: string): string[] | undefined {
     const record = this.#table.recordOf(peer)
@@ -273,6 +279,16 @@ export class PeerExchange {
     })
     const named = await this.#learn(present.map(({ info }) => info))
     return present.flatMap(({ info, clusterId }, i) => named[i] === undefined ? [] : [{ peer: info.peer, clusterId }])
+  }
+
+  /** Asks a peer whether its disk has a group of a namespace, whether it runs that group or not. */
+  async isStoredAt (peer: string, presence: Presence, options: SendOptions): Promise<boolean> {
+    const [{ namespace, keys }, stands] = [presence, standsOf(presence)]
+    const met = await this.#ask(peer, await this.#meetAt(stands), keys === undefined ? namespace : '', options)
+    return met?.dormant === true || stands.some(({ key }, i) => {
+      const report = met?.places.at(i)?.report
+      return report !== undefined && (decodeReport(report, key, { namespace, peer })?.length ?? 0) > 0
+    })
   }
 
   /** Responds to the request of a peer: remembers where it was, and names the others that were there. */

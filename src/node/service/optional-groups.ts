@@ -13,23 +13,49 @@ const ASK_MS = 2_000
 type Attendance = 'runs' | 'without' | 'down'
 
 /** The groups and the pools that `safeToStop` does not judge, by their names. */
-export interface Skipped { readonly groups: ReadonlySet<string>, readonly pools: ReadonlySet<string> }
+export interface Skipped {
+  readonly groups: ReadonlySet<string>
+  readonly pools: ReadonlySet<string>
+  /** The groups that a voter runs without, and does not have on its disk either. The update that drops them deletes their data. */
+  readonly vanishing: ReadonlySet<string>
+}
 
 /**
  * Finds the optional namespaces and pools that other nodes run without, because a rolling update adds or drops them. They cannot get their
  * voters back before that update goes on. A voter that is down may come back by itself, so it is still a reason against a stop.
+ * A voter whose disk lacks the group counts as down, because no later version brings its copy back.
  */
 export async function findSkipped (
-  { port, pools }: Pick<NodeContext, 'port' | 'pools'>, hosts: readonly NamespaceHost[]
+  { exchange, port, pools }: Pick<NodeContext, 'exchange' | 'port' | 'pools'>, hosts: readonly NamespaceHost[]
 ): Promise<Skipped> {
-  const skipped = { groups: new Set<string>(), pools: new Set<string>() }
+  const skipped = { groups: new Set<string>(), pools: new Set<string>(), vanishing: new Set<string>() }
   const withGroup = hosts.filter(({ group }) => group !== undefined)
+
+  /** Returns the answers for one group. A peer that fails becomes `down` in `answers` too, so that it costs only one timeout. */
+  const checkDisks = async (host: NamespaceHost, answers: Map<string, Attendance>): Promise<Map<string, Attendance>> => {
+    const checked = new Map(answers)
+    await Promise.all(votersOf(host).filter(peer => answers.has(peer) && answers.get(peer) !== 'down').map(async peer => {
+      const isStored = exchange.isStoredAt(peer, host.peers, { timeoutMs: ASK_MS })
+      if (await attendanceOf(isStored) !== 'runs') answers.set(peer, 'down')
+      else if (await isStored) return
+      checked.set(peer, 'down')
+      if (answers.get(peer) === 'without') skipped.vanishing.add(host.namespace)
+    }))
+    return checked
+  }
 
   const judge = async (groups: readonly NamespaceHost[], ask: (peer: string) => Promise<unknown>): Promise<boolean> => {
     const others = [...new Set(groups.flatMap(({ peers }) => peers.members()))]
     const answers = new Map(await Promise.all(others.map(async peer => [peer, await attendanceOf(ask(peer))] as const)))
-    for (const host of groups) if (lacksOnlyUpdatedVoters(votersOf(host), answers)) skipped.groups.add(host.namespace)
-    return [...answers.values()].includes('without')
+    let isIncomplete = false
+    // One group at a time, because a pool may have thousands.
+    for (const host of groups) {
+      if (!host.peers.members().some(peer => answers.get(peer) === 'without')) continue
+      const checked = await checkDisks(host, answers)
+      if (lacksOnlyUpdatedVoters(votersOf(host), checked)) skipped.groups.add(host.namespace)
+      isIncomplete ||= host.peers.members().some(peer => checked.get(peer) === 'without')
+    }
+    return isIncomplete
   }
 
   const ofNamespaces = withGroup

@@ -39,9 +39,17 @@ function ownObjections ({ raft, pools, expected, isStarting, joins, skipped }: S
     ...judged.flatMap(namespace => raft.joined(namespace) ?? []).flatMap(cluster => {
       const { namespace } = cluster
       const objection = joins.get(namespace) === true ? plainly('this node is still loading it') : objectionOf(cluster, raft.isDraining)
-      return objection === undefined ? [] : [{ namespace, ...objection }]
+      if (objection === undefined) return []
+      const advice = skipped?.vanishing.has(namespace) === true ? adviceOnVanishing(pools.manages(namespace)) : ''
+      return [{ namespace, why: objection.why + advice, summary: objection.summary + advice }]
     })
   ]
+}
+
+function adviceOnVanishing (isOfPool: boolean): string {
+  const [what, steps] = isOfPool ? ['pool', 'delete its names and destroy it'] : ['namespace', 'destroy it']
+  return `. A voter runs without this ${what} and has no copy on its disk, so the update would lose the data: roll it back. ` +
+    `If the ${what} should go, ${steps} first`
 }
 
 const plainly = (why: string): Objection => ({ why, summary: why })

@@ -20,10 +20,13 @@ interface Parts {
  */
 export function rolloutOf (parts: Parts, survey: Survey | undefined, missingVoters: readonly string[] | undefined): Rollout {
   const { isOptional } = parts.options
-  const isExcused = survey?.findsNoGroup === true || missingVoters !== undefined
+  // The mode `join` says that a group exists. Without any group, nothing shows that the peers that have answered are not all new.
+  const awaited = survey === undefined || parts.node.exchange.hasAnyGroup ? [] : survey.unanswered
+  const isExcused = (survey?.findsNoGroup === true && awaited.length === 0) || missingVoters !== undefined
   // The nodes of a pool report its directory also if they have no copy of it.
   const dormant = isOfPool(parts.options) ? [] : survey?.dormant ?? []
   if (dormant.length > 0) return { isOptional, isExcused, obstacle: describeDormant(parts, dormant) }
+  if (isOptional && awaited.length > 0) return { isOptional, isExcused, obstacle: describeAwaited(parts, awaited) }
   const absent = isExcused && !isOptional ? absentNodes(parts, survey, missingVoters) : []
   return absent.length === 0 ? { isOptional, isExcused } : { isOptional, isExcused, obstacle: describeAbsent(parts, absent) }
 }
@@ -41,6 +44,11 @@ function describeAbsent (parts: Parts, peers: readonly string[]): string {
   const { namespace } = parts.member
   return `${list(parts, peers)} ${peers.length === 1 ? 'runs' : 'run'} without ${namespace}, so its group has too few nodes, ` +
     `and this node is not ready. To let a rolling update go on, open ${namespace} with optional: true`
+}
+
+function describeAwaited ({ member: { namespace } }: Parts, addresses: readonly string[]): string {
+  return `This node is in no group yet, so it waits for every bootstrap address: a node there may have the data of ${namespace}. ` +
+    `It has no answer from ${addresses.join(', ')}: start the nodes there, or remove the addresses that are no longer in use`
 }
 
 function describeDormant (parts: Parts, peers: readonly string[]): string {
