@@ -212,12 +212,13 @@ function outcome (run: RunRecord, definition: Definition, thrown: CallError | un
   if (thrown === undefined) return { ...run, state: 'done', endedAt, error: undefined }
   const { delivery, retries } = definition
   const error = thrown.text
-  // The scheduler would count a loss if the handler had ignored its signal. Obeying must not cost the run more than that.
-  if (thrown.isInterrupted === true && delivery === 'at-least-once') {
+  // The scheduler would count a loss if the handler had ignored its signal. But `maxExpiries` is for crashes, so retries are used first.
+  const usesRetry = definition.maxExpiries !== Infinity && run.failures < retries.max
+  if (thrown.isInterrupted === true && delivery === 'at-least-once' && !usesRetry) {
     const losses = run.losses + 1
-    if (isRepeated(definition, losses)) return { state: 'waiting', failures: run.failures, losses, error }
-    // A deploy does not end a run that has a retry left.
-    if (run.failures >= retries.max) return { ...run, state: 'lost', losses, endedAt, error }
+    return isRepeated(definition, losses)
+      ? { state: 'waiting', failures: run.failures, losses, error }
+      : { ...run, state: 'lost', losses, endedAt, error }
   }
   const failures = run.failures + 1
   if (delivery === 'at-most-once' || failures > retries.max) return { ...run, state: 'failed', failures, endedAt, error }

@@ -57,7 +57,7 @@ export interface JobOptions {
   readonly retries?: Retries | undefined
   /**
    * For `at-least-once` jobs: a run ends as `lost` when it has lost its worker this many times. A handler that gives up at a shutdown
-   * counts too, but its run goes on if it has a retry left. Default 0: the run is repeated without a limit.
+   * counts only if its run has no retry left. Default 0: the run is repeated without a limit.
    */
   readonly maxExpiries?: number | undefined
   /** Data for the handler, at most 65,536 bytes. Default: empty. */

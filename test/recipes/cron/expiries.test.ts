@@ -92,7 +92,7 @@ it.each([
   expect(await world.run(leader.cron.get('j'))).not.toHaveProperty('maxExpiries')
 })
 
-it('does not let a shutdown end a run that has a retry left', async () => {
+it('does not count a shutdown as a lost worker', async () => {
   await add({ maxExpiries: 1 })
   const work = new RunningWork()
   const client = world.client(work)
