@@ -614,6 +614,7 @@ declare module 'raftmesh' {
   export type Duration = number | string;
   export interface Election {
     readonly name: string;
+    lead: (value: Value, handler: (leadership: Leadership) => unknown, options?: LeaseOptions) => Promise<void>;
     campaign: (value: Value, options?: TurnOptions) => Promise<Leadership>;
     leader: (options?: AbortOptions) => Promise<Leader | undefined>;
     observe: (options?: AbortOptions) => AsyncIterableIterator<Leader | undefined>;
@@ -2236,6 +2237,7 @@ declare module 'raftmesh' {
   }
   export class UnavailableError extends RaftMeshError {
     static readonly name: string;
+    readonly code?: string | undefined;
   }
   export class UnknownNamespaceError extends RaftMeshError {
     static readonly name: string;
