@@ -1,35 +1,15 @@
-import { setTimeout as pause } from 'node:timers/promises'
 import { reportRelease, runWhileHeld } from './lock.js'
-import { LeaseLostError, LeaseNotFoundError, NotAuthorizedError } from '../../errors.js'
-import { backoffMs } from '../../base/async/backoff.js'
+import { LeaseNotFoundError, NotAuthorizedError } from '../../errors.js'
 import { addLeaseGrace } from '../../recipes/shared/lease-ttl.js'
 import { ownPrefix } from '../../recipes/shared/names.js'
-import { isTransient } from '../../recipes/shared/waiting.js'
 import { GRACE_MS } from '../child.js'
 import { nodeNames } from '../node-names.js'
-import { printData, toJson, textField, warningLine } from '../output.js'
+import { printData, toJson, textField } from '../output.js'
 import { reach } from '../shared-options.js'
+import { throughOutages } from '../standby.js'
 import { withClient } from '../with-client.js'
 import type { Client } from '../../api/api.js'
-import type { Command, DataContext, Handler, RecipeHandler } from '../command.js'
-
-const RETRY = { minMs: 100, maxMs: 1_000 }
-
-/** Repeats a campaign that an outage has ended. Reports each kind of error once. */
-async function throughOutages<T> (campaign: () => Promise<T>, { signal, output, json }: DataContext): Promise<T> {
-  const reported = new Set<string>()
-  for (let failures = 0; ; failures++) {
-    try {
-      return await campaign()
-    } catch (error) {
-      if (signal.aborted || !(error instanceof LeaseLostError || isTransient(error))) throw error
-      if (!reported.has(error.name)) output.err(warningLine(`still waiting to lead, after: ${error.message}`, json))
-      reported.add(error.name)
-    }
-    // Not with the system clock, whose timers do not keep the process alive.
-    await pause(backoffMs(failures, RETRY, Math.random), undefined, { signal }).catch(() => { throw signal.reason })
-  }
-}
+import type { Command, Handler, RecipeHandler } from '../command.js'
 
 /** Waits until this process leads, and runs the command while it does. Returns the command's exit code. */
 export const runElection: RecipeHandler = async (client, parsed, context) => {
@@ -37,7 +17,7 @@ export const runElection: RecipeHandler = async (client, parsed, context) => {
   const [, name = '', value = ''] = parsed.positionals
   const ttl = parsed.number('ttl')
   addLeaseGrace(client, GRACE_MS)
-  const leadership = await throughOutages(async () => await client.election(name).campaign(value, { ttl, signal }), context)
+  const leadership = await throughOutages('to lead', async () => await client.election(name).campaign(value, { ttl, signal }), context)
   const env = { RAFTMESH_ELECTION_NAME: name, RAFTMESH_ELECTION_TOKEN: String(leadership.token) }
   try {
     return await runWhileHeld(leadership, parsed.rest, { env, until: [signal], output })

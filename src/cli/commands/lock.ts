@@ -1,10 +1,11 @@
-import { RaftMeshError } from '../../errors.js'
+import { LeaseLostError, RaftMeshError } from '../../errors.js'
 import { HeldTicket } from '../../recipes/lock/ticket.js'
 import { WaitOverError } from '../../recipes/lock/turns.js'
 import { addLeaseGrace } from '../../recipes/shared/lease-ttl.js'
 import { GRACE_MS, runCommand } from '../child.js'
 import { toJson } from '../output.js'
 import { reach } from '../shared-options.js'
+import { throughOutages } from '../standby.js'
 import { withClient } from '../with-client.js'
 import type { CommandOptions } from '../child.js'
 import type { Command, DataContext, Parsed } from '../command.js'
@@ -22,7 +23,7 @@ export async function runLock (client: Recipes, parsed: Parsed, context: DataCon
   const [, name = ''] = parsed.positionals
   const graceMs = parsed.number('grace') ?? GRACE_MS
   addLeaseGrace(client, graceMs)
-  const lock = await acquire(client, name, parsed, signal)
+  const lock = await acquire(client, name, parsed, context)
   if (lock === undefined || lock instanceof WaitOverError) {
     const code = lock === undefined ? 'NOT_FREE' : lock.code
     const text = lock !== undefined && code === undefined ? lock.message : `the lock "${name}" is not free`
@@ -63,17 +64,22 @@ export async function runWhileHeld (held: Held, command: readonly string[], opti
   })
   if (!held.signal.aborted) return isUnconfirmed ? LOST : code
   options.output.err(`raftmesh: ${(held.signal.reason as Error).message}`)
+  // The group keeps the lease for the rest of the grace, and this process ends before a release in the background.
+  await HeldTicket.giveUp(held)
   return LOST
 }
 
-async function acquire (client: Recipes, name: string, parsed: Parsed, signal: AbortSignal): Promise<Lock | WaitOverError | undefined> {
+async function acquire (client: Recipes, name: string, parsed: Parsed, context: DataContext): Promise<Lock | WaitOverError | undefined> {
+  const { signal } = context
   const [ttl, wait] = [parsed.number('ttl'), parsed.number('timeout')]
   if (parsed.flag('try')) return await client.tryLock(name, { ttl, signal })
   try {
     return await client.lock(name, { ttl, wait, signal })
   } catch (error) {
     if (error instanceof WaitOverError) return error
-    throw error
+    // Only a command that was waiting already goes on. Commands that a timer starts must not pile up during an outage.
+    if (wait !== undefined || !(error instanceof LeaseLostError)) throw error
+    return await throughOutages('for the lock', async () => await client.lock(name, { ttl, signal }), context)
   }
 }
 

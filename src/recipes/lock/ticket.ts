@@ -161,6 +161,9 @@ export class HeldTicket implements Held {
     ticket.isSection = !ticket.isRole
   }
 
+  /** Like `release`, but also waits a moment for the revocation of a lease that is lost. */
+  static async giveUp (held: Held): Promise<void> { if (held instanceof HeldTicket) await held.ticket.giveUp() }
+
   /** Renews the lease now. Rejects if it may be lost. */
   static async renew (held: Held, signal: AbortSignal): Promise<void> {
     const { context, ticket } = held as HeldTicket

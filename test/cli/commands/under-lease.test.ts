@@ -81,6 +81,19 @@ it('adds the grace to the lease of cron run, and not to those of other handles',
   expect(await world.run(client.leases.list())).toMatchObject([{ ttl: 8_000 }, { ttl: 3_000 }])
 })
 
+it('gives back a lost lock whose program has ended before the grace is over', async () => {
+  vi.spyOn(child, 'runCommand').mockImplementation(async (_, { until: [lost] }) => await new Promise(resolve => {
+    setOutage(true)
+    lost.addEventListener('abort', () => {
+      setOutage(false)
+      resolve(0)
+    })
+  }))
+  const revisionAtExit = await world.run(start(runLock, `lock ${NS} x --ttl 3000 --grace 10m`).then(() => world.group.state.revision))
+  await world.advance(5_000)
+  expect([world.group.state.revision, await world.run(client.leases.list())]).toEqual([revisionAtExit, []])
+})
+
 it('lets a standby wait through an outage', async () => {
   const leader = await world.run(world.client().election('x').campaign('other'))
   void start(runElection, ELECTION)
@@ -90,6 +103,18 @@ it('lets a standby wait through an outage', async () => {
   setOutage(false)
   expect(term).toBeUndefined()
   await world.run(leader.resign())
+  await until(() => term !== undefined)
+})
+
+it('lets a waiter for a lock wait through an outage, but begins no wait in one', async () => {
+  const held = await world.run(world.client().lock('x'))
+  void start(runLock, `lock ${NS} x --ttl 3000`)
+  await world.advance(1_000)
+  setOutage(true)
+  await until(() => said.length > 0)
+  expect(await world.run(start(runLock, `lock ${NS} y`))).toMatchObject({ outcome: 'refused' })
+  setOutage(false)
+  await world.run(held.release())
   await until(() => term !== undefined)
 })
 
