@@ -66,7 +66,7 @@ it.each(Object.keys(methods))('gives up %s in a stop, and closes the machine onl
   expect(close).not.toHaveBeenCalled()
   await clock.advance(STOP_WAIT_MS)
   expect(close).toHaveBeenCalledOnce()
-  expect(() => methods[method](calls.machine)).toThrow('has stopped')
+  await expect(async () => await methods[method](calls.machine)).rejects.toThrow('has stopped')
 })
 
 it('waits for a slow close, in which a machine may save its state', async () => {

@@ -213,6 +213,10 @@ const SCENES: Record<string, (scene: Scene) => Promise<void>> = {
     await measure('election.campaign', () => briefly(signal => election.campaign('late', { ...LONG, signal })))
     await measure('election.leader', () => election.leader())
     await measure('election.observe', () => first(election.observe()))
+    await measure('election.lead', () => briefly(async signal => {
+      await election.lead('late', () => {}, { ...LONG, signal })
+      signal.throwIfAborted()
+    }))
     await measure('leadership.proclaim', () => leadership.proclaim('new'))
     await measure('leadership.resign', () => leadership.resign())
   },
