@@ -236,7 +236,7 @@ export interface StopCheck {
 
 /** How the work of a node has ended. */
 export interface Drained {
-  /** Whether all handlers ended, and all locks and permits were released, within the grace time. */
+  /** Whether all handlers ended, and all locks and permits were released, within the grace time. A leader counts only with `lead`. */
   readonly finished: boolean
   /** Number of handlers that still run, because they ignore their signals. If there are any, locks are left to their ttl. */
   readonly abandoned: number

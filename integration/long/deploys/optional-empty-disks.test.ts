@@ -88,6 +88,11 @@ describe.each(KINDS)('replicas of %s without volumes', kind => {
     await vi.waitFor(() => { expect(warnings.join('\n')).toMatch(new RegExp(`every bootstrap address.*no answer from ${address}`)) }, WAIT)
     expect([node.isReady(), other.isReady()]).toEqual([false, false])
 
+    // A group that the same deploy has founded says nothing about the old nodes.
+    await (await other.join('/raft/added', { ...ALONE, optional: true })).ready()
+    await other.safeToStop()
+    expect(other.isReady()).toBe(false)
+
     // An unused address does not hold up a node that has a group.
     await other.join(SHOP, ALONE)
     await vi.waitFor(() => { expect(other.isReady()).toBe(true) }, WAIT)

@@ -47,6 +47,8 @@ export interface Presence {
   readonly keys: KeyRing | undefined
   /** Returns the cluster id of this node's group. Undefined while it has none. */
   readonly clusterId: () => Uint8Array | undefined
+  /** Whether the namespace is optional and may be founded. Its group may then consist of new nodes alone. */
+  readonly isBeingAdded?: boolean
   /** Whether the namespace looks for any peer that may help it to form a group. */
   readonly isForming: () => boolean
   /** Called for each raftmesh node that connects while the namespace is forming. */
@@ -214,9 +216,9 @@ export class PeerExchange {
   /** Returns whether a peer hosts or looks for a namespace of this node, in whichever group. */
   sharesNamespace (peer: string): boolean { return this.#table.hasReported(peer, this.#stands) }
 
-  /** Whether this node is in a group of any namespace, or knows the directory of a pool. */
+  /** Whether this node is in a group of any namespace that is not being added, or knows the directory of a pool. */
   get hasAnyGroup (): boolean {
-    for (const presence of this.#presences.keys()) if (presence.clusterId() !== undefined) return true
+    for (const presence of this.#presences.keys()) if (presence.clusterId() !== undefined && presence.isBeingAdded !== true) return true
     return this.known.namespaces().length > 0
   }
 

@@ -30,7 +30,7 @@ const MAX_HEAD_START_MS = 3_000
 export interface NamespacePeersInit {
   readonly member: MemberView
   readonly node: NodeContext
-  readonly options: Pick<ResolvedJoinOptions, 'bootstrap' | 'keys' | 'useDht'>
+  readonly options: Pick<ResolvedJoinOptions, 'bootstrap' | 'isOptional' | 'keys' | 'useDht'>
   /** Called when another group of the same name comes into sight, or is gone. */
   readonly onOtherGroups: () => void
   /** Called when a peer reports that this node's group was deleted. */
@@ -109,6 +109,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
 
   get namespace (): string { return this.init.member.namespace }
   get keys (): KeyRing | undefined { return this.init.options.keys }
+  get isBeingAdded (): boolean { return this.init.options.isOptional && this.init.options.bootstrap.mode !== 'join' }
   clusterId (): Uint8Array | undefined { return this.init.member.groupId }
   isForming (): boolean { return !this.#isSettled }
   onContact (peer: string): void { this.candidates.connected(peer) }

@@ -47,7 +47,7 @@ function describeAbsent (parts: Parts, peers: readonly string[]): string {
 }
 
 function describeAwaited ({ member: { namespace } }: Parts, addresses: readonly string[]): string {
-  return `This node is in no group yet, so it waits for every bootstrap address: a node there may have the data of ${namespace}. ` +
+  return `This node has found no older group, so it waits for every bootstrap address: a node there may have the data of ${namespace}. ` +
     `It has no answer from ${addresses.join(', ')}: start the nodes there, or remove the addresses that are no longer in use`
 }
 
