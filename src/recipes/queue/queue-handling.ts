@@ -10,6 +10,7 @@ import { isTransient, retryTransient } from '../shared/waiting.js'
 import { LinkedSignal, pause, untilSettled } from '../../base/async/signals.js'
 import { turnToStart } from '../shared/handler-starts.js'
 import { counted } from '../shared/running-work.js'
+import { graceOf } from '../shared/lease-ttl.js'
 import type { ItemResult } from '../../machine/kv/commands/kv-types.js'
 import type { QueueItem } from './queue-item.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -140,7 +141,7 @@ export class ConsumerHandling {
 
   /** Calls the handler. After its timeout it has failed, and it is abandoned if it does not end soon. */
   async #call (item: TakenItem): Promise<Outcome> {
-    const { context: { clock, work }, handler, timeout } = this.init
+    const { context: { clock, kv, work }, handler, timeout } = this.init
     let late: Outcome | undefined
     const run = async (): Promise<Outcome> => await counted(work, 'handlers', () => Promise.resolve(item).then(handler))
       .then(result => ({ result }), (error: unknown) => ({ error }))
@@ -154,7 +155,7 @@ export class ConsumerHandling {
       return error
     })
     const running = run()
-    await untilSettled(clock, timeout + Math.min(timeout, MAX_WIND_DOWN_MS), running)
+    await untilSettled(clock, timeout + Math.min(timeout, MAX_WIND_DOWN_MS) + graceOf(kv), running)
     return late ?? await running
   }
 

@@ -16,5 +16,7 @@ const graces = new WeakMap<object, number>()
  */
 export function addLeaseGrace (handle: object, ms: number): void { graces.set(handle, Math.max(0, Math.ceil(ms))) }
 
+export const graceOf = (handle: object): number => graces.get(handle) ?? 0
+
 /** Returns the ttl that a handle asks the group for. */
-export const ttlInGroup = (handle: object, ttl: number): number => Math.min(ttl + (graces.get(handle) ?? 0), MAX_LEASE_TTL)
+export const ttlInGroup = (handle: object, ttl: number): number => Math.min(ttl + graceOf(handle), MAX_LEASE_TTL)

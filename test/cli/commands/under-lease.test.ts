@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { pause } from '../../../src/base/async/signals.js'
 import { parseCommand } from '../../../src/cli/args.js'
 import * as child from '../../../src/cli/child.js'
 import { runJob } from '../../../src/cli/commands/cron.js'
@@ -89,9 +90,20 @@ it('gives back a lost lock whose program has ended before the grace is over', as
       resolve(0)
     })
   }))
-  const revisionAtExit = await world.run(start(runLock, `lock ${NS} x --ttl 3000 --grace 10m`).then(() => world.group.state.revision))
-  await world.advance(5_000)
-  expect([world.group.state.revision, await world.run(client.leases.list())]).toEqual([revisionAtExit, []])
+  const propose = client.propose.bind(client)
+  client.propose = async (...write) => await pause(world.clock, 200).then(async () => await propose(...write))
+  // The end of the process ends all its requests.
+  await world.run(start(runLock, `lock ${NS} x --ttl 3000 --grace 10m`).then(() => { setOutage(true) }))
+  expect(await world.run(world.client().tryLock('x'))).toBeDefined()
+})
+
+it('repeats no item whose program is in its grace after a timeout', async () => {
+  await world.run(client.queue('x').push('item'))
+  void start(runWorker, `queue work ${NS} x --timeout-run 1s --backoff 10`)
+  await until(() => term !== undefined)
+  await world.advance(1_000 + child.GRACE_MS)
+  expect(child.runCommand).toHaveBeenCalledOnce()
+  await until(() => vi.mocked(child.runCommand).mock.calls.length === 2)
 })
 
 it('lets a standby wait through an outage', async () => {
