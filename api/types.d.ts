@@ -668,9 +668,7 @@ declare module 'raftmesh' {
     readonly digest?: (() => Promise<Uint8Array>) | undefined;
     constructor(machine: StateMachine, { sessions, answers }?: ExactlyOnceOptions);
     apply(commands: readonly Command[]): Promise<Uint8Array[]>;
-    snapshot(...context: [
-      context?: SnapshotContext
-    ]): AsyncIterable<Uint8Array>;
+    snapshot(context?: SnapshotContext): AsyncIterable<Uint8Array>;
     restore(source: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void>;
     close(): Promise<void>;
   }

@@ -171,10 +171,10 @@ export class ExactlyOnce implements StateMachine {
     return results
   }
 
-  snapshot (...context: [context?: SnapshotContext]): AsyncIterable<Uint8Array> {
+  snapshot (context?: SnapshotContext): AsyncIterable<Uint8Array> {
     const count = new Writer().u32(this.#sessions.size).finish()
     const sessions = [...this.#sessions].map(([id, session]) => writeSession(id, session))
-    const pieces = startReading(this.#machine.snapshot(...context))
+    const pieces = startReading(this.#machine.snapshot(...context === undefined ? [] : [context]))
     return (async function * () {
       try {
         // Commands are applied again after the first piece, so that must wait for the machine's own.

@@ -128,7 +128,7 @@ export async function openCommandSession (
   group: CommandTarget, { signal, clock = systemClock }: AbortOptions & { clock?: Clock | undefined } = {}
 ): Promise<CommandSession> {
   // Another machine would get the first command, and may throw on all members.
-  if (await kindOf(group, signal) === 'plain') throw notWrapped()
+  if (isHandle(group) && (await group.stats({ signal }))?.machineKind === 'plain') throw notWrapped()
   const secret = new Uint8Array(randomBytes(SECRET_BYTES))
   const { index, result } = await retry(async () => await group.apply(encodeOpen(secret), { signal }), {
     clock, signal, backoff: RETRY,
@@ -138,11 +138,10 @@ export async function openCommandSession (
   return new CommandSession(group, index, secret, clock)
 }
 
-/** A target that is neither a member nor a client names no kind, and neither does an older member. */
-async function kindOf (group: CommandTarget, signal: AbortSignal | undefined): Promise<string | undefined> {
-  if (!('namespace' in group && 'stats' in group && typeof group.stats === 'function')) return undefined
-  return (await group.stats({ signal }) as { machineKind?: string } | undefined)?.machineKind
-}
+/** A member or a client. An older member names no kind. */
+interface Handle extends CommandTarget { stats: (options: AbortOptions) => Promise<{ machineKind?: string } | undefined> }
+
+const isHandle = (group: CommandTarget): group is Handle => 'namespace' in group && 'stats' in group && typeof group.stats === 'function'
 
 function notWrapped (): Error {
   return new InvalidArgumentError('The state machine of this namespace is not an ExactlyOnce, so it has no sessions: use apply. ' +
