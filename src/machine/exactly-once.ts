@@ -30,7 +30,7 @@ const OPENED = 5
 export const ON_SKIPPED = Symbol('on skipped')
 export const ON_RESULT = Symbol('on result')
 
-/** The wrappers that no `join` has got. */
+/** The wrappers that were never passed to `join`. */
 const unjoined = { wrappers: new WeakSet<StateMachine>(), count: 0 }
 
 const wrapped = new WeakMap<StateMachine, StateMachine>()
@@ -177,7 +177,7 @@ export class ExactlyOnce implements StateMachine {
     const pieces = startReading(this.#machine.snapshot(...context === undefined ? [] : [context]))
     return (async function * () {
       try {
-        // Commands are applied again after the first piece, so that must wait for the machine's own.
+        // The first piece lets commands go on. So yield it only after the wrapped machine has copied its state.
         await pieces.begun
         yield count
         for (const session of sessions) yield new Writer().bytes(session).finish()

@@ -235,7 +235,7 @@ export class MachineAdapter implements HostedMachine {
     this.#isWhole = true
     this.#applied = this.#changed = meta.index
     this.#durable = await this.#ownIndex() ?? meta.index
-    // An index that the earlier state could have had may mean that the new one is not durable yet.
+    // If the machine's index has not risen, the restored state may not be on disk yet.
     this.#expected = this.#durable > this.#expected ? this.#durable : meta.index
     this.#note({ index: meta.index, ownIndex: this.#expected })
   }

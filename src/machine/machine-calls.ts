@@ -119,7 +119,7 @@ export class MachineCalls {
   async #close (): Promise<void> {
     if (this.#hasState && this.machine.appliedIndex === undefined) used.add(unwrap(this.own))
     if (this.isAbandoned) {
-      // Not now, because a durable machine might store half of a command.
+      // Close the machine only after its running calls. Otherwise it might store half of a command.
       Promise.all([...this.#running].map(({ ended }) => ended)).then(() => this.own.close?.())
         .catch((error: unknown) => { this.warn(`failed to close: ${messageOf(error)}`) })
       return
@@ -127,7 +127,7 @@ export class MachineCalls {
     // A snapshot that was given up earlier may still run.
     this.#running.clear()
     this.#updateTimer()
-    // Without a time limit, because the machine may save its state here, and the program may exit afterwards.
+    // This call has no time limit, because the machine may save its state here, and the program may exit afterwards.
     await this.own.close?.()
   }
 

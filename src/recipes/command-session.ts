@@ -127,7 +127,7 @@ function unanswered (id: number, cause: unknown): UnknownOutcomeError {
 export async function openCommandSession (
   group: CommandTarget, { signal, clock = systemClock }: AbortOptions & { clock?: Clock | undefined } = {}
 ): Promise<CommandSession> {
-  // Another machine would get the first command, and may throw on all members.
+  // A machine without the wrapper would get the opening command, and might throw on all members.
   if (isHandle(group) && (await group.stats({ signal }))?.machineKind === 'plain') throw notWrapped()
   const secret = new Uint8Array(randomBytes(SECRET_BYTES))
   const { index, result } = await retry(async () => await group.apply(encodeOpen(secret), { signal }), {

@@ -168,7 +168,7 @@ class MachineCheck<Machine extends StateMachine> {
     })
     await this.#scene(`when commands are applied during ${name}`, RULES.moment, restores(late))
 
-    // A later state shows what is kept also if no command deletes anything. It has the same version, because versions never fall.
+    // Restoring over a later state finds leftovers even if no command deletes data. That state must have the same version.
     const previous = Math.max(0, count - 1)
     const later = this.steps.findLastIndex(({ version }) => version === this.steps[previous].version) + 1
     for (const before of [previous, later]) {

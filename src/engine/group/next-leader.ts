@@ -42,7 +42,7 @@ export function nextLeader (clusterId: Uint8Array, status: RaftStatus, nodes?: N
   return best === undefined ? undefined : status.transferTarget ?? best.member
 }
 
-/** Returns whether a member could finish no write as the leader, because of its disk or its state machine. */
+/** Returns whether a member's disk or state machine keeps it from finishing writes. */
 export function isStalled (nodes: NodeFacts | undefined, member: MemberId): boolean {
   return nodes?.stalled.has(peerOf(member)) === true || machineFault(nodes, member) !== undefined
 }

@@ -69,7 +69,7 @@ export type Gap =
 export interface Survey {
   /** A majority of the entry peers has answered, blocked peers have had their time, and no peer knows a group. */
   readonly findsNoGroup: boolean
-  /** The bootstrap addresses that do not answer a node that only joins. Empty if the node may found the group. */
+  /** The bootstrap addresses that have not answered. Empty unless the mode is `join`. */
   readonly unanswered: readonly string[]
   /** Peers that run without the namespace. */
   readonly absent: readonly string[]

@@ -40,7 +40,7 @@ export interface OpenState {
 
 export const loadingError = (namespace: string): Error => new UnavailableError(`${namespace} is being loaded on this node: try again`)
 
-/** Keeps `readableFrom` of a state whose group has just opened. */
+/** Sets `readableFrom` when this node becomes a member. Call it right after the group has opened. */
 export function followAdmission (open: OpenState, group: GroupHandle): void {
   if (isMember(group.status().configuration, group.self)) return
   open.readableFrom = Infinity

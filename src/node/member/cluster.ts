@@ -329,7 +329,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     if (this.#isStarting) await this.#whenStarted(options)
     const limits = this.#requestOptions({ signal: options?.signal })
     await raiseMachineVersion(this.host, version, limits)
-    // So that `stats()` shows the version. An error here must not tell the caller that a rollback is still possible.
+    // The barrier lets `stats()` show the version. Its error is only logged, because the raise itself has succeeded.
     await operations.barrier(limits).catch((error: unknown) => { log('this member has not applied the raise yet: %e', error) })
   }
 

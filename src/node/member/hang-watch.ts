@@ -81,7 +81,7 @@ export class HangWatch {
       onChange(true)
       this.#warn('hang', `${late}, although another voter has. Until it does, this node is not ready and does not count as a voter`)
     }
-    // At each look, because this member may be elected again. It must stand for election, since it may have the longest log.
+    // Repeat this, because the member may be elected again. It stays a candidate, since it may have the longest log.
     if (this.#hang !== undefined) group.standAside()
     return LOOK_MS
   }

@@ -524,7 +524,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     await this.#closeGroup(next, winner)
     // Otherwise a restore could not tell which of the two groups is meant.
     if (winner !== undefined) await this.#endBackupsOf(clusterId, retired)
-    // Before the data is set aside, because a crash must not leave the machine's stored state without its log.
+    // Reset first, because a crash must not leave the machine's stored state without its log.
     if (next === 'joining') await this.machineCalls?.reset()
     const reason = winner === undefined ? 'removed from the group' : `merged into cluster ${hex(winner)}`
     await this.#storage?.setAside({ reason, at: this.node.clock.wall(), rejoin: winner ?? clusterId })

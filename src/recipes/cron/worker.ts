@@ -88,7 +88,7 @@ export class Worker implements Subscription {
     await this.closed.finally(this.#warnOfOwnClose(caller))
   }
 
-  /** Behind a promise of its own, a handler that awaits `close` looks like one that does not. So it can only get a warning. */
+  /** Warns of a handler that may await `close` through another promise. The stack does not show such a wait. */
   #warnOfOwnClose (caller: HandlerScope | undefined): (() => void) | undefined {
     if (![...this.#attempts.values()].some(({ scope }) => scope === caller)) return undefined
     const { context, job } = this.init

@@ -64,7 +64,7 @@ export async function takeTurn (
   try {
     await giveUpOnError(ticket, waiting, async () => {
       await queue.waitForTurn(ticket, ahead, turn, waiting).catch((error: unknown) => {
-        // A watch is as silent in an outage as behind a holder. The revocation, which `giveUpOnError` shares, tells them apart.
+        // A silent watch can mean a holder or an outage. A response to the revocation shows that the group works.
         if (waiting?.aborted === true) ticket.lease.revoke().then(() => { responds = true }, () => { /* logged by `giveUp` */ })
         throw error
       })

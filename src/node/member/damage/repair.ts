@@ -91,7 +91,7 @@ export class Repair {
       if (member.damage === stopped) this.#report(detail)
       onDamage(detail)
     })
-    // First, because a crash must not leave the machine's stored state without its log.
+    // Reset first, because a crash must not leave the machine's stored state without its log.
     await this.init.options.machine?.reset?.()
     await this.#prepared.setAside({ reason: DAMAGE_REASON, at: node.clock.wall(), rejoin })
     onDamage(undefined)

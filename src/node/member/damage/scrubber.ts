@@ -142,7 +142,7 @@ export class Scrubber implements Visited {
   /** Returns this member's digest at a mark, or undefined if it is not ready yet. */
   digestAt (index: number): MemberDigest | undefined {
     const { group } = this.init
-    // Of a mark that it has only replayed, or has skipped with a snapshot, this member knows at most a disputed digest.
+    // This member computes no digest for a mark that it replays or skips. Only a stored dispute may still have one.
     const past = group.status().applied >= index ? digestIn(this.#dispute, index, group.self) : undefined
     const digest = this.#check?.index === index ? this.#check.digest : past
     return digest === undefined ? undefined : { incarnation: incarnationOf(group.self), digest }

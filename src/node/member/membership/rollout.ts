@@ -20,7 +20,7 @@ interface Parts {
  */
 export function rolloutOf (parts: Parts, survey: Survey | undefined, missingVoters: readonly string[] | undefined): Rollout {
   const { isOptional } = parts.options
-  // The mode `join` says that a group exists. Without any group, nothing shows that the peers that have answered are not all new.
+  // The mode `join` says that a group exists. If this node is in none, all peers that have answered may be new too.
   const awaited = survey === undefined || parts.node.exchange.hasAnyGroup ? [] : survey.unanswered
   const isExcused = (survey?.findsNoGroup === true && awaited.length === 0) || missingVoters !== undefined
   // The nodes of a pool report its directory also if they have no copy of it.

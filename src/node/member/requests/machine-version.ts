@@ -43,7 +43,7 @@ async function raiseHere (host: MemberParts, group: GroupHandle, version: number
     const { configuration, configurationIndex } = await host.member.configurationSettled()
     const current = machineVersionOf(configuration)
     if (current >= version) return configurationIndex
-    // Half of the time, so that the caller learns which members are silent.
+    // Members get half of the timeout, so that the caller learns which members are silent.
     const asked = allMembers(configuration).map(async member => await objectionOf(host, peerOf(member), version, Math.ceil(ms / 2)))
     const objections = (await Promise.all(asked)).filter(objection => objection !== undefined)
     if (objections.length > 0) {

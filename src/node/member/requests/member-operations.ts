@@ -249,7 +249,7 @@ export class MemberOperations {
     const request = { origin, waitMs }
     if (!kv) {
       return await open.throttle.run(write, request, async ms => {
-        // After the wait, in which a change of the leader may have taken back a raise.
+        // Check after the wait, because a change of leader may have undone a raise meanwhile.
         if (needsVersion !== undefined) checkNeededVersion(group, needsVersion)
         return await append(group, write.bytes, ms, noteOf([{ write, checked }]))
       })
