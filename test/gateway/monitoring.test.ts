@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { firingAlerts, parseMetrics } from '../../integration/support/promql.js'
+import { firingAlerts, parseMetrics, rules } from '../../integration/support/promql.js'
 import { prometheusMetrics } from '../../src/gateway/metrics.js'
 import { emptyStats } from '../../src/protocol/group-view.js'
 import { root } from '../docs/program.js'
@@ -48,9 +48,9 @@ describe('the examples for monitoring', () => {
   it('use only metrics and labels that exist', async () => {
     const exported = seriesOf(await metrics(['/raft/a']) + await workMetrics(someWork))
     const grafana = JSON.parse(readFileSync(`${folder}grafana.json`, 'utf8')) as { panels: Array<{ targets: Array<{ expr: string }> }> }
-    const alerts = [...readFileSync(`${folder}alerts.yml`, 'utf8').matchAll(/^ +expr: (.*)$/mg)].map(([, expression = '']) => expression)
+    const alerts = rules.map(({ expression }) => expression.replace(/raft:max\{metric="(\w+)"/g, 'raft_$1{'))
     const panels = grafana.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr))
-    expect([alerts.length, panels.length]).toEqual([28, 13])
+    expect([alerts.length, panels.length]).toEqual([38, 13])
     const used = usedBy([...alerts, ...panels])
     expect(used.length).toBeGreaterThan(15)
     expect(used.filter(([name, labels]) => !exported.has(name) || labels.some(label => exported.get(name)?.has(label) !== true))).toEqual([])
@@ -91,7 +91,7 @@ describe.each([['outside of Kubernetes', {}], ['in Kubernetes', { namespace: 'pr
     ['RaftOptionalNoLeader /raft/240', { ...leaderless, optional: true }],
     ['RaftNoFaultTolerance /raft/240', { faultTolerance: 0 }],
     ['RaftTwoGroups /raft/240', { otherGroups: [{}] }],
-    ['RaftCronJobAhead /raft/240 node0', { cronJobsAhead: 1 }],
+    ['RaftCronJobAhead /raft/240', { cronJobsAhead: 1 }],
     ['RaftSnapshotFailing /raft/240 node0', { snapshotFailure: 'a bug' }],
     ['RaftDigestFailing /raft/240 node0', { digestFailure: 'a bug' }],
     ['RaftDamage /raft/240 node0', { dispute: {} }]

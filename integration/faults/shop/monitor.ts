@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import { alertRules, parseMetrics } from '../../support/promql.js'
+import { alertRules, parseMetrics, rules } from '../../support/promql.js'
 import { Alerts, RANGE_MS } from './alerts.js'
 import { until } from './until.js'
 import { measureUsage } from './usage.js'
@@ -69,7 +69,7 @@ export class Monitor implements AsyncDisposable {
     if (usage !== undefined) this.timeline.usage.push(usage)
     const text = await replica.metrics()
     return parseMetrics(text === undefined ? 'up 0' : `up 1\n${text}`, { job: 'raftmesh', instance: replica.name }).filter(({ labels: { __name__: name } }) => {
-      return GAUGES.includes(name) || alertRules.some(({ expression }) => expression.includes(name))
+      return GAUGES.includes(name) || rules.some(({ expression }) => expression.includes(name.replace(/^raft_/, '')))
     })
   }
 
