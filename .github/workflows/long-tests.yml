@@ -31,7 +31,7 @@ jobs:
             etcd kubernetes-server=1.34 kubernetes-client=1.34
           echo "$RUNNER_TEMP/servers/bin" >> "$GITHUB_PATH"
           npm install --global bun@1.5 deno@2.9
-          sudo apt-get update && sudo apt-get install --yes nftables strace wrk
+          sudo apt-get update && sudo apt-get install --yes haproxy nftables nginx prometheus strace wrk
       - run: npm ci
       # Some tests change their user, which only root may do.
       - run: |

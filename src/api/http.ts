@@ -66,6 +66,15 @@ export interface HttpServerOptions extends GatewayOptions {
   tlsFiles?: { readonly cert: string, readonly key: string } | undefined
 }
 
+/** Options of `serveMetrics`. */
+export interface MetricsServerOptions extends Pick<HttpServerOptions, 'host' | 'port' | 'tls' | 'tlsFiles'> {
+  /**
+   * Secret of at least 32 characters, which scrapers send as a bearer token. Do not reuse that of the HTTP API. Default: none. Everybody
+   * who reaches the port then sees the names of namespaces, pools, queues, locks and cron jobs, but no keys or values.
+   */
+  secret?: string | undefined
+}
+
 /** A running HTTP server of a node. */
 export interface HttpServer extends AsyncDisposable {
   /** For example `http://127.0.0.1:8080`. */

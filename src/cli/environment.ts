@@ -29,12 +29,15 @@ export function emptyCredentials (parsed: Parsed, env: NodeJS.ProcessEnv): strin
   const { options } = commandOf(parsed)
   const lacks = (option: string): boolean => option in options && parsed.text(option) === undefined
   const hasHttp = parsed.text('http') !== undefined
+  const hasMetrics = parsed.text('metrics') !== undefined
+  const lacksTls = lacks('http-cert') && lacks('http-key')
   const hasSecret = !lacks('secret-file') || (env['RAFTMESH_SECRET'] ?? '') !== ''
   const checks: Array<[variables: string[], isMissing: boolean, effect: string]> = [
     [['RAFTMESH_KEY_FILE'], lacks('key-file'), 'no encryption key is used'],
     [['RAFTMESH_TOKEN_FILE'], lacks('token-file'), 'no operator token is used'],
     [['RAFTMESH_SECRET', 'RAFTMESH_SECRET_FILE'], hasHttp && !hasSecret, 'HTTP clients need no secret'],
-    [['RAFTMESH_HTTP_CERT', 'RAFTMESH_HTTP_KEY'], hasHttp && lacks('http-cert') && lacks('http-key'), 'HTTP is served without TLS']
+    [['RAFTMESH_METRICS_SECRET_FILE'], hasMetrics && lacks('metrics-secret-file'), 'scrapers need no secret'],
+    [['RAFTMESH_HTTP_CERT', 'RAFTMESH_HTTP_KEY'], (hasHttp || hasMetrics) && lacksTls, 'HTTP is served without TLS']
   ]
   // Not refused, because a compose file sets a variable to the empty text if it has no value for it.
   return checks.flatMap(([variables, isMissing, effect]) => variables.filter(name => isMissing && env[name] === '')

@@ -36,7 +36,7 @@ const troubles: ReadonlyArray<(stats: ClusterStats, cluster: Cluster) => boolean
  * for the namespaces that the reader may see.
  */
 export function prometheusMetrics (
-  raft: Pick<Raft, 'stats'>, served: ServedNamespaces
+  raft: Pick<Raft, 'stats'>, served: Pick<ServedNamespaces, 'all'>
 ): (isOpen: (namespace: string) => boolean, pools?: readonly PoolReading[]) => Promise<string> {
   return async (isOpen, pools = []) => {
     // A registry for each request: its readers may see different namespaces, and it keeps no time series of namespaces that are gone.

@@ -6,7 +6,7 @@ import { warnOnce } from '../../base/warn.js'
 import { UsageError } from '../usage-error.js'
 import { readBytes, readText, refuseSecretAsPath } from '../input-file.js'
 import type { OptionSpec, Parsed } from '../command.js'
-import type { HttpServerOptions } from '../../gateway/index.js'
+import type { HttpServerOptions, MetricsServerOptions } from '../../gateway/index.js'
 
 /** Returns the options of the HTTP server that the command line asks for. Undefined if it asks for none. */
 export async function httpServerOptions (parsed: Parsed, namespaces: readonly string[]): Promise<HttpServerOptions | undefined> {
@@ -15,8 +15,8 @@ export async function httpServerOptions (parsed: Parsed, namespaces: readonly st
   const pool = parsed.text('pool')
   const served = servedOf(parsed, pool === undefined ? namespaces : [...namespaces, pool])
   return {
-    ...parseAddress(at),
-    secret: await secretOf(parsed),
+    ...parseAddress(at, '--http'),
+    secret: await secretOf(parsed, 'secret-file', 'RAFTMESH_SECRET_FILE') ?? (process.env['RAFTMESH_SECRET'] || undefined),
     ...await tlsOf(parsed),
     proxies: parsed.list('http-proxy'),
     namespaces: served.filter(name => name !== pool),
@@ -31,10 +31,22 @@ export async function httpServerOptions (parsed: Parsed, namespaces: readonly st
   }
 }
 
-function parseAddress (text: string): { host: string, port: number } {
+/** Returns the options of the server for metrics. Undefined if the command line asks for none. */
+export async function metricsServerOptions (parsed: Parsed, http?: HttpServerOptions): Promise<MetricsServerOptions | undefined> {
+  const at = parsed.text('metrics')
+  if (at === undefined) return undefined
+  const secret = await secretOf(parsed, 'metrics-secret-file', 'RAFTMESH_METRICS_SECRET_FILE')
+  if (secret !== undefined && secret === http?.secret) {
+    throw new UsageError('--metrics-secret-file has the secret of the HTTP API, which allows writes: create another one', 'start')
+  }
+  const { tls, tlsFiles } = http ?? await tlsOf(parsed)
+  return { ...parseAddress(at, '--metrics'), secret, tls, tlsFiles }
+}
+
+function parseAddress (text: string, flag: string): { host: string, port: number } {
   const [, host = '', port = ''] = /^(.*):(\d{1,5})$/.exec(text) ?? []
   if (host === '' || Number(port) > 65_535) {
-    throw new UsageError(`--http must be an address with a port, such as 127.0.0.1:8080, got "${text}"`, 'start')
+    throw new UsageError(`${flag} must be an address with a port, such as 127.0.0.1:8080, got "${text}"`, 'start')
   }
   return { host: host.replace(/^\[(.*)\]$/, '$1'), port: Number(port) }
 }
@@ -51,13 +63,13 @@ function servedOf (parsed: Parsed, namespaces: readonly string[]): readonly stri
   return named.length > 0 ? named : namespaces
 }
 
-async function secretOf (parsed: Parsed): Promise<string | undefined> {
-  const path = parsed.text('secret-file')
-  if (path === undefined) return process.env['RAFTMESH_SECRET'] || undefined
-  refuseSecretAsPath(path, '--secret-file or RAFTMESH_SECRET_FILE')
+async function secretOf (parsed: Parsed, option: string, variable: string): Promise<string | undefined> {
+  const path = parsed.text(option)
+  if (path === undefined) return undefined
+  refuseSecretAsPath(path, `--${option} or ${variable}`)
   const secret = (await readText(path, 'the secret in')).trim()
   // An empty file must not start a gateway that is open to everyone on this machine.
-  if (secret === '') throw new InvalidArgumentError(`The secret file ${path} is empty: write a secret into it, or leave out --secret-file`)
+  if (secret === '') throw new InvalidArgumentError(`The secret file ${path} is empty: write a secret into it, or leave out --${option}`)
   await warnIfOpen(path, 'secret')
   return secret
 }
@@ -91,7 +103,7 @@ async function warnIfOpen (path: string, what: string): Promise<void> {
   warnOnce('RAFTMESH_OPEN_FILE', `The ${what} file ${problem}. If somebody else may have read it, use another ${what}`)
 }
 
-/** Options of `start` for the HTTP gateway. */
+/** Options of `start` for the HTTP gateway and the metrics. */
 export const httpOptions = {
   http: {
     type: 'string', value: 'ADDRESS:PORT',
@@ -117,5 +129,10 @@ export const httpOptions = {
   'http-namespace-rate': {
     type: 'string', value: 'N', least: 1, help: 'requests per second from the access tokens of one namespace (default: no limit)'
   },
-  'http-admin': { type: 'boolean', help: 'offer changes of members, leadership and access tokens, and deletion, even without a secret' }
+  'http-admin': { type: 'boolean', help: 'offer changes of members, leadership and access tokens, and deletion, even without a secret' },
+  metrics: {
+    type: 'string', value: 'ADDRESS:PORT',
+    help: 'serve only /metrics there, for all namespaces and pools, such as 0.0.0.0:9464 (HTTPS with --http-cert)'
+  },
+  'metrics-secret-file': { type: 'string', value: 'FILE', help: 'file with the secret that scrapers of --metrics need (default: none)' }
 } as const satisfies Record<string, OptionSpec>

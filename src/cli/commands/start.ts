@@ -5,7 +5,7 @@ import { ConflictError, InvalidArgumentError, NamespaceDeletedError } from '../.
 import { FORMS, parseSize } from '../../base/values.js'
 import { UsageError } from '../usage-error.js'
 import { onClusterFailure, whenNodeFails } from '../failure.js'
-import { httpOptions, httpServerOptions } from './http.js'
+import { httpOptions, httpServerOptions, metricsServerOptions } from './http.js'
 import { backupOptionsOf, startBackupOptions } from './start-backups.js'
 import { poolOptionsOf, startPoolOptions } from './start-pool.js'
 import { relayOptionsOf, startRelayOptions } from './start-relay.js'
@@ -51,6 +51,7 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   const poolOptions = await namingFlags(async () => await poolOptionsOf(parsed, options))
   const relay = relayOptionsOf(parsed, options.encryptionKey)
   const http = await httpServerOptions(parsed, namespaces)
+  const metrics = await metricsServerOptions(parsed, http)
 
   const dataDir = await dataDirOf(parsed)
   const tell = teller(output, parsed.flag('json'))
@@ -87,6 +88,10 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   // Before the namespaces are joined, so that /ready can tell that they are not.
   await using web = http === undefined ? undefined : await (await import('../../gateway/index.js')).serveHttp(node, http)
   if (web !== undefined) tell('http', { url: web.url }, () => [`  HTTP API and dashboard at ${web.url}`])
+  if (metrics !== undefined) {
+    const url = `${(await node.serveMetrics(metrics)).url}/metrics`
+    tell('metrics', { url }, () => [`  metrics at ${url}`])
+  }
   node.addEventListener('name', ({ detail }) => {
     tell('name', { peer: detail.peer.toString(), name: detail.name, addresses: detail.addresses.map(String) },
       () => [`member ${names.describeNode(detail)}`])
