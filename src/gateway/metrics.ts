@@ -13,13 +13,21 @@ import type { Metric } from 'prom-client'
 
 /**
  * Number of namespaces that always have all metrics. Each is a time series, and a node can have thousands of namespaces. As many again have
- * them for each kind of trouble, so that the alerts see them.
+ * them for each kind of trouble.
  */
 const MOST = 100
 /** Share of its quota from which on a namespace counts as near it. */
 const NEAR_QUOTA = 0.8
-/** All namespaces have this metric. Otherwise a node that is cut off would be the only one to report on a group that is well. */
-const OF_ALL = 'raft_has_leader'
+/**
+ * The metrics that the alert rules read. All namespaces have them, also those that are well: a rule compares a member with the others, and
+ * with its past.
+ */
+const OF_ALL = new Set([
+  'raft_has_leader', 'raft_is_leader', 'raft_optional', 'raft_voters', 'raft_fault_tolerance', 'raft_failed', 'raft_damaged',
+  'raft_repairs_total', 'raft_other_groups', 'raft_term', 'raft_leadership_changes_total', 'raft_commit_index', 'raft_applied_index',
+  'raft_quota_used_ratio', 'raft_cron_jobs_ahead', 'raft_backup_overdue', 'raft_backup_failing', 'raft_snapshot_failing',
+  'raft_digest_failing'
+])
 
 const troubles: ReadonlyArray<(stats: ClusterStats, cluster: Cluster) => boolean> = [
   (_stats, cluster) => whyNotServing(cluster) !== undefined,
@@ -45,11 +53,12 @@ export function prometheusMetrics (
     const all = await statsOf(open)
     const troubled = troubles.flatMap(isTroubled => all.filter((one, i) => i >= MOST && isTroubled(one, open[i])).slice(0, MOST))
     const stats = [...new Set([...all.slice(0, MOST), ...troubled])]
-    const namespaces = (metric: string): readonly ClusterStats[] => metric === OF_ALL ? all : stats
+    const namespaces = (metric: string): readonly ClusterStats[] => OF_ALL.has(metric) ? all : stats
     for (const { name, label, help, isCounter, read } of raftMetrics({ node: () => raft.stats(), namespaces })) {
       const options = { name, help, labelNames: [label], registers: [registry] }
       const metric = isCounter ? new Counter(options) : new Gauge(options)
       for (const [key, value] of Object.entries(read())) metric.inc({ [label]: key }, value)
+      if (all.length > MOST) await setImmediate()
     }
     registry.registerMetric(applyLatency(stats, 'raft_apply_latency_seconds', 1_000))
     registry.registerMetric(applyLatency(stats, 'raft_apply_latency', 1))
@@ -57,8 +66,18 @@ export function prometheusMetrics (
     new Gauge({ name: 'raft_namespaces', help, registers: [registry] }).set(open.length)
     addPoolMetrics(registry, pools)
     await addWorkMetrics(registry, open)
-    return await registry.metrics()
+    return all.length > MOST ? await textInTurns(registry) : await registry.metrics()
   }
+}
+
+/** Returns the same as `registry.metrics()`, but lets the event loop run after each metric. */
+async function textInTurns (registry: Registry): Promise<string> {
+  const parts: string[] = []
+  for (const { name } of registry.getMetricsAsArray()) {
+    await setImmediate()
+    parts.push(await registry.getSingleMetricAsString(name))
+  }
+  return `${parts.join('\n\n')}\n`
 }
 
 /** Lets the event loop run in between, because the stats of thousands of namespaces would delay heartbeats. */

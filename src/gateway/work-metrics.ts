@@ -10,7 +10,7 @@ import type { QueueReading } from '../kv-service/leader/queue-monitor.js'
 import type { JobReading } from '../recipes/cron/job-states.js'
 import type { Registry } from 'prom-client'
 
-/** Number of queues, and of cron jobs, that always have metrics on a node. As many again have them for each kind of trouble. */
+/** Number of queues, and of cron jobs, that always have all metrics on a node. As many again have them for each kind of trouble. */
 const MOST = 100
 /** Number of namespaces to read before other work gets its turn. */
 const PER_TURN = 100
@@ -18,6 +18,11 @@ const PER_TURN = 100
 const SLOW_MS = 300_000
 /** A lock has a time series after this many ms. Programs may use a new name for each short hold. */
 const NAMED_LOCK_MS = 60_000
+/** The series that the alert rules read. Every queue and job has them while they are above 0. */
+const FOR_ALERTS = new Set([
+  'raft_queue_items dead', 'raft_queue_paused', 'raft_queue_oldest_ready_seconds', 'raft_queue_oldest_taken_seconds',
+  'raft_queue_unattended_seconds', 'raft_cron_overdue_seconds', 'raft_cron_oldest_run_seconds', 'raft_cron_expiries'
+])
 
 interface Labelled<T> { readonly labels: Readonly<Record<string, string>>, readonly reading: T }
 
@@ -79,7 +84,8 @@ export async function addWorkMetrics (registry: Registry, clusters: readonly Clu
   locks.sort((a, b) => b.reading.heldMs - a.reading.heldMs)
   for (const { labels: { namespace }, reading } of locks.toReversed()) oldestLock.set({ namespace }, reading.heldMs / 1_000)
   if (locks.length > 0) registry.registerMetric(oldestLock)
-  addMetrics(registry, ofLock, { label: 'lock', chosen: locks.filter(({ reading }) => reading.heldMs > NAMED_LOCK_MS).slice(0, MOST) })
+  const named = locks.filter(({ reading }, i) => reading.heldMs > (i < MOST ? NAMED_LOCK_MS : SLOW_MS))
+  addMetrics(registry, ofLock, { label: 'lock', chosen: named, others: [] })
   addMetrics(registry, ofQueue, queues)
   addMetrics(registry, ofJob, jobs)
   if (queues.chosen.length === 0) return
@@ -90,9 +96,10 @@ export async function addWorkMetrics (registry: Registry, clusters: readonly Clu
   }
 }
 
-/** Chooses the queues or jobs that get time series. */
+/** Chooses the queues or jobs that get all metrics. */
 class Selection<T extends { readonly name: string }> {
   readonly chosen: Array<Labelled<T>> = []
+  readonly others: Array<Labelled<T>> = []
   readonly #reasons: Array<{ readonly applies: (reading: T) => boolean, left: number }>
 
   constructor (readonly label: string, troubles: ReadonlyArray<(reading: T) => boolean>) {
@@ -101,23 +108,28 @@ class Selection<T extends { readonly name: string }> {
 
   offer (namespace: string, reading: T): void {
     const reason = this.#reasons.find(({ applies, left }) => left > 0 && applies(reading))
-    if (reason === undefined) return
-    reason.left--
-    this.chosen.push({ labels: { namespace, [this.label]: reading.name }, reading })
+    if (reason !== undefined) reason.left--
+    const list = reason === undefined ? this.others : this.chosen
+    list.push({ labels: { namespace, [this.label]: reading.name }, reading })
   }
 }
 
 function addMetrics<T extends { readonly name: string }> (
-  registry: Registry, all: ReadonlyArray<Definition<T>>, of: Pick<Selection<T>, 'label' | 'chosen'>
+  registry: Registry, all: ReadonlyArray<Definition<T>>, of: Pick<Selection<T>, 'label' | 'chosen' | 'others'>
 ): void {
   if (of.chosen.length === 0) return
   for (const [name, help, read, label] of all) {
     const options = { name, help, labelNames: ['namespace', of.label, ...label === undefined ? [] : [label]], registers: [registry] }
     const metric = name.endsWith('_total') ? new Counter(options) : new Gauge(options)
-    for (const { labels, reading } of of.chosen) {
+    const add = ({ labels, reading }: Labelled<T>, isWanted: (series: string, value: number) => boolean): void => {
       const found = read(reading) ?? {}
-      if (typeof found === 'number') metric.inc(labels, found)
-      else for (const [key, value] of Object.entries(found)) metric.inc({ ...labels, [String(label)]: key }, value)
+      if (typeof found !== 'number') {
+        for (const [key, value] of Object.entries(found)) {
+          if (isWanted(`${name} ${key}`, value)) metric.inc({ ...labels, [String(label)]: key }, value)
+        }
+      } else if (isWanted(name, found)) metric.inc(labels, found)
     }
+    for (const one of of.chosen) add(one, () => true)
+    for (const one of of.others) add(one, (series, value) => value > 0 && FOR_ALERTS.has(series))
   }
 }

@@ -6,7 +6,7 @@ import { z } from 'zod'
 import { readSettings } from '../../examples/shared/settings.js'
 import { parseCommand } from '../../src/cli/args.js'
 import { emptyCredentials } from '../../src/cli/environment.js'
-import { httpServerOptions } from '../../src/cli/commands/http.js'
+import { httpServerOptions, metricsServerOptions } from '../../src/cli/commands/http.js'
 import { keyRing } from '../../src/cli/key-file.js'
 import { readToken } from '../../src/cli/token.js'
 import { RaftMeshError } from '../../src/errors.js'
@@ -57,6 +57,19 @@ describe.skipIf(process.platform === 'win32')('a file that others can read', () 
   })
 })
 
+it('gives --metrics only a secret of its own', async () => {
+  const file = join(directory, 'secret')
+  const secretOf = async (...flags: string[]): Promise<string | undefined> => {
+    const parsed = parseCommand([...HTTP, '--metrics', '127.0.0.1:0', ...flags], {}) as Parsed
+    return (await metricsServerOptions(parsed, await httpServerOptions(parsed, [])))?.secret
+  }
+  await writeFile(file, '', { mode: 0o600 })
+  await expect(secretOf('--metrics-secret-file', file)).rejects.toThrow('is empty')
+  await writeFile(file, key)
+  expect([await secretOf('--metrics-secret-file', file), await secretOf('--secret-file', file)]).toEqual([key, undefined])
+  await expect(secretOf('--metrics-secret-file', file, '--secret-file', file)).rejects.toThrow('has the secret of the HTTP API')
+})
+
 describe('an empty variable', () => {
   const warnings = (argv: string[], env: NodeJS.ProcessEnv): string[] => emptyCredentials(parseCommand(argv, env) as Parsed, env)
 
@@ -64,6 +77,7 @@ describe('an empty variable', () => {
     ['RAFTMESH_KEY_FILE', HTTP, 'no encryption key'], ['RAFTMESH_KEY_FILE', ['get', '/raft/a', 'k'], 'no encryption key'],
     ['RAFTMESH_TOKEN_FILE', HTTP, 'no operator token'], ['RAFTMESH_TOKEN_FILE', ['transfer', '/raft/a'], 'no operator token'],
     ['RAFTMESH_SECRET', HTTP, 'HTTP clients need no secret'], ['RAFTMESH_SECRET_FILE', HTTP, 'HTTP clients need no secret'],
+    ['RAFTMESH_METRICS_SECRET_FILE', ['start', '--metrics', '127.0.0.1:0'], 'scrapers need no secret'],
     ['RAFTMESH_HTTP_CERT', HTTP, 'HTTP is served without TLS'], ['RAFTMESH_HTTP_KEY', HTTP, 'HTTP is served without TLS']
   ])('%s causes a warning for %j', (name, argv, effect) => {
     expect(warnings(argv, { [name]: '' })).toEqual([expect.stringContaining(`${name} is empty, so ${effect}`)])

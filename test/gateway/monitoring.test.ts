@@ -128,8 +128,8 @@ describe('the metrics', () => {
   it('have a limited number of time series', async () => {
     const text = await metrics(Array.from({ length: 1_000 }, (_, i) => `/raft/${i}`))
     expect(text).toContain('raft_namespaces 1000\n')
-    expect(text.match(/^raft_term\{/mg)).toHaveLength(100)
-    expect(text.match(/^.*"\/raft\/999".*$/mg)).toEqual(['raft_has_leader{namespace="/raft/999"} 1'])
+    expect(text.match(/^raft_last_index\{/mg)).toHaveLength(100)
+    expect(text.match(/^.*"\/raft\/999".*$/mg)).toHaveLength(19)
   })
 
   it('have a limited number of queues and jobs, and those in trouble beyond it', async () => {
@@ -173,7 +173,7 @@ describe('the metrics', () => {
 
   it('show a namespace near its quota beyond that number', async () => {
     const text = await metrics([...Array.from({ length: 200 }, (_, i) => `/raft/${i}`), '/raft/full'])
-    expect(text.match(/^raft_quota_used_ratio.* 0\.1$/mg)).toHaveLength(100)
+    expect(text.match(/^raft_usage_bytes/mg)).toHaveLength(101)
     expect(text).toContain('raft_quota_used_ratio{namespace="/raft/full"} 0.95\n')
   })
 

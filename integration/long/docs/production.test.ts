@@ -44,7 +44,7 @@ async function run (script: string): Promise<string> {
     .replaceAll('/var/lib/shop', 'data-1')
     .replaceAll('/mnt/backups', 'backups')
     .replace('DNS:node1', 'IP:127.0.0.1')
-    .replace('node1:8443', `127.0.0.1:${port + 11}`)
+    .replace('node1:9464', `127.0.0.1:${port + 11}`)
   return (await promisify(execFile)('bash', ['-e', '-c', local], { cwd: project })).stdout
 }
 
@@ -54,7 +54,7 @@ async function writeApp (kind: Kind): Promise<void> {
     .replace('listen(Number(PORT))', "listen(0, '127.0.0.1', () => console.log('probes', probes.address().port))")
     .replace('listen(Number(SHOP_PORT))', "listen(Number(SHOP_PORT), '127.0.0.1')")
     .replace("host: '0.0.0.0'", "host: '127.0.0.1'")
-    .replace('port: 8443', 'port: Number(process.env.METRICS_PORT)')
+    .replace('port: 9464', 'port: Number(process.env.METRICS_PORT)')
   await writeFile(join(project, 'app.mjs'), toJavaScript(app))
 }
 
