@@ -24,7 +24,7 @@ groups:
       - record: raft_node:leader_changes
         expr: increase(raft_leadership_changes_total[15m]) > 0
 
-      # A new leader counts these ages anew. So their alerts go on until the age is 0, or falls on one and the same node.
+      # A new leader counts these ages anew. So their alerts go on until the age stays 0, or falls under one leader.
       - record: raft_node:queue_unattended_seconds:resets
         expr: resets(raft_queue_unattended_seconds[2m]) > 0
       - record: raft_node:cron_oldest_run_seconds:resets
@@ -37,7 +37,7 @@ groups:
       - record: raft:max
         expr: |
           max without (
-            instance, pod, node, host, hostname, zone, region, rack, version, kubernetes_pod_name, kubernetes_node, pod_template_hash,
+            instance, pod, node, host, hostname, zone, rack, version, kubernetes_pod_name, kubernetes_node, pod_template_hash,
             controller_revision_hash, statefulset_kubernetes_io_pod_name, apps_kubernetes_io_pod_index, app_kubernetes_io_version, helm_sh_chart
           ) (
             label_replace({__name__=~"raft_(node:.+|has_leader|is_leader|optional|voters|term|commit_index|other_groups|quota_used_ratio)"},
@@ -52,7 +52,7 @@ groups:
       - record: raft:all_up
         expr: |
           min without (
-            instance, pod, node, host, hostname, zone, region, rack, version, kubernetes_pod_name, kubernetes_node, pod_template_hash,
+            instance, pod, node, host, hostname, zone, rack, version, kubernetes_pod_name, kubernetes_node, pod_template_hash,
             controller_revision_hash, statefulset_kubernetes_io_pod_name, apps_kubernetes_io_pod_index, app_kubernetes_io_version, helm_sh_chart
           ) (up)
 
@@ -175,7 +175,7 @@ groups:
       - alert: RaftMemberFarBehind
         expr: |
           max without (metric) (raft:max{metric="commit_index"}) - ignoring (
-            instance, pod, node, host, hostname, zone, region, rack, version, kubernetes_pod_name, kubernetes_node, pod_template_hash,
+            instance, pod, node, host, hostname, zone, rack, version, kubernetes_pod_name, kubernetes_node, pod_template_hash,
             controller_revision_hash, statefulset_kubernetes_io_pod_name, apps_kubernetes_io_pod_index, app_kubernetes_io_version, helm_sh_chart
           ) group_right () last_over_time(raft_applied_index[1m]) > 10000
         for: 5m
@@ -211,9 +211,12 @@ groups:
       - alert: RaftQueueUnattended
         expr: |
           max without (metric) (last_over_time(raft:max{metric="queue_unattended_seconds"}[2m])) > 300
-          or max without (metric) (last_over_time(raft:max{metric="queue_unattended_seconds"}[2m])) > 0
+          or max without (metric) (max_over_time(raft:max{metric="queue_unattended_seconds"}[2m])) > 0
           and ignoring (alertname, alertstate, severity) ALERTS{alertname="RaftQueueUnattended"}
-          unless max without (metric) (raft:max{metric="node:queue_unattended_seconds:resets"})
+          unless (
+            max without (metric) (raft:max{metric="node:queue_unattended_seconds:resets"})
+            unless ignoring (metric, queue) changes(raft:max{metric="term"}[3m]) > 0
+          )
         # A queue that is paused, held back by its rate, or busy is not unattended.
         for: 1m
         labels: { severity: warning }
@@ -244,9 +247,12 @@ groups:
       - alert: RaftCronRunStuck
         expr: |
           max without (metric) (last_over_time(raft:max{metric="cron_oldest_run_seconds"}[2m])) > 1800
-          or max without (metric) (last_over_time(raft:max{metric="cron_oldest_run_seconds"}[2m])) > 0
+          or max without (metric) (max_over_time(raft:max{metric="cron_oldest_run_seconds"}[2m])) > 0
           and ignoring (alertname, alertstate, severity) ALERTS{alertname="RaftCronRunStuck"}
-          unless max without (metric) (raft:max{metric="node:cron_oldest_run_seconds:resets"})
+          unless (
+            max without (metric) (raft:max{metric="node:cron_oldest_run_seconds:resets"})
+            unless ignoring (metric, cron_job) changes(raft:max{metric="term"}[3m]) > 0
+          )
         # Raise the limit if healthy work takes longer.
         for: 1m
         labels: { severity: warning }
@@ -265,9 +271,12 @@ groups:
       - alert: RaftQueueItemStuck
         expr: |
           max without (metric) (last_over_time(raft:max{metric="queue_oldest_taken_seconds"}[2m])) > 1800
-          or max without (metric) (last_over_time(raft:max{metric="queue_oldest_taken_seconds"}[2m])) > 0
+          or max without (metric) (max_over_time(raft:max{metric="queue_oldest_taken_seconds"}[2m])) > 0
           and ignoring (alertname, alertstate, severity) ALERTS{alertname="RaftQueueItemStuck"}
-          unless max without (metric) (raft:max{metric="node:queue_oldest_taken_seconds:resets"})
+          unless (
+            max without (metric) (raft:max{metric="node:queue_oldest_taken_seconds:resets"})
+            unless ignoring (metric, queue) changes(raft:max{metric="term"}[3m]) > 0
+          )
         # Raise the limit if healthy work takes longer.
         for: 1m
         labels: { severity: warning }

@@ -124,7 +124,7 @@ const situations: Record<string, () => Promise<void>> = {
     await cron.run('job', run => { tick = run.tick.getTime() })
     const wall = vi.spyOn(systemClock, 'wall').mockImplementation(() => Date.now() + 8 * 3_600_000)
     await expect.poll(() => tick, wait).toBeGreaterThan(Date.now() + 3_600_000).finally(() => { wall.mockRestore() })
-    await expect.poll(alerts, wait).toEqual([expect.stringMatching(/^RaftCronJobAhead \/raft\/early [abc]$/)])
+    await expect.poll(alerts, wait).toEqual(['RaftCronJobAhead /raft/early'])
     await cron.rewind('job')
     await expect.poll(alerts, wait).toEqual([])
   },
