@@ -99,7 +99,8 @@ export function evaluate (expression: string, history: readonly Moment[]): Sampl
       return [...first, ...of(right).filter(isAmong(first, false))]
     }],
     [/^(.+) (and|unless) (?:(on|ignoring) \((_+)\) )?(.+)$/d, (left, operator, how, names, right) => {
-      return of(left).filter(isAmong(of(right), operator === 'and', names, how === 'on'))
+      const first = of(left)
+      return first.length === 0 ? [] : first.filter(isAmong(of(right), operator === 'and', names, how === 'on'))
     }],
     [/^(.+) (==|<|>|>=) (-?[\d.]+)$/d, withNumber],
     [/^(.+) - ignoring \((_+)\) group_right \(\) (.+)$/d, (left, names, right) => {
@@ -149,10 +150,12 @@ function select (moments: readonly Moment[], selector: string): Sample[] {
     .filter(({ labels }) => matchers.every(({ name, pattern }) => pattern.test(labels[name] ?? ''))))
 }
 
+const lists: Record<string, Set<string> | undefined> = {}
+
 /** Returns the labels of a sample without those in a list such as `a, b`, or with `only`, just those. */
 function labelsFor ({ labels }: Sample, names = '', only = false): Array<[string, string]> {
-  const list = ` ${names.trim()},`
-  return Object.entries(labels).filter(([name]) => name !== '__name__' && list.includes(` ${name},`) === only)
+  const list = lists[names] ??= new Set(names.trim().split(', '))
+  return Object.entries(labels).filter(label => label[0] !== '__name__' && list.has(label[0]) === only)
 }
 
 const keyOf = (sample: Sample, names?: string, only?: boolean): string =>
