@@ -9,6 +9,7 @@ import { CertificateFiles, checkPair, warnOfDates } from './certificates.js'
 import { isLoopbackAddress } from './connection.js'
 import { gateway } from './gateway.js'
 import { handleClientErrors } from './client-errors.js'
+import { evictIdleConnections } from './idle-connections.js'
 import { GATEWAY_OPTIONS } from './options.js'
 import type { GatewayNode } from './options.js'
 import type { GatewayOptions, HttpServer, HttpServerOptions } from '../api/api.js'
@@ -17,8 +18,13 @@ import type { AddressInfo } from 'node:net'
 /** A client that sends its headers or its body more slowly than this is cut off, in ms. */
 const HEADERS_MS = 5_000
 const REQUEST_MS = 60_000
-/** Connections that are not in use are closed after this time, in ms. */
-const IDLE_MS = 30_000
+/**
+ * Connections that are not in use are closed after this time, in ms. A proxy must close first, or it may send a request into a connection
+ * that is closing. nginx keeps them for a minute, and some load balancers for ten.
+ */
+const IDLE_MS = 620_000
+/** TCP probes a connection after this silence, in ms, so that routers do not forget an idle one, and those of dead clients end. */
+const PROBE_MS = 30_000
 /**
  * A client that reads nothing for this long is cut off, in ms, because its responses need memory. Node may notice it only after twice this
  * time. It must be longer than a request can wait for a lock.
@@ -27,6 +33,8 @@ const STALLED_MS = 75_000
 export const MAX_HEADER_BYTES = 16 << 10
 /** More than the event streams and requests that a gateway accepts by default. */
 const MAX_CONNECTIONS = 8_000
+/** Above this number of connections, idle ones are closed early. The rest is room for a burst of new ones. */
+const CROWDED_CONNECTIONS = 7_000
 
 /**
  * Starts an HTTP server with the gateway of a node.
@@ -45,13 +53,14 @@ export async function serveHttp (node: GatewayNode, given: HttpServerOptions = {
   const web = gateway(node, options)
   const settings = {
     headersTimeout: HEADERS_MS, requestTimeout: REQUEST_MS, keepAliveTimeout: IDLE_MS, connectionsCheckingInterval: 1_000,
-    maxHeaderSize: MAX_HEADER_BYTES
+    maxHeaderSize: MAX_HEADER_BYTES, keepAlive: true, keepAliveInitialDelay: PROBE_MS
   }
   const secure = tls === undefined ? undefined : createTlsServer({ ...settings, ...tls }, web.listener)
   const server = secure ?? createServer(settings, web.listener)
   server.maxConnections = MAX_CONNECTIONS
   server.timeout = STALLED_MS
   handleClientErrors(server)
+  evictIdleConnections(server, CROWDED_CONNECTIONS)
   // Node would send "100 Continue" at once. Ask for the body only when the request has passed its checks, and the gateway begins to read.
   server.on('checkContinue', (request, response) => {
     request.once('resume', () => { if (!response.headersSent) response.writeContinue() })
