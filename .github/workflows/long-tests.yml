@@ -29,6 +29,7 @@ jobs:
         run: |
           "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/servers" --override-channels --channel conda-forge seaweedfs=4.18 redis-server \
             etcd kubernetes-server=1.34 kubernetes-client=1.34
+          "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/prometheus" --override-channels --channel conda-forge prometheus
           echo "$RUNNER_TEMP/servers/bin" >> "$GITHUB_PATH"
           npm install --global bun@1.5 deno@2.9
           sudo apt-get update && sudo apt-get install --yes haproxy nftables nginx prometheus strace wrk
@@ -36,7 +37,7 @@ jobs:
       # Some tests change their user, which only root may do.
       - run: |
           sudo git config --system safe.directory '*'
-          sudo env "PATH=$PATH" npm run test:release
+          sudo env "PATH=$PATH" "PROMETHEUS_BIN=$RUNNER_TEMP/prometheus/bin/prometheus" npm run test:release
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

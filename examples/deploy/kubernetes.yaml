@@ -62,7 +62,11 @@ spec:
               podAffinityTerm:
                 topologyKey: topology.kubernetes.io/zone
                 labelSelector: { matchLabels: { app: raftmesh } }
+      # With those of the containers, these settings pass the level "restricted" of Pod Security.
       securityContext:
+        runAsNonRoot: true
+        seccompProfile: { type: RuntimeDefault }
+        # This user owns the files on the volumes, so keep it.
         runAsUser: 1000
         runAsGroup: 1000
         fsGroup: 1000
@@ -73,6 +77,7 @@ spec:
         # The random secret closes the HTTP API to sidecars and forwarded ports.
         - name: key
           image: raftmesh:0.6.0
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           command:
             - sh
             - -ec
@@ -86,6 +91,7 @@ spec:
       containers:
         - name: raftmesh
           image: raftmesh:0.6.0
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           env:
             - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: RAFTMESH_NAMESPACE, value: /raft/orders }
@@ -98,7 +104,11 @@ spec:
             - { name: RAFTMESH_HTTP, value: "127.0.0.1:8080" }
             - { name: RAFTMESH_HTTP_NAMESPACE, value: /raft/orders }
             - { name: RAFTMESH_SECRET_FILE, value: /run/raftmesh/http.secret }
-          ports: [{ name: raft, containerPort: 4001 }]
+            - { name: RAFTMESH_METRICS, value: "0.0.0.0:9464" }
+          ports:
+            - { name: raft, containerPort: 4001 }
+            # Prometheus finds the port by this name. It serves only /metrics, and needs no secret.
+            - { name: raft-metrics, containerPort: 9464 }
           # No limit for the CPU, because a throttled node misses its heartbeats.
           resources:
             requests: { cpu: 500m, memory: 1Gi }

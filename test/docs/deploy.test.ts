@@ -63,6 +63,11 @@ describe.each(['kubernetes.yaml', 'app/kubernetes.yaml'])('the manifest %s', nam
     expect(await read(name)).toMatch(/podAntiAffinity:\s+required\w+:\s+- topologyKey: kubernetes.io\/hostname/)
   })
 
+  it('runs as the user of the image, who owns the existing volumes', async () => {
+    expect(await read(name)).toMatch(/runAsUser: 1000\s+runAsGroup: 1000\s+fsGroup: 1000\s/)
+    expect(await read(name.replace('kubernetes.yaml', 'Containerfile'))).toMatch(/^USER 1000:1000$/m)
+  })
+
   it('has a hook that is in the image, and that leaves a minute for the shutdown', async () => {
     const manifest = await read(name)
     const [, script, , , , seconds] = JSON.parse(/preStop:\s+exec:\s+command: (.*)/.exec(manifest)?.[1] ?? '') as string[]

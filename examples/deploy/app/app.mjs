@@ -1,5 +1,6 @@
 /**
- * A small shop with an embedded node, for kubernetes.yaml beside it. Port 8080 serves the probes and the preStop hook, and port 3000 these routes:
+ * A small shop with an embedded node, for kubernetes.yaml beside it. Port 8080 serves the probes and the preStop hook,
+ * port 9464 the metrics, and port 3000 these routes:
  *
  *     PUT /orders/ID   stores an order
  *     POST /report     counts the orders, on one replica at a time
@@ -31,6 +32,9 @@ const serverOf = serve => createServer((request, response) => {
 })
 const server = serverOf(serveCustomer)
 serverOf(servePlatform).listen(8080)
+
+// Before join(), which waits for a group: a replica without one must report that.
+await node.serveMetrics({ host: '0.0.0.0', port: 9464 })
 
 /** Joins a namespace. Only a deploy that names it in FOUND may found its group. */
 const join = (namespace, options) => node.join(namespace, {

@@ -72,7 +72,11 @@ spec:
               podAffinityTerm:
                 topologyKey: topology.kubernetes.io/zone
                 labelSelector: { matchLabels: { app: shop } }
+      # With those of the containers, these settings pass the level "restricted" of Pod Security.
       securityContext:
+        runAsNonRoot: true
+        seccompProfile: { type: RuntimeDefault }
+        # This user owns the files on the volumes, so keep it.
         runAsUser: 1000
         runAsGroup: 1000
         fsGroup: 1000
@@ -81,6 +85,7 @@ spec:
       containers:
         - name: shop
           image: shop:1
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           env:
             # The namespaces that this deploy may found, separated by commas. Make it empty once they exist.
             - { name: FOUND, value: /raft/shop }
@@ -91,6 +96,8 @@ spec:
             - { name: http, containerPort: 3000 }
             - { name: raft, containerPort: 4001 }
             - { name: probes, containerPort: 8080 }
+            # Prometheus finds the port by this name. It serves only /metrics, and needs no secret.
+            - { name: raft-metrics, containerPort: 9464 }
           # No limit for the CPU, because a throttled node misses its heartbeats.
           resources:
             requests: { cpu: 500m, memory: 1Gi }

@@ -2,7 +2,7 @@ import { execFile, spawn } from 'node:child_process'
 import { generateKeyPairSync, randomUUID } from 'node:crypto'
 import { existsSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { request } from 'node:https'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
 import { promisify } from 'node:util'
@@ -69,18 +69,26 @@ export class ControlPlane {
     return (await promisify(execFile)('kubectl', args, { env: this.env })).stdout
   }
 
+  /** Starts a program that must run until the story ends. */
+  launch (program: string, ...args: string[]): void {
+    const path = join(this.directory, `${basename(program)}.log`)
+    const log = openSync(path, 'a')
+    spawn(program, args, { env: this.env, stdio: ['ignore', log, log] })
+      .on('exit', () => { throw new Error(`${program} has ended: ${readFileSync(path, 'utf8').slice(-2_000)}`) })
+  }
+
   async #start (): Promise<void> {
     const { directory } = this
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
     const accountKey = this.#write('accounts.key', privateKey.export({ type: 'sec1', format: 'pem' }).toString())
-    this.#launch('etcd', `--data-dir=${join(directory, 'etcd')}`, '--unsafe-no-fsync')
-    this.#launch('kube-apiserver',
+    this.launch('etcd', `--data-dir=${join(directory, 'etcd')}`, '--unsafe-no-fsync')
+    this.launch('kube-apiserver',
       '--etcd-servers=http://127.0.0.1:2379', '--bind-address=127.0.0.1', '--advertise-address=127.0.0.1', '--endpoint-reconciler-type=none',
       `--cert-dir=${join(directory, 'certificates')}`, `--token-auth-file=${this.#write('tokens.csv', `${this.#token},test,1,system:masters\n`)}`,
       `--service-account-key-file=${accountKey}`, `--service-account-signing-key-file=${accountKey}`, `--service-account-issuer=${SERVER}`,
       '--service-cluster-ip-range=10.96.0.0/24', '--disable-admission-plugins=ServiceAccount')
     await until('the API server is ready', async () => await this.#answers('/readyz') && await this.#answers(CORE))
-    this.#launch('kube-controller-manager', `--kubeconfig=${this.env.KUBECONFIG}`, '--leader-elect=false', '--secure-port=0',
+    this.launch('kube-controller-manager', `--kubeconfig=${this.env.KUBECONFIG}`, '--leader-elect=false', '--secure-port=0',
       '--controllers=statefulset,endpointslice,disruption')
   }
 
@@ -93,13 +101,6 @@ export class ControlPlane {
       if ((error as NodeJS.ErrnoException).code === 'ECONNREFUSED') return false
       throw error
     }
-  }
-
-  #launch (program: string, ...args: string[]): void {
-    const path = join(this.directory, `${program}.log`)
-    const log = openSync(path, 'a')
-    spawn(program, args, { env: this.env, stdio: ['ignore', log, log] })
-      .on('exit', () => { throw new Error(`${program} has ended: ${readFileSync(path, 'utf8').slice(-2_000)}`) })
   }
 
   async #open (method: string, path: string, body?: unknown): Promise<IncomingMessage> {

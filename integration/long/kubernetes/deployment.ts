@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { createNode, generateEncryptionKey } from '../../../src/index.js'
 import { CORE, ControlPlane } from './control-plane.js'
 import { asClient, Customers, overHttp } from './customers.js'
-import { buildImages } from './images.js'
+import { buildEarlierImages, buildImages, retag } from './images.js'
 import { Kubelet } from './kubelet.js'
 import { PodNetwork } from './pod-network.js'
 import { note, until } from './timeline.js'
@@ -18,6 +18,8 @@ const MANIFESTS = {
   raftmesh: { file: 'kubernetes.yaml', peers: 'raftmesh', key: 'orders', namespace: '/raft/orders' }
 }
 export type SetName = keyof typeof MANIFESTS
+
+const readManifest = (root: string, name: SetName): string => readFileSync(join(root, 'examples/deploy', MANIFESTS[name].file), 'utf8')
 
 /** The figures of one step of a story. */
 export interface Step {
@@ -53,16 +55,22 @@ export class Deployment {
     readonly name: SetName, readonly root: string, readonly directory: string, readonly plane: ControlPlane,
     private readonly kubelet: Kubelet, private readonly sets: ReadonlyMap<string, StatefulSet>
   ) {
-    this.manifest = readFileSync(join(root, 'examples/deploy', MANIFESTS[name].file), 'utf8')
+    this.manifest = readManifest(root, name)
   }
 
-  /** Starts a cluster, and applies the manifest as it is shipped. */
-  static async start (name: SetName, root: string, directory: string): Promise<Deployment> {
+  /**
+   * Starts a cluster that enforces the level "restricted", and applies the manifest as it is shipped.
+   *
+   * @param earlier - a built checkout, whose manifest and images run instead. The cluster then enforces nothing yet
+   */
+  static async start (name: SetName, root: string, directory: string, earlier?: string): Promise<Deployment> {
     const network = await PodNetwork.open(directory)
     const plane = await ControlPlane.start(directory)
-    const kubelet = await Kubelet.start(plane, network, directory, buildImages(root, join(directory, 'images')))
+    const earlierImages = earlier === undefined ? [] : buildEarlierImages(earlier, join(directory, 'earlier-images'))
+    const kubelet = await Kubelet.start(plane, network, directory, new Map([...buildImages(root, join(directory, 'images')), ...earlierImages]))
     const deployment = new Deployment(name, root, directory, plane, kubelet, await plane.watch('/apis/apps/v1/namespaces/default/statefulsets'))
-    await deployment.#install()
+    if (earlier === undefined) await deployment.restrict()
+    await deployment.#install(earlier === undefined ? deployment.manifest : retag(readManifest(earlier, name), 'earlier'))
     return deployment
   }
 
@@ -86,6 +94,19 @@ export class Deployment {
     const path = join(this.directory, 'manifest.yaml')
     writeFileSync(path, manifest)
     await this.#change('apply', '--filename', path)
+  }
+
+  /** Enforces the level "restricted" of Pod Security for new pods. */
+  async restrict (): Promise<void> {
+    await this.plane.kubectl('label', 'namespace', 'default', 'pod-security.kubernetes.io/enforce=restricted')
+    const plain = { containers: [{ name: 'plain', image: 'plain' }] }
+    await until('a pod without settings is refused', async () => (await this.refusalOf(plain)).includes('violates PodSecurity "restricted'))
+  }
+
+  /** Returns why the API server would refuse a pod, or an empty string. */
+  async refusalOf (spec: object): Promise<string> {
+    const { status, body } = await this.plane.call('POST', `${CORE}/pods?dryRun=All`, { metadata: { name: 'trial' }, spec }, [403])
+    return status === 403 ? (JSON.parse(body) as { message: string }).message : ''
   }
 
   async undo (): Promise<void> { await this.#change('rollout', 'undo', `statefulset/${this.name}`) }
@@ -143,12 +164,12 @@ export class Deployment {
     return { steps: this.#steps, lostWrites, overlaps: this.#customers.overlaps(), warnings: this.kubelet.machine.warnings }
   }
 
-  async #install (): Promise<void> {
+  async #install (manifest: string): Promise<void> {
     const { key } = MANIFESTS[this.name]
     const keyFile = join(this.directory, `${key}.key`)
     writeFileSync(keyFile, `${this.#key}\n`, { mode: 0o600 })
     await this.plane.kubectl('create', 'secret', 'generic', `${key}-key`, `--from-file=${keyFile}`)
-    await this.apply(this.manifest)
+    await this.apply(manifest)
     await this.rolledOut()
     const http = overHttp(this.kubelet, this.name)
     this.#customers = new Customers(this.name === 'shop' ? [http, http] : [asClient(await this.client()), asClient(await this.client())])

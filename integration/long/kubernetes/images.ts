@@ -15,6 +15,14 @@ export function edit (text: string, old: string, replacement: string): string {
   return text.replaceAll(old, replacement)
 }
 
+/** Gives all images of a manifest another tag. */
+export const retag = (manifest: string, tag: string): string => manifest.replaceAll(/(?<=image: \w+:)\S+/g, tag)
+
+/** Makes the images of another built checkout, with the tag `earlier`. */
+export function buildEarlierImages (checkout: string, directory: string): Array<[string, Image]> {
+  return [...buildImages(checkout, directory)].filter(([name]) => name.endsWith(':next')).map(([name, image]) => [name.replace(':next', ':earlier'), image])
+}
+
 /** Makes the images of the stories from the built repository at `root`, and returns them by their names. */
 export function buildImages (root: string, directory: string): ReadonlyMap<string, Image> {
   const deploy = join(root, 'examples/deploy')

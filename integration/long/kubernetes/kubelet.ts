@@ -11,7 +11,7 @@ const MACHINE = 'machine'
 /** A ready pod behind a Service. */
 export interface Endpoint { readonly service: string, readonly address: string, readonly port: number | undefined, readonly hostname: string | undefined }
 
-/** Stands in for the scheduler, the kubelets and the DNS of a cluster. It ignores affinities, resources and security contexts. */
+/** Stands in for the scheduler, the kubelets and the DNS of a cluster. It ignores affinities, resources, users and seccomp. */
 export class Kubelet {
   /** The pods that have a sandbox, by their names. */
   readonly running = new Map<string, RunningPod>()

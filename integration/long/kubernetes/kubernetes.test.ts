@@ -6,8 +6,10 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { builtCheckout, hasCheckout, SET_13_RELEASE } from '../../../test/compatibility/old-version.js'
 import { programPath } from '../../../test/support/program.js'
 import { absent } from '../../faults/probe.js'
+import { canDiscoverPods } from './prometheus.js'
 import type { Outcome, SetName } from './deployment.js'
 import type { FactsOf, StoryName } from './stories.js'
 
@@ -15,18 +17,19 @@ const root = fileURLToPath(new URL('../../..', import.meta.url))
 const NAMESPACES = ['--user', '--map-root-user', '--net', '--mount', '--pid', '--mount-proc', '--kill-child', '--']
 
 async function whyMissing (): Promise<string | undefined> {
-  const programs = await absent(['etcd', 'kube-apiserver', 'kube-controller-manager', 'kubectl', 'unshare', 'nsenter', 'ip', 'mount', 'hostname'])
+  const programs = await absent(['etcd', 'kube-apiserver', 'kube-controller-manager', 'kubectl', 'unshare', 'nsenter', 'setpriv', 'ip', 'mount', 'hostname'])
   if (programs.length > 0) return `${programs.join(', ')} not found. See the tools in docs/internals/testing.md`
   const { status, stderr } = spawnSync('unshare', [...NAMESPACES, 'ip', 'link', 'add', 'pods', 'type', 'bridge'], { encoding: 'utf8' })
   return status === 0 ? undefined : `no user namespaces with a network: ${stderr.trim()}`
 }
 
 /** Runs a story, in which every rollout must end. Checks that no write is lost, that the lock has one holder, and that pods stop in order. */
-async function run<Name extends StoryName> (story: Name, set: SetName): Promise<Outcome & { facts: FactsOf<Name> }> {
+async function run<Name extends StoryName> (story: Name, set: SetName, earlier?: string): Promise<Outcome & { facts: FactsOf<Name> }> {
   const directory = await mkdtemp(join(tmpdir(), 'raftmesh-kubernetes-'))
   let timeline = ''
   const running = promisify(execFile)('unshare', [
-    ...NAMESPACES, process.execPath, programPath('integration/long/kubernetes/story-process.js'), story, set, root, directory
+    ...NAMESPACES, process.execPath, programPath('integration/long/kubernetes/story-process.js'), story, set, root, directory,
+    ...earlier === undefined ? [] : [earlier]
   ], { maxBuffer: Infinity })
   running.child.stderr?.on('data', (text: string) => { timeline += text })
   onTestFinished(async ({ task }) => {
@@ -46,8 +49,8 @@ async function run<Name extends StoryName> (story: Name, set: SetName): Promise<
 }
 
 /** Also checks that a replica was ready at all times, and that a majority ran. Returns the facts of the story. */
-async function runWithoutOutage<Name extends StoryName> (story: Name, set: SetName): Promise<FactsOf<Name>> {
-  const { steps, facts } = await run(story, set)
+async function runWithoutOutage<Name extends StoryName> (story: Name, set: SetName, earlier?: string): Promise<FactsOf<Name>> {
+  const { steps, facts } = await run(story, set, earlier)
   expect(steps.filter(({ fewestReady, fewestRunning }) => fewestReady < 1 || fewestRunning < 2)).toEqual([])
   return facts
 }
@@ -56,6 +59,21 @@ const missing = await whyMissing()
 
 describe.skipIf(missing !== undefined)(`the manifests under Kubernetes${missing === undefined ? '' : ` (skipped: ${missing})`}`, () => {
   describe.each([['an application', 'shop'], ['standalone nodes', 'raftmesh']] as const)('%s', (_, set) => {
+    it('"restricted" refuses the pods of 0.5.0, and their successors open the same volumes with the same Secret', async ({ skip }) => {
+      if (!await hasCheckout(SET_13_RELEASE)) skip(`this clone lacks the commit ${SET_13_RELEASE}`)
+      const { refusal, before, after, openedByFsGroup } = await runWithoutOutage('upgrade', set, await builtCheckout(SET_13_RELEASE))
+      expect(refusal).toMatch(/violates PodSecurity.*allowPrivilegeEscalation.*capabilities.*runAsNonRoot.*seccompProfile/)
+      expect(openedByFsGroup).toEqual([`${set}-1`])
+      expect(after).toEqual(before)
+    })
+
+    it('Prometheus scrapes every pod, also one that is not ready, and the alerts fit its labels', async ({ skip }) => {
+      if (!canDiscoverPods()) skip('no Prometheus that discovers pods. See PROMETHEUS_BIN in docs/internals/testing.md')
+      const pods = [0, 1, 2].map(ordinal => `default/${set}-${ordinal}`)
+      const targets = pods.map(pod => `raftmesh default/${set} ${pod}`)
+      expect((await run('scrape', set)).facts).toEqual({ targets, withoutLeader: pods[0], down: pods.slice(1) })
+    })
+
     it('a crashed pod can be evicted, and the others stay ready and cannot', async () => {
       expect(await runWithoutOutage('crash', set)).toEqual({ readyPods: 2, evictsHealthy: false, evictsBroken: true })
     })

@@ -33,6 +33,7 @@ export interface Container {
   readonly env?: readonly Variable[]
   readonly ports?: ReadonlyArray<{ readonly name: string, readonly containerPort: number }>
   readonly volumeMounts: ReadonlyArray<{ readonly name: string, readonly mountPath: string }>
+  readonly securityContext?: { readonly allowPrivilegeEscalation?: boolean, readonly capabilities?: { readonly drop?: readonly string[] } }
   readonly startupProbe: Probe
   readonly livenessProbe: Probe
   readonly readinessProbe: Probe
@@ -45,9 +46,21 @@ export interface Volume {
   readonly secret?: { readonly secretName: string }
 }
 
+export interface PodSecurityContext {
+  readonly runAsUser?: number
+  readonly runAsGroup?: number
+  readonly fsGroup?: number
+  readonly fsGroupChangePolicy?: string
+}
+
 export interface Pod {
   readonly metadata: Metadata
-  readonly spec: { readonly initContainers?: readonly Container[], readonly containers: readonly Container[], readonly volumes: readonly Volume[] }
+  readonly spec: {
+    readonly initContainers?: readonly Container[]
+    readonly containers: readonly Container[]
+    readonly volumes: readonly Volume[]
+    readonly securityContext: PodSecurityContext
+  }
 }
 
 export interface StatefulSet {

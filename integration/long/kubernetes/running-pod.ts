@@ -4,6 +4,7 @@ import { mkdirSync, openSync, readFileSync, writeFileSync, writeSync } from 'nod
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CORE } from './control-plane.js'
+import { applyFsGroup, confinementOf } from './security-context.js'
 import { note } from './timeline.js'
 import type { ChildProcess } from 'node:child_process'
 import type { ControlPlane } from './control-plane.js'
@@ -59,6 +60,12 @@ export class RunningPod {
     return metadata?.uid !== this.pod.metadata.uid || metadata.deletionTimestamp !== undefined
   }
 
+  /** Returns the folder that stands in for a volume. */
+  volume (name: string): string {
+    const claim = this.pod.spec.volumes.find(volume => volume.name === name)?.persistentVolumeClaim?.claimName
+    return join(this.machine.directory, 'volumes', claim ?? `${this.pod.metadata.uid}-${name}`)
+  }
+
   /** Kills the container. It stays down until `isBroken` is false again. */
   break (): void {
     this.isBroken = true
@@ -67,8 +74,10 @@ export class RunningPod {
 
   /** Resolves when the pod has been deleted. */
   async run (): Promise<void> {
+    await this.#mountVolumes()
     for (const container of this.pod.spec.initContainers ?? []) {
-      const [code] = await once(this.#spawn(await this.#prepare(container), container.command ?? []), 'exit') as [number]
+      const command = [...confinementOf(container), ...container.command ?? []]
+      const [code] = await once(this.#spawn(await this.#prepare(container), command), 'exit') as [number]
       if (code !== 0) throw new Error(`The init container of ${this.name} has ended with ${code}`)
     }
     this.#setting = await this.#prepare(this.#container)
@@ -86,7 +95,7 @@ export class RunningPod {
   async #runContainer (): Promise<void> {
     const { image, command = this.#imageOf(this.#container).command } = this.#container
     // The program is process 1, as in a container. Its children end with it.
-    const child = this.#child = this.#spawn(this.#setting, ['unshare', '--pid', '--mount-proc', '--kill-child', '--', ...command])
+    const child = this.#child = this.#spawn(this.#setting, ['unshare', '--pid', '--mount-proc', '--kill-child', '--', ...confinementOf(this.#container), ...command])
     const ended = new AbortController()
     const exit = once(child, 'exit').then(([code, signal]) => {
       if (this.isRunning) this.crashes++
@@ -154,7 +163,7 @@ export class RunningPod {
       const url = `http://${this.sandbox.address}:${port}${httpGet.path}`
       return await fetch(url, { signal, headers: { connection: 'close' } }).then(({ ok }) => ok, () => false)
     }
-    const child = this.#spawn(this.#setting, exec?.command ?? [], 'ignore')
+    const child = this.#spawn(this.#setting, [...confinementOf(this.#container), ...exec?.command ?? []], 'ignore')
     const kill = (): void => { child.kill('SIGKILL') }
     signal.addEventListener('abort', kill)
     const [code] = await once(child, 'exit') as [number | null]
@@ -174,16 +183,20 @@ export class RunningPod {
     this.#reports = this.#reports.then(async () => await this.machine.plane.call('PATCH', `${CORE}/pods/${this.name}/status`, patch, GONE))
   }
 
-  /** Makes the volumes, which are folders. Their paths replace the mount paths in commands and variables. */
+  async #mountVolumes (): Promise<void> {
+    for (const { name, secret } of this.pod.spec.volumes) {
+      const folder = this.volume(name)
+      mkdirSync(folder, { recursive: true })
+      if (secret === undefined) applyFsGroup(folder, this.pod.spec.securityContext)
+      else for (const [key, value] of await this.#readSecret(secret.secretName)) writeFileSync(join(folder, key), value, { mode: 0o644 })
+    }
+  }
+
+  /** The folders of the volumes replace the mount paths in commands and variables. */
   async #prepare (container: Container): Promise<Setting> {
     const image = this.#imageOf(container)
     const paths = { ...image.paths }
-    for (const { name, mountPath } of container.volumeMounts) {
-      const { persistentVolumeClaim, secret } = this.pod.spec.volumes.find(volume => volume.name === name) ?? {}
-      const folder = paths[mountPath] = join(this.machine.directory, 'volumes', persistentVolumeClaim?.claimName ?? `${this.pod.metadata.uid}-${name}`)
-      mkdirSync(folder, { recursive: true })
-      if (secret !== undefined) for (const [key, value] of await this.#readSecret(secret.secretName)) writeFileSync(join(folder, key), value, { mode: 0o644 })
-    }
+    for (const { name, mountPath } of container.volumeMounts) paths[mountPath] = this.volume(name)
     const pattern = new RegExp(`(?<=^| )(${Object.keys(paths).join('|')})(?=/|$)`, 'g')
     const translate = (text: string): string => text.replaceAll(pattern, path => paths[path])
 

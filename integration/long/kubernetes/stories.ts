@@ -1,15 +1,16 @@
 import { execFile } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { chmodSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { edit } from './images.js'
+import { edit, retag } from './images.js'
+import { awaitSeries, startPrometheus } from './prometheus.js'
 import { until } from './timeline.js'
 import type { Deployment } from './deployment.js'
 
 /** Returns the manifest with another image. The shop may then found only the namespaces in `found`. */
 function version ({ name, manifest }: Deployment, tag: string, found = ''): string {
-  const text = manifest.replaceAll(/(?<=image: \w+:)\S+/g, tag)
+  const text = retag(manifest, tag)
   return name === 'shop' ? edit(text, 'FOUND, value: /raft/shop', `FOUND, value: "${found}"`) : text
 }
 
@@ -35,7 +36,48 @@ async function breakPod (set: Deployment, ordinal: number): Promise<void> {
   await until('the Services have dropped the broken pod', () => set.readyCount < 3)
 }
 
+/** Describes the volume of each pod. A node that had begun anew would have another `LOCK` file. */
+function volumesOf (set: Deployment): object[] {
+  return [0, 1, 2].map(ordinal => {
+    const { runAsUser, runAsGroup, fsGroup } = set.pod(ordinal).pod.spec.securityContext
+    const data = join(set.pod(ordinal).volume('data'), 'data')
+    return { runAsUser, runAsGroup, fsGroup, mode: (statSync(data).mode & 0o777).toString(8), lock: statSync(join(data, 'LOCK')).birthtimeMs }
+  })
+}
+
 export const STORIES = {
+  /** Begins with the manifest and the images of an earlier release. */
+  async upgrade (set: Deployment) {
+    await set.step('the earlier release serves, and the namespace becomes restricted', async () => { await set.restrict() })
+    const refusal = await set.refusalOf(set.pod(0).pod.spec)
+    const before = volumesOf(set)
+    // The next mount opens all files of this volume to the group.
+    chmodSync(set.pod(1).volume('data'), 0o755)
+    await rollOut(set, 'apply the manifest over the earlier one', hurried(set.manifest))
+    const openedByFsGroup = set.pods.filter(pod => (statSync(join(pod.volume('data'), 'data/LOCK')).mode & 0o020) !== 0).map(pod => pod.name)
+    return { refusal, before, after: volumesOf(set), openedByFsGroup }
+  },
+
+  async scrape (set: Deployment) {
+    await startPrometheus(set)
+    await awaitSeries('raft_has_leader == 1', 3)
+    const targets = (await awaitSeries('up', 3)).map(({ job, statefulset, instance }) => `${job} ${statefulset} ${instance}`).sort()
+    const facts = { targets, withoutLeader: '', down: [] as string[] }
+    await set.step('all pods crash, and one starts again alone', async () => {
+      for (const pod of set.pods) pod.break()
+      await awaitSeries('up == 0', 3)
+      set.pod(0).isBroken = false
+      facts.withoutLeader = (await awaitSeries('raft_has_leader == 0', 1))[0].instance
+      await until('no pod is ready', () => set.readyCount === 0)
+      // A pending alert shows that its rule fits the labels.
+      await awaitSeries('ALERTS{alertname="RaftNoLeader"}', 1)
+      facts.down = (await awaitSeries('ALERTS{alertname="RaftNodeDown"}', 2)).map(({ instance }) => instance).sort()
+      for (const pod of set.pods) pod.isBroken = false
+      await set.rolledOut()
+    })
+    return facts
+  },
+
   async crash (set: Deployment) {
     const facts = { readyPods: 0, evictsHealthy: false, evictsBroken: false }
     await set.step('a pod crashes, and is evicted', async () => {

@@ -4,10 +4,13 @@ import { STORIES } from './stories.js'
 import type { SetName } from './deployment.js'
 import type { StoryName } from './stories.js'
 
-const [story, name, root, directory] = process.argv.slice(2)
+const [story, name, root, directory, earlier] = process.argv.slice(2)
 // The test has gone.
 process.stdin.on('end', () => process.exit(1)).resume()
 
-const set = await Deployment.start(name as SetName, root, directory)
+// As in a container.
+process.umask(0o022)
+
+const set = await Deployment.start(name as SetName, root, directory, earlier)
 const facts = await STORIES[story as StoryName](set)
 process.stdout.write(JSON.stringify({ ...await set.finish(), facts }), () => process.exit(0))
