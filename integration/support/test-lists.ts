@@ -15,6 +15,7 @@ export const SLOW = [
   'test/formation/stories.test.ts',
   'test/fuzz/corpus.test.ts',
   'test/fuzz/memory.test.ts',
+  'test/gateway/many-metrics.test.ts',
   'test/gateway/monitoring.test.ts',
   'test/handle/backlog.test.ts',
   'test/kv-service/leader/clock-keeper.test.ts',
