@@ -211,7 +211,7 @@ const situations: Record<string, () => Promise<void>> = {
     const [leader] = await form('/raft/slow', machineWith(async () => { await released }))
     try {
       for (let round = 0; round < 11; round++) await Promise.all(Array.from({ length: 1_000 }, async () => await leader.apply(Uint8Array.of(1))))
-      await expect.poll(alerts, wait).toEqual(['RaftMemberFarBehind /raft/slow c'])
+      await expect.poll(alerts, wait).toEqual(['RaftNoFaultTolerance /raft/slow', 'RaftMemberFarBehind /raft/slow c'])
     } finally {
       release()
     }
