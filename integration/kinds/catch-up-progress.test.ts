@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
 import { defer } from '../../src/base/async/deferred.js'
-import { GroupSnapshots } from '../../src/engine/group/group-snapshots.js'
+import { NEEDED_SETS } from '../../src/base/command-set.js'
 import { KvMachine } from '../../src/machine/index.js'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { launchCli, runCli } from '../support/cli-process.js'
@@ -50,11 +50,16 @@ async function follow (nodes: Nodes, node: AnyNode, cluster: Pick<Cluster, 'read
   return { says, ready }
 }
 
-it.each(KINDS)('a new member of %s shows the build and the transfer of its snapshot, and so do the others', async kind => {
+const WAYS = [
+  ...KINDS.map(kind => ({ kind, way: 'streamed', shown: /receiving a snapshot: [2-7]\d %/ })),
+  { kind: 'createNode', way: 'stored', shown: /the leader is building a snapshot: [1-9] MB so far/ } as const
+]
+
+it.each(WAYS)('a new member of $kind shows how far its $way snapshot is, and so do the others', async ({ kind, way, shown }) => {
+  // The leader then treats its group like one with older members.
+  if (way === 'stored') vi.spyOn(NEEDED_SETS as Record<string, number>, 'streamedSnapshots', 'get').mockReturnValue(Infinity)
   await using nodes = await Nodes.create()
-  using built = gate()
   using sent = gate()
-  using read = gate()
   const warnings: string[] = []
   const warn = (line: string): void => { warnings.push(line) }
   const logger = { debug: () => {}, info: () => {}, warn, error: warn }
@@ -64,22 +69,11 @@ it.each(KINDS)('a new member of %s shows the build and the transfer of its snaps
   for (let i = 0; i < 40; i++) await leader.set(`key/${i}`, randomBytes(MB / 10))
   await expect.poll(() => leader.stats().firstIndex, WAIT).toBeGreaterThan(1)
 
-  const { prepareRestore, snapshot } = KvMachine.prototype
-  vi.spyOn(KvMachine.prototype, 'prepareRestore').mockImplementation(async function (this: KvMachine, source, ...rest) {
-    return await prepareRestore.call(this, heldAfter(source, () => true, read.promise), ...rest)
-  })
+  const { snapshot } = KvMachine.prototype
   vi.spyOn(KvMachine.prototype, 'snapshot').mockImplementation(async function (this: KvMachine) {
     const view = await snapshot.call(this)
     let bytes = 0
-    return { ...view, source: heldAfter(view.source, part => (bytes += part.length) >= MB, built.promise) }
-  })
-  const { snapshotToSend } = GroupSnapshots.prototype
-  vi.spyOn(GroupSnapshots.prototype, 'snapshotToSend').mockImplementationOnce(async function (this: GroupSnapshots, member) {
-    const chunks = this.storage.chunks.bind(this.storage)
-    vi.spyOn(this.storage, 'chunks').mockImplementation((manifest, from) => {
-      return heldAfter(chunks(manifest, from), ({ seq }) => seq >= manifest.chunks / 2, sent.promise)
-    })
-    return await snapshotToSend.call(this, member)
+    return { ...view, source: heldAfter(view.source, part => (bytes += part.length) >= 3 * MB, sent.promise) }
   })
 
   const node = await nodes.add(kind, 'new', { logger })
@@ -90,29 +84,17 @@ it.each(KINDS)('a new member of %s shows the build and the transfer of its snaps
   const exited = once(command, 'close')
   let printed = ''
   command.stderr?.on('data', (data: Buffer) => { printed += data.toString() })
-  const building = /the leader is building a snapshot: [1-9] MB so far/
-  await says(building)
-  expect(await statusOf(nodes, 'leader')).toMatch(new RegExp(`${node.peerId.toString()}: ${building.source}`))
+  await says(shown)
+  expect(await statusOf(nodes, 'leader')).toMatch(new RegExp(`${node.peerId.toString()}: ${shown.source}`))
   let missing = ''
   const isSafe = Promise.allSettled([other.ready({ timeout: 100_000, onProgress: why => { missing = why } })])
-  await expect.poll(() => missing, WAIT).toMatch(building)
-  await expect.poll(() => printed, WAIT).toMatch(building)
+  await expect.poll(() => missing, WAIT).toMatch(shown)
+  await expect.poll(() => printed, WAIT).toMatch(shown)
   const unnamed = await (await (await nodes.mount(node, { namespaces: [] })).call('/ready')).text()
-  expect(unnamed).toMatch(building)
+  expect(unnamed).toMatch(shown)
   expect(unnamed).not.toMatch(/shop|12D3/)
 
-  built.resolve()
-  const receiving = /receiving a snapshot: [4-6]\d %/
-  await says(receiving)
-  expect(await statusOf(nodes, 'leader')).toMatch(receiving)
-
   sent.resolve()
-  // No spy reaches the child of spawnNode.
-  if (kind === 'createNode') {
-    await says(/reading the snapshot: \d\d? %/)
-    await expect.poll(() => leader.stats().progress.map(({ catchUp }) => catchUp?.phase), WAIT).toContain('reading')
-  }
-  read.resolve()
   await ready
   expect(await isSafe).toMatchObject([{ status: 'fulfilled' }])
   expect(await exited).toEqual([0, null])

@@ -9,6 +9,7 @@ export const SLOW = [
   'test/engine/engine.test.ts',
   'test/engine/load.test.ts',
   'test/engine/new-members.test.ts',
+  'test/engine/snapshots/streams.test.ts',
   'test/formation/core-rules.test.ts',
   'test/formation/core.test.ts',
   'test/formation/rendezvous.test.ts',

@@ -77,6 +77,18 @@ describe('snapshot transfer', () => {
     expect(b.links.stats().snapshotsIn).toBe(1)
   })
 
+  it.each([0, 3, 6])('sends a stream of unknown length with its end, to a receiver that has %i of its 6 chunks', async known => {
+    const all = [0, 1, 2, 3, 4, 5].map(seq => ({ ...chunk(seq), total: 6, ...seq === 5 ? { end: { count: 0, sum: 2 ** 32 - 1 } } : {} }))
+    const [staging, arrived] = [new Staging(), [] as SnapshotChunk[]]
+    for (const each of all.slice(0, known)) await staging.write(each)
+    staging.gate = each => { arrived.push(each) }
+    b.staging = () => staging
+    const streamed = { ...offer(0), isStreamed: true }
+    await a.links.sendSnapshot(streamed, async function * (from) { yield * all.slice(from) }, { signal })
+    expect(arrived).toEqual(all.slice(known))
+    expect(b.received.all).toEqual([streamed])
+  })
+
   it('can send an empty snapshot, without chunks', async () => {
     const staging = new Staging()
     b.staging = () => staging

@@ -3,7 +3,7 @@ export interface CatchUpProgress {
   /**
    * - `waiting`: it needs a snapshot, and the leader has not begun to build or send it
    * - `building`: the leader builds the snapshot. `done` counts bytes before compression
-   * - `receiving`: `done` and `total` count the chunks of the snapshot
+   * - `receiving`: `done` and `total` count the chunks of the snapshot. For the key-value store, `total` may be an estimate
    * - `reading`: its state machine reads the snapshot. `done` and `total` count bytes before compression
    * - `applying`: it applies the log. `done` and `total` are log indexes
    */

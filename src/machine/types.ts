@@ -1,6 +1,6 @@
 import type { Entry, SnapshotMeta } from '../raft/types.js'
 import type { KvChange, KvRow, QuotaRecord } from './kv/commands/kv-types.js'
-import type { StoreOp } from '../storage/types.js'
+import type { StoreOp, TallyValue } from '../storage/types.js'
 
 /** A committed command, as a state machine gets it. */
 export interface Command {
@@ -73,6 +73,23 @@ export interface PreparedRestore {
   abort: () => Promise<void>
 }
 
+/** The state of a machine at one index. Call `close` when done with `source`, even if it was not read. */
+export interface MachineSnapshot {
+  readonly index: number
+  readonly source: AsyncIterable<Uint8Array>
+  readonly close: () => Promise<void>
+  /** Counts the cells that `source` has returned. Only a machine in the store has it. */
+  readonly tally?: TallyValue
+  /** Estimates the size of the whole `source`. Only a machine in the store has it. */
+  readonly estimateBytes?: () => number
+}
+
+/** Describes a snapshot that a machine in the store reads while it arrives. */
+export interface StreamedRestore {
+  /** Returns the sender's tally, once the source has ended. The restore fails if its own differs. */
+  readonly tally: () => TallyValue | undefined
+}
+
 /** A state machine as the engine uses it: the built-in KV, or the adapter around a program's own {@link StateMachine}. */
 export interface HostedMachine {
   /**
@@ -109,10 +126,10 @@ export interface HostedMachine {
   releaseLog?: (index: number) => Promise<number>
   /** Returns whether a new snapshot brings a member up to date faster than these entries. Missing for a machine that cannot tell. */
   isLogMoreWork?: (tail: LogTail) => boolean
-  /** Returns the state at exactly the present `appliedIndex`. Call `close` when done with `source`, even if it was not read. */
-  snapshot: () => Promise<{ index: number, source: AsyncIterable<Uint8Array>, close: () => Promise<void> }>
+  /** Returns the state at exactly the present `appliedIndex`. */
+  snapshot: () => Promise<MachineSnapshot>
   /** Prepares to replace the whole state with a snapshot's. */
-  prepareRestore: (source: AsyncIterable<Uint8Array>, meta: SnapshotMeta) => Promise<PreparedRestore>
+  prepareRestore: (source: AsyncIterable<Uint8Array>, meta: SnapshotMeta, stream?: StreamedRestore) => Promise<PreparedRestore>
   close: () => Promise<void>
 }
 

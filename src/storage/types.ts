@@ -150,10 +150,21 @@ export interface SnapshotManifest {
   readonly digest: Uint8Array
 }
 
-/** A chunk of a snapshot as it is stored and sent: compressed, with the SHA-256 hash of `data`. */
-export interface SnapshotChunk { readonly seq: number, readonly hash: Uint8Array, readonly data: Uint8Array }
+/** Number of cells in a key-value state, and the sum of their hashes. */
+export interface TallyValue { readonly count: number, readonly sum: number }
 
-/** Receives a snapshot from a peer. It survives a broken stream and a restart, and resumes at chunk `next`. */
+/** A chunk of a snapshot as it is stored and sent: compressed, with the SHA-256 hash of `data`. */
+export interface SnapshotChunk {
+  readonly seq: number
+  readonly hash: Uint8Array
+  readonly data: Uint8Array
+  /** In a streamed snapshot: the estimated number of all chunks. */
+  readonly total?: number | undefined
+  /** Ends a streamed snapshot, with the tally of its cells. This chunk has no data, and its hash is the digest of the others. */
+  readonly end?: TallyValue | undefined
+}
+
+/** Receives a snapshot from a peer. After a broken connection, it resumes at chunk `next`. A stored one also survives a restart. */
 export interface SnapshotStaging {
   readonly next: number
   /** Verifies and stores a chunk. Throws MalformedFrameError if the chunk is bad or out of order, and keeps the earlier chunks. */
@@ -217,6 +228,11 @@ export interface GroupStorage {
    * state machine that is in the store itself. Deletes older snapshots, unless they are held or have at least index `keepFrom`.
    */
   saveCheckpoint: (meta: SnapshotMeta, options: { keepFrom: number }) => Promise<void>
+  /**
+   * Adds the operation that stores the checkpoint of a streamed snapshot. It must be in the batch that installs the snapshot. Call the
+   * returned function when that batch is durable.
+   */
+  putCheckpoint: (ops: StoreOp[], meta: SnapshotMeta) => () => void
   /** The newest snapshot or checkpoint. The log may be compacted up to its index. */
   readonly base: SnapshotMeta | undefined
   /** Returns the complete snapshots, newest first. */

@@ -14,7 +14,7 @@ import { PendingWrites } from '../loop/pending-writes.js'
 import { ApplyLag } from './apply-lag.js'
 import { ApplyQueue, SMALL_PAGE_BYTES } from './apply-queue.js'
 import { GroupMembers } from './group-members.js'
-import { GroupSnapshots, noRoomError } from './group-snapshots.js'
+import { GroupSnapshots } from './group-snapshots.js'
 import { beginsTerm, Inbox } from './inbox.js'
 import { LeadershipTransfers } from './leadership-transfers.js'
 import { LivenessChecks, waitsForSlow } from './liveness-checks.js'
@@ -25,7 +25,6 @@ import { refusalError } from './refusals.js'
 import { firstCandidate, isStalled, nextLeader, nextLeaders } from './next-leader.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { NodeFacts } from '../../base/group-safety.js'
-import type { Log } from '../../base/log.js'
 import type {
   Configuration, Core, Entry, LogFetch, MemberId, Message, Proposed, Ready, Refusal, RestingMember, SoftState
 } from '../../raft/types.js'
@@ -50,7 +49,6 @@ import type { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
 /** The parts of the engine that its groups use. */
 export interface GroupHost extends SnapshotHost {
   readonly network: Network
-  readonly log: Log
   readonly options: EngineOptions
   readonly ticker: Ticker<ActiveGroup>
   readonly restTimer: RestTimer<Resting>
@@ -386,11 +384,14 @@ export class ActiveGroup {
     // A snapshot of an index that is committed here is not needed. The leader learns that from the response to its next append.
     if (offer.term < this.#core.term || meta.term > offer.term || meta.index <= this.#core.commit) return undefined
     // Before the state machine reads the snapshot, which a newer version may have made in another form.
-    this.run(() => { this.#checkConfiguration(meta.configuration) })
+    this.run(() => {
+      this.#checkConfiguration(meta.configuration)
+      if (offer.isStreamed === true && this.#init.machine.isInStore !== true) {
+        throw new WrongMachineError(`${this.#init.namespace} has the built-in key-value store: join it without the option "machine"`)
+      }
+    })
     if (this.#ended) return undefined
     try {
-      // The chunks are stored, and then the state that is restored from them, which compresses about as well.
-      if (!this.#host.hasRoom(2 * offer.manifest.storedBytes)) throw noRoomError(this.#init.namespace)
       return await this.#snapshots.installs.stage(offer)
     } catch (thrown) {
       this.#host.log('cannot receive a snapshot of %s from %s: %s', this.#init.namespace, offer.from, asError(thrown).message)
@@ -774,7 +775,8 @@ export class ActiveGroup {
     const snapshots = this.#snapshots
     return this.turnRequested || this.#inbox.length > 0 || this.#proposals.waiting > 0 || this.#hasWaitingCalls ||
       !this.#applies.idle || this.#unannounced !== undefined || this.#members.hasGuests || !this.#messageBatcher.isEmpty ||
-      snapshots.installs.isBusy || this.#host.writes.has(this) || this.#host.builder.has(snapshots) || this.#host.sender.has(snapshots)
+      snapshots.installs.isBusy || snapshots.hasStreams || this.#host.writes.has(this) ||
+      this.#host.builder.has(snapshots) || this.#host.sender.has(snapshots)
   }
 
   // Stopping.
@@ -793,6 +795,7 @@ export class ActiveGroup {
     }
     if (!this.#ended) await this.#windDown()
     await this.#host.builder.cancel(this.#snapshots)
+    await this.#snapshots.closeStreams()
     await this.#applies.applySettled()
     try {
       await machine.close()
@@ -882,6 +885,7 @@ export class ActiveGroup {
     this.#host.peers.set(this.#owner, new Set())
     this.#host.peers.flush()
     this.#host.sender.cancel(this.#snapshots)
+    void this.#snapshots.closeStreams()
     void this.#host.builder.cancel(this.#snapshots)
     this.#host.logBudget.set(this.#owner, 0)
     const refused = endedError(this.#init.namespace, this.#failure)

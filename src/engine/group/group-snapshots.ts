@@ -1,15 +1,20 @@
+import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
+import { LazyMap } from '../../base/memory/lazy-collections.js'
 import { DiskFullError, messageOf, StoreCorruptError, UnavailableError } from '../../errors.js'
-import { SnapshotInstalls } from '../snapshots/snapshot-install.js'
+import { OutgoingStream } from '../snapshots/outgoing-stream.js'
+import { noRoomError, SnapshotInstalls } from '../snapshots/snapshot-install.js'
 import { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
 import type { Clock } from '../../base/async/clock.js'
+import type { Log } from '../../base/log.js'
 import type { SharedBudget } from '../../base/memory/shared-budget.js'
+import type { MachineSnapshot } from '../../machine/types.js'
 import type { Core, MemberId, SnapshotMeta } from '../../raft/types.js'
 import type { GroupStorage, SnapshotManifest } from '../../storage/types.js'
 import type { GroupInit, GroupLimits, Retention } from '../loop/options.js'
 import type { GroupCounters } from '../loop/types.js'
 import type { WriteQueue, Writer } from '../loop/write-queue.js'
 import type { Buildable, Purpose, SnapshotBuilder } from '../snapshots/snapshot-builder.js'
-import type { SendingGroup } from '../snapshots/snapshot-send-queue.js'
+import type { OutgoingSnapshot, SendingGroup } from '../snapshots/snapshot-send-queue.js'
 import type { ApplyQueue } from './apply-queue.js'
 import type { ShrinkOptions } from './group-handle.js'
 
@@ -19,6 +24,7 @@ export interface Trimmable { trimLog: () => void }
 /** The parts of the engine that {@link GroupSnapshots} uses. */
 export interface SnapshotHost {
   readonly clock: Clock
+  readonly log: Log
   readonly random: () => number
   readonly writes: WriteQueue
   /** See `EngineInit.hasRoom`. */
@@ -57,17 +63,14 @@ const ENTRY_BYTES = 4096
 /** Part of `maxTrailingBytes` that a log keeps for absent members if space is needed urgently. */
 const URGENT_PART = 1 / 16
 
-export function noRoomError (namespace: string): DiskFullError {
-  return new DiskFullError(`The disk of this node has no room for a snapshot of ${namespace}: delete data, or enlarge the disk`)
-}
-
-interface OpenSnapshot { readonly meta: SnapshotMeta, readonly source: AsyncIterable<Uint8Array>, readonly close: () => Promise<void> }
+interface OpenSnapshot extends MachineSnapshot { readonly meta: SnapshotMeta }
 
 /**
  * Builds the snapshots of one group, compacts the log afterwards, and provides snapshots for members that are too
  * far behind to use the log.
  *
- * A state that is in the store is copied only when somebody needs the copy. To compact its log, a checkpoint is enough.
+ * A state that is in the store needs a stored snapshot only for a backup, or in a group with older members. Other members get a stream,
+ * and a checkpoint is enough to compact the log.
  */
 export class GroupSnapshots implements Buildable, SendingGroup {
   readonly installs: SnapshotInstalls
@@ -86,6 +89,10 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   #sending = Infinity
   /** The snapshot that was last offered, and the members that may have a part of it. */
   #offered: { readonly id: string, readonly to: Set<MemberId> } | undefined
+  /** The streams that are being sent, or that may be resumed. */
+  readonly #streams = new LazyMap<MemberId, OutgoingStream>()
+  /** Resolves when the views of all ended streams are closed. */
+  #viewsClosed: Promise<void> | undefined
   /** Number of members that wait for a build. */
   #waitingSends = 0
   /** The request to shrink the log that has not been carried out yet. */
@@ -97,7 +104,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     this.#parts = parts
     this.snapshotPhase = host.random()
     this.#updateNewest()
-    this.installs = new SnapshotInstalls(init.storage, init.machine, core.id, parts.counters, () => { group.requestTurn() })
+    this.installs = new SnapshotInstalls(host, init.storage, init.machine, core.id, parts.counters, () => { group.requestTurn() })
   }
 
   get namespace (): string { return this.#parts.init.namespace }
@@ -248,17 +255,63 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     if (base !== undefined) await this.#compact(base, Math.min(last, base.index))
   }
 
-  async snapshotToSend (member: MemberId): Promise<SnapshotManifest> {
+  async snapshotToSend (member: MemberId): Promise<OutgoingSnapshot> {
+    const { core, init: { machine } } = this.#parts
     this.#checkNoDoubt()
+    const canStream = machine.isInStore === true && commandSetOf(core.status().configuration) >= NEEDED_SETS.streamedSnapshots
+    const snapshot = canStream ? await this.#streamFor(member) : await this.#storedFor(member)
+    this.#sending = Math.min(this.#sending, snapshot.manifest.meta.index)
+    return snapshot
+  }
+
+  get hasStreams (): boolean { return this.#streams.size > 0 || this.installs.hasStream }
+
+  /** Ends the outgoing streams, because the group has ended. Resolves when no stream uses the store any more. */
+  async closeStreams (): Promise<void> {
+    for (const stream of this.#streams.values()) stream.close()
+    await this.#viewsClosed
+    await this.installs.streamSettled()
+  }
+
+  async #streamFor (member: MemberId): Promise<OutgoingStream> {
+    const { core, counters, group } = this.#parts
+    const broken = this.#streams.get(member)
+    if (broken !== undefined && broken.manifest.meta.index >= core.firstIndex - 1) return broken
+    const view = await this.#openView()
+    const { meta } = view
+    const { snapshotsInstalled } = counters
+    const check = (): void => {
+      this.#checkNoDoubt()
+      // The view reads values from the log, so it needs that log, and keeps it from being compacted.
+      if (this.installs.inProgress || counters.snapshotsInstalled !== snapshotsInstalled) {
+        throw new UnavailableError(`${this.namespace} has got a snapshot of a later leader on this node`)
+      }
+      if (!this.#canKeepLogAfter(meta.index)) throw new UnavailableError(`The log of ${this.namespace} grows too fast for ${member}`)
+    }
+    const onEnd = (closing: Promise<void>): void => {
+      this.#streams.delete(member)
+      const earlier = this.#viewsClosed
+      this.#viewsClosed = closing.catch((error: unknown) => {
+        this.#host.log.error('cannot close a view of %s: %s', this.namespace, messageOf(error))
+      }).then(() => earlier)
+    }
+    const id = Math.floor(this.#host.random() * Number.MAX_SAFE_INTEGER).toString(16).padStart(16, '0')
+    const stream = new OutgoingStream({ clock: this.#host.clock, id, meta, view, check, onEnd })
+    this.#streams.get(member)?.close()
+    this.#streams.set(member, stream)
+    if (group.ended) stream.close()
+    return stream
+  }
+
+  async #storedFor (member: MemberId): Promise<OutgoingSnapshot> {
     this.#waitingSends++
     await this.#host.builder.requestUnless(this, () => this.#hasSnapshotFor(member)).finally(() => { this.#waitingSends-- })
     this.#checkNoDoubt()
     const manifest = this.#newestUsable()
     if (manifest === undefined) throw new UnavailableError(`${this.namespace} has applied nothing yet that a snapshot could hold`)
-    this.#sending = Math.min(this.#sending, manifest.meta.index)
     if (this.#offered?.id !== manifest.id) this.#offered = { id: manifest.id, to: new Set() }
     this.#offered.to.add(member)
-    return manifest
+    return { manifest, chunks: from => this.storage.chunks(manifest, from) }
   }
 
   #checkNoDoubt (): void {
@@ -280,16 +333,19 @@ export class GroupSnapshots implements Buildable, SendingGroup {
    * entries after it deleted, get another snapshot, and never catch up. But a member that is too slow must not make the log grow for ever.
    */
   #neededAfter (): number {
-    const { core, limits, init: { storage, fingerprints } } = this.#parts
+    const { core, init: { fingerprints } } = this.#parts
     // A member in doubt sends no snapshot, and an absent voter can decide the doubt only with the log.
     const isInDoubt = fingerprints?.isInDoubt() === true
     const active = core.status().progress.filter(({ recentlyActive, state }) => isInDoubt || recentlyActive || state === 'snapshot')
     if (!active.some(({ state }) => state === 'snapshot')) this.#sending = Infinity
     const needed = active.map(({ state, match, next }) => state === 'snapshot' ? this.#sending : state === 'replicate' ? match : next - 1)
     const index = Math.min(...needed)
-    // However small the log is meant to be, it must outlast the transfer of a snapshot under heavy writes.
-    const maxBytes = Math.max(limits.maxLogBytes, 2 * LARGE_STATE * this.#retention.maxLogBytes)
-    return storage.logBytesAfter(index) <= maxBytes ? index : Infinity
+    return this.#canKeepLogAfter(index) ? index : Infinity
+  }
+
+  /** However small the log is meant to be, it must outlast the transfer of a snapshot under heavy writes. */
+  #canKeepLogAfter (index: number): boolean {
+    return this.storage.logBytesAfter(index) <= Math.max(this.#parts.limits.maxLogBytes, 2 * LARGE_STATE * this.#retention.maxLogBytes)
   }
 
   #updateNewest (): void {
@@ -340,13 +396,18 @@ export class GroupSnapshots implements Buildable, SendingGroup {
 
   /** See `GroupHandle.copyToMemory`. */
   async copyToMemory (id: string, maxBytes: number): Promise<MemorySnapshot> {
-    const view = await this.#betweenApplies(async () => await this.#capture(0))
-    if (view === undefined) throw new UnavailableError(`${this.namespace} has applied nothing yet that a snapshot could hold`)
+    const view = await this.#openView()
     try {
       return await MemorySnapshot.of(id, view.meta, view.source, maxBytes)
     } finally {
       await view.close()
     }
+  }
+
+  async #openView (): Promise<OpenSnapshot> {
+    const view = await this.#betweenApplies(async () => await this.#capture(0))
+    if (view === undefined) throw new UnavailableError(`${this.namespace} has applied nothing yet that a snapshot could hold`)
+    return view
   }
 
   /** Ends a snapshot before it fills the disk. Its size is not known in advance. */
@@ -395,10 +456,10 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     // The machine may need some time to create the view, and must not apply entries meanwhile.
     applies.pause()
     try {
-      const { index: shown, source, close } = await machine.snapshot()
-      if (shown === index) return { meta, source, close }
-      await close()
-      throw new Error(`the state machine of ${this.namespace} returned a snapshot of index ${shown}, but has applied index ${index}`)
+      const view = await machine.snapshot()
+      if (view.index === index) return { ...view, meta }
+      await view.close()
+      throw new Error(`the state machine of ${this.namespace} returned a snapshot of index ${view.index}, but has applied index ${index}`)
     } finally {
       applies.resume()
     }

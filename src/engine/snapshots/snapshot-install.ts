@@ -1,5 +1,9 @@
+import { isDeepStrictEqual } from 'node:util'
 import { defer } from '../../base/async/deferred.js'
-import { asError } from '../../errors.js'
+import { asError, DiskFullError, UnavailableError } from '../../errors.js'
+import { checkManifest } from '../../storage/group/chunks.js'
+import { IncomingStream } from './incoming-stream.js'
+import type { Clock } from '../../base/async/clock.js'
 import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { SnapshotInstall } from '../loop/pending-writes.js'
 import type { GroupCounters } from '../loop/types.js'
@@ -8,7 +12,17 @@ import type { InstallSnapshot, MemberId, SnapshotMeta } from '../../raft/types.j
 import type { GroupStorage, SnapshotStaging, StoreOp } from '../../storage/types.js'
 import type { SnapshotOffer } from '../../wire/link/types.js'
 
-type StagingStorage = Pick<GroupStorage, 'discardStaged' | 'openStaged' | 'promoteStaged' | 'stage'>
+type StagingStorage = Pick<GroupStorage, 'discardStaged' | 'namespace' | 'openStaged' | 'promoteStaged' | 'putCheckpoint' | 'stage'>
+
+/** The parts of the engine that {@link SnapshotInstalls} uses. */
+interface InstallHost { readonly clock: Clock, readonly hasRoom: (bytes: number) => boolean }
+
+/** After a stream that did not fit on the disk, the next one waits this many times as long as that one took. */
+const NO_ROOM_PAUSE = 10
+
+export function noRoomError (namespace: string): DiskFullError {
+  return new DiskFullError(`The disk of this node has no room for a snapshot of ${namespace}: delete data, or enlarge the disk`)
+}
 
 /**
  * - `preparing`: the state machine reads the snapshot. Its present state stays in use.
@@ -32,7 +46,8 @@ class Install implements SnapshotInstall {
   get meta (): SnapshotMeta { return this.offer.manifest.meta }
 
   addTo (ops: StoreOp[]): void {
-    this.promoted = this.storage.promoteStaged(ops, this.offer.manifest)
+    const { isStreamed, manifest } = this.offer
+    this.promoted = isStreamed === true ? this.storage.putCheckpoint(ops, manifest.meta) : this.storage.promoteStaged(ops, manifest)
     for (const op of this.prepared?.ops ?? []) ops.push(op)
   }
 }
@@ -43,20 +58,27 @@ class Install implements SnapshotInstall {
  * entry is being applied.
  */
 export class SnapshotInstalls {
+  readonly #host: InstallHost
   readonly #storage: StagingStorage
   readonly #machine: HostedMachine
   readonly #self: MemberId
   readonly #wake: () => void
   readonly #counters: Pick<GroupCounters, 'snapshotProgress'>
   #current: Install | undefined
+  /** The streamed snapshot that the state machine reads, until it is complete or the machine has given it up. */
+  #stream: IncomingStream | undefined
+  /** Room that a stream needs before it may begin, and the time until which that holds. */
+  #lacked: { readonly bytes: number, readonly until: number } | undefined
   #stopped = false
   /** The last step of the incoming snapshot, and the applied index at that time. */
   #last: { readonly progress: CatchUpProgress, readonly applied: number } | undefined
 
   /** `wake` is called when a snapshot is prepared, so that the group offers it to the core. */
   constructor (
-    storage: StagingStorage, machine: HostedMachine, self: MemberId, counters: Pick<GroupCounters, 'snapshotProgress'>, wake: () => void
+    host: InstallHost, storage: StagingStorage, machine: HostedMachine, self: MemberId,
+    counters: Pick<GroupCounters, 'snapshotProgress'>, wake: () => void
   ) {
+    this.#host = host
     this.#counters = counters
     this.#storage = storage
     this.#machine = machine
@@ -69,6 +91,8 @@ export class SnapshotInstalls {
 
   get isBusy (): boolean { return this.#current !== undefined }
 
+  get hasStream (): boolean { return this.#stream !== undefined }
+
   /** How far the incoming snapshot is. A broken transfer may resume, so it counts until this member applies the log instead. */
   get progress (): CatchUpProgress | undefined {
     return this.#last?.applied === this.#machine.appliedIndex ? this.#last.progress : undefined
@@ -76,23 +100,68 @@ export class SnapshotInstalls {
 
   #note (progress: CatchUpProgress): void { this.#last = { progress, applied: this.#machine.appliedIndex } }
 
-  /**
-   * Returns where to store an offered snapshot. Undefined while another one is being installed, because storing this one would replace it.
-   */
+  /** Returns where to write an offered snapshot. Undefined while another one is being installed, or arrives from an earlier leader. */
   async stage (offer: SnapshotOffer): Promise<SnapshotStaging | undefined> {
+    const { manifest } = offer
+    checkManifest(manifest)
+    while (this.#stream !== undefined && this.#streamOf(offer) === undefined) {
+      if (this.#stream.offer.from !== offer.from && this.#stream.isFlowing) return undefined
+      this.#stream.abort(new UnavailableError(`Snapshot ${this.#stream.offer.manifest.id} was replaced by another one`))
+      await this.#stream.settled
+    }
     if (this.#current !== undefined || this.#stopped) return undefined
-    const staging = await this.#storage.stage(offer.manifest)
-    const total = offer.manifest.chunks
-    this.#note({ phase: 'receiving', done: staging.next, total })
+    const staging = offer.isStreamed === true ? await this.#stageStream(offer) : await this.#stageStored(offer)
+    this.#note({ phase: 'receiving', done: staging.next, total: offer.isStreamed === true ? undefined : manifest.chunks })
     return {
       get next () { return staging.next },
       write: async chunk => {
         await staging.write(chunk)
         this.#counters.snapshotProgress = chunk.seq + 1
-        this.#note({ phase: 'receiving', done: chunk.seq + 1, total })
+        this.#note({ phase: 'receiving', done: chunk.seq + 1, total: chunk.total ?? manifest.chunks })
       },
       finish: async () => { await staging.finish() }
     }
+  }
+
+  async #stageStored ({ manifest }: SnapshotOffer): Promise<SnapshotStaging> {
+    // The chunks are stored, and then the state that is restored from them, which compresses about as well.
+    if (!this.#host.hasRoom(2 * manifest.storedBytes)) throw noRoomError(this.#storage.namespace)
+    return await this.#storage.stage(manifest)
+  }
+
+  async #stageStream (offer: SnapshotOffer): Promise<SnapshotStaging> {
+    const staging = (this.#stream ??= this.#openStream(offer)).resume()
+    await this.#storage.discardStaged()
+    return staging
+  }
+
+  #streamOf ({ isStreamed, manifest }: SnapshotOffer): IncomingStream | undefined {
+    const stream = this.#stream
+    return isStreamed === true && stream?.hasFailed === false && isDeepStrictEqual(stream.offer.manifest, manifest) ? stream : undefined
+  }
+
+  /**
+   * The size of a stream is not known in advance. So it ends when it has taken half of the free room, which leaves the rest for
+   * compactions and for the other namespaces.
+   */
+  #openStream (offer: SnapshotOffer): IncomingStream {
+    const [{ clock, hasRoom }, { namespace }] = [this.#host, this.#storage]
+    const startedAt = clock.now()
+    if (!hasRoom(this.#lacked !== undefined && startedAt < this.#lacked.until ? this.#lacked.bytes : 0)) throw noRoomError(namespace)
+    const check = (storedBytes: number): void => {
+      if (this.#machine.appliedIndex >= offer.manifest.meta.index) throw new UnavailableError(`${namespace} has caught up from the log`)
+      if (hasRoom(storedBytes)) return
+      // The disk had room for twice these bytes. The pause ends early if that room has doubled.
+      this.#lacked = { bytes: 4 * storedBytes, until: clock.now() + NO_ROOM_PAUSE * (clock.now() - startedAt) }
+      throw noRoomError(namespace)
+    }
+    const stream = new IncomingStream({ clock, offer, machine: this.#machine, check })
+    void stream.settled.then(() => {
+      if (this.#stream !== stream) return
+      this.#stream = this.#last = undefined
+      this.#counters.snapshotProgress = 0
+    })
+    return stream
   }
 
   async * #read ({ manifest }: SnapshotOffer): AsyncGenerator<Uint8Array> {
@@ -108,11 +177,14 @@ export class SnapshotInstalls {
   /** Installs a snapshot that was received completely. Resolves when it is installed, or dropped because it is no longer needed. */
   async received (offer: SnapshotOffer): Promise<void> {
     if (this.#current !== undefined || this.#stopped) return
+    const stream = this.#streamOf(offer)
+    if (offer.isStreamed === true && stream === undefined) throw new UnavailableError(`Snapshot ${offer.manifest.id} was given up`)
+    if (stream !== undefined) this.#stream = undefined
     const install = new Install(offer, this.#storage)
     this.#current = install
-    this.#note({ phase: 'reading', done: 0, total: offer.manifest.bytes })
+    this.#note({ phase: 'reading', done: 0, total: stream === undefined ? offer.manifest.bytes : undefined })
     try {
-      install.prepared = await this.#machine.prepareRestore(this.#read(offer), install.meta)
+      install.prepared = await (stream?.complete() ?? this.#machine.prepareRestore(this.#read(offer), install.meta))
       install.phase = 'prepared'
     } catch (thrown) {
       // The state machine cannot read it. This member keeps its state. The leader gets the error, and sends a snapshot again.
@@ -166,10 +238,15 @@ export class SnapshotInstalls {
   /** Stops installing snapshots. One that the core has accepted is completed first. Any other is dropped. */
   async stop (): Promise<void> {
     this.#stopped = true
+    this.#stream?.abort(new UnavailableError(`${this.#storage.namespace} has stopped on this node`))
     const install = this.#current
     if (install?.phase === 'prepared') await this.#drop(install)
     else await install?.ended.promise
+    await this.streamSettled()
   }
+
+  /** Resolves when no aborted stream writes rows any more. */
+  async streamSettled (): Promise<void> { await this.#stream?.settled }
 
   /**
    * Stops because the group has failed. A snapshot that may be in a batch on its way to the disk is left there,
@@ -177,6 +254,7 @@ export class SnapshotInstalls {
    */
   fail (error: Error): void {
     this.#stopped = true
+    this.#stream?.abort(error)
     const install = this.#current
     if (install === undefined) return
     install.error ??= error

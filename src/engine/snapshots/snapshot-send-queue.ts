@@ -3,23 +3,32 @@ import { asError } from '../../errors.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { MemberId } from '../../raft/types.js'
-import type { GroupStorage, SnapshotChunk, SnapshotManifest } from '../../storage/types.js'
+import type { SnapshotChunk, SnapshotManifest } from '../../storage/types.js'
 import type { Network } from '../../wire/link/types.js'
 import type { Log } from '../../base/log.js'
+
+/** A stored or streamed snapshot that is ready to be offered. */
+export interface OutgoingSnapshot {
+  readonly manifest: SnapshotManifest
+  /** See `SnapshotOffer.isStreamed`. */
+  readonly isStreamed?: boolean
+  chunks: (from: number) => AsyncIterable<SnapshotChunk>
+  /** Called when the member has the snapshot. */
+  close?: () => void
+}
 
 /** The part of a group that {@link SnapshotSendQueue} uses. */
 export interface SendingGroup {
   readonly namespace: string
   readonly clusterId: Uint8Array
   readonly self: MemberId
-  readonly storage: Pick<GroupStorage, 'chunks'>
   readonly term: number
   /** Pause before a failed transfer is tried again. */
   readonly retryMs: number
   /** Whether this member still leads the group in `term`, and `member` still belongs to it. */
   leads: (member: MemberId, term: number) => boolean
-  /** Returns a complete snapshot from which the log continues without a gap. Takes one if none will do for this member. */
-  snapshotToSend: (member: MemberId) => Promise<SnapshotManifest>
+  /** Returns a snapshot from which the log continues without a gap. Takes one if none will do for this member. */
+  snapshotToSend: (member: MemberId) => Promise<OutgoingSnapshot>
   snapshotSent: (member: MemberId, index: number) => void
   snapshotFailed: (member: MemberId) => void
   stopIfDamaged: (error: unknown) => void
@@ -41,7 +50,7 @@ const STALL_MS = 10_000
  * Sends snapshots to members that are too far behind to catch up from the log: one at a time for each member, and a few at a time for the
  * node. Nothing else waits for them. (In openraft, one unreachable peer blocked all replication.)
  *
- * A transfer that has begun goes on after the end of the leadership, because the next leader would have to build a snapshot and start over.
+ * A transfer that has begun goes on after the end of the leadership, because the next leader would have to start over.
  */
 export class SnapshotSendQueue<G extends SendingGroup> {
   readonly #network: Network
@@ -118,12 +127,14 @@ export class SnapshotSendQueue<G extends SendingGroup> {
   async #run (job: Job<G>): Promise<void> {
     const { group, member, term, abort: { signal } } = job
     try {
-      const manifest = await group.snapshotToSend(member)
+      const snapshot = await group.snapshotToSend(member)
+      const { manifest, isStreamed } = snapshot
       signal.throwIfAborted()
       if (!group.leads(member, term)) return this.#end(group, member, term, () => {})
-      const offer = { clusterId: group.clusterId, from: group.self, to: member, term, manifest }
+      const offer = { clusterId: group.clusterId, from: group.self, to: member, term, manifest, isStreamed }
       this.#noteActivity(job)
-      await this.#network.sendSnapshot(offer, from => this.#storedChunks(job, manifest, from), { signal })
+      await this.#network.sendSnapshot(offer, from => this.#chunks(job, snapshot, from), { signal })
+      snapshot.close?.()
       this.#end(group, member, term, () => { group.snapshotSent(member, manifest.meta.index) })
     } catch (thrown) {
       if (signal.aborted) return
@@ -143,11 +154,11 @@ export class SnapshotSendQueue<G extends SendingGroup> {
   }
 
   /** Damage is told apart here, because the error of a transfer may also be one that the receiver has sent about its own disk. */
-  async * #storedChunks (job: Job<G>, manifest: SnapshotManifest, from: number): AsyncGenerator<SnapshotChunk> {
+  async * #chunks (job: Job<G>, snapshot: OutgoingSnapshot, from: number): AsyncGenerator<SnapshotChunk> {
     const { group } = job
     try {
-      for await (const chunk of group.storage.chunks(manifest, from)) {
-        job.progress = { phase: 'receiving', done: chunk.seq, total: manifest.chunks }
+      for await (const chunk of snapshot.chunks(from)) {
+        job.progress = { phase: 'receiving', done: chunk.seq, total: chunk.total ?? snapshot.manifest.chunks }
         this.#noteActivity(job)
         yield chunk
       }

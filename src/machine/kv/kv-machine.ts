@@ -31,7 +31,8 @@ import { decodeLease, keyCountOf, leaseIdOf } from './rules/leases.js'
 import { quotaBudget } from './quota-budget.js'
 import { decodeQuota, needsCount, QUOTA_KEY } from './rules/quota-record.js'
 import { isLogMoreWork } from './store/catch-up-work.js'
-import { restoreInto } from './store/kv-restore.js'
+import { checkTally, restoreInto } from './store/kv-restore.js'
+import { SizeEstimate } from './store/size-estimate.js'
 import { ROW_OVERHEAD_BYTES, scrubState } from './store/kv-scrub.js'
 import { StateCheck } from './rows/state-check.js'
 import { StateDigest } from './rows/state-digest.js'
@@ -55,7 +56,9 @@ import type { Tallied } from './rows/tally.js'
 import type { ReadableLog } from './history/logged-values.js'
 import type { KvChange, KvCommand, KvRow, QuotaRecord } from './commands/kv-types.js'
 import type { Cell, NamedCell, TableSpan } from './rows/overlay.js'
-import type { HostedMachine, KvObserver, KvState, LogTail, PreparedRestore, RowsOptions, RowsPage } from '../types.js'
+import type {
+  HostedMachine, KvObserver, KvState, LogTail, MachineSnapshot, PreparedRestore, RowsOptions, RowsPage, StreamedRestore
+} from '../types.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { OrderedStore, StoreSnapshot, Vault } from '../../storage/index.js'
 import type { Entry, SnapshotMeta } from '../../raft/types.js'
@@ -874,25 +877,31 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     return isLogMoreWork(tail, { applied: this.#applied, revision: this.#revision, rows: this.#tally.count, history })
   }
 
-  async snapshot (): Promise<{ index: number, source: AsyncIterable<Uint8Array>, close: () => Promise<void> }> {
+  async snapshot (): Promise<MachineSnapshot> {
     const view = this.#view()
-    const source = view.tables.encode(view, view.check, view.recent, this.#fingerprint?.last.value)
+    const size = new SizeEstimate(view.check, this.#history.bytes)
+    const source = size.measure(view.tables.encode(view, view.check, view.recent, this.#fingerprint?.last.value))
     const releaseLog = this.#holdLog()
     const close = async (): Promise<void> => {
       releaseLog()
       await view.snapshot.close()
     }
-    return { index: this.#applied, source, close }
+    return { index: this.#applied, source, close, tally: view.check.found, estimateBytes: () => size.bytes }
   }
 
-  async prepareRestore (source: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<PreparedRestore> {
+  async prepareRestore (source: AsyncIterable<Uint8Array>, meta: SnapshotMeta, stream?: StreamedRestore): Promise<PreparedRestore> {
     this.#assertUsable()
+    // A start deletes the rows of a broken transfer only if a record names the valid generation. A new member has no such record yet.
+    if (stream !== undefined && this.#applied === 0 && this.#unclaimed === undefined) {
+      await this.#store.batch(this.#tables.putMeta(this.#meta, undefined), { sync: true })
+    }
     await this.cleaned()
     const generation = this.#nextGeneration++
     const tables = this.#tables.of(generation)
     let restored: Awaited<ReturnType<typeof restoreInto>>
     try {
       restored = await pipe(source, splitKvSnapshot, async items => await restoreInto(tables, this.#store, items, this.#closing.signal))
+      if (stream !== undefined) checkTally(restored, stream.tally())
       if (this.#buffer.isHeld) throw new Error(`Another restore of ${this.#namespace} is already prepared: commit or abort it first`)
       this.#buffer.hold()
       await this.#buffer.writing

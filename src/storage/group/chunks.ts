@@ -21,6 +21,8 @@ export const MAX_STORED_CHUNK = CHUNK_BYTES + 1024
  * replicated state should have.
  */
 export const MAX_CHUNKS = 1024 * 1024
+/** Most chunks of a transfer that may be unacknowledged: 8 MiB. A sender uses that many only over a long distance. */
+export const MAX_CHUNK_WINDOW = 32
 
 const FORMAT = 1
 const HASH_BYTES = 32
@@ -78,6 +80,12 @@ export function decodeChunk (seq: number, bytes: Uint8Array): SnapshotChunk {
   const data = bytes.subarray(1 + HASH_BYTES)
   if (!equalBytes(sha256(data), hash)) throw new CodecError(`chunk ${seq} does not match its hash`)
   return { seq, hash, data }
+}
+
+/** @throws MalformedFrameError if a chunk from a peer is too large, or does not match its hash */
+export function checkChunk (id: string, { seq, hash, data }: SnapshotChunk): void {
+  if (data.length <= MAX_STORED_CHUNK && equalBytes(sha256(data), hash)) return
+  throw new MalformedFrameError(`Chunk ${seq} of snapshot ${id} does not match its hash: request it again`)
 }
 
 /** Adds up the chunks of a snapshot, in order, to compare them with its manifest. The digest is SHA-256 over the chunks' hashes. */

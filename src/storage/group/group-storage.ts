@@ -252,6 +252,8 @@ class DiskGroupStorage implements GroupStorage, DamagedStorage {
     await this.#snapshots.saveCheckpoint(meta, keepFrom)
   }
 
+  putCheckpoint (ops: StoreOp[], meta: SnapshotMeta): () => void { return this.#snapshots.putCheckpoint(ops, meta) }
+
   snapshots (): SnapshotManifest[] { return this.#snapshots.list() }
 
   holdSnapshot (manifest: SnapshotManifest): () => void { return this.#snapshots.hold(manifest) }

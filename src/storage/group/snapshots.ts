@@ -2,9 +2,7 @@ import { pipe } from 'it-pipe'
 import { ClosedError, MalformedFrameError, UnavailableError } from '../../errors.js'
 import { readAhead } from '../../base/async/read-ahead.js'
 import { equalBytes, prefixEnd, prefixRange } from '../../base/bytes.js'
-import {
-  checkManifest, ChunkTally, compressChunks, decodeChunk, decompress, encodeChunk, MAX_STORED_CHUNK, rechunk, sha256
-} from './chunks.js'
+import { checkChunk, checkManifest, ChunkTally, compressChunks, decodeChunk, decompress, encodeChunk, rechunk } from './chunks.js'
 import { corruptError, decodeStored } from '../damage.js'
 import { deleteRange, firstKey } from '../delete-range.js'
 import { decodeCheckpoint, decodeManifest, encodeCheckpoint, encodeManifest } from './records.js'
@@ -39,6 +37,8 @@ export class Snapshots {
   /** Newest first. */
   #complete: SnapshotManifest[] = []
   #checkpoint: SnapshotMeta | undefined
+  /** Index of the last checkpoint that was put into a batch. */
+  #lastPut = 0
   #staged: Staged | undefined
   #saving = false
   /** Ids of snapshots that are being read, with the number of their readers. */
@@ -88,10 +88,21 @@ export class Snapshots {
 
   /** Replaces the checkpoint, and deletes the snapshots before index `keepFrom`. */
   async saveCheckpoint (meta: SnapshotMeta, keepFrom: number): Promise<void> {
-    const key = this.#keys.checkpoint
-    await this.#store.batch([this.#vault.put(key, encodeCheckpoint(key, meta))], { sync: true })
-    this.#checkpoint = meta
+    // An installation has overtaken this checkpoint. The log now begins after it, so a restart would find a gap.
+    if (meta.index < this.#lastPut) return
+    const ops: StoreOp[] = []
+    const onDurable = this.putCheckpoint(ops, meta)
+    await this.#store.batch(ops, { sync: true })
+    onDurable()
     await this.#prune(this.#complete.filter(({ meta: { index } }) => index >= Math.min(keepFrom, meta.index)).length)
+  }
+
+  /** Adds the operation that replaces the checkpoint. Call the returned function when it is durable. */
+  putCheckpoint (ops: StoreOp[], meta: SnapshotMeta): () => void {
+    const key = this.#keys.checkpoint
+    ops.push(this.#vault.put(key, encodeCheckpoint(key, meta)))
+    this.#lastPut = meta.index
+    return () => { if (meta.index >= (this.#checkpoint?.index ?? 0)) this.#checkpoint = meta }
   }
 
   /** Keeps a snapshot until the returned function is called. */
@@ -277,9 +288,7 @@ export class Snapshots {
       throw new MalformedFrameError(
         `Received chunk ${seq} of snapshot ${id} instead of chunk ${tally.chunks}, of ${chunks}: request the next one again`)
     }
-    if (data.length > MAX_STORED_CHUNK || hash.length !== 32 || !equalBytes(sha256(data), hash)) {
-      throw new MalformedFrameError(`Chunk ${seq} of snapshot ${id} does not match its hash: request it again`)
-    }
+    checkChunk(id, { seq, hash, data })
     await this.#store.batch([this.#vault.put(this.#keys.chunk(id, seq), encodeChunk({ hash, data }))], { sync: true })
     this.#assertStaged(staged)
     tally.add({ hash, data })

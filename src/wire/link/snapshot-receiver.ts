@@ -1,4 +1,5 @@
 import { BusyError, MalformedFrameError, RaftMeshError, UnavailableError, asError } from '../../errors.js'
+import { MAX_CHUNK_WINDOW } from '../../storage/group/chunks.js'
 import { decodeOffer, encodeAccept, encodeAck, encodeDone, encodeRefusal } from './link-frames.js'
 import type { FramedStream } from '../stream/framed-stream.js'
 import type { SnapshotChannel } from './snapshot-channel.js'
@@ -6,8 +7,6 @@ import type { LinkFrame } from './pb/transport.js'
 import type { SnapshotOffer } from './types.js'
 import type { SnapshotChunk, SnapshotStaging } from '../../storage/types.js'
 
-/** Most chunks that may wait for the disk: 8 MiB. A sender uses that many only over a long distance. */
-const MAX_CHUNK_WINDOW = 32
 /** Before an offer is accepted, its sender may be anybody, and has no reason to send more. */
 const MAX_EARLY_STEPS = 4
 
@@ -45,9 +44,9 @@ export class SnapshotReceiver {
   onFrame (frame: LinkFrame): void {
     if (frame.offer !== undefined) this.#push({ kind: 'offer', offer: decodeOffer(frame.offer, this.peer, this.self) })
     else if (frame.chunk !== undefined) {
-      const { seq, hash, data } = frame.chunk
+      const { hash, data } = frame.chunk
       // Copy the bytes, because they are views of a socket's buffer and have to wait for the disk.
-      this.#push({ kind: 'chunk', chunk: { seq, hash: hash.slice(), data: data.slice() } })
+      this.#push({ kind: 'chunk', chunk: { ...frame.chunk, hash: hash.slice(), data: data.slice() } })
     } else if (frame.done !== undefined) this.#push({ kind: 'done' })
   }
 

@@ -1,6 +1,7 @@
 import { pipe } from 'it-pipe'
 import { RecentAmount } from '../../base/recent-amount.js'
 import { MalformedFrameError, TooLargeError, UnavailableError, errorFromWire, asError } from '../../errors.js'
+import { MAX_CHUNK_WINDOW } from '../../storage/group/chunks.js'
 import { FramedStream } from '../stream/framed-stream.js'
 import {
   BOX_OVERHEAD, MAJOR, MINOR, decodeLinkFrame, encodeBatches, encodeChunk, encodeDone, encodeHello, encodeOffer, decodeHello
@@ -63,6 +64,8 @@ export async function sendSnapshot (
 class Sender {
   readonly #framed: FramedStream
   readonly #description: string
+  /** Number of all chunks. For a streamed snapshot, it is Infinity until the last chunk is read. */
+  #total: number
   #acked: number | undefined
   readonly #recentlyAcked = new RecentAmount()
   /** The receiver's limit for unacknowledged chunks. */
@@ -77,6 +80,7 @@ class Sender {
 
   constructor (stream: Stream, private readonly offer: SnapshotOffer, { clock, maxFrameBytes, sealing }: SendOptions) {
     this.#clock = clock
+    this.#total = offer.isStreamed === true ? Infinity : offer.manifest.chunks
     this.#maxFrameBytes = maxFrameBytes
     this.#sealing = sealing
     this.#description = `snapshot ${offer.manifest.id} (index ${offer.manifest.meta.index}) to ${offer.to}`
@@ -93,15 +97,14 @@ class Sender {
   }
 
   async run (chunks: (from: number) => AsyncIterable<SnapshotChunk>): Promise<void> {
-    const { manifest } = this.offer
     try {
       await this.#begin()
       await this.#waitUntil(() => this.#acked !== undefined)
       const first = this.#acked ?? 0
-      if (first < manifest.chunks) {
+      if (first < this.#total) {
         await pipe(chunks(first), stored => this.#check(stored, first), async checked => { await this.#sendChunks(checked) })
       }
-      await this.#waitUntil(() => this.#acked === manifest.chunks && this.#framed.writable)
+      await this.#waitUntil(() => this.#acked === this.#total && this.#framed.writable)
       this.#send(encodeDone())
       await this.#waitUntil(() => this.#done)
       await this.#framed.close()
@@ -141,9 +144,9 @@ class Sender {
       next++
       yield chunk
     }
-    const { chunks: expected } = this.offer.manifest
-    if (next !== expected) {
-      throw new MalformedFrameError(`the storage returned ${next} chunks of ${this.#description}, but its manifest says ${expected}`)
+    if (this.offer.isStreamed === true) this.#total = next
+    if (next !== this.#total) {
+      throw new MalformedFrameError(`the storage returned ${next} chunks of ${this.#description}, but its manifest says ${this.#total}`)
     }
   }
 
@@ -189,17 +192,16 @@ class Sender {
     if (refusal !== undefined) this.fail(errorFromWire(refusal.code, `${this.#description} was refused: ${refusal.message}`))
     const next = accept?.next ?? ack?.next
     if (next !== undefined) {
-      const { chunks } = this.offer.manifest
-      if (next > chunks || next < (this.#acked ?? 0)) {
+      if (next > this.#total || next < (this.#acked ?? 0)) {
         throw new MalformedFrameError(
-          `the receiver of ${this.#description} acknowledged chunks up to ${next} of ${chunks}, after ${this.#acked ?? 0}`)
+          `the receiver of ${this.#description} acknowledged chunks up to ${next} of ${this.#total}, after ${this.#acked ?? 0}`)
       }
       if (this.#acked !== undefined && next > this.#acked) {
         this.#recentlyAcked.add(next - this.#acked, this.#clock.now(), this.#framed.roundTripMs)
       }
       this.#acked = next
     }
-    if (accept?.window !== undefined) this.#maxWindow = Math.max(accept.window, 1)
+    if (accept?.window !== undefined) this.#maxWindow = Math.min(Math.max(accept.window, 1), MAX_CHUNK_WINDOW)
     if (done !== undefined) this.#done = true
     this.#wake?.()
   }

@@ -6,7 +6,7 @@ import { SimClock } from '../support/sim-clock.js'
 import type { Deferred } from '../../../src/base/async/deferred.js'
 import type { Buildable, Purpose } from '../../../src/engine/snapshots/snapshot-builder.js'
 import type { SendingGroup } from '../../../src/engine/snapshots/snapshot-send-queue.js'
-import type { GroupStorage, SnapshotManifest } from '../../../src/storage/types.js'
+import type { SnapshotManifest } from '../../../src/storage/types.js'
 import type { Network, SnapshotOffer } from '../../../src/wire/link/types.js'
 
 const log = Object.assign(() => {}, { error: () => {} })
@@ -126,13 +126,12 @@ describe('sending snapshots', () => {
     readonly namespace = '/raft/a'
     readonly clusterId = new Uint8Array(32)
     readonly self = 'a.1'
-    readonly storage = { chunks: async function * () {} } as unknown as GroupStorage
     readonly retryMs = 50
     readonly told: string[] = []
     term = 3
     isLeader = true
     leads (_member: string, term: number): boolean { return this.isLeader && term === this.term }
-    async snapshotToSend (): Promise<SnapshotManifest> { return manifest }
+    async snapshotToSend () { return { manifest, chunks: async function * () {} } }
     snapshotSent (member: string, index: number): void { this.told.push(`sent ${member} ${index}`) }
     snapshotFailed (member: string): void { this.told.push(`failed ${member}`) }
   }

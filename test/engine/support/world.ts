@@ -1,3 +1,4 @@
+import { commandSetField } from '../../../src/base/command-set.js'
 import { Engine } from '../../../src/engine/index.js'
 import { encodeConfiguration } from '../../../src/raft/configuration.js'
 import { MemoryOrderedStore, openGroupStorage } from '../../../src/storage/index.js'
@@ -36,6 +37,7 @@ export interface Member {
 /** The disk of a node, which survives restarts. Writes can be delayed or fail, and are recorded in their order. */
 export class Disk {
   readonly batches: RecordedBatch[] = []
+  hasRoom = (_bytes: number): boolean => true
   #held: Array<() => void> | undefined
   #failure: Error | undefined
 
@@ -74,7 +76,7 @@ export class Node {
     this.network = new SimNetwork(world.wire, peer)
     this.engine = new Engine({
       store, network: this.network, clock: world.clock, random: seeded(world.seed + [...peer].reduce((sum, c) => sum * 31 + c.charCodeAt(0), 7)),
-      options, onFailure: error => { this.failure = error }
+      options, hasRoom: bytes => disk.hasRoom(bytes), onFailure: error => { this.failure = error }
     })
     this.engine.start()
   }
@@ -84,7 +86,7 @@ export class Node {
     if (storage.identity === undefined) {
       const voters = founders.map(peer => memberId(peer, incarnation(peer))).sort()
       const genesis = voters.length === 0 ? undefined : {
-        index: 1, term: 1, kind: 'config' as const, time: 0, data: encodeConfiguration({ voters, outgoing: [], learners: [], learnersNext: [] })
+        index: 1, term: 1, kind: 'config' as const, time: 0, data: encodeConfiguration({ voters, outgoing: [], learners: [], learnersNext: [], ...commandSetField(this.world.commandSet) })
       }
       await storage.create({ clusterId: clusterId(namespace), incarnation: incarnation(this.peer) }, genesis)
     }
@@ -120,6 +122,8 @@ export class World {
   readonly nodes = new Map<string, Node>()
   readonly #disks = new Map<string, Disk>()
   readonly random: () => number
+  /** The command set of the groups that are founded from now on. */
+  commandSet = 1
 
   constructor (readonly seed = 1) {
     this.random = seeded(seed)

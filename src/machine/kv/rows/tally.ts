@@ -1,8 +1,8 @@
 import { hashKey, hashValue, withNumber } from './hashes.js'
 import type { Cell } from './overlay.js'
+import type { TallyValue } from '../../../storage/types.js'
 
-/** Number of cells, and the sum of their hashes. */
-export interface TallyValue { readonly count: number, readonly sum: number }
+export type { TallyValue }
 
 /** The part of a cell that a tally counts. It is empty if the cell does not exist. A row may lack its key and value. */
 export type Tallied = Pick<Cell, 'row' | 'value'>

@@ -1,10 +1,12 @@
 import { readAhead } from '../../../base/async/read-ahead.js'
 import { readU64 } from '../../../base/codec.js'
+import { MalformedFrameError } from '../../../errors.js'
 import { joinRow } from '../rows/kv-rows.js'
 import { LeaseTable } from '../rules/lease-table.js'
 import { decodeLease, leaseIdOf } from '../rules/leases.js'
 import { Tally } from '../rows/tally.js'
 import type { HistoryChunk } from '../history/history.js'
+import type { TallyValue } from '../rows/tally.js'
 import type { KvTables } from './kv-tables.js'
 import type { EncodedKvItem } from './kv-snapshot.js'
 import type { OrderedStore, StoreOp } from '../../../storage/index.js'
@@ -88,4 +90,10 @@ export async function restoreInto (
   // The next batch is encoded while the store writes one.
   for await (const batch of readAhead(batches())) await store.batch(batch, { sync: true })
   return { compacted, revision, fingerprint, chunks, leases, tally }
+}
+
+/** @throws MalformedFrameError if the restored cells are not those that the sender has counted */
+export function checkTally ({ tally }: Restored, sent: TallyValue | undefined): void {
+  if (tally.count === sent?.count && tally.sum === sent.sum) return
+  throw new MalformedFrameError(`The ${tally.count} rows of a snapshot do not match the tally of its sender: send another one`)
 }

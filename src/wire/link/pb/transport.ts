@@ -935,6 +935,7 @@ export interface Offer {
   storedBytes: number
   bytes: number
   digest: Uint8Array
+  isStreamed: boolean
 }
 
 export namespace Offer {
@@ -1017,6 +1018,11 @@ export namespace Offer {
           w.bytes(obj.digest)
         }
 
+        if ((obj.isStreamed != null && obj.isStreamed !== false)) {
+          w.uint32(120)
+          w.bool(obj.isStreamed)
+        }
+
         if (opts.lengthDelimited !== false) {
           w.ldelim()
         }
@@ -1035,7 +1041,8 @@ export namespace Offer {
           chunks: 0,
           storedBytes: 0,
           bytes: 0,
-          digest: noBytes
+          digest: noBytes,
+          isStreamed: false
         }
 
         const end = length == null ? reader.len : reader.pos + length
@@ -1098,6 +1105,10 @@ export namespace Offer {
             }
             case 14: {
               obj.digest = reader.bytes()
+              break
+            }
+            case 15: {
+              obj.isStreamed = reader.bool()
               break
             }
             default: {
@@ -1197,6 +1208,8 @@ export interface Chunk {
   seq: number
   hash: Uint8Array
   data: Uint8Array
+  total?: number
+  end?: Tally
 }
 
 export namespace Chunk {
@@ -1222,6 +1235,16 @@ export namespace Chunk {
         if ((obj.data != null && obj.data.byteLength > 0)) {
           w.uint32(26)
           w.bytes(obj.data)
+        }
+
+        if (obj.total != null) {
+          w.uint32(32)
+          w.uint32(obj.total)
+        }
+
+        if (obj.end != null) {
+          w.uint32(42)
+          Tally.codec().encode(obj.end, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -1252,6 +1275,16 @@ export namespace Chunk {
               obj.data = reader.bytes()
               break
             }
+            case 4: {
+              obj.total = reader.uint32()
+              break
+            }
+            case 5: {
+              obj.end = Tally.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.end
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -1272,6 +1305,77 @@ export namespace Chunk {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Chunk>): Chunk {
     return decodeMessage(buf, Chunk.codec(), opts)
+  }
+}
+
+export interface Tally {
+  count: number
+  sum: number
+}
+
+export namespace Tally {
+  let _codec: Codec<Tally>
+
+  export const codec = (): Codec<Tally> => {
+    if (_codec == null) {
+      _codec = message<Tally>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.count != null && obj.count !== 0)) {
+          w.uint32(8)
+          w.uint64Number(obj.count)
+        }
+
+        if ((obj.sum != null && obj.sum !== 0)) {
+          w.uint32(16)
+          w.uint32(obj.sum)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          count: 0,
+          sum: 0
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.count = reader.uint64Number()
+              break
+            }
+            case 2: {
+              obj.sum = reader.uint32()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<Tally>): Uint8Array {
+    return encodeMessage(obj, Tally.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<Tally>): Tally {
+    return decodeMessage(buf, Tally.codec(), opts)
   }
 }
 

@@ -1,0 +1,247 @@
+import { beforeAll, describe, expect, it, vi } from 'vitest'
+import { defer } from '../../../src/base/async/deferred.js'
+import { NEEDED_SETS } from '../../../src/base/command-set.js'
+import { STREAM_IDLE_MS } from '../../../src/engine/snapshots/outgoing-stream.js'
+import { encodeKvCommand, KvMachine } from '../../../src/machine/index.js'
+import { KvTables } from '../../../src/machine/kv/store/kv-tables.js'
+import { CHUNK_BYTES, MAX_CHUNK_WINDOW } from '../../../src/storage/group/chunks.js'
+import { openGroupStorage, plainVault } from '../../../src/storage/index.js'
+import { useZlibAtOnce } from '../../support/zlib-at-once.js'
+import { command, World } from '../support/world.js'
+import type { GroupInit } from '../../../src/engine/index.js'
+import type { SnapshotChunk } from '../../../src/storage/types.js'
+import type { Node } from '../support/world.js'
+
+beforeAll(useZlibAtOnce)
+
+const NS = '/raft/a'
+const PEERS = ['a', 'b', 'c']
+/** The member has written rows before this chunk arrives. */
+const MIDDLE = 8
+
+/** Returns a group whose member `c` has applied nothing, and needs a snapshot of two chunks for each value. */
+async function behind ({ values = 6, commandSet = NEEDED_SETS.streamedSnapshots as number, init = {} as Partial<GroupInit> } = {}) {
+  const world = new World()
+  world.commandSet = commandSet
+  const machines = new Map<string, KvMachine>()
+  const views = { opened: 0, closed: 0 }
+  const open = async (node: Node) => {
+    const machine = new KvMachine({ store: node.store, namespace: NS, clock: world.clock })
+    vi.spyOn(machine, 'snapshot').mockImplementation(async () => {
+      const view = await KvMachine.prototype.snapshot.call(machine)
+      views.opened++
+      return { ...view, close: async () => { await view.close(); views.closed++ } }
+    })
+    machines.set(node.peer, machine)
+    return await node.open(NS, node.peer === 'c' ? [] : PEERS, { hosted: machine, ...init })
+  }
+  const voters = [await open(world.add('a')), await open(world.add('b'))]
+  const leader = await world.leader()
+  const write = async (key: string) => {
+    await world.settle(leader.handle.propose([encodeKvCommand({ type: 'put', key: command(key), value: Buffer.alloc(CHUNK_BYTES, key) })]))
+  }
+  for (let i = 0; i < values; i++) await write(`k${i}`)
+  await world.pass(2_000)
+  for (const { handle } of voters) await world.settle(handle.shrinkLog({ upTo: handle.status().applied, urgent: true }))
+  const machine = (peer: string) => machines.get(peer) as KvMachine
+  const sent: number[] = []
+  return {
+    world, leader, views, sent, write, machine,
+    other: voters[1 - voters.indexOf(leader)],
+    /** Starts `c`, and calls `act` once, before the first chunk that `isAt` accepts. */
+    async join (act: (chunk: SnapshotChunk) => unknown = () => {}, isAt = ({ seq }: SnapshotChunk) => seq === MIDDLE) {
+      let hasActed = false
+      world.wire.onChunk = async chunk => {
+        if (!hasActed && isAt(chunk)) {
+          hasActed = true
+          await act(chunk)
+        }
+        sent.push(chunk.seq)
+      }
+      const member = await open(world.add('c'))
+      await world.until(() => hasActed)
+      return member
+    },
+    restart: async () => await open(world.add('c', world.crash('c'))),
+    async caughtUp () {
+      await world.until(() => machine('c').appliedIndex === machine(leader.node.peer).appliedIndex)
+      expect(await machine('c').scrub()).toBe(await machine(leader.node.peer).scrub())
+    },
+    async generations () {
+      await machine('c').cleaned()
+      return await new KvTables({ store: world.node('c').store, namespace: NS, slot: 0, log: undefined, vault: plainVault }, 1).storedGenerations()
+    },
+    stored: async (peer: string) => (await openGroupStorage(world.crash(peer), NS)).snapshots()
+  }
+}
+
+const breakOff = (): never => { throw new Error('the connection broke') }
+const isEachOnce = (sent: number[]) => sent.every((seq, i) => seq === i)
+
+describe('a streamed snapshot', () => {
+  it('brings a member up to date and outlasts a power cut, and neither side stores it', async () => {
+    const group = await behind()
+    await group.join()
+    await group.caughtUp()
+    group.world.wire.isolate('c')
+    await group.restart()
+    await group.caughtUp()
+    expect(group.views).toEqual({ opened: 1, closed: 1 })
+    expect([...await group.stored('c'), ...await group.stored(group.leader.node.peer)]).toEqual([])
+  })
+
+  it('is not used while the group may have older members', async () => {
+    const group = await behind({ commandSet: NEEDED_SETS.streamedSnapshots - 1 })
+    await group.join()
+    await group.caughtUp()
+    expect(await group.stored('c')).toHaveLength(1)
+  })
+
+  it('shows how far it is', async () => {
+    const group = await behind()
+    const { handle } = await group.join(async () => { await defer().promise }, ({ seq }) => seq === 3)
+    expect(handle.snapshotProgressOf(handle.self)).toEqual({ phase: 'receiving', done: 3, total: expect.closeTo(14, -0.7) })
+  })
+
+  it.each([0, MIDDLE, 'the end'])('resumes after a connection that broke at %s', async at => {
+    const group = await behind()
+    await group.join(breakOff, ({ seq, end }) => seq === at || end !== undefined)
+    await group.caughtUp()
+    expect(isEachOnce(group.sent)).toBe(true)
+    expect(group.views.opened).toBe(1)
+  })
+
+  it('begins anew for a member that has restarted, which deletes its rows first', async () => {
+    const group = await behind({ values: MAX_CHUNK_WINDOW / 2 + 2 })
+    const held = defer()
+    await group.join(async () => { await held.promise }, ({ seq }) => seq === MAX_CHUNK_WINDOW + 2)
+    expect(await group.generations()).toHaveLength(1)
+    await group.restart()
+    expect(await group.generations()).toEqual([])
+    held.reject(new Error('the connection broke'))
+    await group.caughtUp()
+    expect(group.views.opened).toBe(2)
+  })
+
+  it('is given up by both sides if nobody resumes it', async () => {
+    const group = await behind()
+    await group.join(() => { group.world.wire.isolate('c') })
+    await group.world.pass(STREAM_IDLE_MS / 2)
+    expect([group.views.closed, (await group.generations()).length]).toEqual([0, 1])
+    await group.world.pass(STREAM_IDLE_MS)
+    expect([group.views.closed, await group.generations()]).toEqual([1, []])
+    group.world.wire.rejoin('c')
+    await group.caughtUp()
+  })
+
+  it.each([
+    ['chunk', ({ seq }: SnapshotChunk) => seq === MIDDLE, { data: Uint8Array.of(3, 0) }],
+    ['digest', ({ end }: SnapshotChunk) => end !== undefined, { hash: new Uint8Array(32) }],
+    ['tally', ({ end }: SnapshotChunk) => end !== undefined, { end: { count: 6, sum: 1 } }]
+  ])('with a wrong %s never takes effect, and leaves no rows', async (_, isAt, wrong) => {
+    const group = await behind()
+    await group.join(chunk => {
+      Object.assign(chunk, wrong)
+      group.world.wire.onChunk = breakOff
+    }, isAt)
+    await group.world.pass(1_000)
+    expect([group.machine('c').appliedIndex, await group.generations()]).toEqual([0, []])
+    await group.world.pass(STREAM_IDLE_MS)
+    group.world.wire.onChunk = () => {}
+    await group.caughtUp()
+  })
+
+  it('is not completed by a sender whose state comes into doubt', async () => {
+    let isInDoubt = false
+    const fingerprints = { own: () => undefined, heard: () => {}, isInDoubt: () => isInDoubt }
+    const group = await behind({ init: { fingerprints } })
+    await group.join(() => { isInDoubt = true })
+    await group.world.pass(2_000)
+    expect([group.machine('c').appliedIndex, group.views.closed]).toEqual([0, 1])
+    isInDoubt = false
+    await group.caughtUp()
+  })
+
+  it('goes on after a change of leader, and the new leader does not replace it', async () => {
+    const group = await behind()
+    const held = defer()
+    await group.join(async () => { await held.promise })
+    await group.world.settle(group.leader.handle.transfer(group.other.handle.self))
+    await group.world.until(() => group.other.node.network.snapshotsOffered > 0)
+    held.resolve()
+    await group.caughtUp()
+    expect(isEachOnce(group.sent)).toBe(true)
+  })
+
+  it('is replaced by that of a new leader if its sender has gone silent', async () => {
+    const group = await behind()
+    await group.join(async () => { await defer().promise })
+    const silentAt = group.world.clock.now()
+    await group.world.settle(group.leader.handle.transfer(group.other.handle.self))
+    await group.caughtUp()
+    expect(group.world.clock.now() - silentAt).toBeLessThan(STREAM_IDLE_MS / 10)
+    expect(await group.generations()).toHaveLength(1)
+  })
+
+  it('ends before it fills the disk, and pauses until there is more room', async () => {
+    const group = await behind()
+    const held = defer()
+    const { node: { disk } } = await group.join(async () => { await held.promise })
+    await group.world.pass(1_000)
+    disk.hasRoom = bytes => bytes === 0
+    held.resolve()
+    await group.world.pass(3_000)
+    expect([group.sent.length, await group.generations()]).toEqual([MIDDLE + 1, []])
+    disk.hasRoom = () => true
+    await group.world.pass(1_000)
+    expect(group.machine('c').appliedIndex).toBeGreaterThan(0)
+  })
+
+  it('ends if the log that it keeps has grown too long', async () => {
+    const group = await behind({ init: { limits: { maxLogBytes: CHUNK_BYTES / 8 } } })
+    const held = defer()
+    await group.join(async () => { await held.promise })
+    for (const key of ['x', 'y']) await group.write(key)
+    held.resolve()
+    await group.caughtUp()
+    expect(group.views.opened).toBe(2)
+  })
+
+  it('keeps its checkpoint, although the member had begun an older one', async () => {
+    const group = await behind()
+    const { world, leader } = group
+    const { handle } = await group.join()
+    await group.caughtUp()
+    await group.write('applied')
+    await group.caughtUp()
+    world.wire.isolate('c')
+    const flushed = defer()
+    vi.spyOn(group.machine('c'), 'flush').mockReturnValueOnce(flushed.promise)
+    const shrunk = handle.shrinkLog({ upTo: handle.status().applied, urgent: true })
+    for (const key of ['x', 'y']) await group.write(key)
+    await world.pass(2_000)
+    await world.settle(leader.handle.shrinkLog({ upTo: leader.handle.status().applied, urgent: true }))
+    world.wire.rejoin('c')
+    await world.until(() => handle.stats().snapshotsInstalled === 2)
+    flushed.resolve()
+    await world.settle(shrunk)
+    await group.restart()
+    await group.caughtUp()
+  })
+
+  it('lets both sides close', async () => {
+    const group = await behind()
+    const { handle } = await group.join(async () => { await defer().promise })
+    await group.world.settle(Promise.all([handle.close(), group.leader.handle.close()]))
+    expect(group.views.closed).toBe(1)
+    await group.restart()
+    expect(await group.generations()).toEqual([])
+  })
+
+  it('stops a member that has a state machine of its own', async () => {
+    const { world } = await behind()
+    const { handle, journal } = await world.add('c').open(NS, [])
+    expect((await world.until(() => handle.failure)).message).toContain('without the option "machine"')
+    expect(journal.calls).not.toContain('restore')
+  })
+})
