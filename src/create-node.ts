@@ -38,7 +38,7 @@ import { printAs, withSummary } from './base/print-as.js'
 import type {
   BootstrapStatus, Client, ClientOptions, Cluster, CreateNodeOptions, JoinOptions, Pool as PoolApi, PoolOptions, RaftNode
 } from './api/api.js'
-import type { HttpServer, HttpServerOptions, MetricsServerOptions } from './api/http.js'
+import type { HttpServer, HttpServerOptions } from './api/http.js'
 import type { StopOptions } from './api/node.js'
 import type { ResolvedRelayOptions } from './api/relay.js'
 import type { RelayComponents } from './net/relay/relay-context.js'
@@ -293,14 +293,7 @@ export class InProcessNode extends NodeBase implements RaftNode {
 
   async serveHttp (options?: HttpServerOptions): Promise<HttpServer> {
     // Loaded on demand, because most nodes serve no HTTP.
-    return await this.#closeAtStop(await (await import('./gateway/index.js')).serveHttp(this, options))
-  }
-
-  async serveMetrics (options?: MetricsServerOptions): Promise<HttpServer> {
-    return await this.#closeAtStop(await (await import('./gateway/metrics-server.js')).serveMetrics(this, options))
-  }
-
-  async #closeAtStop (server: HttpServer): Promise<HttpServer> {
+    const server = await (await import('./gateway/index.js')).serveHttp(this, options)
     if (this.isStopping) {
       await server.close()
       throw new UnavailableError('This node has stopped: start another one')

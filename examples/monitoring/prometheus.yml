@@ -4,7 +4,7 @@ scrape_configs:
   - job_name: raftmesh
     scrape_interval: 10s
     scheme: https
-    # The secret of the gateway, or an access token with the role "read".
-    authorization: { credentials_file: raftmesh.secret }
+    # The secret of the port for metrics. It opens nothing else.
+    authorization: { credentials_file: metrics.secret }
     static_configs:
-      - targets: [node1.example.com:8443, node2.example.com:8443, node3.example.com:8443]
+      - targets: [node1.example.com:9464, node2.example.com:9464, node3.example.com:9464]

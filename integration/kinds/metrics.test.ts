@@ -5,11 +5,11 @@ import { KINDS } from '../../test/docs/either-kind.js'
 import { HttpCaller } from '../support/http-caller.js'
 import { ALONE, Nodes, SECRET, WAIT } from './kinds.js'
 
-describe.each(KINDS)('serveMetrics of %s', kind => {
+describe.each(KINDS)('the port for metrics of %s', kind => {
   it('shows all namespaces and pools, also with a key or without a leader, and no data', async () => {
     await using nodes = await Nodes.create()
     const node = await nodes.add(kind, 'a')
-    const { url } = await node.serveMetrics()
+    const { url } = await node.serveHttp({ metricsOnly: true })
     const encryptionKey = generateEncryptionKey()
     await (await node.join('/raft/shop', { ...ALONE, encryptionKey })).set('private-key', 'private-value')
     await node.join('/raft/lost', { bootstrap: { mode: 'join' } })
@@ -28,21 +28,21 @@ describe.each(KINDS)('serveMetrics of %s', kind => {
 
     await node.stop()
     await expect(fetch(`${url}/metrics`)).rejects.toThrow('fetch failed')
-    await expect(node.serveMetrics()).rejects.toThrow(UnavailableError)
+    await expect(node.serveHttp({ metricsOnly: true })).rejects.toThrow(UnavailableError)
   })
 
   it('has a secret that opens nothing else, and refuses wrong options', async () => {
     await using nodes = await Nodes.create()
     const node = await nodes.add(kind, 'a')
     const secret = 'only for the metrics of this node'
-    const [{ url }, api] = [await node.serveMetrics({ secret }), await node.serveHttp({ secret: SECRET })]
+    const [{ url }, api] = [await node.serveHttp({ metricsOnly: true, secret }), await node.serveHttp({ secret: SECRET })]
     const status = async (at: string, bearer: string): Promise<number> => await new HttpCaller(() => [at], bearer).status('/metrics')
     expect([await status(url, secret), await status(url, SECRET), await status(api.url, secret)]).toEqual([200, 401, 401])
     expect((await fetch(`${url}/metrics`)).status).toBe(401)
 
     const taken = Number(new URL(url).port)
-    for (const wrong of [{ secret: '' }, { host: '' }, { port: -1 }, { port: taken }, { namespaces: [] }, 9464, null]) {
-      await expect(node.serveMetrics(wrong as never), JSON.stringify(wrong)).rejects.toThrow(InvalidArgumentError)
+    for (const wrong of [{ metricsOnly: 'true' }, { secret: '' }, { host: '' }, { port: -1 }, { port: taken }, { namespaces: [] }, 9464, null]) {
+      await expect(node.serveHttp({ metricsOnly: true, ...wrong } as never), JSON.stringify(wrong)).rejects.toThrow(InvalidArgumentError)
     }
   })
 })

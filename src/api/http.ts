@@ -64,15 +64,12 @@ export interface HttpServerOptions extends GatewayOptions {
    * used, the server keeps the old certificate, and warns with `RAFTMESH_CERTIFICATE`.
    */
   tlsFiles?: { readonly cert: string, readonly key: string } | undefined
-}
-
-/** Options of `serveMetrics`. */
-export interface MetricsServerOptions extends Pick<HttpServerOptions, 'host' | 'port' | 'tls' | 'tlsFiles'> {
   /**
-   * Secret of at least 32 characters, which scrapers send as a bearer token. Do not reuse that of the HTTP API. Default: none. Everybody
-   * who reaches the port then sees the names of namespaces, pools, queues, locks and cron jobs, but no keys or values.
+   * Serve only `/metrics`, for all namespaces and pools of the node. Such a server gives no access to data, so `secret` and TLS are
+   * optional on any address. Without a secret, everybody who reaches it sees the names of namespaces, pools, queues, locks and cron jobs.
+   * Do not reuse the secret of the HTTP API. The other options of a gateway are refused. Default false.
    */
-  secret?: string | undefined
+  metricsOnly?: boolean | undefined
 }
 
 /** A running HTTP server of a node. */

@@ -1,7 +1,7 @@
 import type { Client, ClientOptions } from './client.js'
 import type { Cluster } from './cluster.js'
 import type { Compacted, CompactOptions } from './disk.js'
-import type { HttpServer, HttpServerOptions, MetricsServerOptions } from './http.js'
+import type { HttpServer, HttpServerOptions } from './http.js'
 import type { JoinOptions } from './join-options.js'
 import type { LeaveOptions } from './membership.js'
 import type { Pool, PoolOptions } from './pool.js'
@@ -313,13 +313,6 @@ export interface RaftNode extends AsyncDisposable, TypedEventTarget<RaftNodeEven
    * and TLS; UnavailableError if the node has stopped
    */
   serveHttp: (options?: HttpServerOptions) => Promise<HttpServer>
-  /**
-   * Starts an HTTP server that has only `/metrics`, for all namespaces and pools of this node, also those with an `encryptionKey`. It gives
-   * no access to data, so it needs no secret and no TLS. The server ends when the node stops.
-   *
-   * @throws InvalidArgumentError for a wrong option, or if the port is taken; UnavailableError if the node has stopped
-   */
-  serveMetrics: (options?: MetricsServerOptions) => Promise<HttpServer>
   /**
    * Stops the node: closes every namespace, after handing over its leadership, then libp2p and the store. The node remains a member of its
    * groups and continues with its data at the next start.

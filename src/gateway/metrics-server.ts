@@ -13,7 +13,7 @@ import { prometheusMetrics } from './metrics.js'
 import { readPools } from './pool-metrics.js'
 import { ServedPools } from './served-pools.js'
 import type { GatewayNode } from './options.js'
-import type { Cluster, HttpServer, MetricsServerOptions } from '../api/api.js'
+import type { Cluster, HttpServer, HttpServerOptions } from '../api/api.js'
 import type { IncomingMessage, RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 
@@ -29,22 +29,19 @@ const STALLED_MS = 30_000
  *
  * @throws InvalidArgumentError for a wrong option, or if the port is taken
  */
-export async function serveMetrics (node: GatewayNode, options: MetricsServerOptions = {}): Promise<HttpServer> {
-  rememberSecret(options?.secret)
-  checkOptions(options, ['host', 'port', 'secret', 'tls', 'tlsFiles'], 'the options of serveMetrics')
+export async function serveMetrics (node: GatewayNode, options: HttpServerOptions): Promise<HttpServer> {
+  rememberSecret(options.secret)
+  checkOptions(options, ['host', 'port', 'secret', 'tls', 'tlsFiles', 'metricsOnly'], 'the options of serveHttp with metricsOnly')
   const { host = '127.0.0.1', port = 0, secret, tls: content, tlsFiles } = options
   // Node would listen on all addresses.
   if (typeof host !== 'string' || host === '') {
-    throw new InvalidArgumentError('The host of serveMetrics must be an address, such as 127.0.0.1')
+    throw new InvalidArgumentError('The host for metrics must be an address, such as 127.0.0.1')
   }
   if (secret !== undefined && (typeof secret !== 'string' || secret.length < MIN_SECRET)) {
     throw new InvalidArgumentError(`The secret for metrics must have at least ${MIN_SECRET} characters: ` +
       'create one with "openssl rand -base64 32"')
   }
   warnIfBlank(secret, 'The secret for metrics')
-  if (content !== undefined && tlsFiles !== undefined) {
-    throw new InvalidArgumentError('serveMetrics has both tls and tlsFiles: leave one out')
-  }
   const files = tlsFiles === undefined ? undefined : await CertificateFiles.open(tlsFiles)
   const tls = content === undefined ? files?.first : checkPair(content)
   if (tls !== undefined) warnOfDates(tls, systemClock.wall())

@@ -11,6 +11,7 @@ import { gateway } from './gateway.js'
 import { handleClientErrors } from './client-errors.js'
 import { evictIdleConnections } from './idle-connections.js'
 import { GATEWAY_OPTIONS } from './options.js'
+import { serveMetrics } from './metrics-server.js'
 import type { GatewayNode } from './options.js'
 import type { GatewayOptions, HttpServer, HttpServerOptions } from '../api/api.js'
 import type { AddressInfo } from 'node:net'
@@ -43,9 +44,12 @@ const CROWDED_CONNECTIONS = 7_000
  */
 export async function serveHttp (node: GatewayNode, given: HttpServerOptions = {}): Promise<HttpServer> {
   checkIsObject(given)
-  checkOptions({ ...given }, ['host', 'port', 'tls', 'tlsFiles', ...GATEWAY_OPTIONS], 'the options of serveHttp')
-  const { host = '127.0.0.1', port = 0, tls: content, tlsFiles, ...options } = given
+  checkOptions({ ...given }, ['host', 'port', 'tls', 'tlsFiles', 'metricsOnly', ...GATEWAY_OPTIONS], 'the options of serveHttp')
+  const { host = '127.0.0.1', port = 0, tls: content, tlsFiles, metricsOnly = false, ...options } = given
+  // Any other value would give a scraper's secret the whole API.
+  if (typeof metricsOnly !== 'boolean') throw new InvalidArgumentError('The option metricsOnly of serveHttp must be true or false')
   if (content !== undefined && tlsFiles !== undefined) throw new InvalidArgumentError('serveHttp has both tls and tlsFiles: leave one out')
+  if (metricsOnly) return await serveMetrics(node, given)
   checkExposure(host, (content ?? tlsFiles) !== undefined, options)
   const files = tlsFiles === undefined ? undefined : await CertificateFiles.open(tlsFiles)
   const tls = content === undefined ? files?.first : checkPair(content)

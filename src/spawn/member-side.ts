@@ -13,8 +13,8 @@ import type { Message } from './calls.js'
 import type { Pipe } from './pipe.js'
 import type { ApplicationSide, ClientReport, ClusterFacts, ClusterReport, HandleReport, NodeReport, PoolReport } from './protocol.js'
 import type {
-  ClientOptions, ClusterEvents, CreateNodeOptions, HttpServer, HttpServerOptions, JoinOptions, MetricsServerOptions, NodeStats,
-  PoolClientOptions, PoolOpenOptions, PoolOptions, PoolRestoreOptions, Pool as PoolApi, Raft, RaftNodeEvents, StopOptions
+  ClientOptions, ClusterEvents, CreateNodeOptions, HttpServer, HttpServerOptions, JoinOptions, NodeStats, PoolClientOptions,
+  PoolOpenOptions, PoolOptions, PoolRestoreOptions, Pool as PoolApi, Raft, RaftNodeEvents, StopOptions
 } from '../api/api.js'
 import type { Logger } from '../api/logger.js'
 import type { AbortOptions } from '../base/async/signals.js'
@@ -206,13 +206,8 @@ export class MemberSide {
     await Promise.all([counted(raft.parts.node.work, 'workers', whenEnded), raft.drain({ grace })])
   }
 
-  async serveHttp (options: HttpServerOptions | undefined): Promise<string> { return this.#keep(await this.#node.serveHttp(options)) }
-
-  async serveMetrics (options: MetricsServerOptions | undefined): Promise<string> {
-    return this.#keep(await this.#node.serveMetrics(options))
-  }
-
-  #keep (server: HttpServer): string {
+  async serveHttp (options: HttpServerOptions | undefined): Promise<string> {
+    const server = await this.#node.serveHttp(options)
     this.#servers.set(server.url, server)
     return server.url
   }

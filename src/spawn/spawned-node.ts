@@ -34,8 +34,8 @@ import type { NewClient, PoolLinks } from './piped-pool.js'
 import type { ApplicationSide, ClientReport, ClusterFacts, ClusterReport, NodeReport } from './protocol.js'
 import type { SpawnedJoinOptions, SpawnedNode as SpawnedNodeApi, SpawnedPoolOptions, SpawnedRaft, SpawnNodeOptions } from './types.js'
 import type {
-  BootstrapStatus, Client, ClientOptions, Cluster, Drained, DrainOptions, HttpServer, HttpServerOptions, JoinOptions,
-  MetricsServerOptions, NodeStats, Pool, StopOptions
+  BootstrapStatus, Client, ClientOptions, Cluster, Drained, DrainOptions, HttpServer, HttpServerOptions, JoinOptions, NodeStats, Pool,
+  StopOptions
 } from '../api/api.js'
 import type { Expected, NodeInternals, Objection, Unreadiness, WithInternals } from '../node/context/internals.js'
 import type { ComponentLogger, PeerId } from '@libp2p/interface'
@@ -183,15 +183,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
 
   async serveHttp (options?: HttpServerOptions): Promise<HttpServer> {
     rememberSecret(options?.secret)
-    return this.#serverAt(await this.#calls.call('serveHttp', [options]))
-  }
-
-  async serveMetrics (options?: MetricsServerOptions): Promise<HttpServer> {
-    rememberSecret(options?.secret)
-    return this.#serverAt(await this.#calls.call('serveMetrics', [options]))
-  }
-
-  #serverAt (url: string): HttpServer {
+    const url = await this.#calls.call('serveHttp', [options])
     const close = async (): Promise<void> => { if (!this.#hasEnded) await this.#calls.call('closeHttp', [url]) }
     return withSummary('HttpServer', ['url'], { url, close, [Symbol.asyncDispose]: close })
   }

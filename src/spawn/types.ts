@@ -1,6 +1,6 @@
 import type {
-  Cluster, CreateNodeOptions, HttpServer, HttpServerOptions, JoinOptions, MetricsServerOptions, Pool, PoolNamespaceOptions, PoolOptions,
-  Raft, RaftNode, RaftNodeEvents
+  Cluster, CreateNodeOptions, HttpServer, HttpServerOptions, JoinOptions, Pool, PoolNamespaceOptions, PoolOptions, Raft, RaftNode,
+  RaftNodeEvents
 } from '../api/api.js'
 import type { TypedEventTarget } from '@libp2p/interface'
 
@@ -44,6 +44,4 @@ export interface SpawnedNode extends
   pool: (name: string, options?: SpawnedPoolOptions) => Promise<Pool>
   /** Has the child serve HTTP, so that probes and scrapes are answered while the application is busy: see {@link RaftNode.serveHttp}. */
   serveHttp: (options?: HttpServerOptions) => Promise<HttpServer>
-  /** Has the child serve the metrics: see {@link RaftNode.serveMetrics}. */
-  serveMetrics: (options?: MetricsServerOptions) => Promise<HttpServer>
 }

@@ -34,7 +34,7 @@ const server = serverOf(serveCustomer)
 serverOf(servePlatform).listen(8080)
 
 // Before join(), which waits for a group: a replica without one must report that.
-await node.serveMetrics({ host: '0.0.0.0', port: 9464 })
+await node.serveHttp({ metricsOnly: true, host: '0.0.0.0', port: 9464 })
 
 /** Joins a namespace. Only a deploy that names it in FOUND may found its group. */
 const join = (namespace, options) => node.join(namespace, {

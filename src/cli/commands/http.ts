@@ -6,7 +6,7 @@ import { warnOnce } from '../../base/warn.js'
 import { UsageError } from '../usage-error.js'
 import { readBytes, readText, refuseSecretAsPath } from '../input-file.js'
 import type { OptionSpec, Parsed } from '../command.js'
-import type { HttpServerOptions, MetricsServerOptions } from '../../gateway/index.js'
+import type { HttpServerOptions } from '../../gateway/index.js'
 
 /** Returns the options of the HTTP server that the command line asks for. Undefined if it asks for none. */
 export async function httpServerOptions (parsed: Parsed, namespaces: readonly string[]): Promise<HttpServerOptions | undefined> {
@@ -32,7 +32,7 @@ export async function httpServerOptions (parsed: Parsed, namespaces: readonly st
 }
 
 /** Returns the options of the server for metrics. Undefined if the command line asks for none. */
-export async function metricsServerOptions (parsed: Parsed, http?: HttpServerOptions): Promise<MetricsServerOptions | undefined> {
+export async function metricsServerOptions (parsed: Parsed, http?: HttpServerOptions): Promise<HttpServerOptions | undefined> {
   const at = parsed.text('metrics')
   if (at === undefined) return undefined
   const secret = await secretOf(parsed, 'metrics-secret-file', 'RAFTMESH_METRICS_SECRET_FILE')

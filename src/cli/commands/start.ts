@@ -89,7 +89,7 @@ export async function runStart (parsed: Parsed, { signal, output }: RunContext):
   await using web = http === undefined ? undefined : await (await import('../../gateway/index.js')).serveHttp(node, http)
   if (web !== undefined) tell('http', { url: web.url }, () => [`  HTTP API and dashboard at ${web.url}`])
   if (metrics !== undefined) {
-    const url = `${(await node.serveMetrics(metrics)).url}/metrics`
+    const url = `${(await node.serveHttp({ ...metrics, metricsOnly: true })).url}/metrics`
     tell('metrics', { url }, () => [`  metrics at ${url}`])
   }
   node.addEventListener('name', ({ detail }) => {

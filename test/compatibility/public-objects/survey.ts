@@ -22,7 +22,7 @@ type Member = (...args: unknown[]) => unknown
 /** Members that end their object or its group. They are called only when all is closed. */
 const ENDING = ['close', 'destroy', 'drain', 'leave', 'leaveAll', 'restart', 'shutdown', 'stop']
 /** Members that need no argument, but would wait, start something or need a backup target. Their results are not examined. */
-const NOT_ASKED = ['next', 'nextBatch', 'serveHttp', 'serveMetrics', 'start', 'restoreAll', 'wait']
+const NOT_ASKED = ['next', 'nextBatch', 'serveHttp', 'start', 'restoreAll', 'wait']
 /** Members of a gateway that only an HTTP server calls. */
 const FOR_SERVERS = ['fetch', 'listener']
 /** Longest wait for a call with a wrong argument. Some calls ignore it, and then wait for something that never comes. */
