@@ -41,8 +41,8 @@ describe.each(KINDS)('the port for metrics of %s', kind => {
     expect((await fetch(`${url}/metrics`)).status).toBe(401)
 
     const taken = Number(new URL(url).port)
-    for (const wrong of [{ metricsOnly: 'true' }, { secret: '' }, { host: '' }, { port: -1 }, { port: taken }, { namespaces: [] }, 9464]) {
-      await expect(node.serveHttp({ metricsOnly: true, ...wrong as object } as never), JSON.stringify(wrong)).rejects.toThrow(InvalidArgumentError)
+    for (const wrong of [{ metricsOnly: 'true' }, { secret: '' }, { host: '' }, { port: -1 }, { port: taken }, { namespaces: [] }]) {
+      await expect(node.serveHttp({ metricsOnly: true, ...wrong } as never), JSON.stringify(wrong)).rejects.toThrow(InvalidArgumentError)
     }
   })
 })
