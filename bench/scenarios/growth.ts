@@ -106,7 +106,9 @@ async function measureValues ({ name, start, dropsLog }: Contestant, size: numbe
   // The writer runs during the rest too, so that its first measured writes do not find cold code.
   await writeQuietly(group, REST_MS)
   const quietBefore = await writeQuietly(group, seconds * 1_000)
-  const join = await measureJoin(group, { count: 1, quietWriter: true }, say)
+  const alone = await measureJoin(group, { count: 1 }, say)
+  // The writer has a join of its own, because the leader's work for its writes would count as that of the join.
+  const join = { ...alone, quiet: (await measureJoin(group, { count: 1, quietWriter: true }, say)).quiet }
   const joinOfThree = group.maxLearners >= 3 ? await measureJoin(group, { count: 3 }, say) : undefined
   const backup = await measureBackup(group)
   say(backup === undefined ? 'no backup: install etcdctl, so that it is on the PATH' : `a backup took ${ms(backup.ms)}`)

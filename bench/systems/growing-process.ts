@@ -51,14 +51,14 @@ const methods = {
   source: async () => member.stats().snapshotsInstalled > 0 ? 'snapshot' as const : 'log' as const,
   remove: async (peer: string) => { await member.removeServer(peer) },
   backup: async (path: string) => { await writeFile(path, member.backup(), { flush: true }) },
-  startQuietWriter: async () => { endQuietWriter = startQuietWriter(async (key, value) => await member.set(key, value)) },
-  endQuietWriter: async () => await endQuietWriter(),
 
   visit: async ({ peers, key }: { peers: string[], key: string | undefined }) => {
     node = await createNode({ listen: ['/ip4/127.0.0.1/tcp/0'], bootstrap: peers })
     client = node.client(NAMESPACE, { peers: peers.map(peer => multiaddr(peer)), timeouts, encryptionKey: key })
     await client.barrier()
   },
+  startQuietWriter: async () => { endQuietWriter = startQuietWriter(async (key, value) => await client.set(key, value)) },
+  endQuietWriter: async () => await endQuietWriter(),
   writeValues: async (options: { count: number, valueBytes: number }) => { await writeValues(transact, options) },
   finishOrders: async (count: number) => {
     await writeStock(transact)

@@ -83,9 +83,8 @@ export async function startGrowingRaftmesh ({ root = programPath(''), secrets }:
         await backup(join(directory, 'backup'))
       },
       startQuietWriter: async () => {
-        const { child } = await leader()
-        await child.call('startQuietWriter', NONE)
-        return async () => await child.call('endQuietWriter', NONE)
+        await client.call('startQuietWriter', NONE)
+        return async () => await client.call('endQuietWriter', NONE)
       },
       prepareMember: async () => {
         const node = await startNode(`learner-${++learners}`, 0)
