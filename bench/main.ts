@@ -16,6 +16,7 @@ import { compareGrowth } from './scenarios/growth.js'
 import { growthReport } from './scenarios/growth-report.js'
 import { enduranceTable, measureEndurance } from './scenarios/endurance.js'
 import { compareHosted, hostedReport } from './scenarios/hosted.js'
+import { idleTable, measureIdle } from './scenarios/idle.js'
 import { compareFoundings, foundingsTable } from './mesh/foundings.js'
 import { measureMeshes } from './mesh/measure.js'
 import { meshReport } from './mesh/report.js'
@@ -64,6 +65,8 @@ async function run (options: BenchOptions): Promise<void> {
     for (const count of options.namespaces) namespaces.push(await measureNamespaces(count, say))
     console.log(`\nNamespaces on the same three nodes, ${setting}\n\n${namespacesTable(namespaces)}`)
   }
+  const idle = options.parts.includes('idle') ? await measureIdle(options, say) : []
+  if (idle.length > 0) console.log(`\nCPU time of the busiest of three nodes, with its application, ${method}\n\n${idleTable(idle)}`)
   const pool = options.parts.includes('pool') ? await measurePool(options.pool, say) : undefined
   if (pool !== undefined) {
     const { nodes, namespaces } = pool.sizes
@@ -121,7 +124,7 @@ async function run (options: BenchOptions): Promise<void> {
   const { loads, failovers } = bench
   const report = {
     startedAt, machine, options, timeouts: TIMEOUTS, callers, loads, failovers, groups, namespaces, pool, planner, sizes, ranges, endurance, locks, queues,
-    growth, cold, distance, overload, hosted, calls, mesh, foundings
+    growth, cold, distance, overload, hosted, calls, mesh, foundings, idle
   }
   await writeFile(path, JSON.stringify(report, (_, value: unknown) => value instanceof RegExp ? value.source : value, 2))
   console.log(`\nResults as JSON: ${relative(process.cwd(), path)}`)

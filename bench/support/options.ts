@@ -17,7 +17,7 @@ export interface BenchOptions {
   readonly rounds: number
   readonly concurrency: readonly number[]
   readonly parts: readonly Part[]
-  /** Selects rows of the parts `callers`, `locks`, `queues`, `hosted` and `calls` by their names. */
+  /** Selects rows of the parts `callers`, `locks`, `queues`, `hosted`, `idle` and `calls` by their names. */
   readonly loads: RegExp
   readonly peers: readonly PeerName[]
   /** Also measure the handle of the leader's own process. */
@@ -55,7 +55,7 @@ export interface BenchOptions {
 
 const PARTS = [
   'callers', 'writes', 'reads', 'failover', 'groups', 'namespaces', 'pool', 'planner', 'sizes', 'ranges', 'endurance', 'locks', 'queues',
-  'distance', 'cold', 'overload', 'hosted', 'calls', 'mesh', 'growth'
+  'distance', 'cold', 'overload', 'hosted', 'calls', 'mesh', 'growth', 'idle'
 ] as const
 /** The parts that run by default. The others take a minute or more each. */
 export const DEFAULT_PARTS: readonly Part[] = ['callers', 'writes', 'reads', 'failover']
@@ -76,6 +76,7 @@ export const help = `npm run bench [-- OPTIONS]
                         failover    pause and failed writes when the leader is killed or frozen
                         groups      writes that are spread over many namespaces, against NATS JetStream
                         namespaces  time, CPU and memory that many namespaces cost
+                        idle        CPU time of idle namespaces and tenants, with createNode and spawnNode
                         pool        a pool under writes, while nodes are lost, added and drained
                         planner     the planner of pools alone, with 1,000 nodes and a million namespaces
                         sizes       many keys, large values, five members
@@ -90,7 +91,7 @@ export const help = `npm run bench [-- OPTIONS]
                         hosted      members inside ordinary and busy applications, with createNode and spawnNode, against etcd's Node client and BullMQ
                         calls       functions, messages, system calls, timers, promises and CPU time of one call
                         mesh        connections, idle traffic and requests of a node and a client, in a small and a large mesh, and founding times
-  --load PATTERN      measure only the rows of callers, locks, queues, hosted and calls that match this regular expression
+  --load PATTERN      measure only the rows of callers, locks, queues, hosted, idle and calls that match this regular expression
   --key               raftmesh uses an encryptionKey, and its HTTP gateway TLS. etcd and NATS use TLS for clients and peers. HashiCorp Raft
                       and Redis have no TLS. Not for ${PARTS_WITHOUT_KEY.join(', ')}
   --peers LIST        what to compare the client with: own,plain,etcd,hashicorp-raft,bullmq,nats (default), some of them, or none. "own" is
@@ -99,7 +100,7 @@ export const help = `npm run bench [-- OPTIONS]
                       is used as it is. bullmq needs redis-server on the PATH
   --baseline DIR      also measure another copy of this repository, which must be built, in the same run
   --failovers N       number of times to kill and to freeze the leader (default 3)
-  --namespaces LIST   numbers of namespaces for --only namespaces (default 1,100,1000). Takes six minutes for each, or more
+  --namespaces LIST   numbers of namespaces for --only namespaces and idle (default 1,100,1000). Takes six minutes for each, or more
   --groups LIST       numbers of namespaces for --only groups (default 100,1000)
   --orders LIST       numbers of finished orders for --only growth (default 0,10000,30000), or none
   --values LIST       numbers of values for --only growth (default 100000,1000000), or none
