@@ -4,14 +4,16 @@ import { ClosedError } from '../errors.js'
 import { PIPE_END } from '../handle/pipe-end.js'
 import { startNode } from '../create-node.js'
 import { INTERNALS } from '../node/context/internals.js'
+import { SIGNS, surroundingsOf } from '../node/member/change-signs.js'
 import { takenOverError } from '../protocol/deletion.js'
 import { counted } from '../recipes/shared/running-work.js'
 import { Calls } from './calls.js'
-import { Reporter } from './reporter.js'
+import { areSame, Reporter } from './reporter.js'
 import { Plain } from './values.js'
 import type { Message } from './calls.js'
 import type { Pipe } from './pipe.js'
 import type { ApplicationSide, ClientReport, ClusterFacts, ClusterReport, HandleReport, NodeReport, PoolReport } from './protocol.js'
+import type { Signs } from './reporter.js'
 import type {
   ClientOptions, ClusterEvents, CreateNodeOptions, HttpServer, HttpServerOptions, JoinOptions, NodeStats, PoolClientOptions,
   PoolOpenOptions, PoolOptions, PoolRestoreOptions, Pool as PoolApi, Raft, RaftNodeEvents, StopOptions
@@ -52,6 +54,7 @@ export class MemberSide {
   readonly #usedGroups = new WeakMap<Handle, string>()
   #node!: InProcessNode
   #stats: NodeStats | undefined
+  #surroundings: ReturnType<typeof surroundingsOf> = { facts: [], roundTrips: {} }
   #isStopping = false
   #lastOwnId = 0
 
@@ -68,10 +71,15 @@ export class MemberSide {
     const node = this.#node = await startNode({ ...options, logger })
     this.#reporter.add(0, (): NodeReport => {
       // A node that has stopped has none.
-      if (!this.#isStopping || this.#stats === undefined) this.#stats = node.raft.stats()
-      const { links, ...stats } = this.#stats
-      return { addresses: node.addresses(), bootstrap: node.bootstrap(), wasReady: node.raft.wasReady, stats, links }
-    }, ['links'])
+      if (!this.#isStopping || this.#stats === undefined) {
+        this.#stats = node.raft.stats()
+        const before = this.#surroundings
+        this.#surroundings = surroundingsOf(node.raft.parts.node)
+        if (!areSame(before.facts, this.#surroundings.facts)) this.#reporter.outdateAll()
+      }
+      const [{ links, ...stats }, { roundTrips }] = [this.#stats, this.#surroundings]
+      return { addresses: node.addresses(), bootstrap: node.bootstrap(), wasReady: node.raft.wasReady, stats, links, roundTrips }
+    }, { restless: ['links'] })
     this.#passEvents(0, node, NODE_EVENTS)
     return { peerId: node.peerId, opensGroups: node.raft.opensGroups }
   }
@@ -251,10 +259,10 @@ export class MemberSide {
   }
 
   /** Returns a function that ends the listener. */
-  #add (id: number, handle: Handle, read: () => HandleReport): () => void {
+  #add (id: number, handle: Handle, read: () => HandleReport, signs: () => Signs): () => void {
     const { signal } = handle[PIPE_END]
     this.#handles.set(id, handle)
-    this.#reporter.add(id, read)
+    this.#reporter.add(id, read, { signs })
     return whenAborted(signal, () => {
       this.#reporter.now(id)
       this.#calls.tell('closing', id, signal.reason)
@@ -265,7 +273,7 @@ export class MemberSide {
     this.#passEvents(id, cluster, CLUSTER_EVENTS)
     // The event `deleted` follows the last change of the state.
     cluster.addEventListener('state', ({ detail }) => { if (detail.state === 'closed') queueMicrotask(() => { this.#forget(id) }) })
-    this.#add(id, cluster, () => clusterReport(cluster))
+    this.#add(id, cluster, () => clusterReport(cluster), () => cluster[SIGNS])
   }
 
   /** Shows the application a member that a pool has joined, so that its probes and its gateway see all namespaces of the node. */
@@ -278,8 +286,9 @@ export class MemberSide {
   }
 
   #addClient (id: number, client: Client): void {
+    const signs = (): Signs => [...Object.values(handleReport(client)), client.deleted, ...client.peers()]
     const ends = [
-      this.#add(id, client, (): ClientReport => ({ ...handleReport(client), deleted: client.deleted, peers: client.peers() })),
+      this.#add(id, client, (): ClientReport => ({ ...handleReport(client), deleted: client.deleted, peers: client.peers() }), signs),
       whenAborted(client[PIPE_END].signal, () => { this.#forget(id) })
     ]
     if (!client.closed) this.#releases.set(id, () => { for (const end of ends) end() })
@@ -317,6 +326,7 @@ function clusterReport (cluster: Cluster): ClusterReport {
   return {
     ...handleReport(cluster), state: cluster.state(), leader: cluster.leader(), whyBehind: cluster[INTERNALS].whyBehind(),
     rollout: cluster[INTERNALS].rollout(), members: cluster.members(), policy: cluster.policy(), localQuota: cluster.localQuota(),
+    lagsSince: backups === undefined || backups.lagMs === 0 ? undefined : Date.now() - backups.lagMs,
     stats: backups?.last === undefined ? stats : { ...stats, backups: { ...backups, last: { ...backups.last, ageMs: 0 } } }
   }
 }

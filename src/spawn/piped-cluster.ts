@@ -6,8 +6,8 @@ import { UNTIL_SILENT } from './calls.js'
 import { PipedHandle } from './piped-handle.js'
 import { printAs } from '../base/print-as.js'
 import type { HandleState, PipedHandleInit } from './piped-handle.js'
-import type { ClusterReport } from './protocol.js'
-import type { Cluster, ClusterEvents, ClusterState, ClusterStats, GroupPolicy, Member, NodeStats, QuotaStatus } from '../api/api.js'
+import type { ClusterReport, NodeReport } from './protocol.js'
+import type { Cluster, ClusterEvents, ClusterState, ClusterStats, GroupPolicy, Member, QuotaStatus } from '../api/api.js'
 import type { AskOptions, ProposeOptions } from '../handle/handle.js'
 import type { WorkReading } from '../kv-service/leader/work-reading.js'
 import type { MemberInternals, WithInternals } from '../node/context/internals.js'
@@ -16,7 +16,7 @@ import type { Answer, Query, QueryType } from '../protocol/queries.js'
 import type { PeerId } from '@libp2p/interface'
 
 export interface PipedClusterInit extends PipedHandleInit, Pick<Cluster, 'isEncrypted' | 'limits'> {
-  readonly nodeStats: () => Pick<NodeStats, 'disk' | 'late'>
+  readonly node: NodeReport
 }
 
 /** The handle of a member that runs in the child. Methods that return at once answer from the last report. */
@@ -77,7 +77,10 @@ export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements
   localQuota (): QuotaStatus { return copyData(this.known.report.localQuota) }
 
   stats (): ClusterStats {
-    const [stats, { disk, late }] = [{ ...copyData(this.known.report.stats), state: this.state() }, this.joined.nodeStats()]
+    const [{ report }, { stats: { disk, late }, roundTrips }] = [this.known, this.joined.node]
+    const connections = Object.fromEntries(Object.entries(report.stats.connections).map(([peer, ms]) => [peer, roundTrips[peer] ?? ms]))
+    const stats = { ...copyData(report.stats), state: this.state(), connections }
+    if (report.lagsSince !== undefined) Object.assign(stats.backups ?? {}, { lagMs: Math.max(0, Date.now() - report.lagsSince) })
     if (this.init.isSilent()) Object.assign(stats, { leader: undefined, faultTolerance: undefined })
     const last = stats.backups?.last
     if (last !== undefined) Object.assign(last, { ageMs: Math.max(0, Date.now() - last.at) })

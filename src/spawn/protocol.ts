@@ -15,6 +15,8 @@ export interface NodeReport extends Results<RaftNode, 'addresses' | 'bootstrap'>
   readonly stats: Omit<NodeStats, 'links'>
   /** Apart from `stats`, because the heartbeats between nodes change it all the time. */
   readonly links: NodeStats['links']
+  /** The times for `connections` in the statistics of all members, by peer id. */
+  readonly roundTrips: Readonly<Record<string, number | null>>
   readonly wasReady: boolean
 }
 
@@ -27,7 +29,10 @@ export interface HandleReport {
 
 /** `stats` lacks what changes while a namespace is idle: the figures of the node, and the age of the last backup. */
 export type ClusterReport = HandleReport & Results<Cluster, 'state' | 'leader' | 'members' | 'policy' | 'localQuota' | 'stats'> &
-  Results<MemberInternals, 'rollout' | 'whyBehind'>
+  Results<MemberInternals, 'rollout' | 'whyBehind'> & {
+    /** The wall time from which `backups.lagMs` counts, unless that is 0. */
+    readonly lagsSince: number | undefined
+  }
 export type ClientReport = HandleReport & Results<Client, 'deleted' | 'peers'>
 export interface PoolReport { readonly lacksDirectory: boolean }
 

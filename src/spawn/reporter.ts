@@ -6,18 +6,39 @@ import type { Calls, Message } from './calls.js'
 import type { Pipe } from './pipe.js'
 import type { ApplicationSide } from './protocol.js'
 
-/** Number of handles that are looked at in each period, although nothing is known to have happened to them. */
-const SWEPT = 256
+/** Number of handles whose signs are compared in each period. */
+export const SWEPT = 256
+/** Number of handles that get a report in each period whatever their signs say, so that a change without a sign arrives too. */
+export const AUDITED = 1
 
-interface Source { readonly read: () => object, readonly restless: readonly string[], sent: Record<string, unknown> }
+/** Values that are cheap to read, of which one changes when the report does. Undefined if the report may change at any time. */
+export type Signs = readonly unknown[] | undefined
+
+interface SourceOptions {
+  /** Fields that also change on an idle node. They wait for another change, or for the heartbeat. */
+  readonly restless?: readonly string[]
+  readonly signs?: () => Signs
+}
+
+interface Source extends SourceOptions { readonly read: () => object, sent: Record<string, unknown>, seen: Signs }
+
+export function areSame (a: Signs, b: Signs): boolean {
+  return a !== undefined && a.length === b?.length && a.every((sign, i) => Object.is(sign, b[i]))
+}
+
+/** Goes through a map again and again. The map must not be empty when an entry is taken. */
+function * inTurn<K, V> (map: ReadonlyMap<K, V>): Generator<[K, V], never> { for (;;) yield * map }
 
 /**
  * Tells the application what the node and its handles would answer at once. An application that does not read makes nothing pile up:
  * a round of reports waits for the one before, only the newest event of each type is kept, and lines of the log are counted.
+ *
+ * A report is expensive, so an idle handle gets one when its {@link Signs} have changed.
  */
 export class Reporter {
   readonly #sources = new Map<number, Source>()
-  #sweep = this.#sources.keys()
+  readonly #sweep = inTurn(this.#sources)
+  readonly #audit = inTurn(this.#sources)
   readonly #due = new Set<number>()
   readonly #heldEvents = new Map<string, Parameters<ApplicationSide['event']>>()
   #droppedLines = 0
@@ -26,9 +47,8 @@ export class Reporter {
 
   constructor (private readonly calls: Calls<ApplicationSide>, private readonly pipe: Pipe<Message>) { this.#tick() }
 
-  /** `restless`: fields that also change on an idle node. They wait for another change, or for the heartbeat. */
-  add (handle: number, read: () => object, restless: readonly string[] = []): void {
-    this.#sources.set(handle, { read, restless, sent: {} })
+  add (handle: number, read: () => object, options: SourceOptions = {}): void {
+    this.#sources.set(handle, { read, sent: {}, seen: undefined, ...options })
     this.now(handle)
   }
 
@@ -40,16 +60,20 @@ export class Reporter {
   /** Reports a handle within the next period. */
   soon (handle: number): void { this.#due.add(handle) }
 
+  /** Call it after a change that all handles may show. */
+  outdateAll (): void { for (const source of this.#sources.values()) source.seen = undefined }
+
   /** Reports what has changed, before anything that is sent later. */
   now (handle: number): void { this.#report(handle, true) }
 
   #report (handle: number, isUrgent: boolean): void {
     const source = this.#sources.get(handle)
     if (source === undefined) return
+    source.seen = source.signs?.()
     const [report, before] = [source.read(), source.sent]
     const sent = pack(report, () => undefined) as Source['sent']
     const changes = Object.entries(report).filter(([name]) => !(name in before) || !isDeepStrictEqual(sent[name], before[name]))
-    if (changes.every(([name]) => !isUrgent && source.restless.includes(name))) return
+    if (changes.every(([name]) => !isUrgent && source.restless?.includes(name))) return
     source.sent = sent
     this.calls.tell('report', handle, Object.fromEntries(changes))
   }
@@ -90,13 +114,15 @@ export class Reporter {
   }
 
   #sendRound (): void {
-    for (let left = Math.min(SWEPT, this.#sources.size); left > 0;) {
-      const next = this.#sweep.next()
-      if (next.done === true) this.#sweep = this.#sources.keys()
-      else if (left-- > 0) this.#due.add(next.value)
-    }
     const isBeat = systemClock.now() >= this.#beatAt
-    for (const handle of this.#due.add(0)) this.#report(handle, isBeat)
+    // The node is first, because its report may outdate the others.
+    this.#report(0, isBeat)
+    for (let i = 0; i < Math.min(SWEPT, this.#sources.size); i++) {
+      const [handle, { seen, signs }] = this.#sweep.next().value
+      if (!areSame(seen, signs?.())) this.#due.add(handle)
+      if (i < AUDITED) this.#due.add(this.#audit.next().value[0])
+    }
+    for (const handle of this.#due) if (handle !== 0) this.#report(handle, isBeat)
     this.#due.clear()
     if (!isBeat) return
     this.#beatAt = systemClock.now() + HEARTBEAT_MS

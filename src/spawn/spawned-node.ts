@@ -278,7 +278,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
 
   #makeCluster (id: number, namespace: string, facts: ClusterFacts, known: HandleState<ClusterReport>): PipedCluster {
     const limits = { pollMs: MEMBER_POLL_MS, attemptMs: sessionAttemptMs(facts.requestMs) }
-    const init = { ...this.#handleInit(id, namespace, `raft:${namespace}`), ...facts, ...limits, nodeStats: () => this.#report.stats }
+    const init = { ...this.#handleInit(id, namespace, `raft:${namespace}`), ...facts, ...limits, node: this.#report }
     const cluster = new PipedCluster(init, known)
     this.#deleted.delete(namespace)
     if (!known.isClosed) this.#joined.set(namespace, cluster)

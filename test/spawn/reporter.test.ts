@@ -4,7 +4,7 @@ import { systemClock } from '../../src/base/async/clock.js'
 import { Calls } from '../../src/spawn/calls.js'
 import { Pipe } from '../../src/spawn/pipe.js'
 import { HEARTBEAT_MS, REPORT_MS } from '../../src/spawn/protocol.js'
-import { Reporter } from '../../src/spawn/reporter.js'
+import { AUDITED, Reporter, SWEPT } from '../../src/spawn/reporter.js'
 import type { Message } from '../../src/spawn/calls.js'
 import type { ApplicationSide } from '../../src/spawn/protocol.js'
 import type { Socket } from 'node:net'
@@ -44,7 +44,7 @@ it('sends a restless field with the heartbeat or with another change, and nothin
   const tell = vi.spyOn(calls, 'tell')
   vi.spyOn(systemClock, 'now').mockImplementation(() => Date.now())
   let [frames, state] = [0, 'follower']
-  new Reporter(calls, pipe).add(0, () => ({ frames: ++frames, state, addresses: ['a'] }), ['frames'])
+  new Reporter(calls, pipe).add(0, () => ({ frames: ++frames, state, addresses: ['a'] }), { restless: ['frames'] })
   const fieldsWithin = (ms: number): string[] => {
     tell.mockClear()
     vi.advanceTimersByTime(ms)
@@ -55,4 +55,36 @@ it('sends a restless field with the heartbeat or with another change, and nothin
   fieldsWithin(REPORT_MS)
   state = 'leader'
   expect(fieldsWithin(REPORT_MS)).toEqual(['frames', 'state'])
+})
+
+it.each([150, 1_000])('builds reports for those of %i handles that change, and for a fixed number of the others', count => {
+  vi.useFakeTimers()
+  const pipe = new Pipe<Message>(new Duplex({ read: () => {}, writev: (_chunks, take) => { take() } }) as Socket, true)
+  const reporter = new Reporter(new Calls<ApplicationSide>(pipe, {}), pipe)
+  const signs: Array<number[] | undefined> = Array.from({ length: count + 1 }, () => [0])
+  let built: number[] = []
+  for (let id = 1; id <= count; id++) reporter.add(id, () => ({ isBuilt: built.push(id) > 0 }), { signs: () => signs[id] })
+  const sweep = Math.ceil(count / SWEPT)
+  const builtIn = (periods: number): number[] => {
+    built = []
+    for (let i = 0; i < periods; i++) {
+      pipe.flush()
+      vi.advanceTimersByTime(REPORT_MS)
+    }
+    return built
+  }
+  expect(builtIn(20)).toHaveLength(20 * AUDITED)
+
+  signs[140] = [1]
+  signs[141] = undefined
+  expect(builtIn(sweep)).toEqual(expect.arrayContaining([140, 141]))
+  expect(builtIn(sweep)).toContain(141)
+  expect(built).not.toContain(140)
+
+  reporter.soon(142)
+  expect(builtIn(1)).toContain(142)
+  reporter.outdateAll()
+  expect(new Set(builtIn(sweep)).size).toBe(count)
+  // A change without a sign is found too.
+  expect(new Set(builtIn(count / AUDITED)).size).toBe(count)
 })

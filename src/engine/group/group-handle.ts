@@ -60,6 +60,8 @@ export interface GroupHandle {
   readonly lastApplyLagMs: number
   /** How long the oldest committed entry has waited to be applied, in ms. 0 if there is none. */
   readonly applyLagMs: number
+  /** Undefined unless the group rests. Each rest has its own object, and `status()` does not change during it. */
+  readonly resting?: object | undefined
   /** Changes the members, the policy or the command set. Resolves with the index of the change once it is committed. Leader only. */
   changeMembers: (changes: readonly MemberChange[], options?: ConfigurationOptions) => Promise<number>
   /**

@@ -64,6 +64,7 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
   get confirmedReadIndex (): number { return this.#active?.confirmedReadIndex ?? 0 }
   get lastApplyLagMs (): number { return this.#active?.applyLag.lastMs ?? 0 }
   get applyLagMs (): number { return this.#active?.applyLag.oldestMs(this.#host.clock.now()) ?? 0 }
+  get resting (): object | undefined { return this.#resting }
   get closed (): boolean { return this.#peek(core => core.closed) }
 
   propose (commands: readonly Uint8Array[], { signal, waitMs, note }: ProposeOptions = {}): Promise<ProposalResult[]> {

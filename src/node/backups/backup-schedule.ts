@@ -162,6 +162,12 @@ export class BackupSchedule implements ScheduledBackups {
     return { ...stats, last: { at, ageMs: Math.max(0, now - at), peer: peerOf(maker), path, bytes, revision } }
   }
 
+  /** The values that can change `stats()` of a resting group, apart from its ages. They are much cheaper to read. */
+  get signs (): unknown[] {
+    const { isRaised, rivalry } = this.#alarms
+    return [this.#record, this.#lastFailure, this.#stateOf(false, this.#lagMs()), isRaised, rivalry]
+  }
+
   #lagMs (): number {
     const { clock } = this.init
     const ageMs = Math.max(0, clock.wall() - (this.#record?.at ?? -Infinity))

@@ -38,6 +38,7 @@ import { CronScheduler } from '../../recipes/cron/scheduler.js'
 import { checkReady } from '../../api/ready-options.js'
 import { PendingWrite } from '../../protocol/pending-write.js'
 import { printAs } from '../../base/print-as.js'
+import { SIGNS, signsOf } from './change-signs.js'
 import type { BackupSchedule } from '../backups/backup-schedule.js'
 import type { LeaveOptions as CheckedLeaveOptions } from './requests/leaving.js'
 import type { MemberParts } from './requests/member-parts.js'
@@ -127,6 +128,8 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     const { host } = this
     return { rollout: () => host.formation.rollout, whyBehind: () => host.whyBehind, readWork: async () => await host.kv.readWork() }
   }
+
+  get [SIGNS] (): unknown[] | undefined { return signsOf(this.host) }
 
   get [PIPE_END] (): PipeEnd {
     const { signal, isForming, isResuming } = this.#member
@@ -345,6 +348,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     return viewPolicy(group === undefined ? emptyPolicy : policyOf(group.status().configuration))
   }
 
+  /** A field that can change while the group rests also needs a value in {@link signsOf}. */
   stats (): ClusterStats {
     const { member: { group, state }, access, formation, membership, peers, route, node, atRest, setAside } = this.host
     const stats = group === undefined
