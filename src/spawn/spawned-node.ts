@@ -362,7 +362,8 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   #tellCounters (): void {
     for (const [id, { known: { counters, told } }] of this.#entries) {
       const change = { waitingCalls: counters.waitingCalls - told.waitingCalls, refusedCalls: counters.refusedCalls - told.refusedCalls }
-      if (change.waitingCalls !== 0 || change.refusedCalls !== 0) this.#calls.tell('count', id, change)
+      if (change.waitingCalls === 0 && change.refusedCalls === 0) continue
+      this.#calls.tell('count', id, change)
       Object.assign(told, counters)
     }
     if (!this.#hasEnded) systemClock.setTimer(REPORT_MS, () => { this.#tellCounters() })
