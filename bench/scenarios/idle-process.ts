@@ -9,7 +9,7 @@ export interface IdleLoad {
   readonly count: number
 }
 
-const AT_ONCE = 50
+const AT_ONCE = 8
 const BOOTSTRAP = { mode: 'expect', expect: 3 } as const
 
 let node: RaftNode | SpawnedNode
