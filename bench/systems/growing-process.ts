@@ -1,7 +1,7 @@
 /** A member or a client for the part `growth`. */
 import { writeFile } from 'node:fs/promises'
 import { multiaddr } from '@multiformats/multiaddr'
-import { tuneHeap } from '../../src/cli/tune-heap.js'
+import { tuneHeap } from '../../src/base/memory/tune-heap.js'
 import { createNode } from '../../src/index.js'
 import { serve } from '../../test/support/rpc.js'
 import { MARK_KEY, ORDERS_AT_A_TIME, orderValue, repeat, startQuietWriter, stockPair, waitFor, writeStock, writeValues } from '../support/growth-load.js'

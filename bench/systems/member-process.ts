@@ -1,6 +1,6 @@
 /** A node that can also put load on its own handle, as a program does that embeds raftmesh. */
 import { cluster, node, served } from '../../test/support/node-process.js'
-import { tuneHeap } from '../../src/cli/tune-heap.js'
+import { tuneHeap } from '../../src/base/memory/tune-heap.js'
 import { measureLoad } from '../support/load.js'
 import { watchLoopDelay } from '../support/loop-delay.js'
 import type { MemberMethods } from '../support/load-api.js'

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import Module, { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { heapStartSettings } from '../base/memory/tune-heap.js'
 import { UnavailableError } from '../errors.js'
 
 /** The variables by which the loaders, agents, inspector, file watcher and `node:cluster` of the application would reach the child. */
@@ -43,11 +44,12 @@ export function notNode (): string {
 export function childCommand (): ChildCommand {
   if (process.env[PARENT_VARIABLE] !== undefined || isSingleExecutable()) throw notStarted(notNode())
   const program = programPath()
+  const heap = heapStartSettings()
   const inherited = Object.fromEntries(Object.entries(process.env).filter(([name]) => !OWN_VARIABLES.includes(name)))
   return {
     // The application prints the warnings.
-    args: ['--no-warnings', ...plugAndPlayFlags(program), program],
-    env: { ...inherited, ELECTRON_RUN_AS_NODE: '1', [PARENT_VARIABLE]: String(process.pid) }
+    args: ['--no-warnings', ...heap.flags, ...plugAndPlayFlags(program), program],
+    env: { ...inherited, ...heap.env, ELECTRON_RUN_AS_NODE: '1', [PARENT_VARIABLE]: String(process.pid) }
   }
 }
 

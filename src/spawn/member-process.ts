@@ -2,6 +2,7 @@
 import '../base/polyfill.js'
 import { Socket } from 'node:net'
 import { inspect } from 'node:util'
+import { tuneHeap } from '../base/memory/tune-heap.js'
 import { markOwnProcess } from '../node/health/lateness.js'
 import { Pipe, PIPE_FD } from './pipe.js'
 import type { Message } from './calls.js'
@@ -28,4 +29,8 @@ function crash (error: unknown): void {
 process.on('uncaughtException', crash)
 pipe.onBroken = crash
 // Loaded last, because that takes long and may fail. The application waits for the first sign of life.
-import('./member-side.js').then(({ MemberSide }) => new MemberSide(pipe), crash)
+import('./member-side.js').then(({ MemberSide }) => {
+  // After the imports, because V8 refuses the compiled code of Node's own modules once a flag has changed.
+  tuneHeap()
+  return new MemberSide(pipe)
+}, crash)

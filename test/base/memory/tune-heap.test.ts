@@ -1,0 +1,39 @@
+import { describe, expect, it } from 'vitest'
+import { heapStartSettings, tuneHeap } from '../../../src/base/memory/tune-heap.js'
+import type { Runtime } from '../../../src/base/memory/tune-heap.js'
+
+const YOUNG = '--max-semi-space-size=8'
+const GROWTH = '--heap-growing-percent=130'
+const BUFFERS = '--external-memory-accounted-in-global-limit'
+
+function settingsOf (parts: Partial<Runtime>): ReturnType<typeof heapStartSettings> & { later: string[] } {
+  const runtime = { versions: { node: '24.0.0' }, execArgv: [], env: {}, ...parts }
+  const later: string[] = []
+  tuneHeap(runtime, flag => { later.push(flag) })
+  return { ...heapStartSettings(runtime), later }
+}
+
+describe('the memory settings', () => {
+  it.each([
+    [20, [GROWTH]], [22, [GROWTH]], [24, [GROWTH, BUFFERS]], [26, [GROWTH, BUFFERS]], [27, [GROWTH]]
+  ])('have only flags that Node %i is known to have', (major, later) => {
+    expect(settingsOf({ versions: { node: `${major}.1.0` } })).toEqual({ flags: [YOUNG], later, env: { MALLOC_ARENA_MAX: '1' } })
+  })
+
+  it.each(['bun', 'deno', 'electron'])('have no flags on %s', name => {
+    const versions = { node: '24.3.0', [name]: '2.0.0' }
+    expect(settingsOf({ versions, env: { NODE_OPTIONS: YOUNG } })).toMatchObject({ flags: [], later: [] })
+  })
+
+  it('give way to those of the user, in any spelling', () => {
+    const execArgv = ['--heap_growing_percent=50', '--no-external-memory-accounted-in-global-limit']
+    const env = { NODE_OPTIONS: ' --inspect  "--max_semi_space_size=2"', MALLOC_ARENA_MAX: '4' }
+    expect(settingsOf({ execArgv, env }))
+      .toEqual({ flags: [YOUNG, '--max_semi_space_size=2', ...execArgv], later: [], env: { MALLOC_ARENA_MAX: '4' } })
+  })
+
+  it('ignore other flags and their values', () => {
+    const env = { NODE_OPTIONS: '--max-old-space-size=99 --title "a --heap-growing-percent=1"' }
+    expect(settingsOf({ execArgv: ['-r', 'heap-growing-percent'], env })).toEqual(settingsOf({}))
+  })
+})
