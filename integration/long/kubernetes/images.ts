@@ -38,7 +38,7 @@ export function buildImages (root: string, directory: string): ReadonlyMap<strin
     fill(folder)
     const text = readFileSync(join(deploy, containerfile), 'utf8')
     const command = [...text.matchAll(/^(?:ENTRYPOINT|CMD) (.*)$/mg)].flatMap(([, list]) => JSON.parse(list) as string[])
-    const env = Object.fromEntries([...text.matchAll(/^ENV (.*)$/mg)].flatMap(([, line]) => line.split(' ').map(pair => pair.split('=') as [string, string])))
+    const env = Object.fromEntries([...text.matchAll(/^ENV (.*)$/mg)].flatMap(([, line]) => line.split(' ').map(pair => pair.split(/=(.*)/, 2) as [string, string])))
     return [name, { command, env: { ...env, PATH }, paths: { [path]: folder } }]
   }
   const shop = (tag: string, source: string): [string, Image] => build(`shop:${tag}`, 'app/Containerfile', '/shop', folder => {
