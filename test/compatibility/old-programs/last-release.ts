@@ -70,6 +70,12 @@ const skip = (file: string, title: string, reason: string): Edit => ({ file, fro
 export const EDITS: readonly Edit[] = [
   skip('integration/long/api/durations.test.ts', 'and this test has all of them', 'it searches the sources of its own repository'),
   {
+    file: 'integration/kinds/catch-up-progress.test.ts',
+    from: "it.each(KINDS)('a new member of %s shows the build",
+    to: "it.skip.each(KINDS)('a new member of %s shows the build",
+    reason: 'it holds internal steps of a stored snapshot, and the member now gets a stream'
+  },
+  {
     file: 'integration/long/storage/permission-model.test.ts',
     from: "fileURLToPath(new URL('../../..', import.meta.url))",
     to: JSON.stringify(root),
