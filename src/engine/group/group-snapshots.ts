@@ -286,7 +286,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
       if (this.installs.inProgress || counters.snapshotsInstalled !== snapshotsInstalled) {
         throw new UnavailableError(`${this.namespace} has got a snapshot of a later leader on this node`)
       }
-      if (!this.#canKeepLogAfter(meta.index)) throw new UnavailableError(`The log of ${this.namespace} grows too fast for ${member}`)
+      if (!this.#canKeepLogAfter(meta.index)) throw this.#outrunError()
     }
     const onEnd = (closing: Promise<void>): void => {
       this.#streams.delete(member)
@@ -347,6 +347,8 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   #canKeepLogAfter (index: number): boolean {
     return this.storage.logBytesAfter(index) <= Math.max(this.#parts.limits.maxLogBytes, 2 * LARGE_STATE * this.#retention.maxLogBytes)
   }
+
+  #outrunError (): Error { return new UnavailableError(`The log of ${this.namespace} grows too fast for the transfer of a snapshot`) }
 
   #updateNewest (): void {
     this.#newest = this.storage.base?.index ?? 0
@@ -472,6 +474,9 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   async #compact (meta: SnapshotMeta, last: number): Promise<void> {
     const { core, group, init: { machine } } = this.#parts
     if (group.ended || this.installs.inProgress) return
+    // A stream that nobody reads would keep the log until its idle limit, however long the log grows.
+    for (const stream of this.#streams.values()) if (!this.#canKeepLogAfter(stream.manifest.meta.index)) stream.close(this.#outrunError())
+    if (this.#viewsClosed !== undefined) await this.#viewsClosed
     if (machine.durableIndex < meta.index) await machine.flush()
     if (group.ended || this.installs.inProgress) return
     const unneeded = Math.min(last, machine.durableIndex, this.#neededAfter())

@@ -207,6 +207,16 @@ describe('a streamed snapshot', () => {
     expect(group.views.opened).toBe(2)
   })
 
+  it.each([['keeps a short log', 4, 0], ['releases a long log', 1 / 8, 1]])('that nobody reads %s', async (_, chunks, closed) => {
+    const group = await behind({ init: { limits: { maxLogBytes: chunks * CHUNK_BYTES } } })
+    const { world, leader: { handle } } = group
+    await group.join(async () => { await defer().promise })
+    const { applied } = handle.status()
+    for (const key of ['x', 'y']) await group.write(key)
+    await world.settle(handle.shrinkLog({ upTo: handle.status().applied, urgent: true }))
+    expect([group.views.closed, handle.status().firstIndex > applied + 1]).toEqual([closed, closed > 0])
+  })
+
   it('keeps its checkpoint, although the member had begun an older one', async () => {
     const group = await behind()
     const { world, leader } = group
