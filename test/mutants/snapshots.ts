@@ -70,5 +70,67 @@ export const snapshots = [
       caughtBy: 'core',
       seeds: 400
     }
+  ]),
+  ...inFile('src/engine/snapshots/incoming-stream.ts', [
+    {
+      name: 'stream-digest-ignored',
+      bug: 'A streamed snapshot is installed although it does not match its digest',
+      find: '!equalBytes(hash, this.#tally.digest())',
+      replace: 'false',
+      caughtBy: 'test/engine/snapshots/streams.test.ts'
+    }
+  ]),
+  ...inFile('src/engine/snapshots/outgoing-stream.ts', [
+    {
+      name: 'stream-keeps-view',
+      bug: 'The sender of a streamed snapshot never closes its view of the store',
+      find: '.finally(this.#init.view.close)',
+      replace: '',
+      caughtBy: 'streams',
+      seeds: 10
+    }
+  ]),
+  ...inFile('src/engine/group/group-snapshots.ts', [
+    {
+      name: 'stream-ends-in-doubt',
+      bug: 'A sender completes a streamed snapshot although its state has come into doubt',
+      find: 'const check = (): void => { this.#checkNoDoubt()',
+      replace: 'const check = (): void => {',
+      caughtBy: 'test/engine/snapshots/streams.test.ts'
+    },
+    {
+      name: 'unread-stream-keeps-log',
+      bug: 'A streamed snapshot that nobody reads keeps a log of any size',
+      find: '!this.#canKeepLogAfter(stream.manifest.meta.index)',
+      replace: 'false',
+      caughtBy: 'test/engine/snapshots/streams.test.ts'
+    }
+  ]),
+  ...inFile('src/storage/group/snapshots.ts', [
+    {
+      name: 'overtaken-checkpoint-stored',
+      bug: 'An older checkpoint replaces that of a streamed snapshot, so a restart finds a gap',
+      find: 'if (meta.index < this.#lastPut) return',
+      replace: '',
+      caughtBy: 'test/engine/snapshots/streams.test.ts'
+    }
+  ]),
+  ...inFile('src/machine/kv/store/kv-restore.ts', [
+    {
+      name: 'stream-tally-ignored',
+      bug: 'A streamed snapshot is installed although its rows do not match the tally of its sender',
+      find: 'tally.count === sent?.count && tally.sum === sent.sum',
+      replace: 'true',
+      caughtBy: 'test/engine/snapshots/streams.test.ts'
+    }
+  ]),
+  ...inFile('src/machine/kv/kv-machine.ts', [
+    {
+      name: 'stream-rows-outlive-restart',
+      bug: 'A new member that restarts during a streamed snapshot keeps the rows of it',
+      find: 'stream !== undefined && this.#applied === 0',
+      replace: 'false',
+      caughtBy: 'test/engine/snapshots/streams.test.ts'
+    }
   ])
 ]

@@ -94,6 +94,17 @@ export const suites: readonly Suite[] = [
     }
   },
   {
+    name: 'streams',
+    seeds: 1,
+    longSeeds: 945,
+    share: 2,
+    hangMs: HANG_MS,
+    run: async seed => {
+      const [{ inMacrotask }, { runStreams }] = await Promise.all([import('./nodes/drain.js'), import('./nodes/streams/streams-world.js')])
+      return await inMacrotask(() => runStreams(seed))
+    }
+  },
+  {
     name: 'many',
     seeds: 1,
     longSeeds: 300,

@@ -17,7 +17,7 @@ export interface Holdings {
 }
 
 export async function holdingsOf (cluster: Cluster): Promise<Holdings> {
-  const { rows, revision } = await cluster.scan({ ...ALL, limit: MAX_ROWS })
+  const { rows, revision } = await rowsOf(cluster)
   let history: Array<{ revision: number, event: KvEvent }> = []
   let from = 1
   for (let position = { revision: from, skip: 0 }; position.revision <= revision;) {
@@ -32,6 +32,18 @@ export async function holdingsOf (cluster: Cluster): Promise<Holdings> {
     position = answer.next
   }
   return { rows, revision, from, history }
+}
+
+/** Reads all pages of rows. It begins anew if a write comes between two of them. */
+async function rowsOf (cluster: Cluster): Promise<Pick<Holdings, 'rows' | 'revision'>> {
+  const first = await cluster.scan({ ...ALL, limit: MAX_ROWS })
+  const rows = [...first.rows]
+  for (let page = first; page.next !== undefined;) {
+    page = await cluster.scan({ ...ALL, after: page.next, limit: MAX_ROWS })
+    if (page.revision !== first.revision) return await rowsOf(cluster)
+    rows.push(...page.rows)
+  }
+  return { rows, revision: first.revision }
 }
 
 /** Returns the first difference between the data of a member and the log. */

@@ -176,7 +176,8 @@ export class Nemesis {
     }
   }
 
-  private crash (node: SimNode): void {
+  /** Kills a node, and starts it again later. */
+  crash (node: SimNode): void {
     node.crash()
     this.startLater(node)
   }

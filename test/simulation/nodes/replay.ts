@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib'
 import { decodeBundle, isBundle } from '../../../src/machine/kv/commands/bundle.js'
 import { decodeKvCommand, KvCommandError } from '../../../src/machine/kv/definitions/kv-command.js'
 import { byteString } from '../../../src/base/bytes.js'
@@ -85,8 +86,10 @@ function decoded (bytes: Uint8Array): KvCommand | undefined {
 export function rowText (row: KvRow | undefined): string {
   if (row === undefined) return 'nothing'
   const { key, value, createRevision, modRevision, version, lease } = row
-  return `${printable(key)} = ${printable(value)} (version ${version}, made at ${createRevision}, written at ${modRevision}, lease ${lease})`
+  return `${printable(key)} = ${valueText(value)} (version ${version}, made at ${createRevision}, written at ${modRevision}, lease ${lease})`
 }
+
+const valueText = (value: Uint8Array): string => value.length > 4_096 ? `${value.length} bytes with CRC ${crc32(value)}` : printable(value)
 
 export function eventText (event: KvEvent): string {
   return event.type === 'put' ? `set ${rowText(event.row)}` : `delete ${printable(event.key)}`

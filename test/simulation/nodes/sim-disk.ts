@@ -7,7 +7,7 @@ import type { Loss } from './lost-block.js'
 import type { DiskPlan } from './plan.js'
 import type { Random } from '../random.js'
 import type { ByteRange } from '../../../src/base/bytes.js'
-import type { MemoryStoreOptions, OrderedStore, RecordedBatch, StoreOp } from '../../../src/storage/index.js'
+import type { MemoryStoreOptions, OrderedStore, RecordedBatch, StoreOp, StoreSnapshot } from '../../../src/storage/index.js'
 
 export type StoredRow = [key: Uint8Array, value: Uint8Array]
 
@@ -26,6 +26,10 @@ export class SimDisk {
   stalledUntil = 0
   /** Rows of state machines that were replaced or deleted. Only a disk that remembers has them. */
   readonly overwritten: StoredRow[] = []
+  /** The views of the store that the current process has not closed. */
+  readonly openViews = new Set<StoreSnapshot>()
+  /** Called when a write begins. It can still stall that write, or make it fail. */
+  onWrite: ((batch: RecordedBatch) => void) | undefined
   private life: Life | undefined
   /** All batches that were written and not lost, in order. */
   private written: RecordedBatch[] = []
@@ -41,7 +45,14 @@ export class SimDisk {
 
   open (life: Life): OrderedStore {
     this.life = life
-    return this.store
+    const { store, openViews } = this
+    openViews.clear()
+    store.snapshot = ranges => {
+      const view = MemoryOrderedStore.prototype.snapshot.call(store, ranges)
+      openViews.add(view)
+      return { range: range => view.range(range), close: async () => { openViews.delete(view); await view.close() } }
+    }
+    return store
   }
 
   stall (ms: number): void { this.stalledUntil = Math.max(this.stalledUntil, this.now() + ms) }
@@ -149,6 +160,7 @@ export class SimDisk {
       this.land(batch)
       return
     }
+    this.onWrite?.(batch)
     const failure = this.failNext
     this.failNext = undefined
     const stall = Math.max(0, this.stalledUntil - this.now())

@@ -10,7 +10,7 @@ export class SimNetwork implements Network {
   wanted: ReadonlySet<string> = new Set()
   isClosed = false
 
-  constructor (private readonly world: World, private readonly node: SimNode) {}
+  constructor (protected readonly world: World, protected readonly node: SimNode) {}
 
   setHandler (handler: NetworkHandler): void { this.handler = handler }
 

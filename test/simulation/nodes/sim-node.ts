@@ -18,13 +18,13 @@ import { memberId } from '../../../src/wire/index.js'
 import { Life } from './life.js'
 import { identities, protocolsOf, SimComponents } from './sim-components.js'
 import { SimDisk } from './sim-disk.js'
-import { SimNetwork } from './sim-network.js'
 import { simulatedNetwork } from './sim-port.js'
 import { simulatedStorage } from './sim-storage.js'
 import { silentLog } from '../../../src/base/log.js'
 import type { Identity } from './sim-components.js'
 import type { EntryPoint } from '../../../src/formation/index.js'
 import type { NamespacePlan, Plan } from './plan.js'
+import type { SimNetwork } from './sim-network.js'
 import type { World } from './world.js'
 import type { ClientOptions, JoinOptions } from '../../../src/api/api.js'
 import type { ScrubLimits } from '../../../src/node/context/scrubs.js'
@@ -78,7 +78,7 @@ export class SimNode {
     this.machine = index
     const remembers = (['lostBlock', 'stoppedRow', 'runningRow'] as const).some(kind => world.plan.every[kind] !== Infinity)
     this.disk = new SimDisk(world.random.fork(), () => world.scheduler.now, world.plan.disk, remembers, { landed: batch => { world.landed(this, batch) } })
-    this.network = new SimNetwork(world, this)
+    this.network = world.makeNetwork(this)
     this.components = new SimComponents(world, this, this.identity)
   }
 
@@ -110,7 +110,7 @@ export class SimNode {
     const life = new Life(world.scheduler, this.rate, () => this.wallOffset)
     this.life = life
     this.commandSet = this.installedSet
-    this.network = new SimNetwork(world, this)
+    this.network = world.makeNetwork(this)
     this.components = new SimComponents(world, this, this.identity)
     this.stops = new Stops()
     const assembled = this.assembled = new AssembledNode(this.surroundings(life), this.stops)

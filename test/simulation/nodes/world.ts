@@ -4,6 +4,7 @@ import { bringBack, Nemesis } from './nemesis.js'
 import { Violation } from './oracle.js'
 import { drawPlan, drawPrograms, withClockAhead, withComebacks, withDamage, withOlderNodes, withVotes } from './plan.js'
 import { programsOf } from './programs/index.js'
+import { SimNetwork } from './sim-network.js'
 import { SimNode } from './sim-node.js'
 import { Upgrades } from './upgrades.js'
 import { commandSetOf, NEEDED_SETS } from '../../../src/base/command-set.js'
@@ -158,6 +159,9 @@ export class World {
   /** Returns the state machine with which a node joins. Undefined: the key-value store. */
   makeMachine (_node: SimNode): StateMachine | undefined { return undefined }
 
+  /** Returns the Raft links for a new process of a node. */
+  makeNetwork (node: SimNode): SimNetwork { return new SimNetwork(this, node) }
+
   /** Called when a write to the disk of a node has returned. */
   landed (node: SimNode, batch: RecordedBatch): void { this.watch.landed(node, batch) }
 
@@ -247,7 +251,7 @@ export class World {
   }
 
   /** Waits after healing until every group serves again and all its nodes are members. */
-  private settle (): void {
+  protected settle (): void {
     this.until('every removal ends after healing', RECOVERY_MS, () => !this.nemesis.isRemoving)
     this.await('every group serves again after healing', RECOVERY_MS, async () => {
       await Promise.all(this.plan.namespaces.map(async namespace => { await this.workload.proveAlive(namespace) }))
