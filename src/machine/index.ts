@@ -5,7 +5,7 @@ export {
 export { TooManyItemsError } from './kv/commands/kv-bytes.js'
 export { KvBudgets } from './kv/kv-budgets.js'
 export { KvMachine } from './kv/kv-machine.js'
-export type { KvMachineOptions, ScrubAllowance } from './kv/kv-machine.js'
+export type { KvMachineOptions, ScrubAllowance } from './kv/kv-options.js'
 export { decodeKvResult } from './kv/definitions/kv-result.js'
 export * from './kv/commands/kv-types.js'
 export { MachineAdapter } from './machine-adapter.js'

@@ -5,7 +5,7 @@ import { FRESH_MARK, MARK } from '../../src/raft/mark.js'
 import { MemoryOrderedStore } from '../../src/storage/index.js'
 import { NAMESPACE } from '../storage/support.js'
 import { entry, kvPut, ManualTimers, metaAt, noop, randomLog } from './support.js'
-import type { KvMachineOptions } from '../../src/machine/kv/kv-machine.js'
+import type { KvMachineOptions } from '../../src/machine/kv/kv-options.js'
 import type { Entry } from '../../src/raft/types.js'
 
 async function open (store = new MemoryOrderedStore(), options: Partial<KvMachineOptions> = {}): Promise<KvMachine> {

@@ -4,7 +4,7 @@ import { KvMachine } from '../../src/machine/kv/kv-machine.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import { bytes, settled } from '../storage/support.js'
 import { entry, kvPut, ManualTimers } from './support.js'
-import type { KvMachineOptions } from '../../src/machine/kv/kv-machine.js'
+import type { KvMachineOptions } from '../../src/machine/kv/kv-options.js'
 import type { KvChange } from '../../src/machine/kv/commands/kv-types.js'
 import type { Entry } from '../../src/raft/types.js'
 

@@ -8,7 +8,7 @@ import { KvMachine } from '../../src/machine/kv/kv-machine.js'
 import { MemoryOrderedStore } from '../../src/storage/node/memory-store.js'
 import { bytes, text } from '../storage/support.js'
 import { entry, historyBytes, kvPut, ManualTimers, metaAt, pieces, stateOf, TestLog } from './support.js'
-import type { KvMachineOptions } from '../../src/machine/kv/kv-machine.js'
+import type { KvMachineOptions } from '../../src/machine/kv/kv-options.js'
 import type { OrderedStore } from '../../src/storage/types.js'
 
 const NAMESPACE = '/raft/kv'

@@ -6,7 +6,7 @@ import { encodeKvCommand } from '../../src/machine/kv/definitions/kv-command.js'
 import { bytes, random } from '../storage/support.js'
 import { contents, entry, hex, ManualTimers, metaAt, noop, pieces, stateOf, TestLog } from './support.js'
 import { MemoryKv } from './memory-view.js'
-import type { KvMachineOptions } from '../../src/machine/kv/kv-machine.js'
+import type { KvMachineOptions } from '../../src/machine/kv/kv-options.js'
 import type { KvCommand, TxnOp } from '../../src/machine/kv/commands/kv-types.js'
 import type { Entry } from '../../src/raft/types.js'
 

@@ -6,20 +6,24 @@ import { ClosedError, StoreCorruptError } from '../../errors.js'
 import { decodeConfiguration } from '../../raft/configuration.js'
 import { isFreshMark } from '../../raft/mark.js'
 import { corruptError } from '../../storage/damage.js'
-import { prefixEnd, prefixRange } from '../../base/bytes.js'
+import { prefixEnd } from '../../base/bytes.js'
 import { u64 } from '../../base/codec.js'
-import { deleteRange, plainVault } from '../../storage/index.js'
+import { plainVault } from '../../storage/index.js'
+import { ApplyRun, openEntry, takePart, YIELD } from './apply-run.js'
 import { AppliedContext } from './commands/applied-change.js'
-import { decodeBundle, encodeBundle, isBundle } from './commands/bundle.js'
+import { encodeBundle } from './commands/bundle.js'
 import { decodeKvCommand, KvCommandError, runAndEncode } from './definitions/kv-command.js'
 import { encodeKvRefused } from './definitions/kv-result.js'
-import { BufferedView, LoadedRanges, Pause, RangeNotLoaded } from './rows/buffered-view.js'
+import { BufferedView, Pause, RangeNotLoaded } from './rows/buffered-view.js'
 import { ChangeList } from './history/change-list.js'
 import { cellName, isDeleted } from './rows/overlay.js'
 import { History, selectChanges } from './history/history.js'
 import { HISTORY_BATCH_BYTES } from './kv-budgets.js'
+import { KvObservers } from './kv-observers.js'
+import { Generations } from './store/generations.js'
 import { pendingChunks, readPendingChunks, readStoredChunks } from './store/read-history.js'
-import { KvTables, rowWithoutValue } from './store/kv-tables.js'
+import { PageBuilder, readNames, readRange } from './store/read-rows.js'
+import { KvTables } from './store/kv-tables.js'
 import { NameIndex } from './rows/name-index.js'
 import { RowCache } from './rows/row-cache.js'
 import { RunningFingerprint } from './rows/running-fingerprint.js'
@@ -44,22 +48,21 @@ import { WriteBuffer } from './store/write-buffer.js'
 import { DirectoryLostError } from '../../storage/directory/disk-errors.js'
 import type { BaseState, RangeRequest } from './rows/buffered-view.js'
 import type { HistoryPart } from './store/read-history.js'
-import type { FlushOptions } from './store/flush-plan.js'
+import type { OpenEntry, Wait } from './apply-run.js'
 import type { OverlayWrite } from './store/write-overlay.js'
 import type { Changes, ChangesOptions, HistoryChunk } from './history/history.js'
-import type { LoggedCommand } from './history/kv-change.js'
+import type { KvMachineOptions, MachineClock, ScrubAllowance } from './kv-options.js'
 import type { KvBudgets } from './kv-budgets.js'
 import type { KvMeta } from './rows/kv-rows.js'
 import type { ScrubOptions, ScrubPace, StateView } from './store/kv-scrub.js'
 import type { Region } from './rows/name-index.js'
 import type { Tallied } from './rows/tally.js'
 import type { ReadableLog } from './history/logged-values.js'
-import type { KvChange, KvCommand, KvRow, QuotaRecord } from './commands/kv-types.js'
+import type { KvCommand, KvRow, QuotaRecord } from './commands/kv-types.js'
 import type { Cell, NamedCell, TableSpan } from './rows/overlay.js'
 import type {
   HostedMachine, KvObserver, KvState, LogTail, MachineSnapshot, PreparedRestore, RowsOptions, RowsPage, StreamedRestore
 } from '../types.js'
-import type { Clock } from '../../base/async/clock.js'
 import type { OrderedStore, StoreSnapshot, Vault } from '../../storage/index.js'
 import type { Entry, SnapshotMeta } from '../../raft/types.js'
 
@@ -68,9 +71,6 @@ const ABSORBED_NAME = cellName('answer', ABSORBED_KEY)
 const QUOTA_NAME = cellName('answer', QUOTA_KEY)
 /** Size from which on the history refers to a log entry. To copy a smaller one costs less than to read it before the log is compacted. */
 const REFERRED_ENTRY_BYTES = 1024
-const DEFAULT_PAGE_BYTES = 1024 * 1024
-/** Maximum bytes of values that one page reads without returning them. The store has no other way to read a row's other fields. */
-const MAX_READ_BYTES = 8 * 1024 * 1024
 /**
  * Milliseconds that a run may take before it yields. Cells that are not in memory are read from disk, and a slow disk would otherwise delay
  * heartbeats.
@@ -84,44 +84,6 @@ const MAX_CELLS_NOW = 128
 const STEP = 16
 /** Number of rows from which on the scrub at the start takes more than about a second. */
 const LARGE_ROWS = 50_000
-/** A run has taken its time, and must yield to other work. */
-const YIELD = Symbol('yield')
-
-/** The reason why the next command cannot run yet. */
-type Wait = RangeRequest | typeof YIELD
-
-export interface KvMachineOptions extends FlushOptions {
-  readonly store: OrderedStore
-  readonly namespace: string
-  /** Encryption of the namespace's storage. Default: none. */
-  readonly vault?: Vault
-  /** Slot of the namespace's storage (see `KeyLayout`). Default 0. */
-  readonly slot?: number
-  /** The group's log. With it, values that are in the log are not written to the history, too. */
-  readonly log?: ReadableLog
-  readonly clock?: MachineClock
-  /** Limits the memory of all machines of a node together. Default: only the limits of this machine apply. */
-  readonly budgets?: KvBudgets | undefined
-  /** Limits the scrub in `open`, which is given up if it would read more. Default: no limit. */
-  readonly openingScrub?: ScrubAllowance | undefined
-  /**
-   * Whether other members would notice a command that this one applies wrongly, if it has a fingerprint. `open` leaves the scrub of a large
-   * state to its caller then. Default false.
-   */
-  readonly isWatched?: boolean
-  /** Called when a read or a scrub finds damage, before its caller gets the error. The machine writes nothing from then on. */
-  readonly onDamage?: (damage: StoreCorruptError) => void
-}
-
-/** Bytes that scrubs may read before their namespaces serve. */
-export interface ScrubAllowance {
-  readonly bytes: number
-  /** Uses up a part. Returns false if less was left. */
-  take: (bytes: number) => boolean
-}
-
-/** The parts of the clock that the machine uses: timers, and the duration of a run. */
-type MachineClock = Pick<Clock, 'setTimer' | 'now' | 'setImmediate'>
 
 /**
  * The built-in key-value machine.
@@ -143,7 +105,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   readonly #history: History
   /** The first log entries that running reads may need. */
   readonly #logHolds = new Set<{ readonly from: number }>()
-  readonly #observers = new Set<KvObserver>()
+  readonly #observers = new KvObservers()
+  readonly #generations: Generations
   readonly #openingScrub: ScrubAllowance | undefined
   readonly #isWatched: boolean
   readonly #onDamage: KvMachineOptions['onDamage']
@@ -164,12 +127,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   #isTallied = true
   #isScrubbed = false
   #fingerprint: RunningFingerprint | undefined
-  /** Generations that were found without a record that names the valid one. They may be the last copy, until a write replaces them. */
-  #unclaimed: readonly number[] | undefined
   /** Whether nothing was applied since the caches were dropped. A late write must not fill them again then. */
   #isCold = false
-  /** A generation that was never used, not even by an aborted restore, whose rows may not all be deleted yet. */
-  #nextGeneration = 2
   #applied = 0
   #revision = 0
   /** The group's command set at the applied index. It never falls, and is the newest one unless `setCommandSet` names another. */
@@ -178,18 +137,9 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   #incomplete: number | undefined
   /** Resolves when the entries that are being applied are. */
   #applying: Promise<unknown> = Promise.resolve()
-  /** Resolves when the generations that are being deleted are. */
-  #deleting: Promise<void> = Promise.resolve()
-  /** Leases that were granted and that ended since observers were last called. */
-  #granted: Array<{ id: number, ttl: number }> = []
-  #ended: number[] = []
-  /** The record of the quota, and whether it has begun to need a count or has changed since observers were last called. */
+  /** The record of the quota. */
   #quota: Uint8Array | undefined
-  #isQuotaNew = false
-  #isQuotaChanged = false
   #absorbedRevision = 0
-  /** The compacted revision that observers know. */
-  #reportedCompacted = 0
 
   constructor (options: KvMachineOptions) {
     this.#store = options.store
@@ -201,6 +151,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     this.#onDamage = options.onDamage
     const { store, namespace, slot = 0, log } = options
     this.#tables = new KvTables({ store, namespace, slot, log, vault: this.#vault }, 1)
+    this.#generations = new Generations(store, () => this.#tables, this.#closing, error => { this.#fail(error) })
     this.#history = new History(options.namespace)
     this.#clock = options.clock ?? systemClock
     this.#shared = options.budgets ?? { longRuns: 0 }
@@ -256,13 +207,11 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     const found = await this.#tables.storedGenerations()
     if (meta !== undefined) {
       await this.#load(decodeMeta(this.#namespace, meta, stored => this.#vault.open(keys.meta, stored)))
-      this.#deleteGenerations(found.filter(other => other !== this.#tables.generation))
+      this.#generations.resume(this.#tables.generation, found)
     } else {
-      this.#tables = this.#tables.of(Math.max(0, ...found) + 1)
+      this.#tables = this.#tables.of(this.#generations.begin(found))
       this.#isScrubbed = true
-      if (found.length > 0) this.#unclaimed = found
     }
-    this.#nextGeneration = Math.max(this.#tables.generation, ...found) + 1
     return this.#applied
   }
 
@@ -387,7 +336,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     this.#incomplete = index
     if (entry.kind === 'config' && this.#commandSet < COMMAND_SET) {
       this.#commandSet = commandSetOf(decodeConfiguration(entry.data))
-      this.#isQuotaNew ||= this.needsQuotaCount
+      if (this.needsQuotaCount) this.#observers.noteNewQuota()
     }
     return openEntry(entry)
   }
@@ -444,8 +393,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     if (cell.table === 'lease') this.#setLease(leaseIdOf(cell.key), cell.value)
     else if (cell.table === 'answer' && name === ABSORBED_NAME) this.#absorbedRevision = decodeAbsorbed(cell.value)
     else if (cell.table === 'answer' && name === QUOTA_NAME) {
-      this.#isQuotaNew ||= this.#quota === undefined
-      this.#isQuotaChanged = true
+      if (this.#quota === undefined) this.#observers.noteNewQuota()
+      this.#observers.noteChangedQuota()
       this.#quota = cell.value
     }
   }
@@ -468,7 +417,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   #setLease (id: number, record: Uint8Array | undefined): void {
     if (record === undefined) {
-      if (this.#leases.delete(id)) this.#ended.push(id)
+      if (this.#leases.delete(id)) this.#observers.noteEnded(id)
       return
     }
     // Only the number of its keys can have changed.
@@ -477,27 +426,13 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       return
     }
     const lease = decodeLease(record)
-    this.#granted.push({ id, ttl: lease.ttl })
+    this.#observers.noteGranted(id, lease.ttl)
     this.#leases.add(id, lease)
   }
 
   /** Calls the observers with all changes of one `apply`, and starts a flush if necessary. */
   #finishApply ({ changes, results }: ApplyRun): Uint8Array[] | Promise<Uint8Array[]> {
-    const [granted, ended] = [this.#granted, this.#ended]
-    if (granted.length > 0 || ended.length > 0) {
-      this.#granted = []
-      this.#ended = []
-    }
-    const isCompacted = this.compacted !== this.#reportedCompacted
-    this.#reportedCompacted = this.compacted
-    for (const observer of this.#observers) {
-      if (changes.length > 0) observer.changed?.(changes)
-      if (isCompacted) observer.compacted?.(this.compacted)
-      if (granted.length > 0 || ended.length > 0) observer.leases?.({ granted, ended })
-      if (this.#isQuotaNew) observer.quotaSet?.()
-      if (this.#isQuotaChanged) observer.resized?.()
-    }
-    this.#isQuotaNew = this.#isQuotaChanged = false
+    this.#observers.applied(changes, this.compacted)
     if (this.#history.windowBytes > 0) this.#reportCaches()
     this.#buffer.noteApplied()
     return this.#buffer.mustWait ? this.#waitForRoom(results) : results
@@ -536,14 +471,14 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   }
 
   #landed ({ changes, meta, compactedChunks }: OverlayWrite): void {
-    this.#deleteUnclaimed()
+    this.#generations.deleteUnclaimed()
     this.#history.forget(compactedChunks)
     this.#history.landed(changes.history.list(), meta.compacted)
     changes.forEachRow((name, row) => { this.#rows.written(name, row) })
     changes.forEachExisting((name, table) => { this.#bounds.stored(name, table) })
     if (this.#isCold) this.dropCache()
     else this.#reportCaches()
-    if (this.hasQuota) for (const observer of this.#observers) observer.resized?.()
+    if (this.hasQuota) this.#observers.resized()
   }
 
   async #waitForRoom (results: Uint8Array[]): Promise<Uint8Array[]> {
@@ -592,9 +527,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   /** Makes `close` wait for a read that has no caller. The machine fails if the read does. */
   #inBackground (reading: Promise<void>): void {
     const earlier = this.#lookingUp
-    this.#lookingUp = this.#reported(reading).catch((error: unknown) => {
-      if (!this.#closing.aborted) this.#buffer.failure ??= error as Error
-    }).then(() => earlier)
+    this.#lookingUp = this.#reported(reading).catch((error: unknown) => { this.#fail(error) }).then(() => earlier)
   }
 
   rowMetadata (name: string, key: Uint8Array): KvRow | undefined {
@@ -664,10 +597,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
 
   leaseClaim (lease: number): string | undefined { return this.#leases.claimOf(lease) }
 
-  observe (observer: KvObserver): () => void {
-    this.#observers.add(observer)
-    return () => { this.#observers.delete(observer) }
-  }
+  observe (observer: KvObserver): () => void { return this.#observers.add(observer) }
 
   async #readRow (key: Uint8Array): Promise<KvRow | undefined> {
     const pending = this.#buffer.cell(cellName('row', key), key)
@@ -706,54 +636,29 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     return selectChanges(chunks.map(chunk => chunk.filter(({ revision }) => revision < end)), options, end)
   }
 
-  async #loadRange (request: RangeRequest): Promise<NamedCell[]> {
-    const cells: NamedCell[] = []
-    for await (const cell of this.#tables.scan(this.#buffer.layers, { ...request, limit: request.atLeast })) {
-      cells.push(cell)
-      if (cells.length >= request.atLeast) break
-    }
-    return cells
-  }
+  #loadRange (request: RangeRequest): Promise<NamedCell[]> { return readRange(this.#tables, this.#buffer.layers, request) }
 
   /** Only while a run waits for it, so that no command changes the region meanwhile. */
   async #loadRegion (region: Region): Promise<void> {
-    const [tables, { room }] = [this.#tables, this.#names]
-    const names: string[] = []
-    let bytes = 0
-    const fits = (): boolean => names.length <= room && bytes <= MAX_READ_BYTES
-    for await (const { name, cell } of tables.scan(this.#buffer.layers, { ...region, limit: room + 1 })) {
-      names.push(name)
-      bytes += cell.row?.value.length ?? 0
-      if (!fits()) break
-    }
-    if (tables === this.#tables) this.#names.loaded(region, fits() ? names : undefined)
+    const tables = this.#tables
+    const names = await readNames(tables, this.#buffer.layers, region, this.#names.room)
+    if (tables === this.#tables) this.#names.loaded(region, names)
   }
 
-  async #page ({ limit, maxBytes = DEFAULT_PAGE_BYTES, keysOnly, ...span }: RowsOptions): Promise<RowsPage> {
-    const rows: KvRow[] = []
+  async #page ({ limit, maxBytes, keysOnly, ...span }: RowsOptions): Promise<RowsPage> {
     const revision = this.#revision
-    let more = false
-    if (limit < 1) return { rows, more: true, revision }
-    let [bytes, read] = [0, 0]
-    /** Returns false if the page is full. */
-    const add = ({ cell }: NamedCell): boolean => {
-      const row = cell.row as KvRow
-      bytes += row.key.length + (keysOnly === true ? 0 : row.value.length)
-      read += row.value.length
-      more = rows.length >= limit || (rows.length > 0 && (bytes > maxBytes || read > MAX_READ_BYTES))
-      if (!more) rows.push(keysOnly === true ? rowWithoutValue(row) : row)
-      return !more
-    }
+    if (limit < 1) return { rows: [], more: true, revision }
+    const page = new PageBuilder(limit, maxBytes, keysOnly === true)
     // Each waiter for a lock reads a short page. A scan of the store would step over the tombstones of all earlier tickets.
     const known = limit < MAX_CELLS_NOW ? this.#names.keys({ table: 'row', ...span }, limit + 1, span.reverse) : undefined
     if (known !== undefined) {
-      for (const key of known) if (!add(this.#indexedCell('row', key))) break
-      return { rows, more, revision }
+      for (const key of known) if (!page.add(this.#indexedCell('row', key))) break
+      return page.finish(revision)
     }
     for await (const cell of this.#tables.scan(this.#buffer.layers, { table: 'row', limit: limit + 1, ...span })) {
-      if (!add(cell)) break
+      if (!page.add(cell)) break
     }
-    return { rows, more, revision }
+    return page.finish(revision)
   }
 
   dropCache (): void {
@@ -892,11 +797,11 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   async prepareRestore (source: AsyncIterable<Uint8Array>, meta: SnapshotMeta, stream?: StreamedRestore): Promise<PreparedRestore> {
     this.#assertUsable()
     // A start deletes the rows of a broken transfer only if a record names the valid generation. A new member has no such record yet.
-    if (stream !== undefined && this.#applied === 0 && this.#unclaimed === undefined) {
+    if (stream !== undefined && this.#applied === 0 && !this.#generations.hasUnclaimed) {
       await this.#store.batch(this.#tables.putMeta(this.#meta, undefined), { sync: true })
     }
     await this.cleaned()
-    const generation = this.#nextGeneration++
+    const generation = this.#generations.takeNext()
     const tables = this.#tables.of(generation)
     let restored: Awaited<ReturnType<typeof restoreInto>>
     try {
@@ -907,7 +812,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       await this.#buffer.writing
       this.#assertUsable()
     } catch (error) {
-      this.#deleteGenerations([generation])
+      this.#generations.delete([generation])
       throw error
     }
     const contents = { ...restored.tally.value, lastChange: restored.chunks.at(-1)?.last ?? 0 }
@@ -930,13 +835,13 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
         this.#tally = restored.tally
         this.#isTallied = true
         this.#fingerprint = fingerprint && new RunningFingerprint(fingerprint, restored.revision)
-        this.#deleteGenerations([old])
-        this.#deleteUnclaimed()
-        for (const observer of this.#observers) observer.replaced?.()
+        this.#generations.delete([old])
+        this.#generations.deleteUnclaimed()
+        this.#observers.replaced()
       },
       abort: async () => {
         this.#buffer.release()
-        this.#deleteGenerations([generation])
+        this.#generations.delete([generation])
         await this.cleaned()
         this.#buffer.startWrite()
       }
@@ -960,22 +865,11 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   }
 
   /** Resolves when all rows of earlier generations are deleted. */
-  async cleaned (): Promise<void> { await this.#deleting }
+  async cleaned (): Promise<void> { await this.#generations.deleting }
 
-  #deleteUnclaimed (): void {
-    if (this.#unclaimed !== undefined) this.#deleteGenerations(this.#unclaimed)
-    this.#unclaimed = undefined
-  }
-
-  /** Deletes generations in the background, one after the other. After a crash, the next start deletes what is left. */
-  #deleteGenerations (generations: readonly number[]): void {
-    if (generations.length === 0) return
-    const ranges = generations.map(generation => prefixRange(this.#tables.keys.generation(generation)))
-    this.#deleting = this.#deleting.then(async () => {
-      for (const range of ranges) await deleteRange(this.#store, range, { sync: false, signal: this.#closing.signal })
-    }).catch((error: unknown) => {
-      if (!this.#closing.aborted) this.#buffer.failure ??= error as Error
-    })
+  /** Fails the machine with the error of work in the background, unless it is closing. */
+  #fail (error: unknown): void {
+    if (!this.#closing.aborted) this.#buffer.failure ??= error as Error
   }
 
   get #failure (): Error | undefined { return this.#buffer.failure ?? this.#store.failure }
@@ -983,66 +877,5 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   #assertUsable (): void {
     if (this.#failure !== undefined) throw this.#failure
     if (this.#closing.aborted) throw new ClosedError(`The key-value machine of ${this.#namespace} is closed`)
-  }
-}
-
-/** The progress of one call of `apply`. */
-class ApplyRun {
-  /** Results of the entries that are complete. */
-  readonly results: Uint8Array[] = []
-  readonly changes: KvChange[] = []
-  readonly ranges = new LoadedRanges()
-  /** Where the next command goes on, if it has paused. */
-  pause: Pause | undefined
-  open: OpenEntry | undefined
-  steps = 0
-
-  /** @param since - the time at which the run began, or last continued */
-  constructor (readonly entries: readonly Entry[], public since: number) {}
-
-  /** Notes that a command of the open entry has written. `change` is undefined if it has written only leases or sessions. */
-  noteChange (change: KvChange | undefined): void {
-    const changes = (this.open as OpenEntry).changes ??= []
-    if (change === undefined) return
-    this.changes.push(change)
-    changes.push(change)
-  }
-}
-
-/** An entry whose commands are being run. */
-interface OpenEntry {
-  readonly commands: readonly Uint8Array[]
-  readonly bundled: boolean
-  readonly results: Uint8Array[]
-  /** Changes that are not in the history yet. Undefined if there are none, not even of leases or sessions. */
-  changes?: KvChange[] | undefined
-  /** Bytes of the entry that {@link takePart} has returned. Default 0. */
-  taken?: number
-}
-
-/**
- * Returns the part of an entry whose commands have run since the last call. A bundle that yields or waits reaches the history in several
- * parts, and each of its bytes must count only once.
- */
-function takePart (open: OpenEntry, entry: Entry): LoggedCommand {
-  const { commands, results, taken: start = 0 } = open
-  const isComplete = results.length === commands.length
-  if (isComplete && start === 0) return entry
-  const { index, data } = entry
-  // The commands of a bundle are views of it.
-  open.taken = isComplete ? data.length : commands[results.length].byteOffset - data.byteOffset
-  return { index, data: data.subarray(start, open.taken), start }
-}
-
-/** Returns the commands of an entry: many for a bundle, and none if it is no command. */
-function openEntry ({ kind, data }: Entry): OpenEntry {
-  if (kind !== 'command') return { commands: [], bundled: false, results: [] }
-  if (!isBundle(data)) return { commands: [data], bundled: false, results: [] }
-  try {
-    return { commands: decodeBundle(data), bundled: true, results: [] }
-  } catch (error) {
-    if (!(error instanceof KvCommandError)) throw error
-    // As a command, it is refused.
-    return { commands: [data], bundled: false, results: [] }
   }
 }

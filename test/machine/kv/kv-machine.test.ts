@@ -11,7 +11,7 @@ import { KvKeys } from '../../../src/machine/kv/rows/kv-rows.js'
 import { MemoryOrderedStore } from '../../../src/storage/node/memory-store.js'
 import { bytes, collect, gated, diskStore, random, settled, text } from '../../storage/support.js'
 import { contents, entry, keysIn, kvDelete, kvPut, ManualTimers, metaAt, noop, pieces, randomLog, stateOf } from '../support.js'
-import type { KvMachineOptions } from '../../../src/machine/kv/kv-machine.js'
+import type { KvMachineOptions } from '../../../src/machine/kv/kv-options.js'
 import type { Entry } from '../../../src/raft/types.js'
 import type { OrderedStore } from '../../../src/storage/types.js'
 

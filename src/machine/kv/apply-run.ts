@@ -1,0 +1,74 @@
+import { decodeBundle, isBundle } from './commands/bundle.js'
+import { KvCommandError } from './definitions/kv-command.js'
+import { LoadedRanges } from './rows/buffered-view.js'
+import type { KvChange } from './commands/kv-types.js'
+import type { LoggedCommand } from './history/kv-change.js'
+import type { Pause, RangeRequest } from './rows/buffered-view.js'
+import type { Entry } from '../../raft/types.js'
+
+/** A run has taken its time, and must yield to other work. */
+export const YIELD = Symbol('yield')
+
+/** The reason why the next command cannot run yet. */
+export type Wait = RangeRequest | typeof YIELD
+
+/** The progress of one call of `apply`. */
+export class ApplyRun {
+  /** Results of the entries that are complete. */
+  readonly results: Uint8Array[] = []
+  readonly changes: KvChange[] = []
+  readonly ranges = new LoadedRanges()
+  /** Where the next command goes on, if it has paused. */
+  pause: Pause | undefined
+  open: OpenEntry | undefined
+  steps = 0
+
+  /** @param since - the time at which the run began, or last continued */
+  constructor (readonly entries: readonly Entry[], public since: number) {}
+
+  /** Notes that a command of the open entry has written. `change` is undefined if it has written only leases or sessions. */
+  noteChange (change: KvChange | undefined): void {
+    const changes = (this.open as OpenEntry).changes ??= []
+    if (change === undefined) return
+    this.changes.push(change)
+    changes.push(change)
+  }
+}
+
+/** An entry whose commands are being run. */
+export interface OpenEntry {
+  readonly commands: readonly Uint8Array[]
+  readonly bundled: boolean
+  readonly results: Uint8Array[]
+  /** Changes that are not in the history yet. Undefined if there are none, not even of leases or sessions. */
+  changes?: KvChange[] | undefined
+  /** Bytes of the entry that {@link takePart} has returned. Default 0. */
+  taken?: number
+}
+
+/**
+ * Returns the part of an entry whose commands have run since the last call. A bundle that yields or waits reaches the history in several
+ * parts, and each of its bytes must count only once.
+ */
+export function takePart (open: OpenEntry, entry: Entry): LoggedCommand {
+  const { commands, results, taken: start = 0 } = open
+  const isComplete = results.length === commands.length
+  if (isComplete && start === 0) return entry
+  const { index, data } = entry
+  // The commands of a bundle are views of it.
+  open.taken = isComplete ? data.length : commands[results.length].byteOffset - data.byteOffset
+  return { index, data: data.subarray(start, open.taken), start }
+}
+
+/** Returns the commands of an entry: many for a bundle, and none if it is no command. */
+export function openEntry ({ kind, data }: Entry): OpenEntry {
+  if (kind !== 'command') return { commands: [], bundled: false, results: [] }
+  if (!isBundle(data)) return { commands: [data], bundled: false, results: [] }
+  try {
+    return { commands: decodeBundle(data), bundled: true, results: [] }
+  } catch (error) {
+    if (!(error instanceof KvCommandError)) throw error
+    // As a command, it is refused.
+    return { commands: [data], bundled: false, results: [] }
+  }
+}
