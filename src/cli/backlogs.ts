@@ -2,6 +2,7 @@ import { systemClock } from '../base/async/clock.js'
 import { LinkedSignal } from '../base/async/signals.js'
 import { TaskLimit } from '../base/async/task-limit.js'
 import { InvalidArgumentError, NotAuthorizedError, RaftMeshError, UnavailableError } from '../errors.js'
+import { longestWaiting } from '../protocol/backlog-order.js'
 import { listNames } from '../recipes/shared/list-names.js'
 import { durationText } from './duration-text.js'
 import type { Client, ClusterStats } from '../api/api.js'
@@ -46,8 +47,7 @@ export async function readBacklogs (client: Client, { leader }: ClusterStats, st
     if (!(error instanceof RaftMeshError)) throw error
     unreadQueues = error.message
   }
-  // Paused queues last, because their items are meant to wait.
-  const backlogs = found.toSorted((a, b) => Number(a.paused) - Number(b.paused) || b.oldestReadyFor - a.oldestReadyFor).slice(0, MAX_NAMED)
+  const backlogs = longestWaiting(found, MAX_NAMED)
   return { ...backlogs.length === 0 ? {} : { backlogs }, ...unreadQueues === undefined ? {} : { unreadQueues } }
 }
 

@@ -36,12 +36,11 @@ const NODES_MS = 1_000
 const RETRY_MS = 100
 const MAX_LISTED = 1_000
 
-/** Delays a call after the checks of its arguments, so that a wrong call still fails at once. */
-type Wait = (options: AbortOptions) => Promise<void>
-
 export interface PoolAdminInit extends Pick<PoolPorts, 'clock' | 'random'>, Partial<Pick<PoolPorts, 'reach' | 'self'>> {
   /** Any handle on the pool's directory. */
   readonly directory: KeyValue & Pick<Recipes, 'election'>
+  /** Delays `find`, `list` and `delete` after the checks of their arguments, so that a wrong call still fails at once. */
+  readonly whenServing?: (options: AbortOptions) => Promise<void>
 }
 
 type Candidate = PlannedNode & { copies: number, readonly addresses: readonly string[] }
@@ -86,19 +85,19 @@ export class PoolAdmin {
     })
   }
 
-  async find (name: string, options: AbortOptions = {}, whenServing?: Wait): Promise<PoolPlacement | undefined> {
+  async find (name: string, options: AbortOptions = {}): Promise<PoolPlacement | undefined> {
     checkSignal(options, 'find')
     this.#directory.namespaceOf(name)
-    await whenServing?.(options)
+    await this.init.whenServing?.(options)
     const found = (await this.#directory.placement(name, options))?.value
     return found === undefined || found.state === 'deleted' ? undefined : this.#view(name, found)
   }
 
-  async list (options: PoolListOptions = {}, whenServing?: Wait): Promise<PoolPlacement[]> {
+  async list (options: PoolListOptions = {}): Promise<PoolPlacement[]> {
     checkOptions(options, ['after', 'limit', 'signal'], 'the options of list')
     const limit = checkNumber(options.limit, MAX_LISTED, 'limit', { min: 1, max: MAX_LISTED, integer: true })
     const after = options.after === undefined ? undefined : PLACEMENTS + options.after
-    await whenServing?.(options)
+    await this.init.whenServing?.(options)
     const listed: PoolPlacement[] = []
     for await (const row of this.#directory.kv.rows({ prefix: PLACEMENTS, after, signal: options.signal })) {
       const { value } = versioned<Placement>(row)
@@ -107,11 +106,11 @@ export class PoolAdmin {
     return listed
   }
 
-  async delete (name: string, options: PoolDeleteOptions = {}, whenServing?: Wait): Promise<boolean> {
+  async delete (name: string, options: PoolDeleteOptions = {}): Promise<boolean> {
     checkOptions(options, ['force', 'signal'], 'the options of delete')
     const force = checkBoolean(options.force, false, 'force')
     const namespace = this.#directory.namespaceOf(name)
-    await whenServing?.(options)
+    await this.init.whenServing?.(options)
     /** The group that this call deletes. Another caller may create the name again meanwhile. */
     let target: Placement | undefined
     return await this.#persist(`${namespace} is not deleted yet`, options, async (signal, waitsFor) => {

@@ -107,7 +107,7 @@ export class Pool implements PoolApi {
     const client = this.#client = raft.client(name, { encryptionKey: options.directory.encryptionKey, ...withHooks({ binding: identity }) })
     identity.onEnded = () => { this.stop().catch((error: unknown) => { ports.log.error('the pool %s has not stopped: %e', name, error) }) }
     const directory = this.#directory = new Directory(client)
-    const admin = this.#admin = new PoolAdmin({ directory: client, clock, random, reach, self })
+    const admin = this.#admin = new PoolAdmin({ directory: client, clock, random, reach, self, whenServing: this.#whenServing })
     this.#restorer = new PoolRestorer({
       directory, clock, random, reach,
       adoption: ports.adoption,
@@ -176,11 +176,11 @@ export class Pool implements PoolApi {
   clientAt (name: string, location: Location): Client { return this.#handles.clientAt(name, location) }
 
   async find (name: string, options?: AbortOptions): Promise<PoolPlacement | undefined> {
-    return await this.#open.find(name, options, this.#whenServing)
+    return await this.#open.find(name, options)
   }
 
   async list (options?: PoolListOptions): Promise<PoolPlacement[]> {
-    return await this.#open.list(options, this.#whenServing)
+    return await this.#open.list(options)
   }
 
   async drain (node: PeerId | string, options?: PoolDrainOptions): Promise<void> { await this.#open.drain(node, options) }
@@ -224,7 +224,7 @@ export class Pool implements PoolApi {
   }
 
   async delete (name: string, options?: PoolDeleteOptions): Promise<boolean> {
-    const existed = await this.#open.delete(name, options, this.#whenServing)
+    const existed = await this.#open.delete(name, options)
     await this.#handles.forget(name)
     return existed
   }

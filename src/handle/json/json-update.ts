@@ -39,7 +39,7 @@ export async function updateJson<T> (
   using linked = new LinkedSignal([signal, context.signal])
   using turn = new UpdateTurn(context, key, linked.signal)
   try {
-    for (let attempt = 1; ; attempt++) {
+    for (;;) {
       const row = await turn.read({ signal, peer })
       linked.signal.throwIfAborted()
       const { text, value } = await turn.compute(raceSignal(compute(row), linked.signal))
@@ -50,11 +50,11 @@ export async function updateJson<T> (
       }, { signal, forward, peer })
       turn.end()
       if (succeeded) return value
-      if (attempt === maxAttempts) {
+      if (turn.attempts === maxAttempts) {
         throw new ConflictError(`${showKey(key)} was changed by others during each of ${maxAttempts} attempts to update it: ` +
           'nothing was written; try again later, or raise maxAttempts')
       }
-      await pause(clock, backoffMs(attempt - 1, CONTENTION, random), linked.signal)
+      await pause(clock, backoffMs(turn.attempts - 1, CONTENTION, random), linked.signal)
     }
   } catch (error) {
     // The errors of requests have the caller's line already, and those of the callback stay as they are.

@@ -40,6 +40,9 @@ export class UpdateTurn implements Disposable {
 
   constructor (private readonly context: RecipeContext, private readonly key: Uint8Array, private readonly signal: AbortSignal) {}
 
+  /** Number of attempts that have begun. */
+  get attempts (): number { return this.#attempts }
+
   /** Begins an attempt: waits for the turn, and reads the key. */
   async read (options: Pick<ReadOptions, 'signal' | 'peer'>): Promise<Row | undefined> {
     const { clock, kv } = this.context

@@ -1,12 +1,12 @@
-import { hasPrefix, keyAfter, prefixEnd } from '../../base/bytes.js'
+import { hasPrefix } from '../../base/bytes.js'
+import { visitKeyPages } from '../../machine/key-pages.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { KvRow } from '../../machine/kv/commands/kv-types.js'
 import type { KvState } from '../../machine/types.js'
 
 const LOCK_ROWS = new TextEncoder().encode('\0lock/')
-/** Maximum number of locks in a reading, and of tickets in one read of the store. */
+/** Maximum number of locks in a reading. */
 const MAX_READ = 100
-const PAGE = 1_000
 
 export interface LockReading { readonly name: string, readonly heldMs: number }
 
@@ -39,15 +39,13 @@ export class LockMonitor {
 
   async #readHolds (): Promise<Hold[]> {
     const holders = new Map<string, KvRow>()
-    for (let from: Uint8Array | undefined = LOCK_ROWS; from !== undefined;) {
-      const { rows, more } = await this.state.rows({ from, to: prefixEnd(LOCK_ROWS), limit: PAGE, keysOnly: true })
+    await visitKeyPages(this.state, LOCK_ROWS, ({ rows }) => {
       for (const row of rows) {
         const end = row.key.indexOf(0, LOCK_ROWS.length)
         const name = Buffer.from(row.key.subarray(LOCK_ROWS.length, end)).toString()
         if (end !== -1 && row.createRevision < (holders.get(name)?.createRevision ?? Infinity)) holders.set(name, row)
       }
-      from = more && rows.length > 0 ? keyAfter(rows[rows.length - 1].key) : undefined
-    }
+    })
     const holds = [...holders].flatMap(([name, { modTime }]) => modTime === undefined ? [] : { name, since: modTime })
     return holds.sort((a, b) => a.since - b.since).slice(0, MAX_READ)
   }

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { NEEDED_SETS } from '../../base/command-set.js'
 import { decodeLimits } from '../../machine/kv/rules/queue-extras.js'
+import { longestWaiting } from '../../protocol/backlog-order.js'
 import { listNames } from '../../recipes/shared/list-names.js'
 import { QueueActivity, queueChanges } from './queue-activity.js'
 import { ifNotable, readBacklog, unattendedFor } from './queue-backlog.js'
@@ -73,12 +74,12 @@ export class QueueMonitor {
     return { unattendedFor: unattendedMs, oldestReadyFor: ifNotable(oldestReadyMs) }
   }
 
-  /** Returns the queues whose ready items have waited longest. Paused ones come last, because their items are meant to wait. */
+  /** Returns the queues whose ready items have waited longest. */
   async backlogs (limit: number): Promise<Answer<'backlogs'>> {
     const readings = await this.read()
     const waiting = readings.filter(({ oldestReadyMs }) => ifNotable(oldestReadyMs) > 0)
-      .sort((a, b) => Number(a.isPaused) - Number(b.isPaused) || b.oldestReadyMs - a.oldestReadyMs)
-    return { queues: waiting.slice(0, limit).map(({ name }) => name), more: this.#hasOthers }
+      .map(({ name, isPaused, oldestReadyMs }) => ({ name, paused: isPaused, oldestReadyFor: oldestReadyMs }))
+    return { queues: longestWaiting(waiting, limit).map(({ name }) => name), more: this.#hasOthers }
   }
 
   /** Returns up to {@link MAX_MONITORED} queues. Concurrent calls share one reading. */

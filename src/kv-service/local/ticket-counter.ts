@@ -1,11 +1,9 @@
-import { byteString, keyAfter, prefixEnd } from '../../base/bytes.js'
+import { byteString } from '../../base/bytes.js'
 import { UnavailableError } from '../../errors.js'
+import { visitKeyPages } from '../../machine/key-pages.js'
 import type { KvChange } from '../../machine/kv/commands/kv-types.js'
 import type { KvState } from '../../machine/types.js'
 import type { TicketCount } from '../../recipes/shared/context.js'
-
-/** Number of tickets in one read of the store. */
-const PAGE = 1_000
 
 /** The tickets of one wait queue. */
 interface Tickets {
@@ -64,14 +62,12 @@ export class TicketCounter {
   }
 
   async #read (prefix: Uint8Array, tickets: Tickets): Promise<void> {
-    for (let from: Uint8Array | undefined = prefix; from !== undefined;) {
-      const { rows, more, revision } = await this.state.rows({ from, to: prefixEnd(prefix), limit: PAGE, keysOnly: true })
-      if (from === prefix) tickets.revision = Math.max(tickets.revision, revision)
+    await visitKeyPages(this.state, prefix, ({ rows, revision }, isFirst) => {
+      if (isFirst) tickets.revision = Math.max(tickets.revision, revision)
       for (const { key, createRevision } of rows) {
         if (tickets.changed?.has(byteString(key)) !== true) tickets.tokens.set(byteString(key), createRevision)
       }
-      from = more && rows.length > 0 ? keyAfter(rows[rows.length - 1].key) : undefined
-    }
+    })
     tickets.changed = undefined
   }
 
