@@ -12,15 +12,7 @@ import { programsForBaseline } from '../support/baseline.js'
 import { median } from '../support/measure.js'
 import { watchUsage } from '../support/usage.js'
 import type { ManyMethods } from '../scenarios/many-api.js'
-import type { BenchOptions } from '../support/options.js'
-
-export interface Founding {
-  /** Size of the mesh, with the founders. */
-  readonly nodes: number
-  readonly namespaces: number
-  /** `expect` has three founders, and `auto` has one. */
-  readonly mode: 'expect' | 'auto'
-}
+import type { BenchOptions, Founding } from '../support/options.js'
 
 interface Cost {
   /** From the first `join` until each founder knows the leaders of all namespaces. */

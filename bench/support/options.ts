@@ -2,12 +2,19 @@ import { parseArgs } from 'node:util'
 import { MIN_MESH_NODES } from '../mesh/api.js'
 import { MIN_POOL_SIZES, POOL_SIZES } from '../scenarios/pool.js'
 import { PEERS } from '../systems/peers.js'
-import type { Founding } from '../mesh/foundings.js'
 import type { MeshOptions } from '../mesh/measure.js'
 import type { PoolSizes } from '../scenarios/pool.js'
 import type { PeerName } from '../systems/peers.js'
 
 export type Part = typeof PARTS[number]
+
+export interface Founding {
+  /** Size of the mesh, with the founders. */
+  readonly nodes: number
+  readonly namespaces: number
+  /** `expect` has three founders, and `auto` has one. */
+  readonly mode: 'expect' | 'auto'
+}
 
 export interface BenchOptions {
   readonly seconds: number

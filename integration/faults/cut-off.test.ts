@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { NAMESPACE as namespace } from './serving.js'
+import { NAMESPACE as namespace } from './settings.js'
 import { partitionsMissing } from './proxy-network.js'
 import { World } from './world.js'
 import type { Member } from './member.js'

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { soon } from '../../test/support/checks.js'
 import { leaveRoom } from './disk.js'
-import { NAMESPACE } from './serving.js'
+import { NAMESPACE } from './settings.js'
 import type { NodeEvents } from '../../test/support/node-api.js'
 import type { Member } from './member.js'
 import type { Mend, Network, Way } from './network.js'

@@ -1,7 +1,7 @@
 import { tcp } from '@libp2p/tcp'
 import { createNode } from '../../src/index.js'
 import { startChild } from './spawn.js'
-import { NAMESPACE, REQUEST_MS } from './serving.js'
+import { NAMESPACE, REQUEST_MS } from './settings.js'
 import { clientTarget, processTarget } from './target.js'
 import type { ClientOptions } from '../../src/index.js'
 import type { Place } from './network.js'

@@ -1,10 +1,12 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import type { World } from './world.js'
+import { NAMESPACE } from './settings.js'
+import type { Member } from './member.js'
+import type { Outsider } from './outsider.js'
 
-export const NAMESPACE = '/raft/faults'
-
-/** Short, so that a request that hits a fault times out before the fault ends. */
-export const REQUEST_MS = 2_000
+interface Participants {
+  readonly members: readonly Member[]
+  readonly outsiders: readonly Outsider[]
+}
 
 /** Limit for the group to work again when all processes run and all connections are possible. */
 export const SERVING_MS = 60_000
@@ -17,7 +19,7 @@ export class NotServing extends Error {
 }
 
 /** Resolves when every node has completed a barrier and a write, and every client a write. Returns how long it took, in ms. */
-export async function untilServing (world: World, limitMs = SERVING_MS): Promise<number> {
+export async function untilServing (world: Participants, limitMs = SERVING_MS): Promise<number> {
   const began = performance.now()
   const asks: Array<readonly [who: string, ask: () => Promise<unknown>]> = [
     ...world.members.flatMap(({ name, child }) => [

@@ -1,4 +1,4 @@
-import { NAMESPACE } from './serving.js'
+import { NAMESPACE } from './settings.js'
 import type { Child } from '../../test/support/child.js'
 import type { BatchOperation, KeyValue } from '../../src/index.js'
 import type { FaultNodeMethods } from './node-api.js'

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { checkLinearizable } from '../../test/linearizability/check.js'
 import { writesOf } from '../../test/linearizability/history.js'
-import { NAMESPACE } from './serving.js'
+import { NAMESPACE } from './settings.js'
 import type { State } from './node-api.js'
 import type { Member } from './member.js'
 import type { World } from './world.js'

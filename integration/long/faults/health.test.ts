@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { execute, parseCommand } from '../../../src/cli/args.js'
 import { partitionsMissing } from '../../faults/proxy-network.js'
-import { NAMESPACE as namespace } from '../../faults/serving.js'
+import { NAMESPACE as namespace } from '../../faults/settings.js'
 import { World } from '../../faults/world.js'
 import type { Parsed } from '../../../src/cli/command.js'
 import type { Member } from '../../faults/member.js'

@@ -4,9 +4,9 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { TypedEventEmitter } from 'main-event'
 import { SECOND } from './clock.js'
 import { MemoryConnection } from './memory-connection.js'
-import type { Host } from './network.js'
+import type { Components, Host, HostConnection, HostListener } from './network.js'
 import type {
-  ComponentLogger, Connection, CreateListenerOptions, DialTransportOptions, Listener, ListenerEvents, PeerId, Transport, Upgrader
+  Connection, CreateListenerOptions, DialTransportOptions, Listener, ListenerEvents, PeerId, Transport, Upgrader
 } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
@@ -15,8 +15,6 @@ export const PORT = 4001
 /** Linux repeats an unanswered SYN after these times, in seconds, and then gives up. */
 const SYN_WAITS = [1, 2, 4, 8, 16, 32, 64]
 const ADDRESS = /^\/ip4\/([\d.]+)\/tcp\/(\d+)(?:\/p2p\/(\w+))?$/
-
-interface Components { readonly peerId: PeerId, readonly logger: ComponentLogger }
 
 /**
  * Returns a libp2p transport for the TCP addresses of a memory network. Without `encrypts`, connections skip the encrypter, and the
@@ -53,7 +51,7 @@ class MemoryTransport implements Transport {
     }
   }
 
-  async #reach (address: Multiaddr, signal: AbortSignal): Promise<MemoryListener> {
+  async #reach (address: Multiaddr, signal: AbortSignal): Promise<HostListener> {
     const { host } = this
     const [, ip, port, peer] = ADDRESS.exec(address.toString()) as Array<string | undefined>
     const target = host.network.hostAt(ip ?? '')
@@ -76,7 +74,7 @@ class MemoryTransport implements Transport {
   }
 }
 
-export class MemoryListener extends TypedEventEmitter<ListenerEvents> implements Listener {
+class MemoryListener extends TypedEventEmitter<ListenerEvents> implements Listener, HostListener {
   readonly #closed = new AbortController()
 
   constructor (readonly host: Host, readonly components: Components, private readonly upgrader: Upgrader) { super() }
@@ -89,7 +87,7 @@ export class MemoryListener extends TypedEventEmitter<ListenerEvents> implements
   getAddrs (): Multiaddr[] { return this.host.listener === this ? [multiaddr(`/ip4/${this.host.ownIp}/tcp/${PORT}`)] : [] }
   updateAnnounceAddrs (): void {}
 
-  accept (connection: MemoryConnection, security: object): void {
+  accept (connection: HostConnection, security: object): void {
     this.upgrader.upgradeInbound(connection, { signal: this.#closed.signal, ...security }).catch((error: Error) => { connection.abort(error) })
   }
 

@@ -1,5 +1,19 @@
-import type { MemoryConnection } from './memory-connection.js'
-import type { MemoryListener } from './memory-transport.js'
+import type { ComponentLogger, MultiaddrConnection, PeerId } from '@libp2p/interface'
+
+export interface Components { readonly peerId: PeerId, readonly logger: ComponentLogger }
+
+/** A host's end of a connection. */
+export interface HostConnection extends MultiaddrConnection {
+  retransmit: () => void
+  imitatePing: () => void
+}
+
+/** Accepts the dials of a host. */
+export interface HostListener {
+  readonly host: Host
+  readonly components: Components
+  accept: (connection: HostConnection, security: object) => void
+}
 
 /** Counters of one host, since it was added. */
 export interface Traffic {
@@ -16,9 +30,9 @@ export interface Traffic {
 /** A machine. Its addresses are only names: no socket is opened to them. */
 export class Host {
   readonly traffic: Traffic = { dials: 0, dialed: 0, connections: 0, bytesSent: 0, bytesReceived: 0 }
-  readonly connections = new Set<MemoryConnection>()
+  readonly connections = new Set<HostConnection>()
   /** An online host without a listener refuses dials. */
-  listener: MemoryListener | undefined
+  listener: HostListener | undefined
   /** Whether the host's process has died. Its node may still be stopping, but can no longer dial. */
   isKilled = false
   /** Whether a router drops all dials of this host, as in a home. */
