@@ -35,7 +35,7 @@ async function main (dataDir: string): Promise<void> {
 
   const late = await lost.ack().then(() => 'accepted', (error: Error) => `refused (${error.name})`)
   console.log(`a late acknowledgement is ${late}`)
-  const { ready, taken, dead } = await orders.length()
+  const { ready, taken, dead } = await orders.counts()
   console.log(`left: ${ready} ready, ${taken} taken, ${dead} dead`)
   if (done.join() !== 'pears,plums,apples' || !late.startsWith('refused') || ready + taken + dead > 0) process.exitCode = 1
 }

@@ -10,7 +10,7 @@ export interface BackupOptions {
   every?: Duration | undefined
   /**
    * The backups of each group that are kept: a number, an age such as `30d`, or both. The newest one always stays. The rule is stored with
-   * the backups. Default: 24, and all that the stored rule keeps.
+   * the backups. Without this option, a node keeps the last 24, and also every backup that a stored rule covers.
    */
   keep?: BackupKeep | undefined
 }

@@ -287,7 +287,7 @@ export interface RaftNode extends AsyncDisposable, TypedEventTarget<RaftNodeEven
    * ```
    */
   client: Raft['client']
-  /** Frees the disk space of deleted data now: see {@link Raft.compact}. */
+  /** Frees the disk space of deleted data now: see {@link Raft.compact}. To delete history, use `cluster.compact`. */
   compact: Raft['compact']
   /**
    * Makes this node a part of a pool such as `/raft/tenants`: a set of nodes that place, repair and balance namespaces by themselves. After
@@ -404,7 +404,7 @@ export interface Raft extends TypedEventTarget<RaftEvents> {
   clientFor: (principal: PeerId | string, namespace: string) => Client
   /**
    * Frees the disk space of deleted data on this node now, in all namespaces that it has joined. The node does the same by itself within a
-   * few minutes. Reads and writes go on meanwhile, and the history for watches stays.
+   * few minutes. Reads and writes go on meanwhile, and the history for watches stays. To delete history, use `cluster.compact`.
    *
    * @throws InvalidArgumentError on a node without `dataDir`; ClosedError if the node stops meanwhile
    */

@@ -130,6 +130,7 @@ export interface JsonUpdateOptions extends WriteOptions {
  * An instance of a class with only data, such as a DTO, is stored as its properties, and read as a plain object without methods.
  */
 export interface JsonKeyValue<T = unknown, Input = T> extends Pick<KeyValue, 'delete' | 'deleteRange' | 'increment' | 'keys'> {
+  /** Writes a value as JSON. Throws InvalidValueError if it does not match the schema, or if JSON would change it. */
   set: (key: Key, value: Input, options?: SetOptions) => Promise<Written>
   /**
    * Returns the value, or undefined if there is no such key.
@@ -137,6 +138,7 @@ export interface JsonKeyValue<T = unknown, Input = T> extends Pick<KeyValue, 'de
    * @throws InvalidValueError if the value is not JSON or does not match the schema
    */
   get: (key: Key, options?: ReadOptions) => Promise<T | undefined>
+  /** Like `get`, but also returns the key's metadata and how fresh the result is. */
   read: (key: Key, options?: ReadOptions) => Promise<JsonReadResult<T>>
   /**
    * Replaces a value with the result of `change`, and resolves with the new value. `change` gets undefined if there is no such key. If
@@ -148,15 +150,21 @@ export interface JsonKeyValue<T = unknown, Input = T> extends Pick<KeyValue, 'de
    * finds out which
    */
   update: (key: Key, change: (current: T | undefined) => Input | Promise<Input>, options?: JsonUpdateOptions) => Promise<T>
+  /** Executes all operations atomically, at one revision. Nothing is sent if one of the values is invalid. */
   batch: (operations: ReadonlyArray<JsonBatchOperation<Input>>, options?: WriteOptions) => Promise<Written>
   /** Runs a transaction. Nothing is sent if a value in either branch is invalid. An invalid row in the result has an `error`. */
   txn: <Then extends readonly unknown[] = string[], Else extends readonly unknown[] = string[]>(
     txn: JsonTxn<Input, Then, Else>, options?: WriteOptions
   ) => Promise<JsonTxnResult<T>>
+  /** Returns one page of rows, in the order of their keys. An invalid row has an `error`. */
   scan: (options?: JsonScanOptions) => Promise<JsonPage<T>>
+  /** Iterates over the rows of all pages of a scan. */
   rows: (options?: JsonScanOptions) => AsyncIterableIterator<JsonRow<T>>
+  /** Starts a watch. Resolves when its first revision is fixed, so no later change is missed. */
   watch: (options?: WatchOptions) => Promise<JsonWatch<T>>
+  /** Sends a JSON message to the present subscribers of a topic: see {@link KeyValue.publish}. */
   publish: (topic: string, data: Input, options?: AbortOptions) => Promise<number>
+  /** Subscribes to the messages of a topic. An invalid message has an `error`. */
   subscribe: (topic: string, options?: AbortOptions) => Promise<JsonLiveSubscription<T>>
 }
 
@@ -164,6 +172,7 @@ export interface JsonKeyValue<T = unknown, Input = T> extends Pick<KeyValue, 'de
 export interface JsonView<T = unknown, Input = T> extends JsonKeyValue<T, Input> {
   /** `Result` is the type of what the handlers return. The schema of the view does not check it. */
   queue: <Result = unknown>(name: string) => JsonQueue<T, Input, Result>
+  /** Scheduled jobs whose data is JSON. */
   readonly cron: JsonCron<T, Input>
 }
 

@@ -38,6 +38,7 @@ export interface WriteOptions extends AbortOptions {
 }
 
 export interface ReadOptions extends AbortOptions {
+  /** How fresh the result must be: see {@link Consistency}. Default `linearizable`. */
   consistency?: Consistency | undefined
   /** Maximum age in ms for `bounded` reads. Default 1,000. */
   maxAge?: Duration | undefined
@@ -317,6 +318,7 @@ export interface KeyValue {
    * Writes a value as `JSON.stringify` encodes it.
    *
    * @throws InvalidArgumentError if JSON has no form for the value, as for undefined, a function, a bigint or a cycle
+   * @deprecated Use `json().set(key, value)`, which is typed. It refuses values that JSON would change, such as a Date or NaN.
    */
   setJson: (key: Key, value: unknown, options?: SetOptions) => Promise<Written>
   /**
@@ -334,6 +336,7 @@ export interface KeyValue {
    * Returns the value parsed as JSON, or undefined if there is no such key. `T` is not checked at run time.
    *
    * @throws InvalidArgumentError if the value is not JSON
+   * @deprecated Use `json<T>().get(key)`, or `json(schema)` to check the value. They throw InvalidValueError for an invalid one.
    */
   getJson: <T = unknown>(key: Key, options?: ReadOptions) => Promise<T | undefined>
   /** Like `get`, but also returns the key's metadata and how fresh the result is. */
@@ -354,7 +357,10 @@ export interface KeyValue {
   txn: (txn: Txn, options?: WriteOptions) => Promise<TxnResult>
   /** Starts a watch. Resolves when its first revision is fixed, so no later change is missed. */
   watch: (options?: WatchOptions) => Promise<Watch>
-  /** Deletes the history up to `revision`, so that no watch can start there. Current values stay. */
+  /**
+   * Deletes the history up to `revision`, so that no watch can start there. Current values stay. To free the disk space of deleted data,
+   * use `node.compact`.
+   */
   compact: (revision: number, options?: WriteOptions) => Promise<Written>
   /** Grants a lease, and renews it until it is revoked or this handle is closed. */
   lease: (options?: LeaseOptions) => Promise<Lease>

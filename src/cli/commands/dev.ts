@@ -85,7 +85,7 @@ const samples: readonly Sample[] = [
     for (let i = 0; ; i++) {
       const city = cities[i % cities.length]
       const degrees = 10 + Math.round(10 * Math.sin(i / 9))
-      await cluster?.setJson(`weather/${city}`, { city, degrees, at: new Date().toISOString() }, { signal })
+      await cluster?.json().set(`weather/${city}`, { city, degrees, at: new Date().toISOString() }, { signal })
       await sleep(400, undefined, { signal })
     }
   },

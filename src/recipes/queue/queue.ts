@@ -344,6 +344,11 @@ export class Queue {
     }
   }
 
+  /**
+   * Returns the numbers of ready, taken and dead items.
+   *
+   * @deprecated Use {@link Queue.counts}, which has the same fields and also counts delayed items.
+   */
   async length (options?: AbortOptions): Promise<QueueLength> {
     checkOptions(options, ['signal'], 'the options of length')
     const { ready, taken, dead } = decodeCounters(await this.#context.kv.get(this.#keys.counters, options))

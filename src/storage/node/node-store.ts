@@ -99,8 +99,18 @@ export class NodeStore implements AsyncDisposable {
 
   /** Datastore for libp2p: identity, peer store and DHT. It can't sync, so Raft stores nothing in it. */
   readonly datastore: OrderedDatastore
-  /** Store for raftmesh's own data. */
+  /**
+   * Store for raftmesh's own data. Not for programs.
+   *
+   * @internal
+   */
   readonly store: JournaledStore
+  /**
+   * The LevelDB database below both stores. Not for programs.
+   *
+   * @internal
+   */
+  readonly level: RootLevel
   readonly #lock: DirectoryLock
   readonly #lossCheck: LossCheck
   #closing: Promise<void> | undefined
@@ -110,10 +120,11 @@ export class NodeStore implements AsyncDisposable {
   #damage: DamagedRows | undefined
 
   private constructor (
-    readonly dataDir: string, readonly level: RootLevel, store: JournaledStore, lock: DirectoryLock, check: LossCheck, manifest: string
+    readonly dataDir: string, level: RootLevel, store: JournaledStore, lock: DirectoryLock, check: LossCheck, manifest: string
   ) {
     this.#manifest = manifest
     this.#lossCheck = check
+    this.level = level
     this.store = store
     this.datastore = new OrderedDatastore(level, this.store)
     this.#lock = lock
@@ -169,9 +180,10 @@ export class NodeStore implements AsyncDisposable {
 
   /**
    * Binds the directory to a peer id the first time, and refuses any other id from then on. A node that started with another node's log and
-   * vote would vote twice.
+   * vote would vote twice. Not for programs.
    *
    * @throws StoreIdentityError
+   * @internal
    */
   async bindPeerId (peerId: string): Promise<void> {
     const bound = await this.peerId()
@@ -184,7 +196,12 @@ export class NodeStore implements AsyncDisposable {
     await this.store.batch([{ type: 'put', key: PEER_KEY, value: new TextEncoder().encode(peerId) }], { sync: true })
   }
 
-  /** Checks that the files of the store still exist. If they are `lost`, the store fails. A store that is closed counts as `whole`. */
+  /**
+   * Checks that the files of the store still exist. If they are `lost`, the store fails. A store that is closed counts as `whole`.
+   * Not for programs.
+   *
+   * @internal
+   */
   async checkDirectory (): Promise<'whole' | 'moved' | 'lost'> {
     if (this.#closing !== undefined) return 'whole'
     const state = await this.#lossCheck.run()

@@ -30,7 +30,11 @@ export interface CommandServerOptions extends Omit<CommandOptions, 'dialTimeoutM
   partial?: PartialFrames
 }
 
-/** Streams and requests in progress now, and counters since the start. */
+/**
+ * Streams and requests in progress now, and counters since the start. They help to debug raftmesh, and are not for programs.
+ *
+ * @internal
+ */
 export interface CommandServerStats {
   readonly streams: number
   readonly inflight: number

@@ -1,4 +1,8 @@
-/** Counters since the start, over all links. */
+/**
+ * Counters since the start, over all links. They help to debug raftmesh, and are not for programs.
+ *
+ * @internal
+ */
 export interface LinkCounters {
   /** Number of sends. Each contains one frame or more. */
   sends: number
