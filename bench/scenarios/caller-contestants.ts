@@ -24,7 +24,7 @@ export interface Contestant extends AsyncDisposable {
 
 export async function raftmeshContestant (name: string, variant: Variant = {}): Promise<Contestant> {
   const system = await RaftmeshSystem.start(TIMEOUTS, variant)
-  const loader = new NodeLoader(name, variant.root)
+  const loader = new NodeLoader(name, variant.root, variant.env)
   return {
     name,
     system,

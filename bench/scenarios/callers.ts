@@ -99,9 +99,12 @@ export async function compareCallers (options: BenchOptions, say: Say): Promise<
   await using paced = httpProgram === undefined ? undefined : new GoProgram('HTTP load', httpProgram)
   await using own = await raftmeshContestant('raftmesh', { secrets })
   await using plain = options.plain ? await raftmeshContestant('plain') : undefined
+  await using unpatched = options.unpatched
+    ? await raftmeshContestant('unpatched', { secrets, env: { RAFTMESH_PATCH_LIBP2P: 'off' } })
+    : undefined
   await using baseline = programs === undefined ? undefined : await raftmeshContestant('baseline', { root: programs.root, secrets })
   await using etcd = etcdPrograms === undefined ? undefined : await etcdContestant(etcdPrograms, secrets)
-  const contestants = [own, plain, baseline, etcd].filter(contestant => contestant !== undefined)
+  const contestants = [own, plain, unpatched, baseline, etcd].filter(contestant => contestant !== undefined)
   for (const { loader } of contestants) await (await loader()).fill(dataOf(options.keys, options.valueBytes))
   const results: CallerResult[] = []
   for (const load of loads) results.push(await compare(contestants, load, { paced, certFile: secrets?.tls.certFile }, options, say))

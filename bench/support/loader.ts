@@ -28,8 +28,8 @@ export class NodeLoader implements Loader {
   readonly child: Child<LoadMethods>
 
   /** @param root - directory with the compiled programs of another version. Default: those of this one */
-  constructor (system: string, root = programPath('')) {
-    this.child = new Child({ name: `load of ${system}`, script: programOf(root, 'support/load-process.js') })
+  constructor (system: string, root = programPath(''), env?: Readonly<Record<string, string>>) {
+    this.child = new Child({ name: `load of ${system}`, script: programOf(root, 'support/load-process.js'), env })
   }
 
   get pid (): number { return this.child.pid }

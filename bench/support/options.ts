@@ -33,6 +33,8 @@ export interface BenchOptions {
   readonly key: boolean
   /** Also measure raftmesh without a key, in the parts `callers`, `locks` and `growth`. Only with `key`. */
   readonly plain: boolean
+  /** Also measure raftmesh without its patches of libp2p, in the part `callers`. */
+  readonly unpatched: boolean
   /** Compare queues with BullMQ. */
   readonly bullmq: boolean
   /** Compare many groups with NATS JetStream. */
@@ -68,7 +70,7 @@ const PARTS = [
 export const DEFAULT_PARTS: readonly Part[] = ['callers', 'writes', 'reads', 'failover']
 const PARTS_WITHOUT_KEY: readonly Part[] = ['namespaces', 'pool', 'planner', 'distance', 'mesh']
 const FOUNDINGS = '50:1,50:100,50:1000,3:1000,23:1:auto,23:60:auto'
-const COMPARED: readonly string[] = ['own', 'plain', ...PEERS, 'bullmq', 'nats']
+const COMPARED: readonly string[] = ['own', 'plain', ...PEERS, 'bullmq', 'nats', 'unpatched']
 
 export const help = `npm run bench [-- OPTIONS]
 
@@ -104,7 +106,8 @@ export const help = `npm run bench [-- OPTIONS]
   --peers LIST        what to compare the client with: own,plain,etcd,hashicorp-raft,bullmq,nats (default), some of them, or none. "own" is
                       the leader's own handle. "plain" is raftmesh without a key, for callers, locks and growth with --key. etcd,
                       hashicorp-raft and nats need Go, which builds them and their load. An etcd, or a nats-server from 2.10, on the PATH
-                      is used as it is. bullmq needs redis-server on the PATH
+                      is used as it is. bullmq needs redis-server on the PATH. "unpatched" is raftmesh without its patches of libp2p,
+                      for callers. It runs only if the list names it
   --baseline DIR      also measure another copy of this repository, which must be built, in the same run
   --failovers N       number of times to kill and to freeze the leader (default 3)
   --namespaces LIST   numbers of namespaces for --only namespaces and idle (default 1,100,1000). Takes six minutes for each, or more
@@ -157,7 +160,7 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
   const parts = values.only === undefined ? DEFAULT_PARTS : PARTS.filter(part => values.only?.includes(part))
   const unknown = values.only?.find(part => !PARTS.includes(part as Part))
   if (unknown !== undefined) throw new UsageError(`--only takes ${PARTS.join(', ')}, got "${unknown}"`)
-  const peers: readonly string[] = values.peers?.split(',') ?? COMPARED
+  const peers: readonly string[] = values.peers?.split(',') ?? COMPARED.filter(name => name !== 'unpatched')
   const stranger = peers.find(name => name !== 'none' && !COMPARED.includes(name))
   if (stranger !== undefined) throw new UsageError(`--peers takes ${COMPARED.join(', ')} or none, got "${stranger}"`)
   const key = values.key === true
@@ -176,6 +179,7 @@ export function parseOptions (argv: readonly string[]): BenchOptions | undefined
     ownHandle: peers.includes('own'),
     key,
     plain: key && peers.includes('plain'),
+    unpatched: peers.includes('unpatched'),
     bullmq: peers.includes('bullmq'),
     nats: peers.includes('nats'),
     baseline: values.baseline,

@@ -16,6 +16,8 @@ export interface Variant {
   /** Directory with the compiled programs of another version. Default: those of this one. */
   readonly root?: string
   readonly secrets?: Secrets
+  /** Further environment variables of the members and the load, in the part `callers`. */
+  readonly env?: Readonly<Record<string, string>>
 }
 
 /** Creates new secrets, or returns undefined without `--key`. Disposal deletes their files. */

@@ -29,9 +29,11 @@ export class RaftmeshSystem implements System {
 
   private constructor (readonly mesh: Mesh, readonly names: readonly string[], readonly options: RemoteJoinOptions, readonly secrets?: Secrets) {}
 
-  static async start (timeouts: Timeouts, { members = 3, root = programPath(''), secrets }: Variant & { members?: number } = {}): Promise<RaftmeshSystem> {
+  static async start (
+    timeouts: Timeouts, { members = 3, root = programPath(''), secrets, env }: Variant & { members?: number } = {}
+  ): Promise<RaftmeshSystem> {
     const names = Array.from({ length: members }, (_, i) => `raftmesh-${i + 1}`)
-    const mesh = await Mesh.create({ prefix: 'raftmesh-bench-', program: programOf(root, 'systems/member-process.js') })
+    const mesh = await Mesh.create({ prefix: 'raftmesh-bench-', program: programOf(root, 'systems/member-process.js'), env })
     const system = new RaftmeshSystem(mesh, names, {
       timeouts: { ...timeouts, request: REQUEST_TIMEOUT_MS }, bootstrap: { mode: 'expect', expect: members }, encryptionKey: secrets?.encryptionKey
     }, secrets)

@@ -9,6 +9,8 @@ export interface MeshOptions {
   readonly prefix?: string
   /** Program of the nodes. Default: node-process.js. */
   readonly program?: string
+  /** Further environment variables of the nodes. */
+  readonly env?: Readonly<Record<string, string>>
 }
 
 export interface StartOptions {
@@ -64,7 +66,7 @@ export class Mesh implements AsyncDisposable {
       limits: options.limits,
       name: options.name
     }
-    const node = await NodeProcess.start(name, config, options.program ?? this.options.program)
+    const node = await NodeProcess.start(name, config, options.program ?? this.options.program, this.options.env)
     this.#nodes.set(name, node)
     return node
   }

@@ -1,20 +1,22 @@
 import { Child } from './child.js'
 import { programPath } from './program.js'
 import type { NodeConfig, NodeEvents, NodeInfo, NodeMethods } from './node-api.js'
-import type { UntilOptions } from './child.js'
+import type { ChildOptions, UntilOptions } from './child.js'
 import type { RpcEvent } from './rpc.js'
 
 /** A raftmesh node in a process of its own. */
 export class NodeProcess extends Child<NodeMethods> {
   info: NodeInfo = { peer: '', addresses: [] }
 
-  private constructor (name: string, readonly config: NodeConfig, program: string) {
-    super({ name, script: programPath(program) })
+  private constructor (name: string, readonly config: NodeConfig, program: string, env: ChildOptions['env']) {
+    super({ name, script: programPath(program), env })
   }
 
   /** Starts a node. Resolves when it listens. `program` must offer at least the methods of node-process.ts. */
-  static async start (name: string, config: NodeConfig, program = 'test/support/node-process.js'): Promise<NodeProcess> {
-    const started = new NodeProcess(name, config, program)
+  static async start (
+    name: string, config: NodeConfig, program = 'test/support/node-process.js', env?: ChildOptions['env']
+  ): Promise<NodeProcess> {
+    const started = new NodeProcess(name, config, program, env)
     try {
       started.info = await started.call('start', config)
       return started
