@@ -761,6 +761,7 @@ declare module 'raftmesh' {
       readonly cert: string;
       readonly key: string;
     } | undefined;
+    metricsOnly?: boolean | undefined;
   }
   export interface ImportOptions extends AbortOptions {
     readonly ignoreTtl?: boolean | undefined;
@@ -1376,9 +1377,9 @@ declare module 'raftmesh' {
   }
   class NodeStore implements AsyncDisposable {
     readonly dataDir: string;
-    readonly level: RootLevel;
     readonly datastore: OrderedDatastore;
     readonly store: JournaledStore;
+    readonly level: RootLevel;
     static open(dataDir: string, options?: NodeStoreOptions, { keepFormat }?: {
       keepFormat?: boolean | undefined;
     }): Promise<NodeStore>;

@@ -22,7 +22,7 @@ const { snapshots, history, limits, bootstrap } = join
 
 /** Returns a constant that its file does not export. */
 function constantIn (path: string, name: string): string | undefined {
-  return new RegExp(`const ${name} = (\\d+)$`, 'm').exec(readFileSync(root + path, 'utf8'))?.[1]
+  return new RegExp(`const ${name} = ([\\d_]+)$`, 'm').exec(readFileSync(root + path, 'utf8'))?.[1].replaceAll('_', '')
 }
 
 /** Returns the numbers in the column "default", by the name in the first column. Leaves out the rows without numbers. */
@@ -56,9 +56,11 @@ describe('the numbers in the manual are those of the code', () => {
   })
 
   it('for the defaults of options', () => {
-    const { listen, ...defaults } = defaultsIn(page('reference/options.md'), 'option')
+    const { listen, host, port, ...defaults } = defaultsIn(page('reference/options.md'), 'option')
     const client = resolveClientOptions()
     expect(listen?.at(-1)).toBe(0)
+    expect(readFileSync(`${root}src/gateway/server.ts`, 'utf8')).toContain(`host = '127.0.0.1', port = ${port?.[0]},`)
+    expect(host).toEqual(numbersIn('127.0.0.1'))
     expect(defaults).toEqual({
       advertise: [resolveInit().advertise],
       machineVersion: [machineVersionOf({})],
@@ -66,6 +68,8 @@ describe('the numbers in the manual are those of the code', () => {
       'relay.maxReservations': [resolveRelay(true)?.maxReservations],
       bootstrap: [bootstrap.timeout, bootstrap.threshold],
       diskReserve: [DEFAULT_RESERVE],
+      grace: [Number(constantIn('src/node/service/end-work.ts', 'GRACE_MS'))],
+      maxAge: [Number(constantIn('src/handle/kv-operations.ts', 'DEFAULT_MAX_AGE'))],
       maxVoters: [join.maxVoters],
       minVoters: [join.minVoters],
       replaceAfter: [join.replaceMs],

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { checkedEntries, program, root } from './program.js'
 
 /** Internal types that users only pass on, and never need to name: the parts of a node's store, and the context of recipes. */
-const opaque = new Set(['JournaledStore', 'OrderedDatastore', 'RecipeContext'])
+const opaque = new Set(['JournaledStore', 'OrderedDatastore', 'RootLevel', 'RecipeContext'])
 
 const whole = program({})
 const checker = whole.getTypeChecker()

@@ -83,7 +83,7 @@ type OpenOptions = NodeStoreOptions & { readonly [ON_CHECKED]?: CheckOptions['on
 
 /** Options of {@link openNodeStore}. */
 export interface NodeStoreOptions {
-  /** See {@link NodeStore.bindPeerId}. */
+  /** Binds a new directory to this peer id. A directory of another peer is refused with StoreIdentityError. */
   readonly peerId?: string | undefined
   /** Time in ms to wait while another node uses the directory. Default 0. */
   readonly waitForDataDir?: Duration | undefined
