@@ -10,6 +10,7 @@ import { checkBackupTarget, resolveBackupOptions } from './api/backup-options.js
 import { checkAddresses } from './api/address.js'
 import { loadNodeKey, openNodeStore } from './storage/index.js'
 import { ON_CHECKED } from './storage/node/node-store.js'
+import { runBeforeStop } from './node/service/before-stop.js'
 import { checkProgress } from './node/service/check-progress.js'
 import { signedAddressesFirst } from './libp2p/address-order.js'
 import { withModuleChecks } from './libp2p/major-version.js'
@@ -334,7 +335,8 @@ export class InProcessNode extends NodeBase implements RaftNode {
   }
 
   async #stopParts (leave: boolean): Promise<void> {
-    // First, or a pool would join the groups again that this node leaves.
+    await runBeforeStop(this.raft)
+    // Before it leaves, or a pool would join the groups again that this node leaves.
     await Promise.all([...this.raft.pools.byName.values()].map(async pool => { await pool?.stop() }))
     const failure = leave ? await this.raft.leaveAll().then(() => undefined, (error: Error) => error) : undefined
     this.#dialer.stop()

@@ -88,6 +88,7 @@ export const SLOW = [
   'integration/kinds/blocking-handlers.test.ts',
   'integration/kinds/catch-up-progress.test.ts',
   'integration/kinds/dead-letters.test.ts',
+  'integration/kinds/http-restart.test.ts',
   'integration/kinds/metrics.test.ts',
   'integration/kinds/optional-namespaces.test.ts',
   'integration/kinds/outages.test.ts',

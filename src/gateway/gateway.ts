@@ -4,6 +4,7 @@ import { systemClock } from '../base/async/clock.js'
 import { Repeater } from '../base/async/repeater.js'
 import { escapeEntry } from '../base/escape-line.js'
 import { guardStandardError } from '../base/warn.js'
+import { addBeforeStop } from '../node/service/before-stop.js'
 import { Callers } from './callers.js'
 import { describeConnection } from './connection.js'
 import { dashboardFiles } from './dashboard-files.js'
@@ -76,7 +77,7 @@ export function gateway (node: GatewayNode, options?: GatewayOptions): Gateway {
   const fetch: Gateway['fetch'] = async (request, { incoming } = {}) => {
     return toResponse(await routes.respond(new WebExchange(request, describeConnection(incoming, proxies), incoming)))
   }
-  const close = startRefresh(context)
+  const close = startRefresh(context, requests)
   const listener = nodeListener(routes.respond, proxies)
   return withSummary('Gateway', [], { fetch, listener, close, [Symbol.asyncDispose]: async () => { close() } })
 }
@@ -112,8 +113,14 @@ function addHealthChecks (routes: Routes, context: GatewayContext): void {
 const REFRESH_MS = 1_000
 
 /** Returns the function that closes the gateway. */
-function startRefresh ({ served, clients, poolTokens, streams, watches, mesh, clock }: GatewayContext): () => void {
+function startRefresh (context: GatewayContext, { acquisitions, pauses }: RequestServer): () => void {
+  const { node, served, clients, poolTokens, streams, watches, mesh, clock } = context
+  const removeStep = addBeforeStop(node.raft, async () => {
+    served.noteStop()
+    await acquisitions.end()
+  })
   const refreshing = new Repeater(clock, async () => {
+    pauses.tick()
     served.refresh()
     clients.sweep()
     poolTokens.sweep()
@@ -123,6 +130,8 @@ function startRefresh ({ served, clients, poolTokens, streams, watches, mesh, cl
   refreshing.kick()
   return () => {
     void refreshing.stop()
+    // A program may stop its node right after its server, while the requests that this has cut off still give up their tickets.
+    void acquisitions.whenEnded().then(removeStep)
     streams.close()
     watches.close()
     mesh.close()

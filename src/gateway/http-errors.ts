@@ -96,7 +96,8 @@ export function incompleteBody (reason: string): HttpError {
 }
 
 export function stillStarting (): UnavailableError {
-  return new UnavailableError('This node has not joined all of its namespaces yet: try again in a moment, or use another node')
+  return new UnavailableError('This node has not joined all of its namespaces yet, or is stopping: ' +
+    'try again in a moment, or use another node')
 }
 
 /** The answer is the same for a namespace that does not exist and for one that the caller may not use. */

@@ -4,6 +4,7 @@ import { InvalidArgumentError } from '../errors.js'
 import { defaultLimits } from '../api/options.js'
 import { expiryOf, principalOf } from '../access/tokens.js'
 import { accepts } from './accepts.js'
+import { Acquisitions } from './acquisitions.js'
 import { parseJsonBody, readBody } from './body.js'
 import { bearerOf } from './callers.js'
 import { retryLater } from './event-stream.js'
@@ -12,6 +13,7 @@ import { FairStarts } from './fair-starts.js'
 import { describeTemporary, HttpError } from './http-errors.js'
 import { accessOf, servingMember, tokenAccess } from './namespace-access.js'
 import { NamespaceRates } from './namespace-rates.js'
+import { checkStillConnected, Pauses } from './pauses.js'
 import { checkWriteWithoutEtag } from './preconditions.js'
 import { json, Reply } from './reply.js'
 import { SharedLimit } from './shared-limit.js'
@@ -54,11 +56,15 @@ interface Lane { readonly running: SharedLimit, readonly rates: NamespaceRates |
  * make the gateway read or parse anything large.
  */
 export class RequestServer {
+  readonly acquisitions: Acquisitions
+  readonly pauses: Pauses
   readonly #lanes: Record<NonNullable<Endpoint['lane']> | 'requests', Lane>
   #cleaningClients = 0
   readonly #bodyBytes: SharedLimit
 
   constructor (private readonly context: GatewayContext) {
+    this.acquisitions = new Acquisitions(context.clock)
+    this.pauses = new Pauses(context.clock)
     const { requests, body, namespaceRequests, namespaceBytes, namespaceRate } = context.options.limits
     const laneOf = (what: string): Lane => ({
       running: new SharedLimit(requests, `${what} at the same time`, namespaceRequests),
@@ -162,6 +168,7 @@ export class RequestServer {
       checkConditions(endpoint, request)
       const stream = (source: EventSource): Reply => this.#stream(caller, source)
       const body = await this.#bodyOf(endpoint, running)
+      if (!isRead(request) && this.pauses.isRecent) await checkStillConnected(exchange.signal())
       return await endpoint.handle({ caller, request, context, body, signal: exchange.signal(), params, query, stream })
     }
     const { namespace, cluster, share, connect, isAdmin } = running.access ?? accessOf(context, caller, ns)
@@ -181,7 +188,10 @@ export class RequestServer {
       const shape = endpoint.shapeOf?.(cluster ?? { limits: defaultLimits })
       const body = endpoint.body === undefined ? undefined : await this.#bodyOf(endpoint, running, shape)
       const signal = exchange.signal()
-      return await endpoint.handle({ caller, request, context, body, signal, params, query, stream, namespace, cluster, client, share })
+      if (!isRead(request) && this.pauses.isRecent) await checkStillConnected(signal)
+      const call = { caller, request, context, body, signal, params, query, stream, namespace, cluster, client, share }
+      if (shared !== undefined) return await endpoint.handle(call)
+      return await this.acquisitions.run(client, signal, async linked => await endpoint.handle({ ...call, signal: linked }))
     } finally {
       if (!isStreaming) await release()
     }

@@ -1,5 +1,6 @@
 import { isToken } from '../access/policy.js'
 import { isServingState } from '../api/serving-states.js'
+import { memberInternals } from '../node/service/node-readiness.js'
 import type { ServedPools } from './served-pools.js'
 import type { Clock } from '../base/async/clock.js'
 import type { Cluster, Raft } from '../api/api.js'
@@ -35,12 +36,13 @@ export class ServedNamespaces {
   readonly #served = new Map<string, Served>()
   readonly #events: GroupEvent[] = []
   #sequence = 0
+  #isStopping = false
   #refreshedAt = -Infinity
 
   /** @param wanted - names of the namespaces to serve. Default: all without an encryption key. Those of `pools` are served, too */
   constructor (
     private readonly raft: Pick<Raft, 'isDeleted' | 'joined' | 'namespaces'>, private readonly wanted: readonly string[] | undefined,
-    private readonly clock: Clock, private readonly pools: Pick<ServedPools, 'all' | 'missing' | 'locate'>
+    private readonly clock: Clock, private readonly pools: Pick<ServedPools, 'all' | 'contains' | 'missing' | 'locate'>
   ) {}
 
   /** Recent events of all namespaces, oldest first. */
@@ -66,14 +68,26 @@ export class ServedNamespaces {
 
   /**
    * Returns whether the node has yet to join a namespace that the gateway should serve: this one, or by default any. Without a list of such
-   * namespaces, the node counts as starting until it has joined one.
+   * namespaces, the node counts as starting until it has joined one. A node that stops counts too, because it closes them one by one.
    */
   isStarting (namespace?: string): boolean {
     const { raft, wanted, pools } = this
+    if (this.#isStopping || (namespace === undefined && this.#lacksPolicy())) return true
     if (pools.missing().some(pool => namespace === undefined || `${namespace}/`.startsWith(`${pool}/`))) return true
     if (namespace !== undefined && raft.isDeleted(namespace)) return false
     if (wanted === undefined) return this.#served.size === 0 && raft.namespaces().length === 0 && pools.all().length === 0
     return this.missing().some(name => namespace === undefined || name === namespace)
+  }
+
+  noteStop (): void { this.#isStopping = true }
+
+  /** Returns whether a member has yet to learn the tokens of its group. Members with which the node may be ready do not count. */
+  #lacksPolicy (): boolean {
+    for (const [namespace, { cluster }] of this.#served) {
+      const isNew = cluster.state() === 'forming' || cluster.state() === 'joining'
+      if (isNew && !this.pools.contains(namespace) && !memberInternals(cluster).rollout().isOptional) return true
+    }
+    return false
   }
 
   /** Returns whether the disk of this node takes no log entries, while another node may lead a namespace that the gateway serves. */

@@ -13,6 +13,7 @@ import { INTERNALS } from '../node/context/internals.js'
 import { KnownPools } from '../node/context/node-pools.js'
 import { RefusedOpens } from '../node/context/refused-opens.js'
 import { checkDrain, endWork } from '../node/service/end-work.js'
+import { runBeforeStop } from '../node/service/before-stop.js'
 import { NodeBase } from '../node/service/node-base.js'
 import { NodeLogger } from '../node/service/node-logger.js'
 import { NOT_JOINED, SHUTTING_DOWN, whyNotReady } from '../node/service/node-readiness.js'
@@ -204,6 +205,9 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
 
   protected async stopOnce (leave: boolean, onProgress: StopOptions['onProgress']): Promise<void> {
     try {
+      // Without a gateway, the stop must reach the child before later calls.
+      const steps = runBeforeStop(this)
+      if (steps !== undefined) await steps
       await this.#calls.call('stop', [leave, onProgress], STOP_LIMIT)
     } catch (error) {
       if (leave || !(this.#hasEnded || this.child.isSilent)) throw error

@@ -3,7 +3,7 @@ import { ServedNamespaces } from '../../src/gateway/served-namespaces.js'
 import { ManualClock } from '../node/support/manual-clock.js'
 import type { Cluster } from '../../src/api/api.js'
 
-const noPools = { all: () => [], missing: () => [], locate: () => undefined }
+const noPools = { all: () => [], contains: () => false, missing: () => [], locate: () => undefined }
 
 function fakeCluster (namespace: string): Cluster {
   const cluster = { namespace, isEncrypted: false, leader: () => undefined, members: () => [], stats: () => ({ term: 1 }), policy: () => ({ roles: [] }) }
@@ -19,4 +19,8 @@ it('a closed namespace is no longer served, even right after the last look for n
   clusters.delete('/raft/b')
   closed?.dispatchEvent(new CustomEvent('state', { detail: { state: 'closed', previous: 'leader' } }))
   expect(names()).toEqual(['/raft/a'])
+  // During a stop, the status 404 would tell a client that its key or lease is gone.
+  expect(served.isStarting('/raft/b')).toBe(false)
+  served.noteStop()
+  expect(served.isStarting('/raft/b')).toBe(true)
 })
