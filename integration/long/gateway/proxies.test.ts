@@ -1,9 +1,11 @@
 import { execFile } from 'node:child_process'
 import { EventEmitter, once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { createServer as createHttpServer } from 'node:http'
 import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { CliNode } from '../../support/cli-process.js'
@@ -200,6 +202,33 @@ for (const name of ['nginx', 'haproxy'] as const) {
         expect(responses.filter(({ status }) => status !== 200)).toMatchObject([{ status: 502 }])
       }
       await expect.poll(async () => await statusesOf(proxy, 'GET /v1/kv', { signal: AbortSignal.timeout(3_000) }), WAIT).toEqual([200])
+    })
+
+    it('sends few requests to a silent node, long before one of them times out', async () => {
+      await using proxy = await startProxy(name, pem, ports)
+      nodes[1].signal('SIGSTOP')
+      onTestFinished(() => { nodes[1].signal('SIGCONT') })
+      const leaving = new AbortController()
+      const waiting = Promise.allSettled(ALL.map(async () => await proxy.send('GET /health', { signal: leaving.signal })))
+      const statuses = async (): Promise<unknown[]> => await statusesOf(proxy, 'GET /health', { signal: AbortSignal.timeout(3_000) })
+      await expect.poll(statuses, { timeout: 30_000 }).toEqual([200])
+      leaving.abort()
+      await waiting
+    })
+
+    it('uses a node again soon, so that a quick rolling update leaves one', async () => {
+      // These restart at once, however busy the machine is.
+      const servers = ALL.map(() => createHttpServer((_, response) => response.end()).listen(0, '127.0.0.1'))
+      onTestFinished(() => { for (const server of servers) server.close() })
+      await Promise.all(servers.map(async server => await once(server, 'listening')))
+      const quickPorts = servers.map(server => (server.address() as AddressInfo).port)
+      await using proxy = await startProxy(name, pem, quickPorts)
+      for (const [index, server] of servers.entries()) {
+        await once(server.close(), 'close')
+        expect(await statusesOf(proxy, 'GET /health')).toEqual([200])
+        await once(server.listen(quickPorts[index], '127.0.0.1'), 'listening')
+        await sleep(2_000) // the pace of the update
+      }
     })
 
     it('reaches the last node, although it is not ready', async () => {
