@@ -232,7 +232,7 @@ describe('a server on an address that others can reach', () => {
   })
 
   it('names all options of serveHttp, and says what tlsFiles needs', async () => {
-    await expect(serveHttp(node, { hostname: 'localhost' } as object)).rejects.toThrow(/Known options: host, port, tls, tlsFiles, secret/)
+    await expect(serveHttp(node, { hostname: 'localhost' } as object)).rejects.toThrow(/Known options: host, port, tls, tlsFiles, metricsOnly, secret/)
     await expect(serveHttp(node, { tlsFiles: { cert: '-----BEGIN secret', key: '' } })).rejects.toThrow(/^tlsFiles.cert must be the path of a file/)
     await expect(serveHttp(node, { tlsFiles: { cert: join(directory, 'none'), key: '' } })).rejects.toThrow(/^Cannot read tlsFiles.cert: ENOENT/)
   })
