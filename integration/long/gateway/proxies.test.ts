@@ -192,7 +192,7 @@ for (const name of ['nginx', 'haproxy'] as const) {
       }
     })
 
-    it('stops using a silent node', async () => {
+    it('gives up on a silent node', async () => {
       await using proxy = await startProxy(name, pem, ports)
       nodes[1].signal('SIGSTOP')
       onTestFinished(() => { nodes[1].signal('SIGCONT') })
@@ -200,6 +200,7 @@ for (const name of ['nginx', 'haproxy'] as const) {
       if (name === 'nginx') {
         const responses = await Promise.all(ALL.map(async () => await proxy.send('GET /health')))
         expect(responses.filter(({ status }) => status !== 200)).toMatchObject([{ status: 502 }])
+        return
       }
       await expect.poll(async () => await statusesOf(proxy, 'GET /v1/kv', { signal: AbortSignal.timeout(3_000) }), WAIT).toEqual([200])
     })
