@@ -25,6 +25,7 @@ import { compareOverload, overloadReport } from './scenarios/overload.js'
 import { measurePlanner, PLANNER_SIZES, plannerTable } from './scenarios/planner.js'
 import { measurePool, poolTable } from './scenarios/pool.js'
 import { help, parseOptions, UsageError } from './support/options.js'
+import { askForTuning } from './support/tuned.js'
 import { summarise } from './support/profile.js'
 import { measureRanges, rangesTable } from './scenarios/ranges.js'
 import { compareLocks, compareQueues, recipeTable } from './scenarios/recipes.js'
@@ -44,7 +45,7 @@ async function run (options: BenchOptions): Promise<void> {
   const startedAt = new Date().toISOString()
   const machine = { cpu: cpus()[0]?.model ?? 'unknown', cores: cpus().length, platform: `${platform()} ${release()}`, node: process.version }
   // The processes of the nodes inherit these.
-  if (options.tuned) Object.assign(process.env, { BENCH_TUNED: '1', MALLOC_ARENA_MAX: '1' })
+  if (options.tuned) await askForTuning()
   const key = options.key ? 'with a key and TLS' : 'without a key or TLS'
   const method = `median of ${options.rounds} × ${options.seconds} s, ${machine.cores} cores, fsync on, ${key}`
   const setting = `${machine.cores} cores for everything, ${key}`

@@ -1,10 +1,10 @@
 /** A member or a client for the part `growth`. */
 import { writeFile } from 'node:fs/promises'
 import { multiaddr } from '@multiformats/multiaddr'
-import { tuneHeap } from '../../src/base/memory/tune-heap.js'
 import { createNode } from '../../src/index.js'
 import { serve } from '../../test/support/rpc.js'
 import { MARK_KEY, ORDERS_AT_A_TIME, orderValue, repeat, startQuietWriter, stockPair, waitFor, writeStock, writeValues } from '../support/growth-load.js'
+import { tuneIfAsked } from '../support/tuned.js'
 import type { Client, Cluster, JoinOptions, RaftNode } from '../../src/index.js'
 import type { Pair, QuietResult } from '../support/growth-load.js'
 
@@ -15,7 +15,7 @@ const NAMESPACE = '/raft/bench'
 /** Long enough that a stall shows as latency, and not as a failure. */
 const timeouts = { request: 60_000 }
 
-if (process.env.BENCH_TUNED !== undefined) tuneHeap()
+await tuneIfAsked()
 
 let node: RaftNode
 let encryptionKey: string | undefined

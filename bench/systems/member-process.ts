@@ -1,12 +1,12 @@
 /** A node that can also put load on its own handle, as a program does that embeds raftmesh. */
 import { cluster, node, served } from '../../test/support/node-process.js'
-import { tuneHeap } from '../../src/base/memory/tune-heap.js'
 import { measureLoad } from '../support/load.js'
 import { watchLoopDelay } from '../support/loop-delay.js'
+import { tuneIfAsked } from '../support/tuned.js'
 import type { MemberMethods } from '../support/load-api.js'
 import type { LoopDelay } from '../support/loop-delay.js'
 
-if (process.env.BENCH_TUNED !== undefined) tuneHeap()
+await tuneIfAsked()
 
 let url: string | undefined
 let endLoopDelay: (() => LoopDelay) | undefined
