@@ -15,6 +15,7 @@ import { SnapshotSendQueue } from './snapshots/snapshot-send-queue.js'
 import { Ticker } from './loop/ticker.js'
 import { WriteQueue } from './loop/write-queue.js'
 import { silentLog } from '../base/log.js'
+import type { OutgoingStream } from './snapshots/outgoing-stream.js'
 import type { Configuration, InitialState } from '../raft/types.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 import type { Log } from '../base/log.js'
@@ -72,6 +73,7 @@ export class Engine implements GroupHost {
   readonly builder: SnapshotBuilder<GroupSnapshots>
   readonly sender: SnapshotSendQueue<GroupSnapshots>
   readonly logBudget: SharedBudget<Trimmable>
+  readonly keepingStreams = new Set<OutgoingStream>()
   readonly hasRoom: (bytes: number) => boolean
   observer: EngineObserver | undefined
   readonly #store: OrderedStore

@@ -30,6 +30,8 @@ export interface SnapshotHost {
   /** See `EngineInit.hasRoom`. */
   readonly hasRoom: (bytes: number) => boolean
   readonly builder: SnapshotBuilder<GroupSnapshots>
+  /** See `OutgoingStreamInit.keeping`. */
+  readonly keepingStreams: Set<OutgoingStream>
   /** Limits the logs of all groups together; see `EngineOptions.spareEntries`. */
   readonly logBudget: SharedBudget<Trimmable>
 }
@@ -296,7 +298,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
       }).then(() => earlier)
     }
     const id = Math.floor(this.#host.random() * Number.MAX_SAFE_INTEGER).toString(16).padStart(16, '0')
-    const stream = new OutgoingStream({ clock: this.#host.clock, id, meta, view, check, onEnd })
+    const stream = new OutgoingStream({ clock: this.#host.clock, keeping: this.#host.keepingStreams, id, meta, view, check, onEnd })
     this.#streams.get(member)?.close()
     this.#streams.set(member, stream)
     if (group.ended) stream.close()

@@ -12,10 +12,14 @@ import type { OutgoingSnapshot } from './snapshot-send-queue.js'
 export const STREAM_IDLE_MS = 60_000
 /** The sender's window, and the chunk that waits for room in it. */
 const KEPT_CHUNKS = MAX_CHUNK_WINDOW + 1
+/** Most streams of a node that keep chunks. Only a few run at a time, but any number may be broken. */
+export const MAX_KEEPING = 16
 const NOTHING = new Uint8Array(0)
 
 export interface OutgoingStreamInit {
   readonly clock: Clock
+  /** The streams of the node that keep chunks. The one whose last read is the oldest comes first. */
+  readonly keeping: Set<OutgoingStream>
   readonly id: string
   readonly meta: SnapshotMeta
   /** The stream closes this view. */
@@ -65,6 +69,7 @@ export class OutgoingStream implements OutgoingSnapshot {
     this.#endedBy = reason
     this.#idleTimer?.cancel()
     this.#kept = []
+    this.#init.keeping.delete(this)
     this.#init.onEnd(this.#source.return(undefined).then(() => {}).finally(this.#init.view.close))
   }
 
@@ -82,7 +87,7 @@ export class OutgoingStream implements OutgoingSnapshot {
   }
 
   async #readNext (): Promise<void> {
-    const { view } = this.#init
+    const { view, keeping } = this.#init
     // The check also replaces the error of a failed read. A view whose log was replaced meanwhile would look damaged.
     const next = await this.#source.next().finally(() => { this.#check() })
     this.#check()
@@ -96,6 +101,9 @@ export class OutgoingStream implements OutgoingSnapshot {
       this.#kept.push({ seq, hash, data, total: Math.max(seq + 1, Math.ceil((view.estimateBytes?.() ?? 0) / CHUNK_BYTES)) + 1 })
     }
     if (this.#kept.length > KEPT_CHUNKS) this.#kept.shift()
+    keeping.delete(this)
+    const [stalest] = keeping.add(this)
+    if (keeping.size > MAX_KEEPING) stalest.close()
     this.#restartIdleTimer()
   }
 

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { defer } from '../../../src/base/async/deferred.js'
 import { NEEDED_SETS } from '../../../src/base/command-set.js'
-import { STREAM_IDLE_MS } from '../../../src/engine/snapshots/outgoing-stream.js'
+import { MAX_KEEPING, OutgoingStream, STREAM_IDLE_MS } from '../../../src/engine/snapshots/outgoing-stream.js'
 import { encodeKvCommand, KvMachine } from '../../../src/machine/index.js'
 import { KvTables } from '../../../src/machine/kv/store/kv-tables.js'
 import { CHUNK_BYTES, MAX_CHUNK_WINDOW } from '../../../src/storage/group/chunks.js'
@@ -254,4 +254,18 @@ describe('a streamed snapshot', () => {
     expect((await world.until(() => handle.failure)).message).toContain('without the option "machine"')
     expect(journal.calls).not.toContain('restore')
   })
+})
+
+it('a node keeps the chunks of only a few streams, and not at the cost of one that flows', async () => {
+  const [{ clock }, keeping, ended] = [new World(), new Set<OutgoingStream>(), [] as number[]]
+  const open = (number: number) => new OutgoingStream({
+    clock, keeping, id: String(number), meta: undefined as never, check: () => {}, onEnd: () => { ended.push(number) },
+    view: { index: 1, close: async () => {}, source: (async function * () { for (;;) yield new Uint8Array(CHUNK_BYTES) })() }
+  }).chunks(0)
+  const flowing = open(0)
+  for (let number = 1; number <= MAX_KEEPING + 1; number++) {
+    await flowing.next()
+    await open(number).next()
+  }
+  expect(ended).toEqual([1, 2])
 })
