@@ -83,8 +83,8 @@ export interface ClusterStats {
    */
   readonly faultTolerance?: number | undefined
   /**
-   * The causes that lower `faultTolerance`, for people: a voter that does not answer, is stopping, is short of disk space or has a
-   * stalled disk, or two voters that do not reach each other.
+   * The causes that lower `faultTolerance`, for people: a voter that does not answer, is stopping, needs a snapshot, is short of
+   * disk space or has a stalled disk, or two voters that do not reach each other.
    * Each entry names the nodes. Absent if nothing is known to be wrong.
    */
   readonly faults?: readonly string[] | undefined

@@ -32,7 +32,7 @@ export interface NodeFacts {
 export const NO_NODE_FACTS: NodeFacts = { stalled: new Set(), shortages: new Map(), draining: new Set(), paths: [], describe: peer => peer }
 
 /** Why a voter does not count, as far as its group can see. */
-export type Absence = 'silent' | 'stopping' | 'failed'
+export type Absence = 'silent' | 'stopping' | 'failed' | 'behind'
 
 export interface SafetyView {
   /** A joint configuration needs a majority of `outgoing` too. */
@@ -58,6 +58,7 @@ const REASONS = {
   stopping: 'is stopping',
   draining: 'is shutting down',
   failed: 'has a copy that has failed',
+  behind: 'is too far behind, and has yet to install a snapshot',
   stalled: 'has a disk that does not finish its writes',
   threads: 'has a full thread pool, so its writes do not finish',
   hung: 'has a state machine that hangs',
@@ -95,8 +96,10 @@ function safetyWithout (view: SafetyView, excluded: readonly Shortage[]): GroupS
   const faults: string[] = []
   const working: string[] = []
   for (const voter of new Set(halves.flat())) {
-    const absence = absenceOf(voter)
     const shortage = excluded.find(kind => kind === nodes.shortages.get(nodeOf(voter)))
+    const seen = absenceOf(voter)
+    // A full disk is the cause that an operator can mend.
+    const absence = seen === 'behind' && shortage === 'full' ? undefined : seen
     const draining = nodes.draining.has(nodeOf(voter)) ? 'draining' : undefined
     const stall = nodes.lackThreads?.has(nodeOf(voter)) === true ? 'threads' : 'stalled'
     const machine = absence === 'stopping' ? undefined : machineFault(nodes, voter)

@@ -37,8 +37,6 @@ export interface StewardPorts {
   readonly nodes?: () => NodeFacts | undefined
   /** Returns whether this node has a connection to a member's node. */
   readonly isConnected?: (member: MemberId) => boolean
-  /** See {@link StewardView.sendsNoSnapshot}. */
-  readonly sendsNoSnapshot?: () => boolean
   /** See {@link StewardView.newVoters}. */
   readonly newVoters?: () => ReadonlySet<MemberId> | undefined
   /** Called after each check, with the number of voters that may fail, and what lowers it. */
@@ -218,7 +216,6 @@ export class Steward implements AsyncDisposable {
       candidates: new Set([...this.#candidates].filter(([, at]) => now - at < CANDIDATE_MS).map(([member]) => member)),
       record: records.read(status.configuration),
       options: this.#options,
-      sendsNoSnapshot: this.ports.sendsNoSnapshot?.(),
       shortages: this.ports.nodes?.()?.shortages,
       newVoters: this.ports.newVoters?.(),
       awaited

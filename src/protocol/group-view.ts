@@ -116,8 +116,8 @@ export function viewStats (group: GroupHandle, facts: MemberFacts): ClusterStats
     ...stats.snapshotProgress > 0 ? { snapshotProgress: stats.snapshotProgress } : {},
     refused,
     strangers: stats.strangers,
-    progress: status.progress.map(({ member, match, state, recentlyActive }) => {
-      const catchUp = state === 'snapshot' ? group.snapshotProgressOf(member) : undefined
+    progress: status.progress.map(({ member, match, state, recentlyActive, needsSnapshot }) => {
+      const catchUp = state === 'snapshot' || (needsSnapshot === true && recentlyActive) ? group.snapshotProgressOf(member) : undefined
       return { peer: peerOf(member), match, state, active: recentlyActive, ...catchUp === undefined ? {} : { catchUp } }
     }),
     connections

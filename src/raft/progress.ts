@@ -75,6 +75,8 @@ export class Progress {
   isGreeted = false
   /** Added to the group by this leader. No message has arrived yet. */
   isNew = false
+  /** The member needs a snapshot before it can take entries. Unlike `state`, this stays true between the attempts to send one. */
+  needsSnapshot = false
   learner = false
   /**
    * Tick until which a removed member still gets the log, so that it learns of its removal. It does not count for any quorum. 0: the member
@@ -112,12 +114,14 @@ export class Progress {
 
   becomeReplicate (): void {
     this.state = 'replicate'
+    this.needsSnapshot = false
     this.next = this.match + 1
     this.#resetFlow()
   }
 
   becomeSnapshot (): void {
     this.state = 'snapshot'
+    this.needsSnapshot = true
     this.#resetFlow()
   }
 
@@ -182,7 +186,8 @@ export class Progress {
   view (now: number, within: number): ProgressView {
     const { id, state, match, next, learner, ackedRound: answered } = this
     const recentlyActive = !this.unreachable && now - this.heardAt < within
-    return { member: id, state, match, next, recentlyActive, inflight: this.inflights.count, learner, answered }
+    const view = { member: id, state, match, next, recentlyActive, inflight: this.inflights.count, learner, answered }
+    return this.needsSnapshot ? { ...view, needsSnapshot: true } : view
   }
 
   #resetFlow (): void {

@@ -109,6 +109,7 @@ function requireSnapshot (s: RaftState, p: Progress): void {
     p.probeSent = true
     return
   }
+  if (!p.needsSnapshot && !p.learner) s.hasReturn = true
   p.becomeSnapshot()
   s.snapshotsNeeded.push(p.id)
 }
@@ -132,6 +133,7 @@ export function onAppendReply (s: RaftState, m: AppendReply): void {
     return
   }
   if (m.index > s.log.lastIndex) fail(`${m.from} acknowledged index ${m.index} of this term, whose log ends at ${s.log.lastIndex}`)
+  if (p.needsSnapshot && !p.learner) s.hasReturn = true
   const advanced = p.acked(m.index)
   if (p.state === 'replicate') p.inflights.freeTo(m.index)
   else if (p.state === 'probe' ? advanced || m.index === p.match : p.match >= s.log.prevIndex) p.becomeReplicate()

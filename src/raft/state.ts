@@ -51,7 +51,7 @@ export class RaftState {
   /** Index of the first entry of the leader's term, which is a no-op. */
   termStart = 0
   replicatePending = false
-  /** A member that was silent has responded to this leader. */
+  /** A silent member has responded to this leader, or a voter has begun or ceased to need a snapshot. */
   hasReturn = false
   transfer: Transfer | undefined
   /**

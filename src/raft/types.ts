@@ -279,6 +279,8 @@ export interface ProgressView {
   readonly next: number
   /** The member was heard from within an election timeout. Members of a quiet group send nothing, and count unless they are gone. */
   readonly recentlyActive: boolean
+  /** The member takes no entries until it has installed a snapshot. Its `state` is `probe` between two attempts. */
+  readonly needsSnapshot?: true
   readonly inflight: number
   readonly learner: boolean
   /** Last heartbeat round that the member has answered. See {@link RaftStatus.round}. */
@@ -387,7 +389,7 @@ export interface Core {
   /** Passes the entries of a {@link LogFetch}. An empty list means that they were compacted. */
   fetched: (member: MemberId, from: number, entries: readonly Entry[]) => void
   hasReady: () => boolean
-  /** Returns whether a member that was silent has responded to this leader since the last call. */
+  /** Returns whether, since the last call, a silent member has responded, or a voter has begun or ceased to need a snapshot. */
   takeReturn: () => boolean
   ready: () => Ready
   stored: (ack: StorageAck) => void

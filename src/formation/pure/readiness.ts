@@ -19,7 +19,7 @@ export interface Readiness {
 /** `awaitsLearner`: the group lacks only a learner that is still catching up. */
 export interface LeaderReadiness extends Readiness { readonly awaitsLearner?: true }
 
-export interface ReadinessView extends Pick<StewardView, 'status' | 'health' | 'candidates' | 'record' | 'options' | 'sendsNoSnapshot'> {
+export interface ReadinessView extends Pick<StewardView, 'status' | 'health' | 'candidates' | 'record' | 'options'> {
   /** Members that responded to a request sent for this check. Older information may be about a process that has died since. */
   readonly liveMembers: ReadonlySet<MemberId>
   /** True once learners have had enough time to tell this leader that they want a vote. */
@@ -27,17 +27,16 @@ export interface ReadinessView extends Pick<StewardView, 'status' | 'health' | '
   readonly nodes?: NodeFacts | undefined
 }
 
-/** Returns whether the leader's log no longer has the entries that a member lacks. */
-export const needsSnapshot = ({ progress, firstIndex }: StewardView['status'], other: MemberId): boolean =>
-  progress.some(({ member, match }) => member === other && match < firstIndex - 1)
+/** Returns `behind` for a voter that needs a snapshot. It responds, but cannot help to commit a write. Only a leader knows that. */
+export const lagOf = ({ progress }: StewardView['status'], voter: MemberId): Absence | undefined =>
+  progress.some(({ member, needsSnapshot }) => member === voter && needsSnapshot === true) ? 'behind' : undefined
 
 /** Returns how safe the group is, as its leader sees it. */
 export function safetyAtLeader (
-  { status, health, sendsNoSnapshot }: Pick<StewardView, 'status' | 'health' | 'sendsNoSnapshot'>, answers: (member: MemberId) => boolean,
-  nodes = NO_NODE_FACTS
+  { status, health }: Pick<StewardView, 'status' | 'health'>, answers: (member: MemberId) => boolean, nodes = NO_NODE_FACTS
 ): GroupSafety {
-  const counts = (voter: MemberId): boolean => answers(voter) && !(sendsNoSnapshot === true && needsSnapshot(status, voter))
-  const absenceOf = (voter: MemberId): Absence | undefined => health.isStopping(voter) ? 'stopping' : counts(voter) ? undefined : 'silent'
+  const absenceOf = (voter: MemberId): Absence | undefined =>
+    health.isStopping(voter) ? 'stopping' : answers(voter) ? lagOf(status, voter) : 'silent'
   return safetyOf({ configuration: status.configuration, leader: status.id, absenceOf, nodeOf: peerOf, nodes })
 }
 

@@ -51,8 +51,6 @@ export interface StewardView {
   readonly status: RaftStatus
   readonly health: MemberHealth
   readonly applicants: readonly Applicant[]
-  /** True while the leader's state is in doubt. A voter that lacks the start of its log cannot catch up then. */
-  readonly sendsNoSnapshot?: boolean | undefined
   /** Members that have recently requested a vote. A learner that doesn't request one gets it only from an operator. */
   readonly candidates: ReadonlySet<MemberId>
   readonly record: GroupRecord

@@ -74,10 +74,11 @@ export class ProgressWatch {
     const { commitIndex, progress } = await statsOf(peerPart(at.leader), stopping.signal)
     const { state, catchUp } = progress.find(({ peer }) => peer === peerPart(self)) ?? {}
     this.#commit = Number(commitIndex)
+    const needsSnapshot = state === 'snapshot' || catchUp !== undefined
     // A build also replaces a transfer that an earlier leader has left incomplete. Older versions report only the state.
     if (catchUp?.phase === 'building' && at.snapshot?.phase !== 'reading') {
       this.#awaited = { at, progress: { phase: 'building', done: Number(catchUp.done) } }
-    } else this.#awaited = state === 'snapshot' && at.snapshot === undefined ? { at, progress: { phase: 'waiting', done: 0 } } : undefined
+    } else this.#awaited = needsSnapshot && at.snapshot === undefined ? { at, progress: { phase: 'waiting', done: 0 } } : undefined
     return this.#pauseMs = isStill && state !== 'snapshot' ? Math.min(2 * this.#pauseMs, MAX_LOOK_MS) : LOOK_MS
   }
 }

@@ -38,7 +38,6 @@ export interface MembershipHost extends Omit<NamespaceFormationInit, 'emit'> {
   readonly access: Access
   readonly formation: NamespaceFormation
   readonly editPolicy: EditPolicy
-  readonly openGroup?: { readonly isInDoubt: boolean } | undefined
   /** Whether a call of `leave` is in progress. */
   readonly isLeaving: boolean
   /** See `JoinerPorts.wish`. */
@@ -335,7 +334,6 @@ export class Membership {
       admit: async (claim, { signal }) => { await access.checkJoin(claim, signal) },
       nodes: () => node.health?.facts,
       isConnected: member => this.#isConnected(member),
-      sendsNoSnapshot: () => this.host.openGroup?.isInDoubt === true,
       newVoters: () => keepsVotes === true ? undefined : this.#seniority.newVoters(clock.now()),
       onFaultTolerance: safety => { health.measured(safety, activePeers(group)) },
       onProgress: detail => { formation.report('membership', detail) }

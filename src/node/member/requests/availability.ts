@@ -1,19 +1,17 @@
 import { NO_NODE_FACTS, safetyOf } from '../../../base/group-safety.js'
-import { needsSnapshot } from '../../../formation/pure/readiness.js'
+import { lagOf } from '../../../formation/pure/readiness.js'
 import { peerOf } from '../../../wire/index.js'
 import { allMembers, isMember } from '../../../protocol/group-view.js'
 import type { MemberParts } from './member-parts.js'
 import type { ClusterStats } from '../../../api/api.js'
 import type { MemberId } from '../../../raft/types.js'
 
-type Parts = Pick<MemberParts, 'route' | 'member' | 'membership' | 'node'> & {
-  readonly openGroup?: { readonly isInDoubt: boolean } | undefined
-}
+type Parts = Pick<MemberParts, 'route' | 'member' | 'membership' | 'node'>
 
 type Availability = Pick<ClusterStats, 'faultTolerance' | 'faults' | 'unreachable'>
 
 /** Returns how many voters may fail now and why, and which members this one cannot reach. A member outside its group knows nothing. */
-export function availabilityOf ({ route, member, membership, node, openGroup }: Parts): Availability {
+export function availabilityOf ({ route, member, membership, node }: Parts): Availability {
   const status = member.group?.status()
   if (status === undefined || membership === undefined || member.state === 'failed' || member.state === 'closed') return {}
   const { configuration, id, progress, role } = status
@@ -28,11 +26,10 @@ export function availabilityOf ({ route, member, membership, node, openGroup }: 
   // The leader learns of a shutdown at the same time as this member, and its new number is still on its way.
   const isDraining = configuration.voters.some(voter => node.health?.facts.draining.has(peerOf(voter)))
   if (follows && node.health?.isStalled !== true && !isDraining) return { ...told, unreachable }
-  const counts = (voter: MemberId): boolean => isReached(voter) && !(openGroup?.isInDoubt === true && needsSnapshot(status, voter))
   const counted = safetyOf({
     configuration,
     leader: role === 'leader' ? id : undefined,
-    absenceOf: voter => !counts(voter) ? 'silent' : membership.isStopping(voter) ? 'stopping' : undefined,
+    absenceOf: voter => !isReached(voter) ? 'silent' : membership.isStopping(voter) ? 'stopping' : lagOf(status, voter),
     nodeOf: peerOf,
     nodes: node.health?.facts ?? NO_NODE_FACTS
   })
