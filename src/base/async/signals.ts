@@ -231,7 +231,7 @@ export async function limited<T> (clock: Clock, ms: number, signal: AbortSignal,
 }
 
 /** Resolves when `work` has ended in any way, or after `ms`. */
-export async function untilSettled (clock: Clock, ms: number, work: Promise<unknown>): Promise<void> {
+export async function untilSettled (clock: Pick<Clock, 'setTimer'>, ms: number, work: Promise<unknown>): Promise<void> {
   await new Promise<void>(resolve => {
     const timer = clock.setTimer(ms, resolve)
     const end = (): void => {

@@ -1,6 +1,7 @@
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { LazyMap } from '../../base/memory/lazy-collections.js'
 import { DiskFullError, messageOf, StoreCorruptError, UnavailableError } from '../../errors.js'
+import { isMember } from '../../raft/configuration.js'
 import { OutgoingStream } from '../snapshots/outgoing-stream.js'
 import { noRoomError, SnapshotInstalls } from '../snapshots/snapshot-install.js'
 import { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
@@ -325,6 +326,8 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     const { core, group: { ended } } = this.#parts
     return !ended && core.role === 'leader' && core.term === term && core.status().progress.some(each => each.member === member)
   }
+
+  hasMember (member: MemberId): boolean { return isMember(this.#parts.core.status().configuration, member) }
 
   snapshotSent (member: MemberId, index: number): void { this.#parts.group.run(core => { core.snapshotSent(member, index) }) }
 

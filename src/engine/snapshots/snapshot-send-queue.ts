@@ -13,7 +13,7 @@ export interface OutgoingSnapshot {
   /** See `SnapshotOffer.isStreamed`. */
   readonly isStreamed?: boolean
   chunks: (from: number) => AsyncIterable<SnapshotChunk>
-  /** Called when the member has the snapshot. */
+  /** Called when the member has the snapshot, or was removed. */
   close?: () => void
 }
 
@@ -27,6 +27,7 @@ export interface SendingGroup {
   readonly retryMs: number
   /** Whether this member still leads the group in `term`, and `member` still belongs to it. */
   leads: (member: MemberId, term: number) => boolean
+  hasMember: (member: MemberId) => boolean
   /** Returns a snapshot from which the log continues without a gap. Takes one if none will do for this member. */
   snapshotToSend: (member: MemberId) => Promise<OutgoingSnapshot>
   snapshotSent: (member: MemberId, index: number) => void
@@ -158,6 +159,10 @@ export class SnapshotSendQueue<G extends SendingGroup> {
     const { group } = job
     try {
       for await (const chunk of snapshot.chunks(from)) {
+        if (!group.hasMember(job.member)) {
+          snapshot.close?.()
+          throw new Error('the member was removed')
+        }
         job.progress = { phase: 'receiving', done: chunk.seq, total: chunk.total ?? snapshot.manifest.chunks }
         this.#noteActivity(job)
         yield chunk

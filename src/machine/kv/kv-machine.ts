@@ -1,6 +1,7 @@
 import { pipe } from 'it-pipe'
 import { nextTurn, systemClock } from '../../base/async/clock.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
+import { untilSettled } from '../../base/async/signals.js'
 import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { ClosedError, StoreCorruptError } from '../../errors.js'
 import { decodeConfiguration } from '../../raft/configuration.js'
@@ -84,6 +85,8 @@ const MAX_CELLS_NOW = 128
 const STEP = 16
 /** Number of rows from which on the scrub at the start takes more than about a second. */
 const LARGE_ROWS = 50_000
+/** Longest wait for the deletion of the rows of a failed stream. It may delay a stop. */
+const CLEAN_UP_MS = 5_000
 
 /**
  * The built-in key-value machine.
@@ -813,6 +816,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
       this.#assertUsable()
     } catch (error) {
       this.#generations.delete([generation])
+      // A close would leave the deletion to the next start, and a removed member has none.
+      if (stream !== undefined) await untilSettled(this.#clock, CLEAN_UP_MS, this.cleaned())
       throw error
     }
     const contents = { ...restored.tally.value, lastChange: restored.chunks.at(-1)?.last ?? 0 }

@@ -123,6 +123,7 @@ describe('sending snapshots', () => {
 
   class FakeSending implements SendingGroup {
     stopIfDamaged () {}
+    hasMember () { return true }
     readonly namespace = '/raft/a'
     readonly clusterId = new Uint8Array(32)
     readonly self = 'a.1'

@@ -239,12 +239,21 @@ describe('a streamed snapshot', () => {
     await group.caughtUp()
   })
 
+  it('ends when its member is removed', async () => {
+    const group = await behind()
+    const held = defer()
+    const { handle } = await group.join(async () => { await held.promise })
+    await group.world.settle(group.leader.handle.changeMembers([{ op: 'remove', member: handle.self }]))
+    held.resolve()
+    await group.world.until(() => group.views.closed === 1)
+    expect(group.sent.at(-1)).toBe(MIDDLE)
+  })
+
   it('lets both sides close', async () => {
     const group = await behind()
     const { handle } = await group.join(async () => { await defer().promise })
     await group.world.settle(Promise.all([handle.close(), group.leader.handle.close()]))
     expect(group.views.closed).toBe(1)
-    await group.restart()
     expect(await group.generations()).toEqual([])
   })
 
