@@ -21,8 +21,7 @@ it.each(['is slow', 'fails again and again'])('no stop is safe while the snapsho
     return Math.min(first.stats().firstIndex, second.stats().firstIndex)
   }, WAIT).toBeGreaterThan(lastIndex + 10)
 
-  const mended = defer()
-  using _ = { [Symbol.dispose]: () => { mended.resolve() } }
+  using mended = { ...defer(), [Symbol.dispose] () { this.resolve() } }
   const restore = vi.spyOn(KvMachine.prototype, 'prepareRestore').mockImplementation(async () => {
     if (how === 'is slow') await mended.promise
     throw new Error('no room')
