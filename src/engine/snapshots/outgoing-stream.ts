@@ -1,5 +1,5 @@
 import { readAhead } from '../../base/async/read-ahead.js'
-import { asError, UnavailableError } from '../../errors.js'
+import { asError, BusyError, DiskFullError, MalformedFrameError, UnavailableError } from '../../errors.js'
 import { CHUNK_BYTES, ChunkTally, compressChunks, MAX_CHUNK_WINDOW, rechunk } from '../../storage/group/chunks.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { MachineSnapshot } from '../../machine/types.js'
@@ -62,6 +62,12 @@ export class OutgoingStream implements OutgoingSnapshot {
       if (chunk === undefined) return
       yield chunk
     }
+  }
+
+  /** Stays open only if the member may resume. An open view keeps old files of all namespaces, and delays their erasure. */
+  interrupted (cause: unknown): void {
+    const isRefused = [BusyError, DiskFullError, MalformedFrameError].some(kind => cause instanceof kind)
+    if (isRefused || this.#kept.length === 0) this.close()
   }
 
   close (reason: Error = new UnavailableError(`snapshot ${this.manifest.id} is closed`)): void {

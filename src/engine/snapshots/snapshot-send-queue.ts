@@ -1,5 +1,5 @@
 import { Fifo } from '../../base/async/fifo.js'
-import { asError } from '../../errors.js'
+import { asError, DiskFullError } from '../../errors.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { CatchUpProgress } from '../../base/catch-up-progress.js'
 import type { MemberId } from '../../raft/types.js'
@@ -15,6 +15,8 @@ export interface OutgoingSnapshot {
   chunks: (from: number) => AsyncIterable<SnapshotChunk>
   /** Called when the member has the snapshot, or was removed. */
   close?: () => void
+  /** Called when an attempt has failed, or was not made. */
+  interrupted?: (cause: unknown) => void
 }
 
 /** The part of a group that {@link SnapshotSendQueue} uses. */
@@ -46,6 +48,8 @@ interface Job<G> {
 
 /** A transfer that sends nothing for this long, in ms, no longer keeps others waiting. Its receiver is stalled, or reads a large state. */
 const STALL_MS = 10_000
+/** Pause before a member without room gets the next offer of a stream, in ms. Each offer costs a new view of the state. */
+const NO_ROOM_MS = 1_000
 
 /**
  * Sends snapshots to members that are too far behind to catch up from the log: one at a time for each member, and a few at a time for the
@@ -127,11 +131,15 @@ export class SnapshotSendQueue<G extends SendingGroup> {
 
   async #run (job: Job<G>): Promise<void> {
     const { group, member, term, abort: { signal } } = job
+    let offered: OutgoingSnapshot | undefined
     try {
-      const snapshot = await group.snapshotToSend(member)
+      const snapshot = offered = await group.snapshotToSend(member)
       const { manifest, isStreamed } = snapshot
       signal.throwIfAborted()
-      if (!group.leads(member, term)) return this.#end(group, member, term, () => {})
+      if (!group.leads(member, term)) {
+        snapshot.interrupted?.(undefined)
+        return this.#end(group, member, term, () => {})
+      }
       const offer = { clusterId: group.clusterId, from: group.self, to: member, term, manifest, isStreamed }
       this.#noteActivity(job)
       await this.#network.sendSnapshot(offer, from => this.#chunks(job, snapshot, from), { signal })
@@ -139,10 +147,12 @@ export class SnapshotSendQueue<G extends SendingGroup> {
       this.#end(group, member, term, () => { group.snapshotSent(member, manifest.meta.index) })
     } catch (thrown) {
       if (signal.aborted) return
+      offered?.interrupted?.(thrown)
       this.#log('cannot send a snapshot of %s to %s, will try again: %s', group.namespace, member, asError(thrown).message)
       // Report the failure after a pause. Otherwise a member that refuses at once would be offered the next snapshot at once, in an endless
       // loop.
-      this.#clock.setTimer(group.retryMs, () => { this.#end(group, member, term, () => { group.snapshotFailed(member) }) })
+      const pauseMs = Math.max(group.retryMs, offered?.isStreamed === true && thrown instanceof DiskFullError ? NO_ROOM_MS : 0)
+      this.#clock.setTimer(pauseMs, () => { this.#end(group, member, term, () => { group.snapshotFailed(member) }) })
     }
   }
 

@@ -146,7 +146,6 @@ describe('a streamed snapshot', () => {
     }, isAt)
     await group.world.pass(1_000)
     expect([group.machine('c').appliedIndex, await group.generations()]).toEqual([0, []])
-    await group.world.pass(STREAM_IDLE_MS)
     group.world.wire.onChunk = () => {}
     await group.caughtUp()
   })
@@ -192,8 +191,10 @@ describe('a streamed snapshot', () => {
     held.resolve()
     await group.world.pass(3_000)
     expect([group.sent.length, await group.generations()]).toEqual([MIDDLE + 1, []])
+    expect(group.views.closed).toBe(group.views.opened)
+    expect(group.views.opened).toBeLessThan(5)
     disk.hasRoom = () => true
-    await group.world.pass(1_000)
+    await group.world.pass(2_000)
     expect(group.machine('c').appliedIndex).toBeGreaterThan(0)
   })
 
