@@ -573,21 +573,6 @@ tests:
           - { labels: '{alertname="RaftNodeDown", job="raftmesh", instance="a"}', value: 1 }
           - { labels: '{alertname="RaftNodeDown", job="shop", instance="b"}', value: 1 }
 
-  - name: a node crashes again and again, and another has a deploy and its rollback
-    interval: 30s
-    input_series:
-      - { series: 'up{job="shop", instance="a"}', values: 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1x40 }
-      - { series: 'raft_namespaces{job="shop", instance="a"}', values: 1 stale _ 1 stale _ 1 stale _ 1 stale _ 1 stale _ 1x40 }
-      - { series: 'up{job="shop", instance="b"}', values: 1 0 1x4 0 1x47 }
-      - { series: 'raft_namespaces{job="shop", instance="b"}', values: 1 stale 1x4 stale 1x47 }
-      - { series: 'up{job="database", instance="c"}', values: 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1x40 }
-    promql_expr_test:
-      - eval_time: 7m
-        expr: *firing
-        exp_samples:
-          - { labels: '{alertname="RaftNodeDown", job="shop", instance="a"}', value: 1 }
-      - { eval_time: 20m, expr: *firing, exp_samples: [] }
-
   - name: a rolling update gives each pod a new address, and moves the leader three times
     interval: 30s
     input_series:

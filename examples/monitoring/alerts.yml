@@ -345,11 +345,9 @@ groups:
           description: Nothing is created, moved or repaired. Start the missing members of the directory again.
 
       - alert: RaftNodeDown
-        expr: |
-          up{job="raftmesh"} == 0 or (up == 0 or resets(up[15m]) > 3) and last_over_time(raft_namespaces[10080m])
-        # A node that crashes or hangs again and again may never be down for a minute. A deploy and its rollback stop it twice.
+        expr: up{job="raftmesh"} == 0 or up == 0 and last_over_time(raft_namespaces[10080m])
         # In a job with another name, a target counts once it has answered as a node.
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} does not answer, or fails again and again'
+          summary: '{{ $labels.instance }} does not answer'
