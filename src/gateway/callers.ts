@@ -1,7 +1,8 @@
-import { hash, randomBytes, timingSafeEqual } from 'node:crypto'
+import { hash, randomBytes } from 'node:crypto'
 import { UnavailableError } from '../errors.js'
 import { HttpError, stillStarting } from './http-errors.js'
 import { isLoopbackHost } from './connection.js'
+import { matcherOf, parseBearer } from './secret.js'
 import { isToken } from '../access/policy.js'
 import { expiryOf, principalOf, publicPartOf } from '../access/tokens.js'
 import { dropOldest } from '../base/drop-oldest.js'
@@ -46,7 +47,7 @@ const MAX_ADDRESSES = 10_000
 /** Finds out who sent a request, and keeps the sessions of browsers. */
 export class Callers {
   readonly #operator: Caller
-  readonly #secretHash: Buffer | undefined
+  readonly #isSecret: ((credential: string) => boolean) | undefined
   /** Set if the secret itself has the form of a token. A credential with the same label and end is then a guess at the secret. */
   readonly #secretPublicPart: string | undefined
   readonly #sessions = new Map<string, Session>()
@@ -59,13 +60,13 @@ export class Callers {
   constructor (private readonly init: CallersInit) {
     const { options: { secret }, self } = init
     this.#operator = { principal: self, isOperator: true, isValid: () => true }
-    this.#secretHash = secret === undefined ? undefined : sha256(secret)
+    this.#isSecret = secret === undefined ? undefined : matcherOf(secret)
     this.#secretPublicPart = secret === undefined ? undefined : publicPartOf(secret)
     this.#cookie = `raftmesh-${self.slice(-12)}`
   }
 
   /** Whether a login is needed at all. Without a secret, requests from this machine need none. */
-  get needsLogin (): boolean { return this.#secretHash !== undefined }
+  get needsLogin (): boolean { return this.#isSecret !== undefined }
 
   /**
    * Returns who sent a request.
@@ -132,7 +133,7 @@ export class Callers {
       throw this.init.isStarting() ? stillStarting() : unauthorized(WRONG)
     }
     const failures = this.#failuresOf(client)
-    if (this.#secretHash !== undefined && timingSafeEqual(sha256(credential), this.#secretHash)) return this.#operator
+    if (this.#isSecret?.(credential) === true) return this.#operator
     this.#failures.set(client, failures + 1)
     throw unauthorized(WRONG)
   }
@@ -181,13 +182,12 @@ export class Callers {
 
 /** Returns the secret or the access token in the header of a request. */
 export function bearerOf ({ headers }: RequestHead): string | undefined {
-  return /^bearer +(.*)$/i.exec(headers.get('authorization') ?? '')?.[1]
+  return parseBearer(headers.get('authorization'))
 }
 
 const WRONG = 'The secret or access token is wrong, has expired or was revoked'
 const NO_SECRET = 'The gateway has no secret, so it serves only this machine, and no proxy: start the node with a secret'
 
-const sha256 = (text: string): Buffer => hash('sha256', text, 'buffer')
 const hashOf = (id: string): string => hash('sha256', id, 'base64url')
 
 const unauthorized = (message: string): HttpError => new HttpError(401, 'NotAuthorizedError', message, { 'WWW-Authenticate': 'Bearer' })

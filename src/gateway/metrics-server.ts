@@ -1,23 +1,16 @@
-import { hash, timingSafeEqual } from 'node:crypto'
-import { once } from 'node:events'
-import { createServer } from 'node:http'
-import { createServer as createTlsServer } from 'node:https'
 import { checkOptions } from '../base/arguments.js'
 import { systemClock } from '../base/async/clock.js'
-import { withSummary } from '../base/print-as.js'
-import { warnIfBlank } from '../base/warn.js'
 import { InvalidArgumentError, messageOf } from '../errors.js'
 import { rememberSecret } from '../secrets.js'
-import { CertificateFiles, checkPair, warnOfDates } from './certificates.js'
+import { createBareServer } from './bare-server.js'
 import { prometheusMetrics } from './metrics.js'
 import { readPools } from './pool-metrics.js'
+import { checkSecret, matcherOf, parseBearer } from './secret.js'
 import { ServedPools } from './served-pools.js'
 import type { GatewayNode } from './options.js'
 import type { Cluster, HttpServer, HttpServerOptions } from '../api/api.js'
-import type { IncomingMessage, RequestListener } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import type { RequestListener } from 'node:http'
 
-const MIN_SECRET = 32
 /** Callers may have no credential. So they get few connections, and one request on each. */
 const MAX_CONNECTIONS = 256
 const TIMEOUTS = { headersTimeout: 5_000, requestTimeout: 5_000, handshakeTimeout: 5_000, connectionsCheckingInterval: 1_000 }
@@ -32,39 +25,18 @@ const STALLED_MS = 30_000
 export async function serveMetrics (node: GatewayNode, options: HttpServerOptions): Promise<HttpServer> {
   rememberSecret(options.secret)
   checkOptions(options, ['host', 'port', 'secret', 'tls', 'tlsFiles', 'metricsOnly'], 'the options of serveHttp with metricsOnly')
-  const { host = '127.0.0.1', port = 0, secret, tls: content, tlsFiles } = options
+  const { host = '127.0.0.1', port = 0, secret } = options
   // Node would listen on all addresses.
   if (typeof host !== 'string' || host === '') {
     throw new InvalidArgumentError('The host for metrics must be an address, such as 127.0.0.1')
   }
-  if (secret !== undefined && (typeof secret !== 'string' || secret.length < MIN_SECRET)) {
-    throw new InvalidArgumentError(`The secret for metrics must have at least ${MIN_SECRET} characters: ` +
-      'create one with "openssl rand -base64 32"')
-  }
-  warnIfBlank(secret, 'The secret for metrics')
-  const files = tlsFiles === undefined ? undefined : await CertificateFiles.open(tlsFiles)
-  const tls = content === undefined ? files?.first : checkPair(content)
-  if (tls !== undefined) warnOfDates(tls, systemClock.wall())
-  const listener = listenerOf(scraperOf(node), secret)
-  const secure = tls === undefined ? undefined : createTlsServer({ ...TIMEOUTS, ...tls }, listener)
-  const server = secure ?? createServer(TIMEOUTS, listener)
+  checkSecret(secret, 'The secret for metrics')
+  const { server, listen } = await createBareServer(options, TIMEOUTS)
+  server.on('request', listenerOf(scraperOf(node), secret))
   server.maxConnections = MAX_CONNECTIONS
   server.maxRequestsPerSocket = 1
   server.timeout = STALLED_MS
-  try {
-    await once(server.listen({ port, host, exclusive: true }), 'listening')
-  } catch (cause) {
-    throw new InvalidArgumentError(`Cannot serve metrics on ${host}, port ${port}: ${messageOf(cause)}`, { cause })
-  }
-  const renewals = files?.follow(systemClock, pair => { secure?.setSecureContext(pair) })
-  const close = async (): Promise<void> => {
-    const closed = new Promise(resolve => { server.close(resolve) })
-    server.closeAllConnections()
-    await Promise.all([closed, renewals?.stop()])
-  }
-  const { address, family, port: actual } = server.address() as AddressInfo
-  const url = `${tls === undefined ? 'http' : 'https'}://${family === 'IPv6' ? `[${address}]` : address}:${actual}`
-  return withSummary('HttpServer', ['url'], { url, close, [Symbol.asyncDispose]: close })
+  return await listen('metrics', { host, port })
 }
 
 /** Returns a function that reads the metrics of a whole node. Calls at the same time share one reading. */
@@ -79,6 +51,7 @@ function scraperOf (node: GatewayNode): () => Promise<Buffer> {
 }
 
 function listenerOf (scrape: () => Promise<Buffer>, secret: string | undefined): RequestListener {
+  const isAllowed = secret === undefined ? () => true : matcherOf(secret)
   return (request, response) => {
     const send = (status: number, body: string | Buffer, headers = {}): void => {
       response.writeHead(status, {
@@ -87,14 +60,9 @@ function listenerOf (scrape: () => Promise<Buffer>, secret: string | undefined):
     }
     if (request.url?.split('?')[0] !== '/metrics') return send(404, 'This port has only /metrics\n')
     if (request.method !== 'GET' && request.method !== 'HEAD') return send(405, 'Use GET\n', { allow: 'GET, HEAD' })
-    if (secret !== undefined && !hasSecret(request, secret)) {
+    if (!isAllowed(parseBearer(request.headers.authorization) ?? '')) {
       return send(401, 'Send the secret for metrics as a bearer token\n', { 'www-authenticate': 'Bearer' })
     }
     scrape().then(text => { send(200, text) }, (error: unknown) => { send(503, `Cannot read the metrics: ${messageOf(error)}\n`) })
   }
-}
-
-function hasSecret ({ headers }: IncomingMessage, secret: string): boolean {
-  const given = /^bearer +(.*)$/i.exec(headers.authorization ?? '')?.[1] ?? ''
-  return timingSafeEqual(hash('sha256', given, 'buffer'), hash('sha256', secret, 'buffer'))
 }

@@ -2,8 +2,7 @@ import { BlockList, isIP } from 'node:net'
 import { checkBoolean, checkNumber, checkOptions, checkSize, describe, quote } from '../base/arguments.js'
 import { InvalidArgumentError } from '../errors.js'
 import { checkNamespace } from '../api/validate.js'
-import { warnIfBlank } from '../base/warn.js'
-import { rememberSecret } from '../secrets.js'
+import { checkSecret } from './secret.js'
 import type { InNumbers } from '../base/values.js'
 import type { GatewayLimits, GatewayOptions, RaftNode } from '../api/api.js'
 
@@ -23,19 +22,13 @@ export interface ResolvedGatewayOptions {
   readonly limits: InNumbers<Omit<GatewayLimits, NamespaceLimit>> & Partial<Record<NamespaceLimit, number>>
 }
 
-const MIN_SECRET = 32
 export const GATEWAY_OPTIONS = ['secret', 'namespaces', 'pools', 'admin', 'proxies', 'dashboard', 'limits']
 
 /** @throws InvalidArgumentError */
 export function resolveGatewayOptions (options: GatewayOptions = {}): ResolvedGatewayOptions {
   checkOptions(options, GATEWAY_OPTIONS, 'the options of gateway')
   const { secret, namespaces, pools, limits } = options
-  if (secret !== undefined && (typeof secret !== 'string' || secret.length < MIN_SECRET)) {
-    throw new InvalidArgumentError(`The secret of the gateway must have at least ${MIN_SECRET} characters: ` +
-      'create one with "raftmesh keygen" or "openssl rand -base64 32"')
-  }
-  rememberSecret(secret)
-  warnIfBlank(secret, 'The secret of the gateway')
+  checkSecret(secret, 'The secret of the gateway')
   checkNames(namespaces, 'namespaces')
   checkNames(pools, 'pools')
   const known = ['body', 'requests', 'streams', 'failedLogins', 'namespaceRequests', 'namespaceStreams', 'namespaceBytes', 'namespaceRate']

@@ -1,11 +1,7 @@
-import { createServer } from 'node:http'
-import { createServer as createTlsServer } from 'node:https'
-import { withSummary } from '../base/print-as.js'
 import { checkOptions, describe } from '../base/arguments.js'
-import { systemClock } from '../base/async/clock.js'
 import { warnOnce } from '../base/warn.js'
-import { InvalidArgumentError, isError } from '../errors.js'
-import { CertificateFiles, checkPair, warnOfDates } from './certificates.js'
+import { InvalidArgumentError } from '../errors.js'
+import { createBareServer } from './bare-server.js'
 import { isLoopbackAddress } from './connection.js'
 import { gateway } from './gateway.js'
 import { handleClientErrors } from './client-errors.js'
@@ -14,7 +10,6 @@ import { GATEWAY_OPTIONS } from './options.js'
 import { serveMetrics } from './metrics-server.js'
 import type { GatewayNode } from './options.js'
 import type { GatewayOptions, HttpServer, HttpServerOptions } from '../api/api.js'
-import type { AddressInfo } from 'node:net'
 
 /** A client that sends its headers or its body more slowly than this is cut off, in ms. */
 const HEADERS_MS = 5_000
@@ -45,22 +40,18 @@ const CROWDED_CONNECTIONS = 7_000
 export async function serveHttp (node: GatewayNode, given: HttpServerOptions = {}): Promise<HttpServer> {
   checkIsObject(given)
   checkOptions({ ...given }, ['host', 'port', 'tls', 'tlsFiles', 'metricsOnly', ...GATEWAY_OPTIONS], 'the options of serveHttp')
-  const { host = '127.0.0.1', port = 0, tls: content, tlsFiles, metricsOnly = false, ...options } = given
+  const { host = '127.0.0.1', port = 0, tls, tlsFiles, metricsOnly = false, ...options } = given
   // Any other value would give a scraper's secret the whole API.
   if (typeof metricsOnly !== 'boolean') throw new InvalidArgumentError('The option metricsOnly of serveHttp must be true or false')
-  if (content !== undefined && tlsFiles !== undefined) throw new InvalidArgumentError('serveHttp has both tls and tlsFiles: leave one out')
+  if (tls !== undefined && tlsFiles !== undefined) throw new InvalidArgumentError('serveHttp has both tls and tlsFiles: leave one out')
   if (metricsOnly) return await serveMetrics(node, given)
-  checkExposure(host, (content ?? tlsFiles) !== undefined, options)
-  const files = tlsFiles === undefined ? undefined : await CertificateFiles.open(tlsFiles)
-  const tls = content === undefined ? files?.first : checkPair(content)
-  if (tls !== undefined) warnOfDates(tls, systemClock.wall())
-  const web = gateway(node, options)
-  const settings = {
+  checkExposure(host, (tls ?? tlsFiles) !== undefined, options)
+  const { server, listen } = await createBareServer({ tls, tlsFiles }, {
     headersTimeout: HEADERS_MS, requestTimeout: REQUEST_MS, keepAliveTimeout: IDLE_MS, connectionsCheckingInterval: 1_000,
     maxHeaderSize: MAX_HEADER_BYTES, keepAlive: true, keepAliveInitialDelay: PROBE_MS
-  }
-  const secure = tls === undefined ? undefined : createTlsServer({ ...settings, ...tls }, web.listener)
-  const server = secure ?? createServer(settings, web.listener)
+  })
+  const web = gateway(node, options)
+  server.on('request', web.listener)
   server.maxConnections = MAX_CONNECTIONS
   server.timeout = STALLED_MS
   handleClientErrors(server)
@@ -70,30 +61,8 @@ export async function serveHttp (node: GatewayNode, given: HttpServerOptions = {
     request.once('resume', () => { if (!response.headersSent) response.writeContinue() })
     server.emit('request', request, response)
   })
-  try {
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', reject)
-      // Workers of Node's cluster module must not share the port, because health checks and metrics are about one node.
-      // With Node's backlog of 511, a burst of connections is reset, and the outcomes of their writes are unknown.
-      server.listen({ port, host, exclusive: true, backlog: MAX_CONNECTIONS }, resolve)
-    })
-  } catch (cause) {
-    web.close()
-    // Its frames are Node's own, and would bury the message.
-    if (isError(cause)) cause.stack = `${cause.name}: ${cause.message}`
-    throw new InvalidArgumentError(`Cannot serve HTTP on ${host}, port ${port}: ${(cause as Error).message}`, { cause })
-  }
-  const renewals = files?.follow(systemClock, pair => { secure?.setSecureContext(pair) })
-  const close = async (): Promise<void> => {
-    web.close()
-    const closed = new Promise<void>(resolve => { server.close(() => { resolve() }) })
-    server.closeAllConnections()
-    await Promise.all([closed, renewals?.stop()])
-  }
-  const { address, family, port: actual } = server.address() as AddressInfo
-  const name = family === 'IPv6' ? `[${address}]` : address
-  const url = `${tls === undefined ? 'http' : 'https'}://${name}:${actual}`
-  return withSummary('HttpServer', ['url'], { url, close, [Symbol.asyncDispose]: close })
+  // With Node's backlog of 511, a burst of connections is reset, and the outcomes of their writes are unknown.
+  return await listen('HTTP', { host, port, backlog: MAX_CONNECTIONS }, () => { web.close() })
 }
 
 /** A number only gets a warning, because earlier releases ignored it. */
