@@ -98,7 +98,7 @@ export function hearMember (s: RaftState, m: Message): void {
   if (p?.unreachable !== true) return
   p.unreachable = false
   // A quiet group has no ticks, so its reply will not show that the member was silent.
-  s.hasReturn = true
+  s.livenessChanged = true
   p.heardAt = Math.max(p.heardAt, s.ticks - s.options.electionTicks)
 }
 

@@ -335,10 +335,10 @@ export class Raft implements Core {
       this.#softChanged() || this.#configurationChanged()
   }
 
-  takeReturn (): boolean {
-    const { hasReturn } = this.#s
-    this.#s.hasReturn = false
-    return hasReturn
+  takeLivenessChange (): boolean {
+    const { livenessChanged } = this.#s
+    this.#s.livenessChanged = false
+    return livenessChanged
   }
 
   #hasWrite (): boolean {

@@ -109,13 +109,13 @@ function requireSnapshot (s: RaftState, p: Progress): void {
     p.probeSent = true
     return
   }
-  if (!p.needsSnapshot && !p.learner) s.hasReturn = true
+  if (!p.needsSnapshot && !p.learner) s.livenessChanged = true
   p.becomeSnapshot()
   s.snapshotsNeeded.push(p.id)
 }
 
 function hear (s: RaftState, p: Progress): void {
-  if (p.unreachable || s.ticks - p.heardAt >= s.options.electionTicks) s.hasReturn = true
+  if (p.unreachable || s.ticks - p.heardAt >= s.options.electionTicks) s.livenessChanged = true
   p.heard(s.ticks)
 }
 
@@ -133,7 +133,7 @@ export function onAppendReply (s: RaftState, m: AppendReply): void {
     return
   }
   if (m.index > s.log.lastIndex) fail(`${m.from} acknowledged index ${m.index} of this term, whose log ends at ${s.log.lastIndex}`)
-  if (p.needsSnapshot && !p.learner) s.hasReturn = true
+  if (p.needsSnapshot && !p.learner) s.livenessChanged = true
   const advanced = p.acked(m.index)
   if (p.state === 'replicate') p.inflights.freeTo(m.index)
   else if (p.state === 'probe' ? advanced || m.index === p.match : p.match >= s.log.prevIndex) p.becomeReplicate()

@@ -52,7 +52,7 @@ export class RaftState {
   termStart = 0
   replicatePending = false
   /** A silent member has responded to this leader, or a voter has begun or ceased to need a snapshot. */
-  hasReturn = false
+  livenessChanged = false
   transfer: Transfer | undefined
   /**
    * No lease reads in this term any more. A transfer was started, and its target may campaign at any time without waiting for the lease.

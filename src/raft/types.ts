@@ -390,7 +390,7 @@ export interface Core {
   fetched: (member: MemberId, from: number, entries: readonly Entry[]) => void
   hasReady: () => boolean
   /** Returns whether, since the last call, a silent member has responded, or a voter has begun or ceased to need a snapshot. */
-  takeReturn: () => boolean
+  takeLivenessChange: () => boolean
   ready: () => Ready
   stored: (ack: StorageAck) => void
   applied: (index: number) => void

@@ -30,7 +30,7 @@ class FakeCore {
   tick (): void { this.calls.push('tick') }
   readIndex (): void { this.calls.push('read') }
   propose (): { ok: true, index: number, term: number } { this.calls.push('propose'); return { ok: true, index: 2, term: 1 } }
-  takeReturn (): boolean { return false }
+  takeLivenessChange (): boolean { return false }
   hasReady (): boolean { return this.next !== undefined }
   ready (): Ready {
     this.calls.push('ready')

@@ -242,10 +242,10 @@ describe('a group with a dead member', () => {
     const group = asleep()
     const { raft } = group.node('a')
     raft.unreachable('c')
-    raft.takeReturn()
+    raft.takeLivenessChange()
     group.node('c').raft.callLeader()
     group.settle().tick(4)
-    expect(raft.takeReturn()).toBe(true)
+    expect(raft.takeLivenessChange()).toBe(true)
   })
 
   it('wakes when a member returns that has missed an entry', () => {

@@ -427,7 +427,7 @@ export class ActiveGroup {
     if (this.#ended) return
     try {
       this.#step()
-      if (this.#core.takeReturn()) this.#events.push('liveness', undefined)
+      if (this.#core.takeLivenessChange()) this.#events.push('liveness', undefined)
       if (this.#proposals.queued > 0) this.#submit(now)
       this.#reads.issue(this.#core, now)
       this.#tickIfDue(now)
