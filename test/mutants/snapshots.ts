@@ -99,9 +99,16 @@ export const snapshots = [
       caughtBy: 'test/engine/snapshots/streams.test.ts'
     },
     {
+      name: 'stream-outlives-its-log',
+      bug: 'A sender goes on with a streamed snapshot after it has installed a later one itself',
+      find: 'this.installs.inProgress || counters.snapshotsInstalled !== snapshotsInstalled',
+      replace: 'false',
+      caughtBy: 'test/engine/snapshots/streams.test.ts'
+    },
+    {
       name: 'unread-stream-keeps-log',
       bug: 'A streamed snapshot that nobody reads keeps a log of any size',
-      find: '!this.#canKeepLogAfter(stream.manifest.meta.index)',
+      find: '!this.#canKeepLogAfter(index)',
       replace: 'false',
       caughtBy: 'test/engine/snapshots/streams.test.ts'
     }

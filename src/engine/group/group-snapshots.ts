@@ -1,12 +1,9 @@
 import { commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
-import { LazyMap } from '../../base/memory/lazy-collections.js'
 import { DiskFullError, messageOf, StoreCorruptError, UnavailableError } from '../../errors.js'
 import { isMember } from '../../raft/configuration.js'
-import { OutgoingStream } from '../snapshots/outgoing-stream.js'
+import { MemberStreams } from '../snapshots/member-streams.js'
 import { noRoomError, SnapshotInstalls } from '../snapshots/snapshot-install.js'
 import { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
-import type { Clock } from '../../base/async/clock.js'
-import type { Log } from '../../base/log.js'
 import type { SharedBudget } from '../../base/memory/shared-budget.js'
 import type { MachineSnapshot } from '../../machine/types.js'
 import type { Core, MemberId, SnapshotMeta } from '../../raft/types.js'
@@ -14,6 +11,7 @@ import type { GroupStorage, SnapshotManifest } from '../../storage/types.js'
 import type { GroupInit, GroupLimits, Retention } from '../loop/options.js'
 import type { GroupCounters } from '../loop/types.js'
 import type { WriteQueue, Writer } from '../loop/write-queue.js'
+import type { StreamHost } from '../snapshots/member-streams.js'
 import type { Buildable, Purpose, SnapshotBuilder } from '../snapshots/snapshot-builder.js'
 import type { OutgoingSnapshot, SendingGroup } from '../snapshots/snapshot-send-queue.js'
 import type { ApplyQueue } from './apply-queue.js'
@@ -23,16 +21,11 @@ import type { ShrinkOptions } from './group-handle.js'
 export interface Trimmable { trimLog: () => void }
 
 /** The parts of the engine that {@link GroupSnapshots} uses. */
-export interface SnapshotHost {
-  readonly clock: Clock
-  readonly log: Log
-  readonly random: () => number
+export interface SnapshotHost extends StreamHost {
   readonly writes: WriteQueue
   /** See `EngineInit.hasRoom`. */
   readonly hasRoom: (bytes: number) => boolean
   readonly builder: SnapshotBuilder<GroupSnapshots>
-  /** See `OutgoingStreamInit.keeping`. */
-  readonly keepingStreams: Set<OutgoingStream>
   /** Limits the logs of all groups together; see `EngineOptions.spareEntries`. */
   readonly logBudget: SharedBudget<Trimmable>
 }
@@ -92,10 +85,8 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   #sending = Infinity
   /** The snapshot that was last offered, and the members that may have a part of it. */
   #offered: { readonly id: string, readonly to: Set<MemberId> } | undefined
-  /** The streams that are being sent, or that may be resumed. */
-  readonly #streams = new LazyMap<MemberId, OutgoingStream>()
-  /** Resolves when the views of all ended streams are closed. */
-  #viewsClosed: Promise<void> | undefined
+  /** Created for the first stream, because most groups never send one. */
+  #streams: MemberStreams | undefined
   /** Number of members that wait for a build. */
   #waitingSends = 0
   /** The request to shrink the log that has not been carried out yet. */
@@ -267,18 +258,17 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     return snapshot
   }
 
-  get hasStreams (): boolean { return this.#streams.size > 0 || this.installs.hasStream }
+  get hasStreams (): boolean { return this.#streams?.isEmpty === false || this.installs.hasStream }
 
   /** Ends the outgoing streams, because the group has ended. Resolves when no stream uses the store any more. */
   async closeStreams (): Promise<void> {
-    for (const stream of this.#streams.values()) stream.close()
-    await this.#viewsClosed
+    await this.#streams?.close()
     await this.installs.streamSettled()
   }
 
-  async #streamFor (member: MemberId): Promise<OutgoingStream> {
+  async #streamFor (member: MemberId): Promise<OutgoingSnapshot> {
     const { core, counters, group } = this.#parts
-    const broken = this.#streams.get(member)
+    const broken = this.#streams?.get(member)
     if (broken !== undefined && broken.manifest.meta.index >= core.firstIndex - 1) return broken
     const view = await this.#openView()
     const { meta } = view
@@ -291,17 +281,8 @@ export class GroupSnapshots implements Buildable, SendingGroup {
       }
       if (!this.#canKeepLogAfter(meta.index)) throw this.#outrunError()
     }
-    const onEnd = (closing: Promise<void>): void => {
-      this.#streams.delete(member)
-      const earlier = this.#viewsClosed
-      this.#viewsClosed = closing.catch((error: unknown) => {
-        this.#host.log.error('cannot close a view of %s: %s', this.namespace, messageOf(error))
-      }).then(() => earlier)
-    }
-    const id = Math.floor(this.#host.random() * Number.MAX_SAFE_INTEGER).toString(16).padStart(16, '0')
-    const stream = new OutgoingStream({ clock: this.#host.clock, keeping: this.#host.keepingStreams, id, meta, view, check, onEnd })
-    this.#streams.get(member)?.close()
-    this.#streams.set(member, stream)
+    this.#streams ??= new MemberStreams(this.#host, this.namespace)
+    const stream = this.#streams.open(member, { meta, view, check })
     if (group.ended) stream.close()
     return stream
   }
@@ -480,8 +461,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     const { core, group, init: { machine } } = this.#parts
     if (group.ended || this.installs.inProgress) return
     // A stream that nobody reads would keep the log until its idle limit, however long the log grows.
-    for (const stream of this.#streams.values()) if (!this.#canKeepLogAfter(stream.manifest.meta.index)) stream.close(this.#outrunError())
-    if (this.#viewsClosed !== undefined) await this.#viewsClosed
+    if (this.#streams !== undefined) await this.#streams.close(index => !this.#canKeepLogAfter(index), this.#outrunError())
     if (machine.durableIndex < meta.index) await machine.flush()
     if (group.ended || this.installs.inProgress) return
     const unneeded = Math.min(last, machine.durableIndex, this.#neededAfter())

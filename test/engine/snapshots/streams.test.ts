@@ -20,7 +20,7 @@ const PEERS = ['a', 'b', 'c']
 const MIDDLE = 8
 
 /** Returns a group whose member `c` has applied nothing, and needs a snapshot of two chunks for each value. */
-async function behind ({ values = 6, commandSet = NEEDED_SETS.streamedSnapshots as number, init = {} as Partial<GroupInit> } = {}) {
+async function behind ({ values = 6, commandSet = NEEDED_SETS.streamedSnapshots as number, init = {} as Partial<GroupInit>, otherKeepsLog = false } = {}) {
   const world = new World()
   world.commandSet = commandSet
   const machines = new Map<string, KvMachine>()
@@ -37,12 +37,12 @@ async function behind ({ values = 6, commandSet = NEEDED_SETS.streamedSnapshots 
   }
   const voters = [await open(world.add('a')), await open(world.add('b'))]
   const leader = await world.leader()
-  const write = async (key: string) => {
-    await world.settle(leader.handle.propose([encodeKvCommand({ type: 'put', key: command(key), value: Buffer.alloc(CHUNK_BYTES, key) })]))
+  const write = async (key: string, { handle } = leader) => {
+    await world.settle(handle.propose([encodeKvCommand({ type: 'put', key: command(key), value: Buffer.alloc(CHUNK_BYTES, key) })]))
   }
   for (let i = 0; i < values; i++) await write(`k${i}`)
   await world.pass(2_000)
-  for (const { handle } of voters) await world.settle(handle.shrinkLog({ upTo: handle.status().applied, urgent: true }))
+  for (const { handle } of otherKeepsLog ? [leader] : voters) await world.settle(handle.shrinkLog({ upTo: handle.status().applied, urgent: true }))
   const machine = (peer: string) => machines.get(peer) as KvMachine
   const sent: number[] = []
   return {
@@ -180,6 +180,39 @@ describe('a streamed snapshot', () => {
     await group.caughtUp()
     expect(group.world.clock.now() - silentAt).toBeLessThan(STREAM_IDLE_MS / 10)
     expect(await group.generations()).toHaveLength(1)
+  })
+
+  it('ends when its member has caught up from the log of a new leader', async () => {
+    const group = await behind({ otherKeepsLog: true })
+    const held = defer()
+    const { handle } = await group.join(async () => { await held.promise })
+    await group.world.settle(group.leader.handle.transfer(group.other.handle.self))
+    await group.caughtUp()
+    held.resolve()
+    await group.world.until(() => group.views.closed === 1)
+    expect([group.sent.at(-1), handle.stats().snapshotsInstalled]).toEqual([MIDDLE, 0])
+    expect(await group.generations()).toHaveLength(1)
+  })
+
+  it('ends when its sender has installed a later one, and does not stop that sender', async () => {
+    const group = await behind()
+    using reads = vi.spyOn(OutgoingStream.prototype, 'chunks')
+    const { world, leader: sender, other } = group
+    const held = defer()
+    await group.join(async () => { await held.promise })
+    await world.settle(sender.handle.transfer(other.handle.self))
+    await group.caughtUp()
+    world.wire.isolate(sender.node.peer)
+    for (const key of ['x', 'y']) await group.write(key, other)
+    await world.pass(2_000)
+    await world.settle(other.handle.shrinkLog({ upTo: other.handle.status().applied, urgent: true }))
+    world.wire.rejoin(sender.node.peer)
+    await world.until(() => sender.handle.stats().snapshotsInstalled === 1)
+    const [stream] = reads.mock.contexts as OutgoingStream[]
+    await expect(world.settle(stream.chunks(MIDDLE + 1).next())).rejects.toThrow('has got a snapshot of a later leader')
+    held.resolve()
+    await group.caughtUp()
+    expect(sender.handle.failure).toBeUndefined()
   })
 
   it('ends before it fills the disk, and pauses until there is more room', async () => {
