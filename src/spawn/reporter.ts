@@ -8,7 +8,7 @@ import type { ApplicationSide } from './protocol.js'
 
 /** Number of handles whose signs are compared in each period. */
 export const SWEPT = 256
-/** Number of handles that get a report in each period whatever their signs say, so that a change without a sign arrives too. */
+/** Number of handles that get a report at each heartbeat whatever their signs say, so that a change without a sign arrives too. */
 export const AUDITED = 1
 
 /** Values that are cheap to read, of which one changes when the report does. Undefined if the report may change at any time. */
@@ -120,7 +120,7 @@ export class Reporter {
     for (let i = 0; i < Math.min(SWEPT, this.#sources.size); i++) {
       const [handle, { seen, signs }] = this.#sweep.next().value
       if (!areSame(seen, signs?.())) this.#due.add(handle)
-      if (i < AUDITED) this.#due.add(this.#audit.next().value[0])
+      if (isBeat && i < AUDITED) this.#due.add(this.#audit.next().value[0])
     }
     for (const handle of this.#due) if (handle !== 0) this.#report(handle, isBeat)
     this.#due.clear()

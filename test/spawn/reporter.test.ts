@@ -59,6 +59,8 @@ it('sends a restless field with the heartbeat or with another change, and nothin
 
 it.each([150, 1_000])('builds reports for those of %i handles that change, and for a fixed number of the others', count => {
   vi.useFakeTimers()
+  vi.spyOn(systemClock, 'now').mockImplementation(() => Date.now())
+  const beat = HEARTBEAT_MS / REPORT_MS
   const pipe = new Pipe<Message>(new Duplex({ read: () => {}, writev: (_chunks, take) => { take() } }) as Socket, true)
   const reporter = new Reporter(new Calls<ApplicationSide>(pipe, {}), pipe)
   const signs: Array<number[] | undefined> = Array.from({ length: count + 1 }, () => [0])
@@ -73,7 +75,7 @@ it.each([150, 1_000])('builds reports for those of %i handles that change, and f
     }
     return built
   }
-  expect(builtIn(20)).toHaveLength(20 * AUDITED)
+  expect(builtIn(20 * beat)).toHaveLength(20 * AUDITED)
 
   signs[140] = [1]
   signs[141] = undefined
@@ -86,5 +88,5 @@ it.each([150, 1_000])('builds reports for those of %i handles that change, and f
   reporter.outdateAll()
   expect(new Set(builtIn(sweep)).size).toBe(count)
   // A change without a sign is found too.
-  expect(new Set(builtIn(count / AUDITED)).size).toBe(count)
+  expect(new Set(builtIn(beat * count / AUDITED)).size).toBe(count)
 })

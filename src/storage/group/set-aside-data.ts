@@ -59,6 +59,7 @@ export class SetAsideData {
 
   /** Returns the encryption state of all data: of the data in use, which is `current`, and of the data that is kept here. */
   status (current: AtRest): AtRest {
+    if (this.#old.length === 0 && this.#vaults.size === 0 && this.#deletionFailure === undefined) return current
     const all = [current, ...[...this.#vaults.values()].map(({ status }) => status)]
     const failure = all.find(({ failure }) => failure !== undefined)?.failure ?? this.#deletionFailure
     return {
