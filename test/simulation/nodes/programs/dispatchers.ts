@@ -24,6 +24,8 @@ class Ledger {
   readonly finished = new Map<string, number>()
   /** The sequences whose waits an operator may have ended. */
   readonly promoted = new Set<number>()
+  /** The takes that may have been given back untried, as `token value`. They do not count towards the rate. */
+  readonly untried = new Set<string>()
   /** Since when the rate limit certainly holds. */
   limitedSince = Infinity
 
@@ -110,7 +112,8 @@ export class Dispatchers extends Program {
       if (early !== undefined) fail(`${value} was taken under token ${early.token} at ${early.received}, and had to wait until ${until}`)
     }
     // Tokens are in the order of the log, so a take also happened after the requests of all earlier takes were sent.
-    const limited = ledger.takes.filter(({ sent }) => sent >= ledger.limitedSince).sort((a, b) => a.token - b.token)
+    const limited = ledger.takes.filter(({ sent, token, value }) => sent >= ledger.limitedSince && !ledger.untried.has(`${token} ${value}`))
+      .sort((a, b) => a.token - b.token)
     let from = 0
     for (const [i, { sent }] of limited.entries()) {
       from = Math.max(from, sent)
@@ -217,8 +220,10 @@ export class Dispatchers extends Program {
         const delay = random.pick(DELAYS)
         const until = this.now + this.atLeast(delay)
         const { taken } = kv.queue(JOBS)
+        const untried = dice >= 0.82 && dice < 0.9
+        if (untried) ledger.untried.add(`${item.token} ${text.decode(item.value)}`)
         if (dice < 0.82) await taken.fail(item.token, item.sequence, new Error('later'), { delay })
-        else await taken.release(item.token, [item.sequence], { delay, untried: dice < 0.9 })
+        else await taken.release(item.token, [item.sequence], { delay, untried })
         ledger.waits.push({ value: text.decode(item.value), token: item.token, until })
       }
     }
