@@ -46,11 +46,15 @@ export async function serveHttp (node: GatewayNode, given: HttpServerOptions = {
   if (tls !== undefined && tlsFiles !== undefined) throw new InvalidArgumentError('serveHttp has both tls and tlsFiles: leave one out')
   if (metricsOnly) return await serveMetrics(node, given)
   checkExposure(host, (tls ?? tlsFiles) !== undefined, options)
+  // Before the first await, so that the error for a wrong argument has the caller's line.
+  const web = gateway(node, options)
   const { server, listen } = await createBareServer({ tls, tlsFiles }, {
     headersTimeout: HEADERS_MS, requestTimeout: REQUEST_MS, keepAliveTimeout: IDLE_MS, connectionsCheckingInterval: 1_000,
     maxHeaderSize: MAX_HEADER_BYTES, keepAlive: true, keepAliveInitialDelay: PROBE_MS
+  }).catch((error: unknown) => {
+    web.close()
+    throw error
   })
-  const web = gateway(node, options)
   server.on('request', web.listener)
   server.maxConnections = MAX_CONNECTIONS
   server.timeout = STALLED_MS
