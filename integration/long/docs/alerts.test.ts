@@ -304,19 +304,19 @@ const situations: Record<string, () => Promise<void>> = {
   },
 
   RaftBackupsStopped: async () => {
-    const clusters = await form('/raft/forgotten', () => ({ backups: { to: join(directory, 'earlier-backups') } }))
+    const clusters = await form('/raft/backups-stopped', () => ({ backups: { to: join(directory, 'earlier-backups') } }))
     await expect.poll(() => clusters[0].stats().backups?.state, wait).toBe('current')
     expect(await alerts()).toEqual([])
     await Promise.all(clusters.map(async cluster => { await cluster.close() }))
-    await Promise.all(targets.map(async ({ node }) => await node.join('/raft/forgotten', { preset: 'local' })))
-    await expect.poll(alerts, wait).toEqual(['RaftBackupsStopped /raft/forgotten'])
+    await Promise.all(targets.map(async ({ node }) => await node.join('/raft/backups-stopped', { preset: 'local' })))
+    await expect.poll(alerts, wait).toEqual(['RaftBackupsStopped /raft/backups-stopped'])
   },
 
   RaftPoolBackupsBehind: async () => {
     const to = join(directory, 'a-file')
     await writeFile(to, 'not a directory')
-    await (await openPools('/raft/unsaved', { backups: { to } }))[0].open('anna')
-    await expect.poll(alerts, wait).toContain('RaftPoolBackupsBehind /raft/unsaved')
+    await (await openPools('/raft/no-backup', { backups: { to } }))[0].open('anna')
+    await expect.poll(alerts, wait).toContain('RaftPoolBackupsBehind /raft/no-backup')
   },
 
   RaftPoolLacksCopies: async () => {
