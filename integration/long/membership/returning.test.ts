@@ -1,7 +1,8 @@
 import { join } from 'node:path'
+import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
-import { runCli } from '../../support/cli-process.js'
+import { launchCli, runCli } from '../../support/cli-process.js'
 import { serveHttp } from '../../../src/gateway/index.js'
 import { createNode, generateEncryptionKey } from '../../../src/index.js'
 import { closeAfterTest, temporaryDirectory } from '../../../test/storage/support.js'
@@ -96,6 +97,17 @@ async function expectToFollow (group: Group, cluster: Cluster): Promise<void> {
   expect(cluster.stats().needsDecision).toBeUndefined()
 }
 
+/** Returns the first reason that `raftmesh ready` prints while it waits. */
+async function firstReasonOfReady (args: readonly string[]): Promise<string> {
+  const child = launchCli(['ready', NS, ...args])
+  try {
+    for await (const line of createInterface({ input: child.stderr! })) if (line.includes(`waiting for ${NS}`)) return line
+    return 'it has not waited'
+  } finally {
+    child.kill()
+  }
+}
+
 describe('a member with a key follows a quiet leader that it does not know', () => {
   const encryptionKey = generateEncryptionKey()
 
@@ -144,7 +156,7 @@ describe('a member without a key, after both other members were replaced', () =>
     const signals = await Promise.all([
       failure(cluster.set('k', 'v')), failure(cluster.get('before')),
       failure(cluster.ready({ timeout: 500 })), failure(cluster.leave({ timeout: 500 })),
-      printed('status'), printed('status', NS), printed('ready', NS, '--timeout', '3s'),
+      printed('status'), printed('status', NS), firstReasonOfReady(data),
       fetch(`${server.url}/ready`, { headers: { authorization: `Bearer ${SECRET}` } })
         .then(async response => Object.values((await response.json() as { reasons: object }).reasons).join()),
       group.logs.get('c')?.join('\n')

@@ -164,14 +164,14 @@ describe('a relay', { timeout: 90_000 }, () => {
     const visitor = await start()
     const client = visitor.client(NAMESPACE, { peers: [await circuitOf(member)] })
     const value = 'a secret value, '.repeat(500)
-    await client.set('first', value)
+    const { revision } = await client.set('first', value)
     const [connection] = visitor.libp2p.getConnections(member.peerId)
 
     flips = 1
-    await expect(client.set('second', value)).rejects.toThrow('was lost')
+    // The client sends the write again on a new connection, and only that copy is applied.
+    expect(await client.set('second', value)).toEqual({ revision: revision + 1 })
+    expect(flips).toBe(0)
     await expect.poll(() => connection.status).not.toBe('open')
-    expect(await cluster.get('second')).toBeUndefined()
-    await client.set('second', value)
     expect(Buffer.from(await cluster.get('second') ?? []).toString()).toBe(value)
     const seen = Buffer.concat(carried)
     expect(seen.length).toBeGreaterThan(3 * value.length)

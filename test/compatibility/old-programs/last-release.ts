@@ -76,6 +76,18 @@ export const EDITS: readonly Edit[] = [
     reason: 'it holds internal steps of a stored snapshot, and the member now gets a stream'
   },
   {
+    file: 'integration/long/membership/returning.test.ts',
+    from: "printed('ready', NS, '--timeout', '3s')",
+    to: "printed('ready', NS, '--timeout', '15s')",
+    reason: 'on a busy machine, the command needs most of three seconds to load its modules'
+  },
+  {
+    file: 'integration/long/networks/relay-server.test.ts',
+    from: "await expect(client.set('second', value)).rejects.toThrow('was lost')",
+    to: "await client.set('repeated', value)",
+    reason: 'a write whose connection is lost is now sent again, and succeeds'
+  },
+  {
     file: 'integration/long/storage/permission-model.test.ts',
     from: "fileURLToPath(new URL('../../..', import.meta.url))",
     to: JSON.stringify(root),
