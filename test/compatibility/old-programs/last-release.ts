@@ -108,4 +108,4 @@ export const EDITS: readonly Edit[] = [
 ]
 
 /** Today's paths of the sources that have moved since the release, by their old paths. */
-export const MOVED: Readonly<Record<string, string>> = {}
+export const MOVED: Readonly<Record<string, string>> = { 'src/cli/tune-heap.ts': 'src/base/memory/tune-heap.ts' }
