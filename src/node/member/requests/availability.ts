@@ -16,10 +16,12 @@ export function availabilityOf ({ route, member, membership, node }: Parts): Ava
   if (status === undefined || membership === undefined || member.state === 'failed' || member.state === 'closed') return {}
   const { configuration, id, progress, role } = status
   if (!isMember(configuration, id)) return {}
+  const isLinked = (other: MemberId): boolean => node.engine?.network.isUp(peerOf(other)) === true
   // Only the leader gets responses from everybody. The others know whether their node has a link to the member's node.
+  // A new leader takes every member for active, also one that stopped before the election.
   const isReached = (other: MemberId): boolean => other === id || (role === 'leader'
-    ? progress.some(({ member, recentlyActive }) => member === other && recentlyActive)
-    : node.engine?.network.isUp(peerOf(other)) === true)
+    ? progress.some(({ member, recentlyActive, answered }) => member === other && recentlyActive && (answered > 0 || isLinked(other)))
+    : isLinked(other))
   const unreachable = allMembers(configuration).filter(other => !isReached(other)).map(peerOf)
   const follows = role !== 'leader' && member.leader !== undefined
   const told = membership.health.safety
