@@ -70,9 +70,21 @@ const skip = (file: string, title: string, reason: string): Edit => ({ file, fro
 export const EDITS: readonly Edit[] = [
   skip('integration/long/api/durations.test.ts', 'and this test has all of them', 'it searches the sources of its own repository'),
   {
+    file: 'integration/cli/terminal.test.ts',
+    from: "split(' '), NS, `",
+    to: "split(' '), NS, '12D3KooW' + `",
+    reason: 'an error now hides a long text that does not begin like a peer id, because it may be a secret'
+  },
+  {
+    file: 'integration/gateway/gateway-security.test.ts',
+    from: 'tlsFiles, secret/',
+    to: 'tlsFiles, metricsOnly, secret/',
+    reason: 'the error lists one more option'
+  },
+  {
     file: 'integration/kinds/catch-up-progress.test.ts',
     from: "it.each(KINDS)('a new member of %s shows the build",
-    to: "it.skip.each(KINDS)('a new member of %s shows the build",
+    to: "it.skip('a new member of %s shows the build",
     reason: 'it holds internal steps of a stored snapshot, and the member now gets a stream'
   },
   {
