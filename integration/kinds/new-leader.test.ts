@@ -1,10 +1,11 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, it } from 'vitest'
+import { KINDS } from '../../test/docs/either-kind.js'
 import { WAIT } from './kinds.js'
 import { PLAIN, Replicas, SHOP } from './replicas.js'
 
-it('a new leader never counts a voter that stopped before its election, and counts it again when it is back', async () => {
-  await using replicas = await Replicas.start('createNode', PLAIN)
+it.each(KINDS)('a new leader of %s never counts a voter that stopped before its election, and counts it when it is back', async kind => {
+  await using replicas = await Replicas.start(kind, PLAIN)
   const clusters = [0, 1].map(i => replicas.cluster(i, SHOP))
   const tolerances = (): Array<number | undefined> => clusters.map(cluster => cluster.stats().faultTolerance)
   await clusters[0].ready()

@@ -90,6 +90,7 @@ export const SLOW = [
   'integration/kinds/dead-letters.test.ts',
   'integration/kinds/http-restart.test.ts',
   'integration/kinds/metrics.test.ts',
+  'integration/kinds/new-leader.test.ts',
   'integration/kinds/optional-namespaces.test.ts',
   'integration/kinds/outages.test.ts',
   'integration/kinds/pools.test.ts',

@@ -79,7 +79,7 @@ export interface ClusterStats {
   /**
    * Number of voters that may fail now without stopping all writes. If negative, at least that many voters are missing for a majority.
    * The leader measures it. Without a leader, this member counts the voters that it reaches. Absent while it is unknown: during an
-   * election, and on a node that is no member or has failed.
+   * election, while a new leader waits for a voter's first reply, and on a node that is no member or has failed.
    */
   readonly faultTolerance?: number | undefined
   /**

@@ -5,7 +5,7 @@ import { memberId, peerOf } from '../wire/link/member-id.js'
 import { isRemoved, pruneRecord } from './pure/group-record.js'
 import { MemberHealth } from './pure/member-health.js'
 import { OLD_MS } from './pure/seniority.js'
-import { readinessOf, safetyAtLeader } from './pure/readiness.js'
+import { awaitsFirstReply, readinessOf, safetyAtLeader } from './pure/readiness.js'
 import { DEFAULT_REPLACE_MS, formerMembers, hopefulLearners, planStewardship, untilDue } from './pure/steward-plan.js'
 import { unsafeReason, votersAfter } from './pure/voters.js'
 import { Repeater } from '../base/async/repeater.js'
@@ -35,11 +35,11 @@ export interface StewardPorts {
   readonly admit: (claim: JoinClaim, options: { signal?: AbortSignal }) => Promise<void>
   /** Returns the known trouble of nodes. Call `changed` when it changes. */
   readonly nodes?: () => NodeFacts | undefined
-  /** Returns whether this node has a connection to a member's node. */
-  readonly isConnected?: (member: MemberId) => boolean
+  /** Returns whether the link to a member's node is up. By default, every link is. */
+  readonly isLinked?: (member: MemberId) => boolean
   /** See {@link StewardView.newVoters}. */
   readonly newVoters?: () => ReadonlySet<MemberId> | undefined
-  /** Called after each check, with the number of voters that may fail, and what lowers it. */
+  /** Called after each check that knows the number of voters that may fail, with what lowers it. */
   readonly onFaultTolerance: (safety: GroupSafety) => void
   /** Reports changes and failures as text for people. */
   readonly onProgress: (detail: string) => void
@@ -292,11 +292,12 @@ export class Steward implements AsyncDisposable {
     // That pause is over. If this process is suspended from now on, the time must not count as silence of others.
     this.#checkLeading().plannedMs = 0
     const { status, health } = view
-    // A member that this leader has never heard gets no grace for a lost heartbeat. Without a connection, it may have stopped earlier.
-    const mayAnswer = (member: MemberId): boolean =>
-      member === status.id || (!health.isSilent(member) && this.ports.isConnected?.(member) !== false)
-    const counts = (member: MemberId): boolean => health.isActive(member) && (health.hasAnswered(member) || mayAnswer(member))
-    this.ports.onFaultTolerance(safetyAtLeader(view, counts, this.ports.nodes?.()))
+    const { isLinked = () => true } = this.ports
+    const isPresumed = (member: MemberId): boolean => status.progress.some(each => each.member === member && each.isPresumed)
+    // A member that this leader has never heard gets no grace for a lost heartbeat.
+    const counts = (member: MemberId): boolean =>
+      health.isActive(member) && (health.hasAnswered(member) || (!isPresumed(member) && !health.isSilent(member)))
+    if (!awaitsFirstReply(status, isLinked)) this.ports.onFaultTolerance(safetyAtLeader(view, counts, this.ports.nodes?.()))
     for (const member of [...this.#applications.keys()]) if (isCommittedMember(status, member)) this.#settle(member)
     return view
   }

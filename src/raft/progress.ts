@@ -69,6 +69,8 @@ export class Progress {
   ackedRound = 0
   /** Tick at which the last message of the member arrived. */
   heardAt: number
+  /** No reply has arrived yet, and `heardAt` is only the tick at which this leader began to wait for one. */
+  isPresumed = true
   /** The connection to the member was closed, and no message has arrived since. */
   unreachable = false
   /** The leader has greeted the member after its link came back, and no message has arrived since. */
@@ -180,13 +182,14 @@ export class Progress {
 
   heard (now: number): void {
     this.heardAt = now
-    this.unreachable = this.isGreeted = this.isNew = false
+    this.unreachable = this.isGreeted = this.isNew = this.isPresumed = false
   }
 
   view (now: number, within: number): ProgressView {
     const { id, state, match, next, learner, ackedRound: answered } = this
     const recentlyActive = !this.unreachable && now - this.heardAt < within
-    const view = { member: id, state, match, next, recentlyActive, inflight: this.inflights.count, learner, answered }
+    const isPresumed = recentlyActive && this.isPresumed
+    const view = { member: id, state, match, next, recentlyActive, isPresumed, inflight: this.inflights.count, learner, answered }
     return this.needsSnapshot ? { ...view, needsSnapshot: true } : view
   }
 

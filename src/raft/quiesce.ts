@@ -48,6 +48,7 @@ export function quiesce (s: RaftState, isLinked: LinkCheck): void {
   if (!canQuiesce(s, isLinked)) return
   for (const p of s.tracker.all) {
     if (p.id === s.id) continue
+    p.isPresumed = false
     if (!isGone(s, p, isLinked)) s.send({ type: 'quiesce', from: s.id, to: p.id, term: s.term, commit: s.log.commit })
     // A late message may have made a dead member look alive, and nothing will report its death again. And time stands still from now on, so
     // the ticks since its last message no longer show that it is silent.

@@ -115,7 +115,7 @@ function requireSnapshot (s: RaftState, p: Progress): void {
 }
 
 function hear (s: RaftState, p: Progress): void {
-  if (p.unreachable || s.ticks - p.heardAt >= s.options.electionTicks) s.livenessChanged = true
+  if (p.unreachable || (p.isPresumed && !p.learner) || s.ticks - p.heardAt >= s.options.electionTicks) s.livenessChanged = true
   p.heard(s.ticks)
 }
 

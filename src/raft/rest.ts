@@ -59,6 +59,7 @@ export function goOn (s: RaftState, { rest: { leader, ticks, leaderHeardAt, lead
   tracker.configure(s.configuration, log.lastIndex + 1, ticks)
   for (const p of tracker.all) {
     const lost = leading.gone.find(({ id }) => id === p.id)
+    p.isPresumed = false
     p.match = p.sentCommit = lost?.match ?? log.lastIndex
     if (lost === undefined) {
       p.ackedRound = leading.round

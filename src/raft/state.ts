@@ -51,7 +51,7 @@ export class RaftState {
   /** Index of the first entry of the leader's term, which is a no-op. */
   termStart = 0
   replicatePending = false
-  /** A silent member has responded to this leader, or a voter has begun or ceased to need a snapshot. */
+  /** A silent member or an unheard voter has responded to this leader, or a voter has begun or ceased to need a snapshot. */
   livenessChanged = false
   transfer: Transfer | undefined
   /**

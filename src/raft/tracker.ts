@@ -30,6 +30,7 @@ export class Tracker {
       const known = this.#byId.get(id)
       const progress = known ?? new Progress(id, next, now, new Inflights(maxInflight, maxInflightBytes))
       if (known === undefined) progress.isNew = isGrowing
+      if (id === this.#options.id) progress.isPresumed = false
       progress.learner = !isVoter(configuration, id)
       progress.departsAt = 0
       this.#byId.set(id, progress)

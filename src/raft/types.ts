@@ -279,6 +279,8 @@ export interface ProgressView {
   readonly next: number
   /** The member was heard from within an election timeout. Members of a quiet group send nothing, and count unless they are gone. */
   readonly recentlyActive: boolean
+  /** `recentlyActive` is only a presumption: the member has yet to reply to this leader, and still has time for that. */
+  readonly isPresumed: boolean
   /** The member takes no entries until it has installed a snapshot. Its `state` is `probe` between two attempts. */
   readonly needsSnapshot?: true
   readonly inflight: number

@@ -57,6 +57,7 @@ export function statusOf (shape: GroupShape): RaftStatus {
     uncommittedBytes: 0,
     progress: members.map(member => ({
       member, state: shape.state?.[member] ?? 'replicate', match: shape.match?.[member] ?? commit, next: commit + 1,
+      isPresumed: shape.unheard?.includes(member) === true,
       recentlyActive: shape.silent?.includes(member) !== true, inflight: 0, learner: learners.includes(member), answered: [...shape.silent ?? [], ...shape.unheard ?? []].includes(member) ? 0 : 1
     })),
     round: 0,

@@ -253,16 +253,20 @@ describe('Steward', () => {
     expect(tolerance).toBe(0)
   })
 
-  it.each([[true, 1], [false, 0]])('counts a voter that has yet to answer only if it is connected: %s', async (isConnected, expected) => {
-    group.shape = { voters: ['A.1', 'B.1', 'C.1'], unheard: ['A.1', 'C.1'] }
+  it.each([[true, []], [false, [0]]])('counts a voter only after its first reply, and waits for that if its link is up: %s', async (isLinked, expected) => {
+    group.shape = { voters: ['A.1', 'B.1', 'C.1'], unheard: ['C.1'] }
     const measured: number[] = []
     await using leader = new Steward({
       clock, random: () => 0, group, records, admit: async () => {}, onProgress: () => {},
-      isConnected: member => member === 'C.1' && isConnected, onFaultTolerance: ({ faultTolerance }) => { measured.push(faultTolerance) }
+      isLinked: member => member === 'C.1' && isLinked, onFaultTolerance: ({ faultTolerance }) => { measured.push(faultTolerance) }
     })
     leader.setLeading(true)
     await clock.advance(1)
-    expect(new Set(measured)).toEqual(new Set([expected]))
+    expect(new Set(measured)).toEqual(new Set(expected))
+    group.shape = { ...group.shape, unheard: [] }
+    leader.changed()
+    await clock.advance(1)
+    expect(measured.at(-1)).toBe(1)
   })
 
   describe('in a quiet group', () => {

@@ -36,7 +36,7 @@ export interface GroupEvents {
   /** The role, term or leader changed. A member reports itself as leader only after it has applied an entry of its own term. */
   'leader': GroupEvent<LeaderChange>
   'configuration': GroupEvent<ConfigurationChange>
-  /** Who is alive may have changed: the link to a member has closed, a silent member has responded, or the group was awake for a while. */
+  /** Who is alive may have changed: a link has closed, a silent or unheard member has responded, or the group was awake for a while. */
   'liveness': GroupEvent<void>
   /** The last applied index moved. */
   'applied': GroupEvent<number>

@@ -5,7 +5,7 @@ import { mayChange } from './steward-plan.js'
 import { MAX_VOTERS, voterCount } from './voters.js'
 import type { StewardView } from './steward-plan.js'
 import type { Absence, GroupSafety, NodeFacts } from '../../base/group-safety.js'
-import type { MemberId } from '../../raft/types.js'
+import type { LinkCheck, MemberId } from '../../raft/types.js'
 
 /** Whether a group is as safe as its members can make it. */
 export interface Readiness {
@@ -30,6 +30,13 @@ export interface ReadinessView extends Pick<StewardView, 'status' | 'health' | '
 /** Returns `behind` for a voter that needs a snapshot. It responds, but cannot help to commit a write. Only a leader knows that. */
 export const lagOf = ({ progress }: StewardView['status'], voter: MemberId): Absence | undefined =>
   progress.some(({ member, needsSnapshot }) => member === voter && needsSnapshot === true) ? 'behind' : undefined
+
+/**
+ * Returns whether a voter's first reply to this leader may be on its way. The voter may also have stopped before the election, so the
+ * leader does not know yet how safe the group is.
+ */
+export const awaitsFirstReply = ({ progress }: StewardView['status'], isLinked: LinkCheck): boolean =>
+  progress.some(({ member, isPresumed, learner }) => isPresumed && !learner && isLinked(member))
 
 /** Returns how safe the group is, as its leader sees it. */
 export function safetyAtLeader (

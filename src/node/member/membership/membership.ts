@@ -248,8 +248,8 @@ export class Membership {
     const { group, host: { node, peers } } = this
     if (!isMember(group.status().configuration, stopping)) throw new NotAuthorizedError(`${stopping} is no member of ${group.namespace}`)
     if (stopping !== group.self) node.stopWindow.otherStops()
-    const { clock } = node
-    const isConnected = (member: MemberId): boolean => this.#isConnected(member)
+    const { clock, components: { connectionManager } } = node
+    const isConnected = (member: MemberId): boolean => connectionManager.getConnections(peerIdOf(peerPart(member))).length > 0
     const hasClosed = async (member: MemberId): Promise<boolean> => {
       return await peers.request(peerPart(member), { members: {} }).then(() => false, error => error instanceof UnknownNamespaceError)
     }
@@ -333,15 +333,11 @@ export class Membership {
       records: membershipRecords,
       admit: async (claim, { signal }) => { await access.checkJoin(claim, signal) },
       nodes: () => node.health?.facts,
-      isConnected: member => this.#isConnected(member),
+      isLinked: member => node.engine?.network.isUp(peerPart(member)) === true,
       newVoters: () => keepsVotes === true ? undefined : this.#seniority.newVoters(clock.now()),
       onFaultTolerance: safety => { health.measured(safety, activePeers(group)) },
       onProgress: detail => { formation.report('membership', detail) }
     }, { maxVoters, minVoters, replaceMs, removeMs, ...inPool })
-  }
-
-  #isConnected (member: MemberId): boolean {
-    return this.host.node.components.connectionManager.getConnections(peerIdOf(peerPart(member))).length > 0
   }
 
   #makeJoiner (): Joiner {

@@ -1,5 +1,5 @@
 import { NO_NODE_FACTS, safetyOf } from '../../../base/group-safety.js'
-import { lagOf } from '../../../formation/pure/readiness.js'
+import { awaitsFirstReply, lagOf } from '../../../formation/pure/readiness.js'
 import { peerOf } from '../../../wire/index.js'
 import { allMembers, isMember } from '../../../protocol/group-view.js'
 import type { MemberParts } from './member-parts.js'
@@ -18,11 +18,11 @@ export function availabilityOf ({ route, member, membership, node }: Parts): Ava
   if (!isMember(configuration, id)) return {}
   const isLinked = (other: MemberId): boolean => node.engine?.network.isUp(peerOf(other)) === true
   // Only the leader gets responses from everybody. The others know whether their node has a link to the member's node.
-  // A new leader takes every member for active, also one that stopped before the election.
   const isReached = (other: MemberId): boolean => other === id || (role === 'leader'
-    ? progress.some(({ member, recentlyActive, answered }) => member === other && recentlyActive && (answered > 0 || isLinked(other)))
+    ? progress.some(({ member, recentlyActive, isPresumed }) => member === other && recentlyActive && (!isPresumed || isLinked(other)))
     : isLinked(other))
   const unreachable = allMembers(configuration).filter(other => !isReached(other)).map(peerOf)
+  if (role === 'leader' && awaitsFirstReply(status, isLinked)) return { unreachable }
   const follows = role !== 'leader' && member.leader !== undefined
   const told = membership.health.safety
   // The leader learns of a shutdown at the same time as this member, and its new number is still on its way.
