@@ -66,7 +66,10 @@ class Mesh {
       configurationPending: group.isChanging,
       lastIndex: 9,
       quiesced: group.quiesced,
-      progress: this.peers.map(peer => ({ member: memberOf(peer), state: 'replicate', match: 9, next: 10, recentlyActive: this.balancers.has(peer), isPresumed: false, inflight: 0, learner: false, answered: 0 }))
+      progress: this.peers.map(peer => ({
+        member: memberOf(peer), state: 'replicate', match: 9, next: 10, recentlyActive: this.balancers.has(peer), isPresumed: false,
+        inflight: 0, learner: false, answered: 0
+      }))
     })
     const transfer = async (to?: string): Promise<void> => {
       group.leader = to!.split('.')[0]!
