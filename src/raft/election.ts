@@ -1,6 +1,6 @@
 import { isVoter, votersOf } from './configuration.js'
 import { jointOutcome } from './quorum.js'
-import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate, delayHint, tickHint } from './roles.js'
+import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate, delayHint, hurryHint, tickHint } from './roles.js'
 import type { RaftState } from './state.js'
 import type { MemberId, PreVote, PreVoteReply, Vote, VoteReply } from './types.js'
 
@@ -48,13 +48,13 @@ export function callLeader (s: RaftState, among: Iterable<MemberId> = votersOf(s
 /**
  * Answers a pre-vote even if this node does not consider itself a voter, because its configuration may be older than the
  * candidate's. (etcd had an outage because a voter took itself for a learner.) The answer changes no state, except the time of
- * this node's own pre-vote after a hint.
+ * this node's own next pre-vote.
  */
 export function onPreVote (s: RaftState, m: PreVote): void {
   const granted = m.term > s.term && !s.hearsLeader && s.log.upToDate(m.lastIndex, m.lastTerm) && !outranks(s, m)
   if (granted) delayHint(s)
-  // The member that this one yields to cannot win.
-  else if (s.hintPatience > 0 && !s.log.upToDate(m.lastIndex, m.lastTerm)) s.hintPatience = s.hintTicks = 0
+  // The sender has lost its leader too, and would vote for this member.
+  else if (!s.log.upToDate(m.lastIndex, m.lastTerm)) hurryHint(s)
   s.respond({ type: 'pre-vote-reply', from: s.id, to: m.from, term: granted ? m.term : s.term, granted })
 }
 

@@ -108,6 +108,16 @@ export function startHint (s: RaftState, yields: boolean): void {
   s.hintTicks = s.hintPatience + Math.floor(s.options.random() * 3)
 }
 
+/**
+ * Starts a pre-vote at the next tick, if this member has yielded to another one, or waits for the timeout of its own pre-vote. That one
+ * may have come too early: a follower that it has woken refuses it.
+ */
+export function hurryHint (s: RaftState): void {
+  if (s.role === 'pre-candidate' && s.hintTries === 0) s.hintTries = 1
+  else if (s.hintPatience === 0) return
+  s.hintPatience = s.hintTicks = 0
+}
+
 /** True when a hinted pre-vote is due. */
 export function tickHint (s: RaftState): boolean {
   // A real election needs a sync here and on each voter, so give it time and don't interrupt it with another pre-vote.

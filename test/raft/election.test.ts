@@ -256,6 +256,29 @@ describe('a pre-vote', () => {
     expect(ofType(b.take(), 'pre-vote-reply').map(m => m.granted)).toEqual([true])
   })
 
+  it.each([
+    ['is repeated once, and at once, if a member with a shorter log asks for one', 0, 2],
+    ['is not repeated early if the other member can win', 1, 0]
+  ])('%s', (_, last, requests) => {
+    const b = node('b')
+    b.raft.campaign()
+    b.drain().tick(2)
+    b.take()
+    b.step(preVote('c', 'b', 2, last, last))
+    b.tick(1)
+    expect(ofType(b.take(), 'pre-vote')).toHaveLength(requests)
+    b.tick(6)
+    expect(ofType(b.take(), 'pre-vote')).toEqual([])
+  })
+
+  it('from a member with a shorter log starts none at a follower of an active leader', () => {
+    const b = node('b')
+    b.step(heartbeat('a', 'b', 2))
+    b.step(preVote('c', 'b', 3, 0, 0))
+    b.tick(9)
+    expect([b.raft.leader, ofType(b.take(), 'pre-vote')]).toEqual(['a', []])
+  })
+
   it('does not depose a leader by a late refusal', () => {
     const group = Group.of(ABC).elect('a')
     const a = group.node('a')
