@@ -22,7 +22,7 @@ export interface Pair { readonly cert: string | Buffer, readonly key: string | B
 /** Checks a certificate and its key. The errors quote neither, because the key is a secret. */
 export function checkPair (tls: NonNullable<HttpServerOptions['tls']>, option = 'tls'): Pair {
   for (const name of ['cert', 'key'] as const) {
-    const text = Buffer.from(tls[name] ?? '').toString()
+    const text = Buffer.from(tls?.[name] ?? '').toString()
     if (text.trim() === '') {
       throw new InvalidArgumentError(`The certificate or the key in the option ${option} is empty: ` +
         `give both in PEM format, or leave out ${option}`)
