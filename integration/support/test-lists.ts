@@ -89,6 +89,7 @@ export const SLOW = [
   'integration/kinds/catch-up-progress.test.ts',
   'integration/kinds/dead-letters.test.ts',
   'integration/kinds/http-restart.test.ts',
+  'integration/kinds/lost-voter.test.ts',
   'integration/kinds/metrics.test.ts',
   'integration/kinds/new-leader.test.ts',
   'integration/kinds/optional-namespaces.test.ts',

@@ -293,10 +293,9 @@ export class Steward implements AsyncDisposable {
     this.#checkLeading().plannedMs = 0
     const { status, health } = view
     const { isLinked = () => true } = this.ports
-    const isPresumed = (member: MemberId): boolean => status.progress.some(each => each.member === member && each.isPresumed)
-    // A member that this leader has never heard gets no grace for a lost heartbeat.
+    // Unlike a change of members, this number has no grace for a short silence, because `safeToStop` relies on it.
     const counts = (member: MemberId): boolean =>
-      health.isActive(member) && (health.hasAnswered(member) || (!isPresumed(member) && !health.isSilent(member)))
+      !health.isSilent(member) && status.progress.some(progress => progress.member === member && !progress.isPresumed)
     if (!awaitsFirstReply(status, isLinked)) this.ports.onFaultTolerance(safetyAtLeader(view, counts, this.ports.nodes?.()))
     for (const member of [...this.#applications.keys()]) if (isCommittedMember(status, member)) this.#settle(member)
     return view

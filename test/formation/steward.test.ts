@@ -242,7 +242,8 @@ describe('Steward', () => {
     await quiet()
     expect(tolerance).toBe(1)
     group.shape = { ...group.shape, silent: ['C.1'] }
-    await clock.advance(10_000)
+    steward.changed()
+    await clock.advance(1)
     expect(tolerance).toBe(0)
   })
 

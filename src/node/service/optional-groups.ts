@@ -7,7 +7,7 @@ import type { NodeContext } from '../context/node-context.js'
 import type { NamespaceHost } from '../member/namespace-host.js'
 
 /** Timeout of a question to a peer, in ms. A peer that takes longer counts as down. */
-const ASK_MS = 2_000
+export const ASK_MS = 2_000
 
 /** A peer runs a namespace or pool, runs `without` it, or is `down`, which includes every other failure. */
 type Attendance = 'runs' | 'without' | 'down'
@@ -89,7 +89,7 @@ async function attendanceOf (response: Promise<unknown>): Promise<Attendance> {
   }
 }
 
-function votersOf ({ group }: NamespaceHost): string[] {
+export function votersOf ({ group }: NamespaceHost): string[] {
   const { voters = [], outgoing = [] } = group?.status().configuration ?? {}
   return [...new Set([...voters, ...outgoing].map(peerPart))]
 }

@@ -42,6 +42,7 @@ import { RefusedOpens } from '../context/refused-opens.js'
 import { INTERNALS } from '../context/internals.js'
 import { whyNotReady } from './node-readiness.js'
 import { objectionsToStop } from './safe-to-stop.js'
+import { probeVoters } from './silent-voters.js'
 import { findSkipped } from './optional-groups.js'
 import { OpenWarning } from './open-warning.js'
 import { NamespaceHost } from '../member/namespace-host.js'
@@ -173,11 +174,15 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       this.wasReady ||= reasons.length === 0
       return reasons
     },
-    objectionsToStop: async expected => await objectionsToStop({
-      raft: this, pools: this.pools, expected, joins: this.#isLoading,
-      skipped: this.running && await findSkipped(this.running.node, [...this.#hosts.values()]),
-      isStarting: () => this.opensGroups && this.#isLoading.size + this.pools.byName.size + this.#clients.size === 0
-    }),
+    objectionsToStop: async expected => {
+      const [node, hosts] = [this.running?.node, [...this.#hosts.values()]]
+      return await objectionsToStop({
+        raft: this, pools: this.pools, expected, joins: this.#isLoading,
+        skipped: node && await findSkipped(node, hosts),
+        probeVoters: node && (async () => await probeVoters(node, hosts)),
+        isStarting: () => this.opensGroups && this.#isLoading.size + this.pools.byName.size + this.#clients.size === 0
+      })
+    },
     beginDrain: ms => {
       this.running?.store?.[ANNOUNCE_STOP](ms + STOP_MS)
       if (!this.isDraining) this.running?.node.health?.noteDraining(true)

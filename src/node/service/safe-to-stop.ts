@@ -4,6 +4,8 @@ import type { Cluster, ClusterStats, Raft } from '../../api/api.js'
 import type { Expected, Objection } from '../context/internals.js'
 import type { NodePools } from '../context/node-pools.js'
 import type { Skipped } from './optional-groups.js'
+import type { ProbedSafety } from './silent-voters.js'
+import type { GroupSafety } from '../../base/group-safety.js'
 
 export interface StopFacts {
   readonly raft: Pick<Raft, 'failure' | 'isDraining' | 'joined' | 'namespaces'>
@@ -14,20 +16,22 @@ export interface StopFacts {
   /** The namespaces that `join` was ever called for, and whether that call is still running. */
   readonly joins: ReadonlyMap<string, boolean>
   readonly skipped?: Skipped | undefined
+  readonly probeVoters?: (() => Promise<ProbedSafety>) | undefined
 }
 
 /** Returns the reasons why a node should not stop now. No part of the result is older than the call. */
 export async function objectionsToStop (facts: StopFacts): Promise<Objection[]> {
   const [own, pools] = [ownObjections(facts), facts.pools.all().filter(({ name }) => facts.skipped?.pools.has(name) !== true)]
-  if (own.length > 0 || pools.length === 0 || facts.raft.failure !== undefined) return own
+  if (own.length > 0 || facts.raft.failure !== undefined) return own
   const isSpare = (cluster: Cluster): boolean => isUncounted(cluster, facts.raft.isDraining)
-  const shortfalls = (await Promise.all(pools.map(async pool => await pool.shortfallsForStop(isSpare)))).flat()
+  const asked = Promise.all(pools.map(async pool => await pool.shortfallsForStop(isSpare)))
+  const [shortfalls, probed] = await Promise.all([asked, facts.probeVoters?.()])
   const summary = 'not every group of its pool can lose a node now'
   // The groups of this node may have changed during the wait.
-  return [...shortfalls.map(shortfall => ({ ...shortfall, summary })), ...ownObjections(facts)]
+  return [...shortfalls.flat().map(shortfall => ({ ...shortfall, summary })), ...ownObjections(facts, probed)]
 }
 
-function ownObjections ({ raft, pools, expected, isStarting, joins, skipped }: StopFacts): Objection[] {
+function ownObjections ({ raft, pools, expected, isStarting, joins, skipped }: StopFacts, probed?: ProbedSafety): Objection[] {
   // A namespace or pool that the node has left or closed needs nothing of it. One that it has yet to open may.
   const unjoined = (expected?.namespaces ?? []).filter(name => !joins.has(name) && raft.joined(name) === undefined)
   const unopened = [...pools.opening(), ...(expected?.pools ?? []).filter(name => !pools.byName.has(name))]
@@ -38,7 +42,8 @@ function ownObjections ({ raft, pools, expected, isStarting, joins, skipped }: S
     ...unopened.map(namespace => ({ namespace, ...plainly(POOL_NOT_OPEN) })),
     ...judged.flatMap(namespace => raft.joined(namespace) ?? []).flatMap(cluster => {
       const { namespace } = cluster
-      const objection = joins.get(namespace) === true ? plainly('this node is still loading it') : objectionOf(cluster, raft.isDraining)
+      const isLoading = joins.get(namespace) === true
+      const objection = isLoading ? plainly('this node is still loading it') : objectionOf(cluster, raft.isDraining, probed)
       if (objection === undefined) return []
       const advice = skipped?.vanishing.has(namespace) === true ? adviceOnVanishing(pools.manages(namespace)) : ''
       return [{ namespace, why: objection.why + advice, summary: objection.summary + advice }]
@@ -55,7 +60,7 @@ function adviceOnVanishing (isOfPool: boolean): string {
 const plainly = (why: string): Objection => ({ why, summary: why })
 
 /** Checks whether the group keeps its majority if this node stops now. */
-function objectionOf (cluster: Cluster, isDraining: boolean): Objection | undefined {
+function objectionOf (cluster: Cluster, isDraining: boolean, probed: ProbedSafety | undefined): Objection | undefined {
   const stats = cluster.stats()
   const self = selfIn(cluster)
   const isRelay = stats.relayed?.some(({ between, relay }) => relay === self && between.every(peer => isVoter(stats, peer))) === true
@@ -66,8 +71,15 @@ function objectionOf (cluster: Cluster, isDraining: boolean): Objection | undefi
     const cause = stats.leader === undefined ? 'there is no leader' : 'the leader is new'
     return plainly(`${cause}, so it is not known how many voters may fail`)
   }
-  if (faultTolerance >= (!isRelay && (isDraining || storesNothing(stats)) ? 0 : 1) || needsLargerDisk(stats)) return undefined
-  return { why: describeShortfall({ faultTolerance, faults }), summary: describeShortfall({ faultTolerance, faults: [] }) }
+  const needed = !isRelay && (isDraining || storesNothing(stats)) ? 0 : 1
+  if (faultTolerance < needed && !needsLargerDisk(stats)) return shortfallOf({ faultTolerance, faults })
+  // This number counts this node in any case.
+  const fresh = probed?.(stats.configuration)
+  return fresh !== undefined && fresh.faultTolerance < 1 && fresh.faults.length > 0 ? shortfallOf(fresh) : undefined
+}
+
+function shortfallOf (safety: GroupSafety): Objection {
+  return { why: describeShortfall(safety), summary: describeShortfall({ ...safety, faults: [] }) }
 }
 
 /** Returns whether a group that can lose no other node still keeps its majority without this one. */

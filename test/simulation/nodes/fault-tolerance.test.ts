@@ -56,3 +56,15 @@ describe('under a new leader', () => {
     })
   })
 })
+
+it('a follower learns at once that another one has closed the namespace', async () => {
+  await inMacrotask(() => {
+    const triangle = new Triangle()
+    const { between, world: { scheduler } } = triangle
+    triangle.until('all voters count', () => toleranceAt(between) === 1)
+    triangle.await('one closes', async () => { await triangle.cluster.close() })
+    const closedAt = scheduler.now
+    triangle.until('it is missed', () => toleranceAt(between) === 0)
+    expect(scheduler.now - closedAt).toBeLessThan(namespace.election / 2)
+  })
+})

@@ -1,0 +1,36 @@
+import { expect, it } from 'vitest'
+import { KINDS } from '../../test/docs/either-kind.js'
+import { PLAIN, Replicas, SHOP } from './replicas.js'
+import type { SpawnedNode } from '../../src/spawn/index.js'
+
+const REFUSED = { [SHOP]: expect.stringMatching(/^no voter may fail now|not known how many voters may fail/) }
+
+/** Returns a follower and the two other replicas, once each of them may stop. */
+async function whenAllSafe (replicas: Replicas): Promise<{ lost: number, others: number[] }> {
+  for (const i of [0, 1, 2]) await replicas.whenSafe(i)
+  const lost = [0, 1, 2].findIndex(i => !replicas.cluster(i, SHOP).isLeader())
+  return { lost, others: [0, 1, 2].filter(i => i !== lost) }
+}
+
+async function reasonsAt (replicas: Replicas, others: number[]): Promise<unknown[]> {
+  return await Promise.all(others.map(async i => (await replicas.all[i].safeToStop()).reasons))
+}
+
+it.each(KINDS)('no node of %s may stop right after the shutdown of a follower, until that one is back', async kind => {
+  await using replicas = await Replicas.start(kind, PLAIN)
+  const { lost, others } = await whenAllSafe(replicas)
+  await replicas.all[lost].shutdown()
+  expect(await reasonsAt(replicas, others)).toEqual([REFUSED, REFUSED])
+  await replicas.start(lost, PLAIN)
+  await whenAllSafe(replicas)
+})
+
+it('no node may stop right after a follower has frozen, until it runs again', async () => {
+  await using replicas = await Replicas.start('spawnNode', PLAIN)
+  const { lost, others } = await whenAllSafe(replicas)
+  const { pid } = replicas.all[lost] as SpawnedNode
+  process.kill(pid, 'SIGSTOP')
+  const reasons = await reasonsAt(replicas, others).finally(() => process.kill(pid, 'SIGCONT'))
+  expect(reasons).toEqual([REFUSED, REFUSED])
+  await whenAllSafe(replicas)
+})
