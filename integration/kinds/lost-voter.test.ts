@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { KINDS } from '../../test/docs/either-kind.js'
 import { PLAIN, Replicas, SHOP } from './replicas.js'
@@ -16,11 +17,15 @@ async function reasonsAt (replicas: Replicas, others: number[]): Promise<unknown
   return await Promise.all(others.map(async i => (await replicas.all[i].safeToStop()).reasons))
 }
 
-it.each(KINDS)('no node of %s may stop right after the shutdown of a follower, until that one is back', async kind => {
+it.each(KINDS)('no node of %s may stop after the shutdown of a follower, until that one is back', async kind => {
   await using replicas = await Replicas.start(kind, PLAIN)
   const { lost, others } = await whenAllSafe(replicas)
   await replicas.all[lost].shutdown()
-  expect(await reasonsAt(replicas, others)).toEqual([REFUSED, REFUSED])
+  const isMissedAt = (i: number): boolean => String(replicas.cluster(i, SHOP).stats().faults).includes('does not answer')
+  do {
+    expect(await reasonsAt(replicas, others)).toEqual([REFUSED, REFUSED])
+    await sleep(10)
+  } while (!others.every(isMissedAt))
   await replicas.start(lost, PLAIN)
   await whenAllSafe(replicas)
 })

@@ -61,7 +61,9 @@ it('a follower learns at once that another one has closed the namespace', async 
   await inMacrotask(() => {
     const triangle = new Triangle()
     const { between, world: { scheduler } } = triangle
-    triangle.until('all voters count', () => toleranceAt(between) === 1)
+    triangle.await('the group is ready', async () => { await triangle.cluster.ready() })
+    triangle.await('it comes to rest', async () => { await triangle.world.sleep(10_000) })
+    expect(toleranceAt(between)).toBe(1)
     triangle.await('one closes', async () => { await triangle.cluster.close() })
     const closedAt = scheduler.now
     triangle.until('it is missed', () => toleranceAt(between) === 0)
