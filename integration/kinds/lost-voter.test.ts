@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { KINDS } from '../../test/docs/either-kind.js'
-import { PLAIN, Replicas, SHOP } from './replicas.js'
+import { Nodes, WAIT } from './kinds.js'
+import { encryptionKey, PLAIN, Replicas, SHOP } from './replicas.js'
 import type { SpawnedNode } from '../../src/spawn/index.js'
 
 const REFUSED = { [SHOP]: expect.stringMatching(/^no voter may fail now|not known how many voters may fail/) }
@@ -38,4 +39,22 @@ it('no node may stop right after a follower has frozen, until it runs again', as
   const reasons = await reasonsAt(replicas, others).finally(() => process.kill(pid, 'SIGCONT'))
   expect(reasons).toEqual([REFUSED, REFUSED])
   await whenAllSafe(replicas)
+})
+
+it('one of five voters may stop although another one has frozen, and the group goes on', async () => {
+  await using nodes = await Nodes.create()
+  const all = []
+  for (const i of [0, 1, 2, 3, 4]) all.push(await nodes.add(i === 4 ? 'spawnNode' : 'createNode', `web-${i}`))
+  const [, shop] = await Promise.all(all.map(async node => await node.join(SHOP, { encryptionKey, bootstrap: { mode: 'expect', expect: 5 } })))
+  await expect.poll(() => shop.stats().faultTolerance, WAIT).toBe(2)
+  const [stopping, { pid }] = [all[0], all[4] as SpawnedNode]
+  process.kill(pid, 'SIGSTOP')
+  try {
+    await expect.poll(async () => (await stopping.safeToStop()).reasons, WAIT).toEqual({})
+    await stopping.stop()
+    await shop.set('a', '1')
+    expect(await shop.getText('a')).toBe('1')
+  } finally {
+    process.kill(pid, 'SIGCONT')
+  }
 })
