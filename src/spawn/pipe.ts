@@ -22,6 +22,8 @@ class CopyingDeserializer extends DefaultDeserializer {
 
 /** Bun has no class `Deserializer`, and serializes the whole buffer of a view. */
 const IS_BUN = 'bun' in process.versions
+/** Deno 2.8 reads arrays from the wrong place if a frame does not begin at the start of its buffer. */
+const IS_DENO = 'deno' in process.versions
 /** Under Jest, `node:v8` returns objects of another realm than that of the application. */
 const IS_SAME_REALM = Object.is(Object.getPrototypeOf(deserialize(serialize([]))), Array.prototype)
 
@@ -30,7 +32,7 @@ function encode (messages: unknown[]): Buffer { return serialize(IS_BUN ? copyDa
 function decode (frame: Buffer): unknown {
   if (IS_BUN) return deserialize(frame)
   if (!IS_SAME_REALM) return copyData(deserialize(frame))
-  const reader = new CopyingDeserializer(frame)
+  const reader = new CopyingDeserializer(IS_DENO ? new Uint8Array(frame) : frame)
   reader.readHeader()
   return reader.readValue()
 }
