@@ -98,6 +98,13 @@ describe('a mistake', () => {
     expect(told).toEqual([expect.stringContaining('--queue only once'), expect.stringContaining('pass { port: 1 }')])
   })
 
+  it.each([[true], [[]], [() => {}]])('with %o as the options of serveHttp gets a warning, and an object gets none', async given => {
+    const told = warnings()
+    await (await node.serveHttp({})).close()
+    await (await node.serveHttp(given as never)).close()
+    expect(told).toEqual([expect.stringContaining('pass an object such as { port: 8080 }')])
+  })
+
   it('with tls or a schedule is named', async () => {
     await expect(node.serveHttp({ tls: { cert: 'cert.pem', key: 'key.pem' } })).rejects.toThrow(/tls.cert .* not its name/)
     await expect(node.serveHttp({ tls: { cert: '-----BEGIN X', key: '-----BEGIN Y' } })).rejects.toThrow(/option tls cannot be used/)

@@ -69,12 +69,15 @@ export async function serveHttp (node: GatewayNode, given: HttpServerOptions = {
   return await listen('HTTP', { host, port, backlog: MAX_CONNECTIONS }, () => { web.close() })
 }
 
-/** A number only gets a warning, because earlier releases ignored it. */
+/** What earlier releases ignored only gets a warning. */
 function checkIsObject (given: unknown): void {
   if (typeof given === 'number') {
     warnOnce('RAFTMESH_IGNORED_OPTION', `serveHttp() ignores the number ${given}, and takes any free port: pass { port: ${given} }`)
   } else if (given === null || (typeof given === 'string' && given !== '')) {
     throw new InvalidArgumentError(`The options of serveHttp must be an object such as { port: 8080 }, got ${describe(given)}`)
+  } else if (typeof given !== 'object' || Array.isArray(given)) {
+    const kind = Array.isArray(given) ? 'an array' : `a ${typeof given}`
+    warnOnce('RAFTMESH_IGNORED_OPTION', `serveHttp() ignores ${kind}, and takes any free port: pass an object such as { port: 8080 }`)
   }
 }
 
