@@ -58,3 +58,22 @@ it('one of five voters may stop although another one has frozen, and the group g
     process.kill(pid, 'SIGCONT')
   }
 })
+
+it('none of five voters may stop right after one has frozen, if another one has closed the namespace', async () => {
+  await using nodes = await Nodes.create()
+  const all = []
+  for (const i of [0, 1, 2, 3, 4]) all.push(await nodes.add(i >= 3 ? 'spawnNode' : 'createNode', `web-${i}`))
+  // The leader does not notice the frozen voter while this test asks.
+  const options = { encryptionKey, bootstrap: { mode: 'expect', expect: 5 }, timeouts: { election: 5_000 } } as const
+  const shops = await Promise.all(all.map(async node => await node.join(SHOP, options)))
+  await expect.poll(() => shops[0].stats().faultTolerance, WAIT).toBe(2)
+  if (!shops[0].isLeader()) await shops[0].transferLeadership(all[0].peerId)
+  await shops[2].close()
+  const asked = all.slice(0, 2)
+  const reasons = async (): Promise<unknown[]> => await Promise.all(asked.map(async node => (await node.safeToStop()).reasons))
+  await expect.poll(() => [0, 1].map(i => shops[i].stats().faultTolerance), WAIT).toEqual([1, 1])
+  expect(await reasons()).toEqual([{}, {}])
+  const { pid } = all[4] as SpawnedNode
+  process.kill(pid, 'SIGSTOP')
+  expect(await reasons().finally(() => process.kill(pid, 'SIGCONT'))).toEqual([REFUSED, REFUSED])
+})

@@ -120,6 +120,17 @@ function safetyWithout (view: SafetyView, excluded: readonly Shortage[]): GroupS
   return { faultTolerance: mayFail, faults }
 }
 
+/**
+ * Returns how safe a group is, if the voters on the nodes `silent` have failed too. One that `safety` has left out already is not counted twice.
+ * The faults are all that a leader tells of that, and each has the peer id of its node.
+ */
+export function withSilent (safety: GroupSafety, silent: readonly string[], describe: NodeFacts['describe']): GroupSafety {
+  // A voter that is short of space, or that has a relay, still does its part.
+  const leftOut = safety.faults.filter(fault => !fault.endsWith(REASONS.short) && !fault.includes(ONLY_THROUGH))
+  const added = silent.filter(peer => !leftOut.some(fault => fault.includes(peer))).map(peer => `node ${describe(peer)} ${REASONS.silent}`)
+  return added.length === 0 ? safety : { faultTolerance: safety.faultTolerance - added.length, faults: [...safety.faults, ...added] }
+}
+
 /** Returns whether the faults name a voter that still runs. Only for the choice of words. */
 export const isShuttingDown = (faults: readonly string[]): boolean => faults.some(fault => fault.endsWith(REASONS.draining))
 

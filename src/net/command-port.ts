@@ -2,7 +2,7 @@ import { raceSignal } from 'race-signal'
 import { ClosedError } from '../errors.js'
 import { LinkedSignal, whenAborted } from '../base/async/signals.js'
 import { neverFree, onAnswered, RequestLostError } from '../wire/index.js'
-import { nodeRequest, peerTimeout, QUEUED_PART } from '../protocol/requests.js'
+import { peerTimeout, PROBE, QUEUED_PART } from '../protocol/requests.js'
 import { HandleClosedError } from '../protocol/retry.js'
 import { PeerWatch } from './peer-watch.js'
 import { WriteWindows } from './write-windows.js'
@@ -11,9 +11,6 @@ import type { Deadlines } from '../base/async/signals.js'
 import type { KeyRing } from '../crypto/index.js'
 import type { CommandConnection, CommandConnections, RequestBody, Response } from '../wire/index.js'
 import type { PeerId } from '@libp2p/interface'
-
-/** It asks for nothing, and every version refuses it at once. */
-const PROBE = nodeRequest(4_000, {})
 
 /** Sends requests to peers over the node's command streams, each with a timeout. */
 export class CommandStreams implements CommandPort {

@@ -54,6 +54,9 @@ export function nodeRequest (timeoutMs: number, action: Omit<RequestBody, 'names
   return { namespace: '', forwarded: false, timeoutMs, ...action }
 }
 
+/** It asks for nothing, and every version refuses it at once. */
+export const PROBE = nodeRequest(4_000, {})
+
 /**
  * Returns the timeout to send to a peer. It is a little shorter than this node's own, so that the peer's error arrives in time. That error
  * tells whether a write was refused, which this node cannot know by itself.

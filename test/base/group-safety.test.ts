@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { NO_NODE_FACTS, safetyOf } from '../../src/base/group-safety.js'
+import { NO_NODE_FACTS, safetyOf, withSilent } from '../../src/base/group-safety.js'
 import type { GroupSafety, SafetyView, Shortage, WeakPath } from '../../src/base/group-safety.js'
 
 interface Situation {
@@ -73,5 +73,20 @@ describe('the safety of a group', () => {
   ])('names what is missing: %j', (situation, faultTolerance, faults) => {
     const lacksOnlySpace = (faults.length > 0 && faults.every(fault => fault.endsWith('is short of disk space'))) || undefined
     expect(safety({ ...three, ...situation })).toEqual({ faultTolerance, faults, lacksOnlySpace })
+  })
+})
+
+describe('a voter that a probe finds silent', () => {
+  const five = { voters: ['A', 'B', 'C', 'D', 'E'], leader: 'A' }
+
+  it.each<[string, Partial<Situation>, number]>([
+    ['lowers the number', {}, 1],
+    ['adds to the fault of another voter', { stalled: ['C'] }, 0],
+    ['lowers it although it is short of space', { voters: ['A', 'B', 'C'], shortages: { B: 'short' } }, -1],
+    ['is not counted twice if the leader misses it', { silent: ['B'] }, 1],
+    ['is not counted twice if it has announced its stop', { stopping: ['B'] }, 1],
+    ['is not counted twice if there is no path to it', { paths: [{ ends: ['B', 'C'] }] }, 1]
+  ])('%s', (_, situation, faultTolerance) => {
+    expect(withSilent(safety({ ...five, ...situation }), ['B'], String)).toEqual({ faultTolerance, faults: expect.arrayContaining([expect.stringContaining('B')]) })
   })
 })

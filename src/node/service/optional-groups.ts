@@ -1,13 +1,10 @@
 import { RaftMeshError, UnknownNamespaceError } from '../../errors.js'
-import { peerPart } from '../../protocol/group-view.js'
 import { nodeRequest } from '../../protocol/requests.js'
 import { faultTolerance } from '../../raft/quorum.js'
 import { peerIdOf } from '../../wire/index.js'
+import { ASK_MS, votersOf } from './voters.js'
 import type { NodeContext } from '../context/node-context.js'
 import type { NamespaceHost } from '../member/namespace-host.js'
-
-/** Timeout of a question to a peer, in ms. A peer that takes longer counts as down. */
-export const ASK_MS = 2_000
 
 /** A peer runs a namespace or pool, runs `without` it, or is `down`, which includes every other failure. */
 type Attendance = 'runs' | 'without' | 'down'
@@ -87,9 +84,4 @@ async function attendanceOf (response: Promise<unknown>): Promise<Attendance> {
     if (!(error instanceof RaftMeshError)) throw error
     return error instanceof UnknownNamespaceError ? 'without' : 'down'
   }
-}
-
-export function votersOf ({ group }: NamespaceHost): string[] {
-  const { voters = [], outgoing = [] } = group?.status().configuration ?? {}
-  return [...new Set([...voters, ...outgoing].map(peerPart))]
 }

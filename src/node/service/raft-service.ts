@@ -179,7 +179,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       return await objectionsToStop({
         raft: this, pools: this.pools, expected, joins: this.#isLoading,
         skipped: node && await findSkipped(node, hosts),
-        probeVoters: node && (async () => await probeVoters(node, hosts)),
+        probeVoters: node && (async suffices => await probeVoters(node, hosts, suffices)),
         isStarting: () => this.opensGroups && this.#isLoading.size + this.pools.byName.size + this.#clients.size === 0
       })
     },

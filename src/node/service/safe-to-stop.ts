@@ -16,7 +16,7 @@ export interface StopFacts {
   /** The namespaces that `join` was ever called for, and whether that call is still running. */
   readonly joins: ReadonlyMap<string, boolean>
   readonly skipped?: Skipped | undefined
-  readonly probeVoters?: (() => Promise<ProbedSafety>) | undefined
+  readonly probeVoters?: ((suffices: (probed: ProbedSafety) => boolean) => Promise<ProbedSafety>) | undefined
 }
 
 /** Returns the reasons why a node should not stop now. No part of the result is older than the call. */
@@ -25,7 +25,7 @@ export async function objectionsToStop (facts: StopFacts): Promise<Objection[]> 
   if (own.length > 0 || facts.raft.failure !== undefined) return own
   const isSpare = (cluster: Cluster): boolean => isUncounted(cluster, facts.raft.isDraining)
   const asked = Promise.all(pools.map(async pool => await pool.shortfallsForStop(isSpare)))
-  const [shortfalls, probed] = await Promise.all([asked, facts.probeVoters?.()])
+  const [shortfalls, probed] = await Promise.all([asked, facts.probeVoters?.(soFar => ownObjections(facts, soFar).length === 0)])
   const summary = 'not every group of its pool can lose a node now'
   // The groups of this node may have changed during the wait.
   return [...shortfalls.flat().map(shortfall => ({ ...shortfall, summary })), ...ownObjections(facts, probed)]
@@ -66,16 +66,15 @@ function objectionOf (cluster: Cluster, isDraining: boolean, probed: ProbedSafet
   const isRelay = stats.relayed?.some(({ between, relay }) => relay === self && between.every(peer => isVoter(stats, peer))) === true
   // The group has lost a failed member already, and a restart may bring it back.
   if (!isRelay && (stats.state === 'failed' || !isVoter(stats, self))) return undefined
-  const { faultTolerance, faults = [] } = stats
+  const { faultTolerance, faults = [], lacksOnlySpace } = stats
   if (faultTolerance === undefined) {
     const cause = stats.leader === undefined ? 'there is no leader' : 'the leader is new'
     return plainly(`${cause}, so it is not known how many voters may fail`)
   }
   const needed = !isRelay && (isDraining || storesNothing(stats)) ? 0 : 1
-  if (faultTolerance < needed && !needsLargerDisk(stats)) return shortfallOf({ faultTolerance, faults })
-  // This number counts this node in any case.
-  const fresh = probed?.(stats.configuration)
-  return fresh !== undefined && fresh.faultTolerance < 1 && fresh.faults.length > 0 ? shortfallOf(fresh) : undefined
+  const reported = { faultTolerance, faults, lacksOnlySpace }
+  const safety = probed?.(reported, stats.configuration) ?? reported
+  return safety.faultTolerance < needed && !needsLargerDisk(stats, safety.lacksOnlySpace === true) ? shortfallOf(safety) : undefined
 }
 
 function shortfallOf (safety: GroupSafety): Objection {
@@ -93,7 +92,8 @@ const storesNothing = ({ diskStalled = false, disk, machineHang }: ClusterStats)
   diskStalled || disk?.state === 'full' || machineHang !== undefined
 
 /** Ordinary writes do not depend on a voter that is short of space, and it may need a restart to get a larger disk. */
-function needsLargerDisk ({ lacksOnlySpace = false, disk, configuration: { voters, outgoing } }: ClusterStats): boolean {
+function needsLargerDisk (stats: ClusterStats, lacksOnlySpace = stats.lacksOnlySpace === true): boolean {
+  const { disk, configuration: { voters, outgoing } } = stats
   return disk?.state === 'short' && lacksOnlySpace && voters.length >= 3 && outgoing.length === 0
 }
 

@@ -1,38 +1,45 @@
-import { NO_NODE_FACTS, safetyOf } from '../../base/group-safety.js'
+import { pause } from '../../base/async/signals.js'
+import { withSilent } from '../../base/group-safety.js'
 import { RaftMeshError } from '../../errors.js'
-import { peerPart } from '../../protocol/group-view.js'
-import { nodeRequest } from '../../protocol/requests.js'
+import { PROBE } from '../../protocol/requests.js'
 import { peerIdOf, RequestLostError, UnreachableError } from '../../wire/index.js'
-import { ASK_MS, votersOf } from './optional-groups.js'
+import { ASK_MS, votersOf, votingPeers } from './voters.js'
 import type { GroupSafety, SafetyView } from '../../base/group-safety.js'
 import type { NodeContext } from '../context/node-context.js'
 import type { NamespaceHost } from '../member/namespace-host.js'
 
-/** Returns how safe a group is, if only the voters fail whose nodes have not answered a probe. */
-export type ProbedSafety = (configuration: SafetyView['configuration']) => GroupSafety
+/** After this time, in ms, the wait ends if the missing responses make no difference. */
+const PROMPT_MS = 250
+
+/** Lowers what a group reports by its voters whose nodes have not answered a probe. */
+export type ProbedSafety = (reported: GroupSafety, configuration: SafetyView['configuration']) => GroupSafety
 
 /**
  * Probes the nodes that vote in this node's groups, because a leader needs seconds to notice a silent machine. Each node gets one request,
  * and no group wakes. A pool asks its groups itself.
+ *
+ * @param suffices - returns whether the responses so far are enough
  */
 export async function probeVoters (
-  { names, pools, port, self }: Pick<NodeContext, 'names' | 'pools' | 'port' | 'self'>, hosts: readonly NamespaceHost[]
+  { clock, names, pools, port, self }: Pick<NodeContext, 'clock' | 'names' | 'pools' | 'port' | 'self'>, hosts: readonly NamespaceHost[],
+  suffices: (probed: ProbedSafety) => boolean
 ): Promise<ProbedSafety> {
-  const others = new Set(hosts.filter(({ namespace }) => !pools.manages(namespace)).flatMap(votersOf))
-  others.delete(self.toString())
-  const silent = new Set<string>()
-  await Promise.all([...others].map(async peer => {
-    // It asks for nothing, so a node that runs refuses it.
-    await port.request(peerIdOf(peer), nodeRequest(ASK_MS, {}), { timeoutMs: ASK_MS }).catch((error: unknown) => {
-      if (!(error instanceof RaftMeshError)) throw error
-      if (error instanceof RequestLostError || error instanceof UnreachableError) silent.add(peer)
-    })
-  }))
-  return configuration => safetyOf({
-    configuration,
-    leader: undefined,
-    absenceOf: voter => silent.has(peerPart(voter)) ? 'silent' : undefined,
-    nodeOf: peerPart,
-    nodes: { ...NO_NODE_FACTS, describe: names.describe }
-  })
+  const silent = new Set(hosts.filter(({ namespace }) => !pools.manages(namespace)).flatMap(votersOf))
+  silent.delete(self.toString())
+  const probes = Promise.all([...silent].map(async peer => { if (await answers(port, peer)) silent.delete(peer) }))
+  const probed: ProbedSafety = (reported, configuration) =>
+    withSilent(reported, votingPeers(configuration).filter(peer => silent.has(peer)), names.describe)
+  await Promise.race([probes, pause(clock, PROMPT_MS)])
+  if (silent.size > 0 && !suffices(probed)) await probes
+  return probed
+}
+
+async function answers (port: NodeContext['port'], peer: string): Promise<boolean> {
+  try {
+    await port.request(peerIdOf(peer), PROBE, { timeoutMs: ASK_MS })
+    return true
+  } catch (error) {
+    if (!(error instanceof RaftMeshError)) throw error
+    return !(error instanceof RequestLostError || error instanceof UnreachableError)
+  }
 }
