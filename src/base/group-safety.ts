@@ -121,8 +121,8 @@ function safetyWithout (view: SafetyView, excluded: readonly Shortage[]): GroupS
 }
 
 /**
- * Returns how safe a group is, if the voters on the nodes `silent` have failed too. One that `safety` has left out already is not counted twice.
- * The faults are all that a leader tells of that, and each has the peer id of its node.
+ * Returns how safe a group is, if the voters on the nodes `silent` have failed too. One that `safety` has left out already is not
+ * counted twice. A leader tells that only in its faults, each of which has the peer id of its node.
  */
 export function withSilent (safety: GroupSafety, silent: readonly string[], describe: NodeFacts['describe']): GroupSafety {
   // A voter that is short of space, or that has a relay, still does its part.
