@@ -62,18 +62,19 @@ const plainly = (why: string): Objection => ({ why, summary: why })
 /** Checks whether the group keeps its majority if this node stops now. */
 function objectionOf (cluster: Cluster, isDraining: boolean, probed: ProbedSafety | undefined): Objection | undefined {
   const stats = cluster.stats()
+  const { faultTolerance, faults = [], lacksOnlySpace } = stats
+  const reported = faultTolerance === undefined ? undefined : { faultTolerance, faults, lacksOnlySpace }
+  const safety = reported && (probed?.(reported, stats.configuration) ?? reported)
+  if (safety !== undefined && safety.faultTolerance >= 1) return undefined
   const self = selfIn(cluster)
   const isRelay = stats.relayed?.some(({ between, relay }) => relay === self && between.every(peer => isVoter(stats, peer))) === true
   // The group has lost a failed member already, and a restart may bring it back.
   if (!isRelay && (stats.state === 'failed' || !isVoter(stats, self))) return undefined
-  const { faultTolerance, faults = [], lacksOnlySpace } = stats
-  if (faultTolerance === undefined) {
+  if (safety === undefined) {
     const cause = stats.leader === undefined ? 'there is no leader' : 'the leader is new'
     return plainly(`${cause}, so it is not known how many voters may fail`)
   }
   const needed = !isRelay && (isDraining || storesNothing(stats)) ? 0 : 1
-  const reported = { faultTolerance, faults, lacksOnlySpace }
-  const safety = probed?.(reported, stats.configuration) ?? reported
   return safety.faultTolerance < needed && !needsLargerDisk(stats, safety.lacksOnlySpace === true) ? shortfallOf(safety) : undefined
 }
 
