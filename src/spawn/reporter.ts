@@ -10,6 +10,8 @@ import type { ApplicationSide } from './protocol.js'
 export const SWEPT = 256
 /** Number of handles that get a report at each heartbeat whatever their signs say, so that a change without a sign arrives too. */
 export const AUDITED = 1
+/** Longest round, in ms. The other handles wait for the next one, so that reports cannot keep many groups from electing their leaders. */
+export const ROUND_MS = REPORT_MS / 5
 
 /** Values that are cheap to read, of which one changes when the report does. Undefined if the report may change at any time. */
 export type Signs = readonly unknown[] | undefined
@@ -57,7 +59,7 @@ export class Reporter {
     this.#sources.delete(handle)
   }
 
-  /** Reports a handle within the next period. */
+  /** Reports a handle in the next round that has time for it. */
   soon (handle: number): void { this.#due.add(handle) }
 
   /** Call it after a change that all handles may show. */
@@ -67,6 +69,7 @@ export class Reporter {
   now (handle: number): void { this.#report(handle, true) }
 
   #report (handle: number, isUrgent: boolean): void {
+    this.#due.delete(handle)
     const source = this.#sources.get(handle)
     if (source === undefined) return
     source.seen = source.signs?.()
@@ -122,8 +125,12 @@ export class Reporter {
       if (!areSame(seen, signs?.())) this.#due.add(handle)
       if (isBeat && i < AUDITED) this.#due.add(this.#audit.next().value[0])
     }
-    for (const handle of this.#due) if (handle !== 0) this.#report(handle, isBeat)
-    this.#due.clear()
+    this.#due.delete(0)
+    const endsAt = systemClock.now() + ROUND_MS
+    for (const handle of this.#due) {
+      this.#report(handle, isBeat)
+      if (systemClock.now() >= endsAt) break
+    }
     if (!isBeat) return
     this.#beatAt = systemClock.now() + HEARTBEAT_MS
     this.calls.tell('report', 0, {})

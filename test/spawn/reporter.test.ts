@@ -4,7 +4,7 @@ import { systemClock } from '../../src/base/async/clock.js'
 import { Calls } from '../../src/spawn/calls.js'
 import { Pipe } from '../../src/spawn/pipe.js'
 import { HEARTBEAT_MS, REPORT_MS } from '../../src/spawn/protocol.js'
-import { AUDITED, Reporter, SWEPT } from '../../src/spawn/reporter.js'
+import { AUDITED, Reporter, ROUND_MS, SWEPT } from '../../src/spawn/reporter.js'
 import type { Message } from '../../src/spawn/calls.js'
 import type { ApplicationSide } from '../../src/spawn/protocol.js'
 import type { Socket } from 'node:net'
@@ -89,4 +89,26 @@ it.each([150, 1_000])('builds reports for those of %i handles that change, and f
   expect(new Set(builtIn(sweep)).size).toBe(count)
   // A change without a sign is found too.
   expect(new Set(builtIn(beat * count / AUDITED)).size).toBe(count)
+})
+
+it('spends a limited time on a round while many handles change, and gives each its turn', () => {
+  vi.useFakeTimers()
+  let spent = 0
+  vi.spyOn(systemClock, 'now').mockImplementation(() => Date.now() + spent)
+  const pipe = new Pipe<Message>(new Duplex({ read: () => {}, writev: (_chunks, take) => { take() } }) as Socket, true)
+  const reporter = new Reporter(new Calls<ApplicationSide>(pipe, {}), pipe)
+  const built = new Set<number>()
+  const read = (id: number): object => {
+    built.add(id)
+    return { spent: ++spent }
+  }
+  for (let id = 1; id <= 1_000; id++) reporter.add(id, () => read(id))
+  built.clear()
+  for (let round = 0; round < 1_000 / ROUND_MS + 1; round++) {
+    const before = spent
+    pipe.flush()
+    vi.advanceTimersByTime(REPORT_MS)
+    expect(spent - before).toBe(ROUND_MS)
+  }
+  expect(built.size).toBe(1_000)
 })
