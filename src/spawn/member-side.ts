@@ -326,6 +326,7 @@ function clusterReport (cluster: Cluster): ClusterReport {
   return {
     ...handleReport(cluster), state: cluster.state(), leader: cluster.leader(), whyBehind: cluster[INTERNALS].whyBehind(),
     rollout: cluster[INTERNALS].rollout(), members: cluster.members(), policy: cluster.policy(), localQuota: cluster.localQuota(),
+    isChangingLeader: cluster[INTERNALS].isChangingLeader(),
     lagsSince: backups === undefined || backups.lagMs === 0 ? undefined : Date.now() - backups.lagMs,
     stats: backups?.last === undefined ? stats : { ...stats, backups: { ...backups, last: { ...backups.last, ageMs: 0 } } }
   }

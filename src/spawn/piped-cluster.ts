@@ -65,7 +65,10 @@ export class PipedCluster extends PipedHandle<Cluster, ClusterReport> implements
 
   get [INTERNALS] (): MemberInternals {
     const { report } = this.known
-    return { rollout: () => report.rollout, whyBehind: () => report.whyBehind, readWork: async () => await this.#readWork() }
+    return {
+      rollout: () => report.rollout, whyBehind: () => report.whyBehind, readWork: async () => await this.#readWork(),
+      isChangingLeader: () => report.isChangingLeader
+    }
   }
 
   isLeader (): boolean { return this.state() === 'leader' }

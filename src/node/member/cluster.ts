@@ -126,7 +126,10 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
 
   get [INTERNALS] (): MemberInternals {
     const { host } = this
-    return { rollout: () => host.formation.rollout, whyBehind: () => host.whyBehind, readWork: async () => await host.kv.readWork() }
+    return {
+      rollout: () => host.formation.rollout, whyBehind: () => host.whyBehind, readWork: async () => await host.kv.readWork(),
+      isChangingLeader: () => host.openGroup?.isChangingLeader === true
+    }
   }
 
   get [SIGNS] (): unknown[] | undefined { return signsOf(this.host) }

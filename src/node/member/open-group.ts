@@ -93,6 +93,10 @@ export class OpenGroup {
   #isRecordingKind = false
   /** Exists while this member has no leader. */
   #outage: (() => void) | undefined
+  /** The term of the last change of leader or role. */
+  #term = 0
+  /** Until then (monotonic, ms), the lack of a leader is a mere change of it. */
+  #changeEndsAt: number | undefined
 
   private constructor (
     private readonly host: GroupHost, readonly group: GroupHandle, readonly machine: KvMachine | MachineAdapter,
@@ -224,6 +228,9 @@ export class OpenGroup {
 
   get whyBehind (): string | undefined { return this.#stops.hasEnded ? undefined : this.hang ?? this.#readiness?.whyBehind() }
 
+  /** See `MemberInternals.isChangingLeader`. */
+  get isChangingLeader (): boolean { return this.host.node.clock.now() < (this.#changeEndsAt ?? -Infinity) }
+
   get catchUp (): CatchUpProgress | undefined {
     const { member, operations } = this.host
     // Without a leader or a working disk, nothing moves, and the last progress would be misleading.
@@ -351,6 +358,7 @@ export class OpenGroup {
   #onLeader ({ leader, role, term }: LeaderChange): void {
     const { group, host, host: { member, kv, log } } = this
     this.#watchOutage(leader !== undefined)
+    this.#noteChange(leader !== undefined, term)
     if (leader !== undefined) logInfo(log, 'the leader is %s, in term %d', peerPart(leader), term)
     else if (member.leader !== undefined) logInfo(log, 'there is no leader, in term %d', term)
     member.follow(leader === undefined ? undefined : peerPart(leader), role === 'leader')
@@ -368,6 +376,14 @@ export class OpenGroup {
     if (host.operations.diskFault !== undefined) kv.wakeWatches()
     host.emit('leader', { leader: member.leader, term })
     member.wake()
+  }
+
+  /** A member that misses its leader keeps its term. A new term begins only with a handover, or once a majority has agreed to vote. */
+  #noteChange (hasLeader: boolean, term: number): void {
+    const { member, node: { clock }, options: { timings } } = this.host
+    if (hasLeader) this.#changeEndsAt = undefined
+    else if (member.leader !== undefined && term > this.#term) this.#changeEndsAt = clock.now() + 2 * timings.electionMs
+    this.#term = term
   }
 
   /** Warns once of a lasting loss of the leader, because consumers, cron workers and watches wait for the next one without an error. */

@@ -13,7 +13,8 @@ export const POOL_NOT_OPEN = 'this node has not opened the pool yet'
 /** Returns the internals of a member's handle. A program's own implementation of `Cluster` counts as caught up, and has no queues. */
 export function memberInternals (cluster: Cluster & Partial<WithInternals<MemberInternals>>): MemberInternals {
   return cluster[INTERNALS] ?? {
-    rollout: () => ({ isOptional: false, isExcused: false }), whyBehind: () => undefined, readWork: async () => ({ queues: [], jobs: [] })
+    rollout: () => ({ isOptional: false, isExcused: false }), whyBehind: () => undefined, readWork: async () => ({ queues: [], jobs: [] }),
+    isChangingLeader: () => false
   }
 }
 
@@ -24,13 +25,18 @@ export function stateProblems (state: string, hasLeader: boolean): string[] {
 }
 
 /** Checks whether this node serves a namespace: it is a member, has a leader, and has caught up since its start. */
-export function whyNotServing (cluster: Cluster): string | undefined {
+export function whyNotServing (cluster: Cluster, hasLeader = cluster.leader() !== undefined): string | undefined {
   const state = cluster.state()
   if (state === 'joining') {
     const { catchUp, disk } = cluster.stats()
     return disk?.state === 'full' ? NO_ROOM_TO_JOIN : withCatchUp('this node is joining', catchUp)
   }
-  return stateProblems(state, cluster.leader() !== undefined).at(0) ?? memberInternals(cluster).whyBehind()
+  return stateProblems(state, hasLeader).at(0) ?? memberInternals(cluster).whyBehind()
+}
+
+/** Calls wait out a change of the leader. It does not count, because all replicas would turn unready together at each handover. */
+function whyUnready (cluster: Cluster): string | undefined {
+  return whyNotServing(cluster, cluster.leader() !== undefined || memberInternals(cluster).isChangingLeader())
 }
 
 /**
@@ -85,7 +91,7 @@ function whyGroupsNotReady ({ raft, pools }: ReadinessFacts): Array<Required<Pic
       .map(({ name }) => ({ namespace: name, why: 'this node has not found the directory of the pool yet' })),
     ...raft.namespaces().flatMap(namespace => {
       const cluster = raft.joined(namespace)
-      const why = pools.manages(namespace) ? whyStranded(cluster) : cluster === undefined ? NOT_JOINED : whyNotServing(cluster)
+      const why = pools.manages(namespace) ? whyStranded(cluster) : cluster === undefined ? NOT_JOINED : whyUnready(cluster)
       return why === undefined ? [] : [{ namespace, why }]
     })
   ]
