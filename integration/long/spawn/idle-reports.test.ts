@@ -5,7 +5,7 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { generateEncryptionKey } from '../../../src/index.js'
 import { MemberSide } from '../../../src/spawn/member-side.js'
 import { Pipe } from '../../../src/spawn/pipe.js'
-import { AUDITED, Reporter } from '../../../src/spawn/reporter.js'
+import { AUDITED, Reporter, ROUND_MS } from '../../../src/spawn/reporter.js'
 import { Nodes, WAIT } from '../../kinds/kinds.js'
 import type { Message } from '../../../src/spawn/calls.js'
 import type { ClusterReport } from '../../../src/spawn/protocol.js'
@@ -25,11 +25,18 @@ it('builds few reports of resting groups, and is current after each round, throu
   const [reads, reports] = [new Map<number, () => object>(), new Map<number, ClusterReport>()]
   const stale: unknown[][] = []
   const rounds: number[] = []
-  let built = 0
+  let [built, beganAt, compared] = [0, 0, 0]
   const { add } = Reporter.prototype
   onTestFinished(() => { vi.restoreAllMocks() })
   vi.spyOn(Reporter.prototype, 'add').mockImplementation(function (this: Reporter, id, read, options) {
-    if (id === 0) return add.call(this, id, read, options)
+    if (id === 0) {
+      // Each round begins with the report of the node.
+      return add.call(this, id, () => {
+        const report = read()
+        beganAt = performance.now()
+        return report
+      }, options)
+    }
     reads.set(id, read)
     add.call(this, id, () => {
       built++
@@ -40,6 +47,9 @@ it('builds few reports of resting groups, and is current after each round, throu
   vi.spyOn(pipe, 'mark').mockImplementation(() => {
     rounds.push(built)
     built = 0
+    // A round that has used up its time leaves the rest to the next one.
+    if (performance.now() - beganAt >= ROUND_MS) return () => true
+    compared++
     for (const [id, read] of reads) {
       const both = [reports.get(id), read()].map(report => report as ClusterReport)
       // The figures of a group that is awake change by the millisecond.
@@ -75,6 +85,7 @@ it('builds few reports of resting groups, and is current after each round, throu
     await others[1].stop()
     await whenAll(({ leader }) => leader === undefined)
     for (const [told, actual] of stale) expect(told).toEqual(actual)
+    expect(compared).toBeGreaterThan(8)
   } finally {
     reads.clear()
     await side.stop(false, undefined)
