@@ -82,6 +82,12 @@ export const EDITS: readonly Edit[] = [
     reason: 'the error lists one more option'
   },
   {
+    file: 'integration/long/docs/alerts.test.ts',
+    from: "toEqual(['RaftMemberFarBehind /raft/slow c'])",
+    to: "toEqual(['RaftNoFaultTolerance /raft/slow', 'RaftMemberFarBehind /raft/slow c'])",
+    reason: 'a member whose apply hangs no longer counts as a voter'
+  },
+  {
     file: 'integration/kinds/catch-up-progress.test.ts',
     from: "it.each(KINDS)('a new member of %s shows the build",
     to: "it.skip('a new member of %s shows the build",
