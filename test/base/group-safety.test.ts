@@ -83,6 +83,7 @@ describe('a voter that a probe finds silent', () => {
     ['lowers the number', {}, 1],
     ['adds to the fault of another voter', { stalled: ['C'] }, 0],
     ['lowers it although it is short of space', { voters: ['A', 'B', 'C'], shortages: { B: 'short' } }, -1],
+    ['lowers it although a fault names its relay', { voters: ['A', 'B', 'C'], paths: [{ ends: ['A', 'B'], relay: 'C' }] }, -1],
     ['is not counted twice if the leader misses it', { silent: ['B'] }, 1],
     ['is not counted twice if it has announced its stop', { stopping: ['B'] }, 1],
     ['is not counted twice if there is no path to it', { paths: [{ ends: ['B', 'C'] }] }, 1]
