@@ -121,11 +121,11 @@ function safetyWithout (view: SafetyView, excluded: readonly Shortage[]): GroupS
 }
 
 /**
- * Returns how safe a group is, if the voters on the nodes `silent` have failed too. One that `safety` has left out already is not
- * counted twice. A leader tells that only in its faults, each of which has the peer id of its node.
+ * Lowers the fault tolerance by one for each silent peer that `safety` still counts as a working voter.
+ * A leader sends no list of failed voters, so this function searches the texts of the faults for the peer id.
  */
 export function withSilent (safety: GroupSafety, silent: readonly string[], describe: NodeFacts['describe']): GroupSafety {
-  // A voter that is short of space, or that has a relay, still does its part.
+  // A voter still counts as working if it is only short of space, or is reached through a relay.
   const leftOut = safety.faults.filter(fault => !fault.endsWith(REASONS.short) && !fault.includes(ONLY_THROUGH))
   const added = silent.filter(peer => !leftOut.some(fault => fault.includes(peer))).map(peer => `node ${describe(peer)} ${REASONS.silent}`)
   return added.length === 0 ? safety : { faultTolerance: safety.faultTolerance - added.length, faults: [...safety.faults, ...added] }

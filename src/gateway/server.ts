@@ -69,7 +69,7 @@ export async function serveHttp (node: GatewayNode, given: HttpServerOptions = {
   return await listen('HTTP', { host, port, backlog: MAX_CONNECTIONS }, () => { web.close() })
 }
 
-/** What earlier releases ignored only gets a warning. */
+/** Refuses null and a text. Other wrong values only get a warning, because earlier releases ignored them. */
 function checkIsObject (given: unknown): void {
   if (typeof given === 'number') {
     warnOnce('RAFTMESH_IGNORED_OPTION', `serveHttp() ignores the number ${given}, and takes any free port: pass { port: ${given} }`)

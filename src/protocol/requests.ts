@@ -54,7 +54,7 @@ export function nodeRequest (timeoutMs: number, action: Omit<RequestBody, 'names
   return { namespace: '', forwarded: false, timeoutMs, ...action }
 }
 
-/** It asks for nothing, and every version refuses it at once. */
+/** An empty request that shows whether a peer runs. Every version refuses it at once. */
 export const PROBE = nodeRequest(4_000, {})
 
 /**

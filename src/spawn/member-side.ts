@@ -323,10 +323,11 @@ function clusterReport (cluster: Cluster): ClusterReport {
   delete stats.disk
   delete stats.late
   const { backups } = stats
+  const internals = cluster[INTERNALS]
   return {
-    ...handleReport(cluster), state: cluster.state(), leader: cluster.leader(), whyBehind: cluster[INTERNALS].whyBehind(),
-    rollout: cluster[INTERNALS].rollout(), members: cluster.members(), policy: cluster.policy(), localQuota: cluster.localQuota(),
-    isChangingLeader: cluster[INTERNALS].isChangingLeader(),
+    ...handleReport(cluster), state: cluster.state(), leader: cluster.leader(), whyBehind: internals.whyBehind(),
+    rollout: internals.rollout(), members: cluster.members(), policy: cluster.policy(), localQuota: cluster.localQuota(),
+    isChangingLeader: internals.isChangingLeader(),
     lagsSince: backups === undefined || backups.lagMs === 0 ? undefined : Date.now() - backups.lagMs,
     stats: backups?.last === undefined ? stats : { ...stats, backups: { ...backups, last: { ...backups.last, ageMs: 0 } } }
   }

@@ -10,7 +10,7 @@ import type { ApplicationSide } from './protocol.js'
 export const SWEPT = 256
 /** Number of handles that get a report at each heartbeat whatever their signs say, so that a change without a sign arrives too. */
 export const AUDITED = 1
-/** Longest round, in ms. The other handles wait for the next one, so that reports cannot keep many groups from electing their leaders. */
+/** Time limit of a round of reports, in ms. The remaining handles wait for the next round, so that reports do not delay elections. */
 export const ROUND_MS = REPORT_MS / 5
 
 /** Values that are cheap to read, of which one changes when the report does. Undefined if the report may change at any time. */

@@ -58,7 +58,7 @@ export interface MemberInternals {
   rollout: () => Rollout
   /** Says what the member lacks since its start. Returns undefined after it has caught up once. */
   whyBehind: () => string | undefined
-  /** Whether the member has lost its leader to a new term, less than two election timeouts ago, and has yet to hear of the next one. */
+  /** Whether the member waits for the leader of a new term. It is false again after two election timeouts. */
   isChangingLeader: () => boolean
   /** Returns the queues, cron jobs and locks of the namespace. The result is empty unless the member leads. */
   readWork: () => Promise<WorkReading>

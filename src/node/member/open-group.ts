@@ -95,7 +95,7 @@ export class OpenGroup {
   #outage: (() => void) | undefined
   /** The term of the last change of leader or role. */
   #term = 0
-  /** Until then (monotonic, ms), the lack of a leader is a mere change of it. */
+  /** Time (monotonic, ms) at which `isChangingLeader` turns false. */
   #changeEndsAt: number | undefined
 
   private constructor (
@@ -378,7 +378,10 @@ export class OpenGroup {
     member.wake()
   }
 
-  /** A member that misses its leader keeps its term. A new term begins only with a handover, or once a majority has agreed to vote. */
+  /**
+   * Starts or ends the time in which `isChangingLeader` is true. Only a higher term starts it, because that shows a handover or a
+   * successful pre-vote. A member that has only lost contact with its leader keeps its term.
+   */
   #noteChange (hasLeader: boolean, term: number): void {
     const { member, node: { clock }, options: { timings } } = this.host
     if (hasLeader) this.#changeEndsAt = undefined

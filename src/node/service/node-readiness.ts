@@ -34,7 +34,7 @@ export function whyNotServing (cluster: Cluster, hasLeader = cluster.leader() !=
   return stateProblems(state, hasLeader).at(0) ?? memberInternals(cluster).whyBehind()
 }
 
-/** Calls wait out a change of the leader. It does not count, because all replicas would turn unready together at each handover. */
+/** Like {@link whyNotServing}, but ignores a change of the leader. Otherwise each handover would make all replicas unready together. */
 function whyUnready (cluster: Cluster): string | undefined {
   return whyNotServing(cluster, cluster.leader() !== undefined || memberInternals(cluster).isChangingLeader())
 }

@@ -8,10 +8,10 @@ import type { GroupSafety, SafetyView } from '../../base/group-safety.js'
 import type { NodeContext } from '../context/node-context.js'
 import type { NamespaceHost } from '../member/namespace-host.js'
 
-/** After this time, in ms, the wait ends if the missing responses make no difference. */
+/** Time to wait for all responses, in ms. The wait goes on only if the missing responses could change the result. */
 const PROMPT_MS = 250
 
-/** Lowers what a group reports by its voters whose nodes have not answered a probe. */
+/** Returns the reported safety of a group, lowered by the voters whose nodes have not answered a probe. */
 export type ProbedSafety = (reported: GroupSafety, configuration: SafetyView['configuration']) => GroupSafety
 
 /**

@@ -1,8 +1,8 @@
-/** What the questions of `safeToStop` to other voters have in common. */
+/** The peers to which `safeToStop` sends requests, and the timeout of those requests. */
 import { peerPart } from '../../protocol/group-view.js'
 import type { NamespaceHost } from '../member/namespace-host.js'
 
-/** Timeout of a question to a peer, in ms. A peer that takes longer counts as down. */
+/** Timeout of a request to a peer, in ms. A peer that takes longer counts as down. */
 export const ASK_MS = 2_000
 
 /** Returns the peer ids of the nodes that vote in a group. */
