@@ -1,7 +1,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
+import { Raft } from '../../src/raft/raft.js'
 import { KINDS } from '../../test/docs/either-kind.js'
-import { WAIT } from './kinds.js'
+import { Nodes, WAIT } from './kinds.js'
 import { PLAIN, Replicas, SHOP, THREE, withMail } from './replicas.js'
 
 it.each(KINDS)('a new leader of %s never counts a voter that stopped before its election, and counts it when it is back', async kind => {
@@ -45,4 +46,29 @@ it.each(KINDS)('every node of %s stays ready during a handover, and none without
   for (const i of [1, 2]) await replicas.all[i].stop()
   await expect.poll(() => clusters[0].leader(), WAIT).toBeUndefined()
   expect(replicas.all[0].isReady()).toBe(false)
+})
+
+it.each(KINDS)('a node of %s turns unready if a handover hangs, and serves once it is ready again', async kind => {
+  await using nodes = await Nodes.create()
+  const node = await nodes.add(kind, 'a')
+  const others = await Promise.all(['b', 'c'].map(async name => await nodes.add('createNode', name, { bootstrap: node.addresses() })))
+  const [cluster] = await Promise.all([node, ...others].map(async each => await each.join(SHOP, THREE)))
+  await cluster.ready()
+  if (!cluster.isLeader()) await cluster.transferLeadership(node.peerId)
+  await expect.poll(() => node.isReady(), WAIT).toBe(true)
+  const { term } = cluster.stats()
+
+  // The members in this process win no election, and let no other member start one.
+  const { step } = Raft.prototype
+  using steps = vi.spyOn(Raft.prototype, 'step').mockImplementation(function (this: Raft, message) {
+    if (message.type !== 'vote-reply' && message.type !== 'pre-vote') step.call(this, message)
+  })
+  const transfer = Promise.allSettled([cluster.transferLeadership(others[0].peerId)])
+  await expect.poll(() => cluster.stats().term, WAIT).toBeGreaterThan(term)
+  await expect.poll(() => node.isReady(), WAIT).toBe(false)
+
+  steps.mockRestore()
+  await transfer
+  await expect.poll(() => node.isReady(), WAIT).toBe(true)
+  await cluster.set('key', 'value')
 })
