@@ -11,6 +11,8 @@ import type { LinkCheck, MemberId, Message, Quiesce } from './types.js'
  * The leader sends it a heartbeat when the link is back, and the member calls the voters when its group is open. If it has missed nothing,
  * the leader sends it back to sleep, and the group sleeps on. So the restart of a node with thousands of groups wakes few of them. If the
  * member reaches only a quiet follower, it asks that one for its vote, and the follower calls the leader.
+ *
+ * A follower that wakes alone gives up its leader after an election timeout. So a call that only a leader serves wakes no follower.
  */
 
 /** Election timeouts after which a silent member counts as gone even though its node is connected. Its group may be closed there. */
@@ -49,12 +51,18 @@ export function quiesce (s: RaftState, isLinked: LinkCheck): void {
   for (const p of s.tracker.all) {
     if (p.id === s.id) continue
     p.isPresumed = false
-    if (!isGone(s, p, isLinked)) s.send({ type: 'quiesce', from: s.id, to: p.id, term: s.term, commit: s.log.commit })
+    if (!isGone(s, p, isLinked)) sendToSleep(s, p)
     // A late message may have made a dead member look alive, and nothing will report its death again. And time stands still from now on, so
     // the ticks since its last message no longer show that it is silent.
     else p.unreachable = true
   }
   s.quiesced = true
+}
+
+function sendToSleep (s: RaftState, p: Progress): void {
+  s.send({ type: 'quiesce', from: s.id, to: p.id, term: s.term, commit: s.log.commit })
+  // No `commit` message may follow. It would wake the member, which would then miss the heartbeats of its quiet leader.
+  p.sentCommit = s.log.commit
 }
 
 /** Starts ticking again. Resets all timeouts, because no time has passed for the group. */
@@ -112,7 +120,7 @@ function sendBackToSleep (s: RaftState, m: Message): boolean {
   const p = s.tracker.get(m.from)
   if (p === undefined || !p.isGreeted || p.match !== s.log.lastIndex) return false
   p.becomeReplicate()
-  s.send({ type: 'quiesce', from: s.id, to: p.id, term: s.term, commit: s.log.commit })
+  sendToSleep(s, p)
   return true
 }
 

@@ -248,7 +248,7 @@ export class Raft implements Core {
   }
 
   changeMembers (changes: readonly MemberChange[], time: number, expectedIndex?: number, policy?: string, commandSet?: number): Proposed {
-    wake(this.#s)
+    if (this.#s.isLeader) wake(this.#s)
     const proposed = changeMembers(this.#s, changes, time, expectedIndex, policy, commandSet)
     this.#settle()
     return proposed
@@ -263,7 +263,7 @@ export class Raft implements Core {
   }
 
   transfer (to?: MemberId): Proposed {
-    wake(this.#s)
+    if (this.#s.isLeader) wake(this.#s)
     return startTransfer(this.#s, to)
   }
 

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest'
+import { NotLeaderError } from '../../src/errors.js'
 import { command, timings, World } from './support/world.js'
 import type { Node } from './support/world.js'
+import type { GroupHandle } from '../../src/engine/index.js'
 import type { GroupFrame } from '../../src/wire/link/types.js'
 
 const three = ['a', 'b', 'c']
@@ -180,6 +182,23 @@ describe('a quiet group', () => {
       expect((await world.settle(handle.liveMembers())).size).toBe(3)
       await world.until(isQuiet)
     }
+  })
+
+  it.each<[string, (handle: GroupHandle) => Promise<unknown>]>([
+    ['a transfer', async handle => { await expect(handle.transfer()).rejects.toThrow(NotLeaderError) }],
+    ['a change of members', async handle => {
+      await expect(handle.changeMembers([{ op: 'remove', member: handle.self }])).rejects.toThrow(NotLeaderError)
+    }],
+    ['a check of the members', async handle => { expect((await handle.liveMembers()).size).toBe(0) }]
+  ])('keeps its leader on a follower that has refused %s', async (_, call) => {
+    const world = await World.group(three)
+    await world.until(() => [...world.nodes.values()].every(({ engine }) => engine.stats().ticking === 0))
+    const [{ handle }] = world.followers()
+    const changes: unknown[] = []
+    handle.addEventListener('leader', change => { changes.push(change) })
+    await world.settle(call(handle))
+    await world.pass(5 * timings.electionMs)
+    expect(changes).toEqual([])
   })
 
   it('is as quiet while a member is dead, and tells it of the leader when it returns', async () => {

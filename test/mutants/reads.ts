@@ -164,6 +164,13 @@ export const reads = [
       caughtBy: 'test/raft/quiesce.test.ts'
     },
     {
+      name: 'commit-after-quiesce',
+      bug: 'A leader wakes a follower that it has just sent to sleep, so the follower loses its leader',
+      find: 'p.sentCommit = s.log.commit',
+      replace: '',
+      caughtBy: 'test/raft/quiesce.test.ts'
+    },
+    {
       name: 'leader-not-called',
       bug: 'A quiet follower helps a returning member to depose a leader that lives',
       find: 'if (!s.isLeader && s.leader !== undefined',

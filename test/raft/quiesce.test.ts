@@ -76,6 +76,18 @@ describe('a group with nothing to do', () => {
     expect(group.applied('b')).toEqual(['x', 'y'])
   })
 
+  it('stays asleep if the last acknowledgement arrives just before the leader goes to sleep', () => {
+    const group = idle()
+    const a = group.node('a')
+    group.node('c').hold = true
+    a.propose('y')
+    group.settle()
+    for (const reply of group.node('c').land().take()) a.raft.step(reply)
+    a.raft.quiesce()
+    expect(sleeping(group.settle())).toEqual(['a', 'b', 'c', 'l'])
+    expect(group.applied('c')).toEqual(['x', 'y'])
+  })
+
   it('can sleep again', () => {
     const group = asleep()
     group.node('a').propose('y')

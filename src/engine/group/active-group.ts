@@ -268,7 +268,7 @@ export class ActiveGroup {
   async liveMembers (signal?: AbortSignal, skips?: (member: MemberId) => boolean): Promise<ReadonlySet<MemberId>> {
     const check = this.run(core => {
       // The members of a quiet group send nothing, so wake them up to get responses.
-      core.wake()
+      if (this.isLeading) core.wake()
       const { electionMs } = this.#init.timings
       const patience: Patience = skips === undefined
         ? waitsForSlow(electionMs)
