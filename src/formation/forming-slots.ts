@@ -8,6 +8,8 @@ const MAX_CALLED = 4 * SLOTS
 const STALLED_MS = 2_000
 /** A response that takes this long has waited in a queue. */
 const LATE_MS = 1_000
+/** A new group that has no leader by then is not merely slow. It may have lost its other founders. */
+const LOST_ELECTION_MS = 20_000
 /** Longest time for which congestion keeps a slot taken. */
 const MAX_HELD_MS = 60_000
 /** Number of forming namespaces above which the node is busy with them, and the time for which it stays so while none starts or ends. */
@@ -22,6 +24,9 @@ const BUSY = { namespaces: 8, ms: 30_000 }
  *
  * In a large mesh, the other nodes set the pace. While they are congested, no namespace counts as stalled. Each further one would ask all
  * of them, and so slow the searches of the DHT down until those time out.
+ *
+ * None counts as stalled while the first election of a new group is late, either. Its founders have all responded, so they lack CPU time,
+ * and each further group would add elections that time out.
  */
 export class FormingSlots {
   /** Functions that start the namespaces that wait for a slot. `isCalled`: without a slot. */
@@ -29,6 +34,8 @@ export class FormingSlots {
   /** Their names, the next one last. Also has the names of some that do not wait any more. */
   #order: string[] = []
   #isSorted = true
+  /** The times at which the groups were founded that have no leader yet, by namespace. */
+  readonly #electing = new Map<string, number>()
   #free = SLOTS
   #called = 0
   #forming = 0
@@ -48,6 +55,14 @@ export class FormingSlots {
 
   /** Call it when a peer has responded that it does not host a forming namespace, after `ms`. */
   noteResponse (ms: number): void { if (ms >= LATE_MS) this.#congestedAt = this.clock.now() }
+
+  /** Call it when a namespace that has entered has founded its group. */
+  noteFounding (namespace: string): void { this.#electing.set(namespace, this.clock.now()) }
+
+  get #hasLateElection (): boolean {
+    const now = this.clock.now()
+    return [...this.#electing.values()].some(since => now - since >= LATE_MS && now - since < LOST_ELECTION_MS)
+  }
 
   /** Returns whether the namespace waits for a slot. */
   isWaiting (namespace: string): boolean { return this.#waiting.has(namespace) }
@@ -80,13 +95,15 @@ export class FormingSlots {
     }
     const heldUntil = this.clock.now() + MAX_HELD_MS
     const releaseIfStalled = (): void => {
-      if (this.isCongested && this.clock.now() < heldUntil) timer = this.clock.setTimer(STALLED_MS, releaseIfStalled)
+      const isSlow = this.isCongested || this.#hasLateElection
+      if (isSlow && this.clock.now() < heldUntil) timer = this.clock.setTimer(STALLED_MS, releaseIfStalled)
       else release()
     }
     timer = this.clock.setTimer(STALLED_MS, releaseIfStalled)
     return () => {
       release()
       if (hasLeft) return
+      this.#electing.delete(namespace)
       this.#forming--
       this.#changedAt = this.clock.now()
       hasLeft = true

@@ -92,6 +92,27 @@ it('keeps the pace of a peer with a backlog, starts what that peer calls for, an
   expect(started.size).toBe(65)
 })
 
+it('starts no more than have got a leader while elections are late, and goes on once they are over', async () => {
+  enterMany(200)
+  await quiet()
+  for (const namespace of ['/a/000', '/a/001']) slots.noteFounding(namespace)
+  await clock.advance(5_000)
+  started.get('/a/000')?.()
+  await clock.advance(5_000)
+  expect(started.size).toBe(33)
+  started.get('/a/001')?.()
+  await clock.advance(2_000)
+  expect(started.size).toBeGreaterThan(64)
+})
+
+it('does not wait long for a new group that never gets a leader', async () => {
+  enterMany(200)
+  await quiet()
+  slots.noteFounding('/a/000')
+  await clock.advance(40_000)
+  expect(started.size).toBe(200)
+})
+
 it('knows how many more are forming than have a slot', async () => {
   for (let i = 0; i < 320; i++) enter(`/${i}`)
   await quiet()

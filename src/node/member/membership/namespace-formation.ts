@@ -125,6 +125,7 @@ export class NamespaceFormation {
     const outcome = await this.#notingRefusal(this.#started.run({ signal, isUnknown })).finally(() => { waiting?.cancel() })
     if (outcome.kind === 'founded') {
       this.foundedAt = node.clock.now()
+      node.forming.noteFounding(member.namespace)
       this.#warnOfUnseenGroups()
     }
     if (outcome.kind === 'join') for (const peer of outcome.via) peers.candidates.add(peer)
