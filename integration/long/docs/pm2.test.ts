@@ -2,10 +2,11 @@
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { findFreePorts } from '../../../examples/shared/free-ports.js'
 import { createNode } from '../../../src/index.js'
 import { KINDS, withKind } from '../../../test/docs/either-kind.js'
+import { stopPm2AfterTest } from '../../support/pm2.js'
 import { runInProject } from '../../support/projects.js'
 import { readPage, writeShop } from './shop-project.js'
 
@@ -17,14 +18,14 @@ interface Worker { pid: number, pm2_env: { status: string, NODE_APP_INSTANCE: nu
 
 let tools: string
 let project: string
-const pm2 = async (...args: string[]): Promise<string> => await runInProject(project, join(tools, 'node_modules/.bin/pm2'), ...args)
+const pm2Path = (): string => join(tools, 'node_modules/.bin/pm2')
+const pm2 = async (...args: string[]): Promise<string> => await runInProject(project, pm2Path(), ...args)
 const workers = async (): Promise<Worker[]> => (JSON.parse(await pm2('jlist')) as Worker[]).sort((a, b) => a.pm2_env.NODE_APP_INSTANCE - b.pm2_env.NODE_APP_INSTANCE)
 
 beforeAll(async () => {
   tools = await mkdtemp(join(tmpdir(), 'raftmesh-pm2-'))
   await runInProject(tools, 'npm', 'install', '--prefix', tools, 'pm2@7')
 }, 600_000)
-afterEach(async () => { await pm2('kill') })
 afterAll(async () => { await rm(tools, { recursive: true, force: true }) })
 
 /** Starts the program of the manual after `edit`. Returns its addresses, and the arguments of the command that reloads it. */
@@ -34,7 +35,9 @@ async function startShop (edit: (code: string) => string): Promise<{ peers: stri
   project = join(tools, String(first))
   await mkdir(project)
   await writeShop(project, edit(section.replace("'4001'", `'${first}'`).replace(/^const cluster = .*$/m, line => line + REPORT)))
-  vi.stubEnv('PM2_HOME', join(project, 'pm2'))
+  const home = join(project, 'pm2')
+  vi.stubEnv('PM2_HOME', home)
+  stopPm2AfterTest(pm2Path(), { PM2_HOME: home })
   const [start, reload] = [...section.matchAll(/^pm2 (.*)$/mg)].map(([, line]) => line.split(' '))
   await pm2(...start)
   return { peers: [0, 1, 2].map(i => `127.0.0.1:${first + i}`), reload }

@@ -4,9 +4,10 @@ import { existsSync } from 'node:fs'
 import { copyFile, mkdir, mkdtemp, readFile, realpath, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
 import { root } from '../../../test/compatibility/old-version.js'
 import { firstProgram } from '../../api/readme-programs.js'
+import { stopPm2AfterTest } from '../../support/pm2.js'
 import { packedWorkingTree, runInProject, runWithOptions } from '../../support/projects.js'
 import { readPage, writeTutorialFiles } from '../docs/shop-project.js'
 
@@ -229,7 +230,7 @@ describe.each(KINDS)('%s', kind => {
   }, 180_000)
 
   it('runs the tutorial in two workers of PM2', async () => {
-    onTestFinished(async () => { await run('npm', tool('pm2'), 'kill') }, 60_000)
+    stopPm2AfterTest(tool('pm2'), variables)
     await run('npm', tool('pm2'), 'start', 'run.mjs', '--instances', '2', '--no-autorestart', '--merge-logs', '--error', `pm2-${kind}.log`, '--', kind, `pm2-${kind}`)
     expect(await run('npm', tool('pm2'), 'jlist')).toContain('"exec_mode":"cluster_mode"')
     await vi.waitFor(async () => {
