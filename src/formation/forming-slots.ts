@@ -2,8 +2,11 @@ import type { Clock, Timer } from '../base/async/clock.js'
 
 /** Maximum number of namespaces of a node that form at the same time. */
 const SLOTS = 32
-/** Maximum number of those that form because another node waits for this one. They need no slot. */
-const MAX_CALLED = 4 * SLOTS
+/**
+ * Maximum number of further namespaces that form because another node waits for this one. A node that comes late is called for all of
+ * them, and each lengthens the turns of the event loop, which delays the groups that already run.
+ */
+const MAX_CALLED = SLOTS
 /** A namespace that has no leader by then waits for other nodes, and no longer holds up the next one. */
 const STALLED_MS = 2_000
 /** A response that takes this long has waited in a queue. */

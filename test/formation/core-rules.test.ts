@@ -661,7 +661,7 @@ describe('before it founds a group, a node', () => {
 
 describe('waiting for other nodes', () => {
   it('contacts those that are there less often if many namespaces wait, but never loses touch with them', () => {
-    const requests = (load: number): number => {
+    const requests = (load: number, ms = 600_000): number => {
       now = 0
       const node = core({ load: () => load })
       let sent = 0
@@ -670,12 +670,15 @@ describe('waiting for other nodes', () => {
         for (const peer of send) node.receive(now, peer, view('a', {}, { contacts: [{ peer: 'B', incarnation: 'b', ageMs: 0 }] }), node.question)
       }
       node.receive(now, 'A', view('a'))
-      for (; now < 600_000; now += 100) take(node.tick(now))
+      for (; now < ms; now += 100) take(node.tick(now))
       expect(node.view(now).contacts).toHaveLength(1)
       return sent
     }
     const alone = requests(1)
     expect(requests(4)).toBeLessThan(alone / 3)
     expect(requests(1_000)).toBeGreaterThan(30)
+    // A node that comes late is news for all namespaces at once. Each asks promptly, but only until it hears nothing new.
+    expect(requests(30, 500)).toBeGreaterThan(0)
+    expect(requests(30, 5_000)).toBeLessThan(requests(1, 5_000) / 2)
   })
 })

@@ -105,6 +105,19 @@ it('starts no more than have got a leader while elections are late, and goes on 
   expect(started.size).toBeGreaterThan(64)
 })
 
+it('starts only a few of those for which peers have waited, and another one when one has a leader', async () => {
+  enterMany(200)
+  const callAll = async (): Promise<void> => {
+    for (let i = 100; i < 200; i++) slots.call(`/a/${i}`)
+    await quiet()
+  }
+  await callAll()
+  expect(started.size).toBe(64)
+  started.get('/a/100')?.()
+  await callAll()
+  expect(started.size).toBe(65)
+})
+
 it('does not wait long for a new group that never gets a leader', async () => {
   enterMany(200)
   await quiet()

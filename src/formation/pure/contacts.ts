@@ -24,7 +24,7 @@ export interface ContactsOptions {
   /** Longest back-off for a peer that doesn't respond or doesn't host the namespace, in ms. */
   readonly maxBackoff: number
   readonly random: () => number
-  /** Returns how much less often to contact peers that have had nothing new for a while. At least 1. */
+  /** Returns how much less often to contact peers whose last exchange brought nothing new. At least 1. */
   readonly load: () => number
   /** Returns whether a peer is at one of this node's bootstrap addresses. */
   readonly isEntry: (peer: string) => boolean
@@ -60,7 +60,7 @@ export const MAX_KNOWN = 512
  * number of peers.
  */
 const PEERS_AT_FULL_PACE = 4
-/** Exchanges that bring nothing new become up to this many times rarer, and then rarer still if many namespaces are waiting. */
+/** Exchanges that bring nothing new become up to this many times rarer, and rarer still if many namespaces are waiting. */
 const MAX_QUIET = 8
 /** The node that proposes the founders contacts the others this many times sooner after it has heard something new. */
 const PROPOSER_HURRY = 8
@@ -336,7 +336,7 @@ export class Contacts {
     const { interval, random } = this.options
     const polled = this.#known.size - this.#bystanders.size
     const slowdown = Math.max(1, polled / PEERS_AT_FULL_PACE, Math.min(MAX_QUIET, quiet))
-    return (quiet < MAX_QUIET ? interval * slowdown : this.#underLoad(interval * slowdown)) * (0.75 + random() / 4)
+    return (quiet === 0 ? interval * slowdown : this.#underLoad(interval * slowdown)) * (0.75 + random() / 4)
   }
 
   /** Returns a longer pause if many namespaces of this node are waiting for others. Together, they would keep it busy with questions. */
