@@ -113,6 +113,7 @@ export const SLOW = [
   'integration/security/role-warning.test.ts',
   'integration/security/rotation-page.test.ts',
   'integration/storage/backup-retention.test.ts',
+  'integration/storage/copied-states.test.ts',
   'integration/storage/data-directory.test.ts',
   'integration/storage/migrate.test.ts',
   'integration/storage/recovery.test.ts',

@@ -13,13 +13,20 @@ export interface VerifiedMember {
   /**
    * - `equal`: no member with a digest has another one, or a majority of the voters has this one.
    * - `differs`: a majority of the voters has another digest. The member stops serving, and repairs itself.
-   * - `disputed`: the digests differ, and none has a majority. No member stops.
+   * - `disputed`: no digest has a majority, and they differ or a copy has replaced a state that differed. No member stops.
    * - `no-digest`: the member offers none, for example because its state machine has no `digest`.
    * - `no-response`: the member is out of reach, or has found damage in its own data.
    */
   readonly result: 'equal' | 'differs' | 'disputed' | 'no-digest' | 'no-response'
   /** Digest of the member's state, in hex. */
   readonly digest?: string | undefined
+  /**
+   * Only in a dispute: the member has copied its state from another one, so its digest has no vote.
+   *
+   * - `unconfirmed`: no comparison has confirmed the copy.
+   * - `replaces-party`: the copy has also replaced the state that this member had in the dispute.
+   */
+  readonly copy?: 'unconfirmed' | 'replaces-party' | undefined
 }
 
 /** The result of `verify`. */

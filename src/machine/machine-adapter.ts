@@ -137,6 +137,8 @@ export class MachineAdapter implements HostedMachine {
     return digest === undefined ? undefined : createHash('sha256').update(digest).digest('hex')
   }
 
+  get hasDigest (): boolean { return this.#machine.digest !== undefined }
+
   /** Resolves when the machine has yielded its first piece. Apply nothing meanwhile. */
   async snapshot (): Promise<{ index: number, source: AsyncIterable<Uint8Array>, close: () => Promise<void> }> {
     await this.#busy

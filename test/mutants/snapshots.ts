@@ -139,5 +139,14 @@ export const snapshots = [
       replace: 'false',
       caughtBy: 'test/engine/snapshots/streams.test.ts'
     }
+  ]),
+  ...inFile('src/node/member/damage/comparison.ts', [
+    {
+      name: 'copy-decides-dispute',
+      bug: 'A member that has copied a disputed state gives that state a majority',
+      find: 'copy === undefined && isVoter(configuration, member)',
+      replace: 'isVoter(configuration, member)',
+      caughtBy: 'test/node/member/dispute.test.ts'
+    }
   ])
 ]

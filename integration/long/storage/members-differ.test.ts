@@ -1,7 +1,6 @@
 /** Follows docs/operating/members-differ.md. */
 import { rename } from 'node:fs/promises'
 import { join } from 'node:path'
-import { buffer } from 'node:stream/consumers'
 import { expect, it, vi } from 'vitest'
 import { openBackups } from '../../../src/index.js'
 import { KvMachine } from '../../../src/machine/index.js'
@@ -40,12 +39,12 @@ it('the page leads to the state of the chosen member', async () => {
 
 it('a member that has missed the comparison deletes no backup until the dispute ends', async () => {
   const machines = NAMES.map((_, i) => new FaultySum(i))
-  const members = await form(name => ({ machine: machines[NAMES.indexOf(name)], snapshots: { trailing: 0 } }))
+  const members = await form(name => ({ machine: machines[NAMES.indexOf(name)] }))
   const [{ cluster }, to] = [members[0], join(directory, 'backups')]
   await cluster.apply(Uint8Array.of(0))
   await cluster.verify()
   await expect.poll(() => disputes(members), PATIENCE).toBe(3)
-  for (const member of members) await buffer(member.cluster.backup())
+  // It catches up from the log, because a snapshot would start another comparison.
   machines.push(new FaultySum())
   const late = await start('d', { machine: machines[3], role: 'learner', bootstrap: { mode: 'join' }, backups: { to, every: '1s', keep: 1 } })
   const count = async (): Promise<number> => (await openBackups(to).list()).length

@@ -65,11 +65,13 @@ async function leaveGroup (client: Client, parsed: Parsed, { signal, output, jso
   return 0
 }
 
+const COPY_NOTES = { unconfirmed: ' (a copy)', 'replaces-party': ' (a copy has replaced its state)' }
+
 async function verifyMembers (client: Client, parsed: Parsed, { signal, output, json }: Context): Promise<number> {
   if (!json) output.err(`raftmesh: all members of ${client.namespace} read their data now, at up to 16 MiB a second`)
   const verification = await client.verify({ signal, timeout: timeoutUpTo(parsed, MAX_VERIFY_MS) })
   const { index, ok, members } = verification
-  const rows = members.map(({ peer, result, digest = '' }) => [peer, result, digest.slice(0, 16)])
+  const rows = members.map(({ peer, result, copy, digest = '' }) => [peer, result + (copy ? COPY_NOTES[copy] : ''), digest.slice(0, 16)])
   const summary = ok ? `no member differs at log index ${index}` : 'not all members agree: "raftmesh status" on each says more'
   printLines(output, json ? [toJson(verification)] : [...table([['PEER', 'RESULT', 'DIGEST'], ...rows]), summary])
   return ok ? 0 : 1

@@ -98,7 +98,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     this.#parts = parts
     this.snapshotPhase = host.random()
     this.#updateNewest()
-    this.installs = new SnapshotInstalls(host, init.storage, init.machine, core.id, parts.counters, () => { group.requestTurn() })
+    this.installs = new SnapshotInstalls(host, init, core.id, parts.counters, () => { group.requestTurn() })
   }
 
   get namespace (): string { return this.#parts.init.namespace }
@@ -108,6 +108,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   get term (): number { return this.#parts.core.term }
   get snapshotIntervalMs (): number { return this.#parts.init.snapshots.intervalMs }
   get retryMs (): number { return this.#parts.init.timings.heartbeatMs }
+  get isDisputed (): boolean { return this.#parts.init.copies?.isDisputed() === true }
 
   get #retention (): Retention {
     const { limits: { maxLogBytes, maxTrailingBytes }, init } = this.#parts
@@ -310,7 +311,10 @@ export class GroupSnapshots implements Buildable, SendingGroup {
 
   hasMember (member: MemberId): boolean { return isMember(this.#parts.core.status().configuration, member) }
 
-  snapshotSent (member: MemberId, index: number): void { this.#parts.group.run(core => { core.snapshotSent(member, index) }) }
+  snapshotSent (member: MemberId, index: number): void {
+    this.#parts.group.run(core => { core.snapshotSent(member, index) })
+    this.#parts.init.copies?.onSent()
+  }
 
   snapshotFailed (member: MemberId): void { this.#parts.group.run(core => { core.snapshotFailed(member) }) }
 
@@ -320,9 +324,9 @@ export class GroupSnapshots implements Buildable, SendingGroup {
    */
   #neededAfter (): number {
     const { core, init: { fingerprints } } = this.#parts
-    // A member in doubt sends no snapshot, and an absent voter can decide the doubt only with the log.
-    const isInDoubt = fingerprints?.isInDoubt() === true
-    const active = core.status().progress.filter(({ recentlyActive, state }) => isInDoubt || recentlyActive || state === 'snapshot')
+    // An absent voter can decide a dispute only with the log. A member in doubt has no other way, because it sends no snapshot.
+    const waitsForAll = fingerprints?.isInDoubt() === true || (this.isDisputed && this.#host.hasRoom(this.storage.logBytes))
+    const active = core.status().progress.filter(({ recentlyActive, state }) => waitsForAll || recentlyActive || state === 'snapshot')
     if (!active.some(({ state }) => state === 'snapshot')) this.#sending = Infinity
     const needed = active.map(({ state, match, next }) => state === 'snapshot' ? this.#sending : state === 'replicate' ? match : next - 1)
     const index = Math.min(...needed)

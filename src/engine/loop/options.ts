@@ -2,8 +2,8 @@ import type { Clock } from '../../base/async/clock.js'
 import type { Fingerprint } from '../../base/fingerprint.js'
 import type { HostedMachine } from '../../machine/types.js'
 import type { Configuration, Entry, MemberId, RaftOptions } from '../../raft/types.js'
-import type { GroupStorage, OrderedStore } from '../../storage/types.js'
-import type { Network } from '../../wire/link/types.js'
+import type { GroupStorage, OrderedStore, StoreOp } from '../../storage/types.js'
+import type { Network, SnapshotOffer } from '../../wire/link/types.js'
 import type { GroupTimings, SnapshotPolicy } from './types.js'
 import type { Log } from '../../base/log.js'
 
@@ -133,6 +133,7 @@ export interface GroupInit {
   readonly onSnapshot?: (failure: string | undefined) => void
   /** Missing for a state machine without a fingerprint. */
   readonly fingerprints?: FingerprintPorts | undefined
+  readonly copies?: CopyPorts | undefined
   /** Called with each applied page of entries. `liveTerm`: the present term, if this member knows its leader. It must not throw. */
   readonly onApplied?: (entries: readonly Entry[], liveTerm: number | undefined, results: readonly Uint8Array[]) => void
 }
@@ -143,6 +144,16 @@ export interface FingerprintPorts {
   readonly heard: (member: MemberId, fingerprint: Fingerprint) => void
   /** Returns whether this member's state may be wrong. It sends no snapshot then. */
   readonly isInDoubt: () => boolean
+}
+
+/** Tells which states were copied from another member, because a copy must not outvote anybody. None of these may throw. */
+export interface CopyPorts {
+  /** Returns whether this member's state is disputed. Its snapshots then say so, and it keeps the log that absent members lack. */
+  readonly isDisputed: () => boolean
+  /** Called when a member has installed a snapshot of this leader. */
+  readonly onSent: () => void
+  /** Called with the batch that installs a snapshot. It may add operations. */
+  readonly onInstall: (ops: StoreOp[], offer: SnapshotOffer) => void
 }
 
 /** Fine enough to spread elections over time, and coarse enough to cost little. */

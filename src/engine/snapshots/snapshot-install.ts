@@ -5,6 +5,7 @@ import { checkManifest } from '../../storage/group/chunks.js'
 import { IncomingStream } from './incoming-stream.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { CatchUpProgress } from '../../base/catch-up-progress.js'
+import type { CopyPorts } from '../loop/options.js'
 import type { SnapshotInstall } from '../loop/pending-writes.js'
 import type { GroupCounters } from '../loop/types.js'
 import type { HostedMachine, PreparedRestore } from '../../machine/types.js'
@@ -16,6 +17,9 @@ type StagingStorage = Pick<GroupStorage, 'discardStaged' | 'namespace' | 'openSt
 
 /** The parts of the engine that {@link SnapshotInstalls} uses. */
 interface InstallHost { readonly clock: Clock, readonly hasRoom: (bytes: number) => boolean }
+
+/** The parts of its group that {@link SnapshotInstalls} uses. */
+interface InstallParts { readonly storage: StagingStorage, readonly machine: HostedMachine, readonly copies?: CopyPorts | undefined }
 
 /** After a stream that did not fit on the disk, the next one waits this many times as long as that one took. */
 const NO_ROOM_PAUSE = 10
@@ -41,7 +45,7 @@ class Install implements SnapshotInstall {
   readonly ended = defer()
   promoted: () => void = () => {}
 
-  constructor (readonly offer: SnapshotOffer, readonly storage: StagingStorage) {}
+  constructor (readonly offer: SnapshotOffer, readonly storage: StagingStorage, readonly copies: CopyPorts | undefined) {}
 
   get meta (): SnapshotMeta { return this.offer.manifest.meta }
 
@@ -49,6 +53,7 @@ class Install implements SnapshotInstall {
     const { isStreamed, manifest } = this.offer
     this.promoted = isStreamed === true ? this.storage.putCheckpoint(ops, manifest.meta) : this.storage.promoteStaged(ops, manifest)
     for (const op of this.prepared?.ops ?? []) ops.push(op)
+    this.copies?.onInstall(ops, this.offer)
   }
 }
 
@@ -61,6 +66,7 @@ export class SnapshotInstalls {
   readonly #host: InstallHost
   readonly #storage: StagingStorage
   readonly #machine: HostedMachine
+  readonly #copies: CopyPorts | undefined
   readonly #self: MemberId
   readonly #wake: () => void
   readonly #counters: Pick<GroupCounters, 'snapshotProgress'>
@@ -75,13 +81,14 @@ export class SnapshotInstalls {
 
   /** `wake` is called when a snapshot is prepared, so that the group offers it to the core. */
   constructor (
-    host: InstallHost, storage: StagingStorage, machine: HostedMachine, self: MemberId,
+    host: InstallHost, { storage, machine, copies }: InstallParts, self: MemberId,
     counters: Pick<GroupCounters, 'snapshotProgress'>, wake: () => void
   ) {
     this.#host = host
     this.#counters = counters
     this.#storage = storage
     this.#machine = machine
+    this.#copies = copies
     this.#self = self
     this.#wake = wake
   }
@@ -180,7 +187,7 @@ export class SnapshotInstalls {
     const stream = this.#streamOf(offer)
     if (offer.isStreamed === true && stream === undefined) throw new UnavailableError(`Snapshot ${offer.manifest.id} was given up`)
     if (stream !== undefined) this.#stream = undefined
-    const install = new Install(offer, this.#storage)
+    const install = new Install(offer, this.#storage, this.#copies)
     this.#current = install
     this.#note({ phase: 'reading', done: 0, total: stream === undefined ? offer.manifest.bytes : undefined })
     try {

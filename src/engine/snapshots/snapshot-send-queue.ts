@@ -27,6 +27,8 @@ export interface SendingGroup {
   readonly term: number
   /** Pause before a failed transfer is tried again. */
   readonly retryMs: number
+  /** See `CopyPorts.isDisputed`. */
+  readonly isDisputed: boolean
   /** Whether this member still leads the group in `term`, and `member` still belongs to it. */
   leads: (member: MemberId, term: number) => boolean
   hasMember: (member: MemberId) => boolean
@@ -140,7 +142,7 @@ export class SnapshotSendQueue<G extends SendingGroup> {
         snapshot.interrupted?.(undefined)
         return this.#end(group, member, term, () => {})
       }
-      const offer = { clusterId: group.clusterId, from: group.self, to: member, term, manifest, isStreamed }
+      const offer = { clusterId: group.clusterId, from: group.self, to: member, term, manifest, isStreamed, isDisputed: group.isDisputed }
       this.#noteActivity(job)
       await this.#network.sendSnapshot(offer, from => this.#chunks(job, snapshot, from), { signal })
       snapshot.close?.()

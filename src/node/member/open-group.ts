@@ -156,6 +156,11 @@ export class OpenGroup {
               isInDoubt: () => open?.isInDoubt ?? notes.contradicting.length > 0
             }
           : undefined,
+        copies: {
+          isDisputed: () => open?.scrubber.isDisputed === true,
+          onSent: () => { open?.scrubber.onSnapshotSent() },
+          onInstall: (ops, offer) => { open?.scrubber.onInstall(ops, offer) }
+        },
         onApplied: (entries, liveTerm, results) => {
           writes.applied(entries, results)
           if (open !== undefined) open.#noteWork(entries, liveTerm)

@@ -14,7 +14,7 @@ import type { SnapshotChunk } from '../../storage/types.js'
  * kinds, which are ignored.
  */
 export const MAJOR = 1
-export const MINOR = 3
+export const MINOR = 4
 
 /**
  * The content of a stream: appends go on `log`, all other Raft messages on `control`, and each snapshot on a `snapshot` stream of its own.
@@ -65,7 +65,7 @@ export function encodeOffer (offer: SnapshotOffer): Uint8Array {
       id: manifest.id, index: meta.index, snapshotTerm: meta.term, time: meta.time,
       configuration: encodeConfiguration(meta.configuration), configurationIndex: meta.configurationIndex,
       chunks: manifest.chunks, storedBytes: manifest.storedBytes, bytes: manifest.bytes, digest: manifest.digest,
-      isStreamed: offer.isStreamed === true
+      isStreamed: offer.isStreamed === true, isDisputed: offer.isDisputed === true
     }
   })
 }
@@ -111,6 +111,7 @@ export function decodeOffer (offer: Offer, fromPeer: string, toPeer: string): Sn
     to: memberId(toPeer, checkedIncarnation(offer.toIncarnation)),
     term: checkedInteger(offer.term, 'term of a snapshot offer', 1),
     ...offer.isStreamed ? { isStreamed: true } : {},
+    ...offer.isDisputed ? { isDisputed: true } : {},
     manifest: {
       id: offer.id,
       chunks: offer.chunks,

@@ -27,6 +27,8 @@ export interface SnapshotOffer {
   readonly manifest: SnapshotManifest
   /** Whether the leader reads its state while it sends. The manifest then counts no chunks, and the last chunk has the digest. */
   readonly isStreamed?: boolean | undefined
+  /** See `CopyPorts.isDisputed`. */
+  readonly isDisputed?: boolean | undefined
 }
 
 /** The engine's handlers for events of the network. They may be called at any time between `setHandler` and `close`. */

@@ -128,6 +128,7 @@ describe('sending snapshots', () => {
     readonly clusterId = new Uint8Array(32)
     readonly self = 'a.1'
     readonly retryMs = 50
+    readonly isDisputed = false
     readonly told: string[] = []
     term = 3
     isLeader = true

@@ -121,7 +121,7 @@ describe('a member', () => {
 describe('the verdict of a comparison', () => {
   const results = (digests: Record<string, string>, shape = {}): string[] => {
     const { configuration } = statusOf({ voters: ['A.1', 'B.1', 'C.1'], learners: ['L.1'], ...shape })
-    return verdictOf(1, configuration, new Map(Object.entries(digests).map(([peer, digest]) => [`${peer}.1`, digest]))).members.map(({ result }) => result)
+    return verdictOf(1, configuration, new Map(Object.entries(digests).map(([peer, digest]) => [`${peer}.1`, { digest }]))).members.map(({ result }) => result)
   }
 
   it('follows a majority of the voters, and learners do not count', () => {

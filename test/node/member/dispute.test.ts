@@ -1,25 +1,50 @@
 import { expect, it } from 'vitest'
+import { confirms, responseOf } from '../../../src/node/member/damage/comparison.js'
 import { readComparisonNotes, writeDispute } from '../../../src/node/member/damage/comparison-notes.js'
 import { digestIn, disputeAfter, isSettledByRemoval } from '../../../src/node/member/damage/dispute.js'
 import { MemoryOrderedStore } from '../../../src/storage/index.js'
 import { statusOf } from '../../formation/group.js'
+import type { Answers } from '../../../src/node/member/damage/comparison.js'
 import type { Dispute } from '../../../src/node/member/damage/dispute.js'
 import type { Configuration } from '../../../src/raft/types.js'
 
 const groupOf = (peers: string): Configuration => statusOf({ voters: [...peers].map(peer => `${peer}.1`) }).configuration
 
-/** `answers` has a character for each peer: its digest, `-` for none, or `?` for no response. */
+/**
+ * `text` has a character for each peer: its digest, `-` for none, or `?` for no response. A capital is the digest of a copy, and `!` after
+ * it says that the copy has replaced a party.
+ */
+function answersOf (text: string, peers = 'ABCDE'): Answers {
+  return new Map(text.split(/(?!!)/).flatMap((answer, i) => {
+    const copy = /[A-Z]/.test(answer) ? { replacesParty: answer.endsWith('!') } : undefined
+    return answer === '?' ? [] : [[`${peers[i]}.1`, { digest: answer[0].toLowerCase().replace('-', ''), copy }] as const]
+  }))
+}
+
 function compare (before: Dispute | undefined, answers: string, peers = 'ABC'): Dispute | undefined {
-  const digests = new Map([...answers].flatMap((answer, i) => answer === '?' ? [] : [[`${peers[i]}.1`, answer.replace('-', '')] as const]))
-  return disputeAfter(before, { index: (before?.index ?? 0) + 1, digests }, groupOf(peers))
+  return disputeAfter(before, { index: (before?.index ?? 0) + 1, answers: answersOf(answers, peers) }, groupOf(peers))
 }
 
 it.each([
   ['xyz', 'x??', true], ['xyz', 'x--', true], ['xyz', '---', true], ['xyz', 'xy?', true], ['xyz', 'xxx', false], ['xyz', 'xx?', false],
-  ['xxx', 'x??', false], ['xy???', 'xx???', false], ['xyz??', 'xx???', true]
+  ['xxx', 'x??', false], ['xy???', 'xx???', false], ['xyz??', 'xx???', true],
+  ['xy?', 'xyX', true], ['xy?', 'x?X', true], ['xy?', 'xX!X', true], ['xy?', 'xX!x', false], ['xyX', 'zzZ', false],
+  ['xy???', 'xyXXX', true], ['xyXXX', 'zzZZZ', false], ['xxx', 'xXX', false], ['xxx', 'xxY', false]
 ])('after the digests %s and then %s, a dispute is left: %s', (first, second, isLeft) => {
   const peers = 'ABCDE'.slice(0, first.length)
   expect(compare(compare(undefined, first, peers), second, peers) !== undefined).toBe(isLeft)
+})
+
+it.each([
+  ['Xxx', true], ['XxX', true], ['Xxx??', false], ['Xxxx?', true], ['Xx?', false], ['Xx-', false], ['Xxy', false], ['Xyy', false],
+  ['XxX!', false], ['X!xx', true]
+])('the digests %s confirm the first copy: %s', (answers, isConfirmed) => {
+  expect(confirms(groupOf('ABCDE'.slice(0, answers.replace('!', '').length)), answersOf(answers), 'A.1')).toBe(isConfirmed)
+})
+
+it('a member that knows nothing of copies finds no digest in the response of one', () => {
+  expect(responseOf('A.1', { digest: 'x', copy: { replacesParty: false } }).digest).toBe('')
+  expect(responseOf('A.1', { digest: 'x' })).toEqual({ incarnation: '1', digest: 'x' })
 })
 
 it('removals end a dispute only if the rest is known to be equal', () => {
@@ -40,7 +65,8 @@ it('a dispute and its end are stored', async () => {
     putStable: (_ops: unknown, name: string, value?: Uint8Array) => values.set(name, value)
   } as never
   for (const dispute of [compare(undefined, 'xy?'), undefined]) {
-    await writeDispute(new MemoryOrderedStore(), storage, dispute)
-    expect((await readComparisonNotes(storage)).dispute).toEqual(dispute)
+    const copy = dispute && { index: 7, replacesParty: true }
+    await writeDispute(new MemoryOrderedStore(), storage, dispute, copy)
+    expect(await readComparisonNotes(storage)).toEqual({ contradicting: [], dispute, copy })
   }
 })

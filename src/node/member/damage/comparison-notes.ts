@@ -1,6 +1,7 @@
 /** Stores the results of a member's comparisons across restarts. A new incarnation ignores the notes of an earlier one. */
 import { Reader, Writer } from '../../../base/codec.js'
 import { decodeStored } from '../../../storage/index.js'
+import type { CopiedState } from './comparison.js'
 import type { Dispute } from './dispute.js'
 import type { MemberId } from '../../../raft/types.js'
 import type { GroupStorage, OrderedStore, StoreOp } from '../../../storage/index.js'
@@ -11,6 +12,12 @@ type Target = Pick<GroupStorage, 'putStable' | 'identity'>
 const DOUBT = 'doubt'
 const COMPARED = 'compared'
 const DISPUTE = 'dispute'
+const COPY = 'copy'
+
+export interface CopyNote extends CopiedState {
+  /** Index of the snapshot. */
+  readonly index: number
+}
 
 export interface ComparisonNotes {
   /** The members whose fingerprint differs from this one's, while no majority has decided. */
@@ -18,16 +25,19 @@ export interface ComparisonNotes {
   /** When the members last compared their whole states, in ms since 1970. */
   readonly comparedAt: number | undefined
   readonly dispute?: Dispute | undefined
+  /** Set while this member's state is an unconfirmed copy. */
+  readonly copy?: CopyNote | undefined
 }
 
 export async function readComparisonNotes (storage: Source): Promise<ComparisonNotes> {
-  const [contradicting = [], comparedAt, dispute] = await Promise.all([
+  const [contradicting = [], comparedAt, dispute, copy] = await Promise.all([
     read(storage, DOUBT, body => Array.from({ length: body.u32() }, () => body.text())), read(storage, COMPARED, body => body.u64()),
     read(storage, DISPUTE, (body): Dispute => ({
       index: body.u64(), digests: new Map(Array.from({ length: body.u32() }, () => [body.text(), body.text()]))
-    }))
+    })),
+    read(storage, COPY, (body): CopyNote => ({ index: body.u64(), replacesParty: body.u32() === 1 }))
   ])
-  return { contradicting, comparedAt, dispute }
+  return { contradicting, comparedAt, dispute, copy }
 }
 
 async function read<T> (storage: Source, name: string, decode: (body: Reader) => T): Promise<T | undefined> {
@@ -46,11 +56,17 @@ export async function writeDoubt (store: OrderedStore, storage: Target, contradi
   await store.batch(ops, { sync: true })
 }
 
-export async function writeDispute (store: OrderedStore, storage: Target, dispute: Dispute | undefined): Promise<void> {
+export function putCopy (ops: StoreOp[], storage: Target, copy: CopyNote | undefined): void {
+  storage.putStable(ops, COPY, copy && noteOf(storage).u64(copy.index).u32(Number(copy.replacesParty)).finish())
+}
+
+/** Stores both notes in one batch, because the end of a dispute also changes the note of a copy. */
+export async function writeDispute (store: OrderedStore, storage: Target, dispute: Dispute | undefined, copy?: CopyNote): Promise<void> {
   const body = dispute && noteOf(storage).u64(dispute.index).u32(dispute.digests.size)
   for (const [member, digest] of dispute?.digests ?? []) body?.text(member).text(digest)
   const ops: StoreOp[] = []
   storage.putStable(ops, DISPUTE, body?.finish())
+  putCopy(ops, storage, copy)
   await store.batch(ops, { sync: true })
 }
 

@@ -4,7 +4,7 @@ import { messageOf } from '../../../errors.js'
 import { isVoter } from '../../../raft/configuration.js'
 import { isQuorum } from '../../../raft/quorum.js'
 import { corruptError } from '../../../storage/index.js'
-import { memberId, peerOf } from '../../../wire/index.js'
+import { incarnationOf, memberId, peerOf } from '../../../wire/index.js'
 import { allMembers } from '../../../protocol/group-view.js'
 import type { Verification, VerifiedMember } from '../../../api/api.js'
 import type { Log } from '../../../base/log.js'
@@ -12,8 +12,26 @@ import type { Clock } from '../../../base/async/clock.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { Configuration, MemberId } from '../../../raft/types.js'
 
-/** A member's digest at a mark. Empty text: it offers none. */
-export interface MemberDigest { readonly incarnation: string, readonly digest: string }
+/** A state that came from the snapshot of another member, and that no comparison has confirmed since. Its digest has no vote. */
+export interface CopiedState {
+  /** Whether it has replaced a party of a dispute. That party's state is gone, so equal digests no longer prove anything. */
+  readonly replacesParty: boolean
+}
+
+/** A member's digest at a mark, or its fingerprint. Empty text: it offers none. */
+export interface Answer { readonly digest: string, readonly copy?: CopiedState | undefined }
+
+/** An {@link Answer} in a response. The digest of a copy has a field of its own, so that older members give it no vote. */
+export interface MemberDigest {
+  readonly incarnation: string
+  readonly digest: string
+  readonly copy?: (CopiedState & { readonly digest: string }) | undefined
+}
+
+export function responseOf (member: MemberId, { digest, copy }: Answer): MemberDigest {
+  const incarnation = incarnationOf(member)
+  return copy === undefined ? { incarnation, digest } : { incarnation, digest: '', copy: { digest, replacesParty: copy.replacesParty } }
+}
 
 /** Stands for the fingerprint of a member that has stopped because it is damaged. */
 export const DAMAGED = 'damaged'
@@ -29,50 +47,53 @@ export interface ComparisonPorts {
 /** Pauses between two requests to a member whose digest is not ready. */
 const POLL = { minMs: 20, maxMs: 10_000 }
 
-/** The result of a comparison, and the digests that it is based on. */
-export interface Comparison { readonly verification: Verification, readonly digests: Digests }
+/** The result of a comparison, and the answers that it is based on. */
+export interface Comparison { readonly verification: Verification, readonly answers: Answers }
 
 /**
  * Compares this member's digest at a mark with those of all others. Each member does that for itself, and stops its own group if a majority
  * of the voters has another digest. So no member can stop another one.
  */
-export async function compareDigests (ports: ComparisonPorts, index: number, own: string, signal: AbortSignal): Promise<Comparison> {
+export async function compareDigests (ports: ComparisonPorts, index: number, own: Answer, signal: AbortSignal): Promise<Comparison> {
   const { group } = ports
   const { configuration } = group.status()
   // At once, because a slow member must not keep this one serving.
-  const onDigest = (digests: Digests): void => {
-    if (own === '' || own === (majorityDigest(configuration, digests) ?? own)) return
+  const onAnswer = (answers: Answers): void => {
+    if (own.digest === '' || own.digest === (majorityDigest(configuration, answers) ?? own.digest)) return
     group.stopDamaged(corruptError(group.namespace, `its state at log index ${index} differs from that of a majority of the voters`))
   }
-  const digests = await gatherDigests({ ...ports, onDigest }, index, own, signal)
+  const answers = await gatherDigests({ ...ports, onAnswer }, index, own, signal)
   signal.throwIfAborted()
-  return { verification: verdictOf(index, configuration, digests), digests }
+  return { verification: verdictOf(index, configuration, answers), answers }
 }
 
-/** Resolves with the digests of the members that respond before `signal` aborts. `onDigest` gets those so far after each response. */
+/** Resolves with the answers of the members that respond before `signal` aborts. `onAnswer` gets those so far after each response. */
 export async function gatherDigests (
-  ports: ComparisonPorts & { readonly onDigest: (digests: Digests) => void }, index: number, own: string, signal: AbortSignal
-): Promise<Digests> {
-  const { group, onDigest } = ports
-  const digests = new Map<MemberId, string>([[group.self, own]])
+  ports: ComparisonPorts & { readonly onAnswer: (answers: Answers) => void }, index: number, own: Answer, signal: AbortSignal
+): Promise<Answers> {
+  const { group, onAnswer } = ports
+  const answers = new Map<MemberId, Answer>([[group.self, own]])
   const others = allMembers(group.status().configuration).filter(member => member !== group.self)
   await Promise.all(others.map(async member => {
-    const digest = await digestOf(ports, member, index, signal)
-    if (digest === undefined || signal.aborted) return
-    digests.set(member, digest)
-    onDigest(digests)
+    const answer = await answerOf(ports, member, index, signal)
+    if (answer === undefined || signal.aborted) return
+    answers.set(member, answer)
+    onAnswer(answers)
   }))
-  return digests
+  return answers
 }
 
-/** Resolves with the digest of a member once that is ready, or with undefined if the member does not respond. */
-async function digestOf (ports: ComparisonPorts, member: MemberId, index: number, signal: AbortSignal): Promise<string | undefined> {
+/** Resolves with the answer of a member once that is ready, or with undefined if the member does not respond. */
+async function answerOf (ports: ComparisonPorts, member: MemberId, index: number, signal: AbortSignal): Promise<Answer | undefined> {
   const { clock, log, ask } = ports
   const peer = peerOf(member)
   try {
     for (let tries = 0; ; tries++) {
       const found = await ask(peer, index, signal)
-      if (found !== undefined) return memberId(peer, found.incarnation) === member ? found.digest : undefined
+      if (found !== undefined) {
+        const { incarnation, digest, copy } = found
+        return memberId(peer, incarnation) === member ? { digest: copy?.digest ?? digest, copy } : undefined
+      }
       await pause(clock, backoffMs(tries, POLL), signal)
     }
   } catch (error) {
@@ -81,31 +102,50 @@ async function digestOf (ports: ComparisonPorts, member: MemberId, index: number
   }
 }
 
-/** Digests of the members that have responded. Empty text: the member offers none. */
-export type Digests = ReadonlyMap<MemberId, string>
+/** Answers of the members that have responded. */
+export type Answers = ReadonlyMap<MemberId, Answer>
 
-/** Returns the digest that a majority of the voters has, and at least two. A lone voter may itself be the damaged member. */
-export function majorityDigest (configuration: Configuration, digests: Digests): string | undefined {
-  return offered(digests).find(digest => {
-    const voters = [...digests.keys()].filter(member => digests.get(member) === digest && isVoter(configuration, member))
+/**
+ * Returns the digest that a majority of the voters has, and at least two. A lone voter may itself be the damaged member. Copies do not
+ * count, because they repeat the faults of their source.
+ */
+export function majorityDigest (configuration: Configuration, answers: Answers): string | undefined {
+  const counted = [...answers].filter(([member, { copy }]) => copy === undefined && isVoter(configuration, member))
+  return offered(answers).find(digest => {
+    const voters = counted.filter(([, answer]) => answer.digest === digest).map(([member]) => member)
     return voters.length > 1 && isQuorum(configuration, voter => voters.includes(voter))
   })
 }
 
+/** Returns whether a comparison shows that a member's copy is right: a majority has its digest, or all members have. */
+export function confirms (configuration: Configuration, answers: Answers, member: MemberId): boolean {
+  const own = answers.get(member)?.digest
+  const majority = majorityDigest(configuration, answers)
+  if (majority !== undefined) return majority === own
+  return own !== '' && !hasReplacedParty(answers) && allMembers(configuration).every(other => answers.get(other)?.digest === own)
+}
+
 /** Returns the result of a comparison at the mark with this index. */
-export function verdictOf (index: number, configuration: Configuration, digests: Digests): Verification {
-  const majority = majorityDigest(configuration, digests)
-  const isDisputed = majority === undefined && offered(digests).length > 1
+export function verdictOf (index: number, configuration: Configuration, answers: Answers): Verification {
+  const majority = majorityDigest(configuration, answers)
+  const isDisputed = majority === undefined && (offered(answers).length > 1 || hasReplacedParty(answers))
   const resultOf = (digest: string | undefined): VerifiedMember['result'] => {
     if (digest === undefined) return 'no-response'
     if (digest === '') return 'no-digest'
     return isDisputed ? 'disputed' : digest === (majority ?? digest) ? 'equal' : 'differs'
   }
   const members = allMembers(configuration).map((member): VerifiedMember => {
-    const digest = digests.get(member)
-    return { peer: peerOf(member), result: resultOf(digest), ...(digest === undefined || digest === '' ? {} : { digest }) }
+    const { digest, copy } = answers.get(member) ?? {}
+    return {
+      peer: peerOf(member), result: resultOf(digest), ...(digest === undefined || digest === '' ? {} : { digest }),
+      ...(isDisputed && copy !== undefined ? { copy: copy.replacesParty ? 'replaces-party' : 'unconfirmed' } : {})
+    }
   })
   return { index, ok: members.every(({ result }) => result === 'equal' || result === 'no-digest'), members }
 }
 
-const offered = (digests: Digests): string[] => [...new Set(digests.values())].filter(digest => digest !== '' && digest !== DAMAGED)
+const hasReplacedParty = (answers: Answers): boolean => [...answers.values()].some(({ copy }) => copy?.replacesParty === true)
+
+function offered (answers: Answers): string[] {
+  return [...new Set([...answers.values()].map(({ digest }) => digest))].filter(digest => digest !== '' && digest !== DAMAGED)
+}

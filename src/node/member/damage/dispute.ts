@@ -1,8 +1,10 @@
 import { allMembers } from '../../../protocol/group-view.js'
 import { peerOf } from '../../../wire/index.js'
 import { majorityDigest } from './comparison.js'
-import type { Digests } from './comparison.js'
+import type { Answers } from './comparison.js'
 import type { Configuration, MemberId } from '../../../raft/types.js'
+
+type Digests = ReadonlyMap<MemberId, string>
 
 /** Digests that differ without a majority. Only equal digests end it, and never the silence of a member. */
 export interface Dispute {
@@ -10,7 +12,7 @@ export interface Dispute {
   readonly index: number
   /**
    * Has all members of that time. Empty text: the member is no party, because it has offered no digest. A party of an earlier comparison
-   * that has missed this one has its own id, which equals no digest.
+   * that has missed this one, or whose state a copy has replaced, has its own id, which equals no digest.
    */
   readonly digests: Digests
 }
@@ -21,9 +23,10 @@ const differ = (members: readonly MemberId[], digests: Digests): boolean =>
 
 /** Returns the dispute after a comparison. That is `before` if the comparison proves nothing. */
 export function disputeAfter (
-  before: Dispute | undefined, { index, digests }: { index: number, digests: Digests }, configuration: Configuration
+  before: Dispute | undefined, { index, answers }: { index: number, answers: Answers }, configuration: Configuration
 ): Dispute | undefined {
-  if (majorityDigest(configuration, digests) !== undefined) return undefined
+  if (majorityDigest(configuration, answers) !== undefined) return undefined
+  const digests = new Map([...answers].map(([member, { digest, copy }]) => [member, copy?.replacesParty === true ? member : digest]))
   const members = allMembers(configuration)
   const missing = members.filter(member => before !== undefined && before.digests.get(member) !== '' && !isOffered(digests.get(member)))
   if (!differ(members, digests)) return missing.length === 0 ? undefined : before

@@ -6,9 +6,9 @@ import { allMembers } from '../../../protocol/group-view.js'
 import { isVoter } from '../../../raft/configuration.js'
 import { corruptError } from '../../../storage/index.js'
 import { incarnationOf, peerOf } from '../../../wire/index.js'
-import { DAMAGED, gatherDigests, majorityDigest } from './comparison.js'
+import { DAMAGED, gatherDigests, majorityDigest, responseOf } from './comparison.js'
 import { writeDoubt } from './comparison-notes.js'
-import type { Digests, MemberDigest } from './comparison.js'
+import type { Answers, CopiedState, MemberDigest } from './comparison.js'
 import type { NamespacePeers } from '../membership/namespace-peers.js'
 import type { NodeContext } from '../../context/node-context.js'
 import type { Fingerprint } from '../../../base/fingerprint.js'
@@ -27,6 +27,8 @@ export interface FingerprintWatchInit {
   readonly log: Log
   /** The members that contradicted this one when it last ran. */
   readonly contradicting: readonly MemberId[]
+  /** Returns a value while this member's state is an unconfirmed copy. */
+  readonly copy: () => CopiedState | undefined
   /** Called after each round of questions that has not settled who is right. */
   readonly onDispute: () => void
 }
@@ -102,7 +104,7 @@ export class FingerprintWatch {
     if (allMembers(configuration).includes(member)) this.heard(member, fingerprint)
     if (fingerprint.index > applied) return undefined
     const own = machine.fingerprint?.at(fingerprint.index)
-    return { incarnation: incarnationOf(group.self), digest: own === undefined ? '' : textOf(own.value) }
+    return responseOf(group.self, { digest: own === undefined ? '' : textOf(own.value), copy: this.init.copy() })
   }
 
   async close (): Promise<void> {
@@ -149,21 +151,22 @@ export class FingerprintWatch {
     await gatherDigests({
       group, clock, log,
       ask: async (peer, index, signal) => (await peers.request(peer, { readDigest: { index, fingerprint } }, signal)).stateDigest,
-      onDigest: digests => { this.#judge(own, digests, suspects) }
-    }, own.index, textOf(own.value), limit.signal)
+      onAnswer: answers => { this.#judge(own, answers, suspects) }
+    }, own.index, { digest: textOf(own.value), copy: this.init.copy() }, limit.signal)
     if (signal.aborted || this.#contradicting.size === 0) return Infinity
     if (suspects.some(member => this.#contradicting.has(member))) this.#raiseAlarm()
     return backoffMs(this.#roundCount++, ROUNDS)
   }
 
   /** `suspects`: the members that contradicted before the round began. A later contradiction needs another round. */
-  #judge ({ index, value }: Fingerprint, digests: Digests, suspects: readonly MemberId[]): void {
+  #judge ({ index, value }: Fingerprint, answers: Answers, suspects: readonly MemberId[]): void {
     const { group, node: { clock } } = this.init
-    const [own, majority] = [textOf(value), majorityDigest(group.status().configuration, digests)]
+    const [own, majority] = [textOf(value), majorityDigest(group.status().configuration, answers)]
+    const digestOf = (member: MemberId): string => answers.get(member)?.digest ?? ''
     // The repair of a damaged member may need a voter that first needs a snapshot from this one.
-    if (majority === undefined) return this.#clear(suspects.filter(member => [own, DAMAGED].includes(digests.get(member) ?? '')))
+    if (majority === undefined) return this.#clear(suspects.filter(member => [own, DAMAGED].includes(digestOf(member))))
     if (majority === own) {
-      for (const member of suspects) if (digests.get(member) !== own) this.#outvoted.set(member, clock.now() + OUTVOTED_MS)
+      for (const member of suspects) if (digestOf(member) !== own) this.#outvoted.set(member, clock.now() + OUTVOTED_MS)
       return this.#clear(suspects)
     }
     const since = this.#agreedRevision === undefined ? 'since before it was started' : `from revision ${this.#agreedRevision + 1} on`

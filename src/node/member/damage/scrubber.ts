@@ -2,13 +2,13 @@ import { LazyAbortController } from '../../../base/async/lazy-abort-controller.j
 import { commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
 import { ClosedError, messageOf, StoreCorruptError, UnavailableError } from '../../../errors.js'
 import { KvMachine } from '../../../machine/index.js'
-import { incarnationOf, peerOf } from '../../../wire/index.js'
+import { peerOf } from '../../../wire/index.js'
 import { MachineAlarm } from './machine-alarm.js'
-import { compareDigests } from './comparison.js'
-import { writeComparedAt, writeDispute } from './comparison-notes.js'
+import { compareDigests, confirms, responseOf } from './comparison.js'
+import { putCopy, writeComparedAt, writeDispute } from './comparison-notes.js'
 import { digestIn, disputeAfter, isSettledByRemoval, partiesOf } from './dispute.js'
 import { FingerprintWatch } from './fingerprint-watch.js'
-import type { ComparisonNotes } from './comparison-notes.js'
+import type { ComparisonNotes, CopyNote } from './comparison-notes.js'
 import type { MemberDigest } from './comparison.js'
 import type { Dispute } from './dispute.js'
 import type { MemberView } from '../member-state.js'
@@ -20,7 +20,8 @@ import type { Visited } from '../../../base/async/periodic-sweep.js'
 import type { GroupHandle } from '../../../engine/index.js'
 import type { MachineAdapter } from '../../../machine/index.js'
 import type { Entry } from '../../../raft/types.js'
-import type { GroupStorage, OrderedStore } from '../../../storage/index.js'
+import type { GroupStorage, OrderedStore, StoreOp } from '../../../storage/index.js'
+import type { SnapshotOffer } from '../../../wire/link/types.js'
 
 export interface ScrubberInit {
   readonly group: GroupHandle
@@ -37,6 +38,8 @@ export interface ScrubberInit {
 interface MarkCheck {
   readonly index: number
   readonly stopping: LazyAbortController
+  /** Set if the state at the mark was an unconfirmed copy. */
+  readonly copy: CopyNote | undefined
   /** Undefined until it is computed. Empty if the state machine offers none. */
   digest?: string
   result?: Promise<Verification>
@@ -54,6 +57,7 @@ export class Scrubber implements Visited {
   /** Exists once `digest` has thrown. */
   digestAlarm: MachineAlarm | undefined
   #dispute: Dispute | undefined
+  #copy: CopyNote | undefined
   /** When this member last began a comparison as leader. In a new group, the time of the founding counts as the first one. */
   #triedAt: number | undefined
   /** The term in which this member has appended a mark because fingerprints differ. */
@@ -70,19 +74,34 @@ export class Scrubber implements Visited {
   #idle: Promise<unknown> | undefined
 
   constructor (private readonly init: ScrubberInit) {
-    const { group, machine, notes: { comparedAt, contradicting, dispute }, node: { scrubs, warn } } = init
+    const { group, machine, notes: { comparedAt, contradicting, copy, dispute }, node: { scrubs, warn } } = init
     this.#openedAt = group.status().lastIndex
     this.comparedAt = comparedAt
     this.#dispute = dispute
+    this.#copy = copy
     if (dispute !== undefined) warn(this.#describe(dispute), 'damage')
     if (machine instanceof KvMachine) {
-      this.fingerprints = new FingerprintWatch({ ...init, machine, contradicting, onDispute: () => { this.#onDispute() } })
+      this.fingerprints = new FingerprintWatch({
+        ...init, machine, contradicting, copy: () => this.#copy, onDispute: () => { this.#onDispute() }
+      })
     }
     scrubs.sweep.add(this)
     if (machine instanceof KvMachine && !machine.isScrubbed) this.#scrubAlone()
   }
 
   get dispute (): string | undefined { return this.fingerprints?.dispute ?? (this.#dispute && this.#describe(this.#dispute)) }
+
+  /** See `CopyPorts.isDisputed`. A key-value state is an unconfirmed copy only if its source was disputed. */
+  get isDisputed (): boolean {
+    const { fingerprints } = this
+    return this.#dispute !== undefined || (fingerprints !== undefined && (fingerprints.isInDoubt || this.#copy !== undefined))
+  }
+
+  /** Whether a copy needs a comparison. A program's own machine has no fingerprint, so its source may differ without knowing it. */
+  get #mustConfirmCopies (): boolean {
+    const { machine } = this.init
+    return this.isDisputed || (!(machine instanceof KvMachine) && machine.hasDigest)
+  }
 
   get isBusy (): boolean { return this.#running > 0 }
 
@@ -108,9 +127,19 @@ export class Scrubber implements Visited {
     // A replay passes configurations from before the dispute.
     if (this.#dispute === undefined || index <= this.#dispute.index) return
     if (isSettledByRemoval(this.#dispute, this.init.group.status().committedConfiguration)) {
-      this.#watch(this.#noteDispute(undefined), this.#closing)
+      this.#watch(this.#note(undefined, this.#copy), this.#closing)
     }
   }
+
+  /** See `CopyPorts.onInstall`. */
+  onInstall (ops: StoreOp[], { isDisputed, manifest: { meta: { index } } }: SnapshotOffer): void {
+    if (isDisputed !== true && !this.#mustConfirmCopies) return
+    this.#copy = { index, replacesParty: this.#copy?.replacesParty ?? this.#dispute !== undefined }
+    putCopy(ops, this.init.storage, this.#copy)
+  }
+
+  /** Has the members compare their states, so that the new copy is confirmed, or is known to differ. */
+  onSnapshotSent (): void { if (this.#mustConfirmCopies && this.#canMark && !this.#closing.aborted) this.visit() }
 
   visit (): void {
     const { group, node: { clock }, log } = this.init
@@ -130,7 +159,7 @@ export class Scrubber implements Visited {
     if (index <= this.#openedAt || this.#closing.aborted) return undefined
     this.#hasMarkSinceVisit = true
     this.#check?.stopping.abort(new UnavailableError(`A later check of ${this.init.group.namespace} has replaced this one: try again`))
-    const check: MarkCheck = this.#check = { index, stopping: new LazyAbortController() }
+    const check: MarkCheck = this.#check = { index, stopping: new LazyAbortController(), copy: this.#copy }
     const { machine } = this.init
     // The built-in KV takes a view of its state at once. A program's machine must apply nothing until it has its digest.
     const digest = machine instanceof KvMachine ? this.#scrubRows(machine, check.stopping.signal) : this.#ownDigest(machine)
@@ -144,8 +173,8 @@ export class Scrubber implements Visited {
     const { group } = this.init
     // This member computes no digest for a mark that it replays or skips. Only a stored dispute may still have one.
     const past = group.status().applied >= index ? digestIn(this.#dispute, index, group.self) : undefined
-    const digest = this.#check?.index === index ? this.#check.digest : past
-    return digest === undefined ? undefined : { incarnation: incarnationOf(group.self), digest }
+    const { digest, copy } = this.#check?.index === index ? this.#check : { digest: past, copy: this.#copy }
+    return digest === undefined ? undefined : responseOf(group.self, { digest, copy })
   }
 
   /** Has all members check their state now. This member must lead, and the group must have the command set for marks. */
@@ -190,17 +219,19 @@ export class Scrubber implements Visited {
 
   async #compare (check: MarkCheck, computing: Promise<string>): Promise<Verification> {
     const { group, storage, peers, node: { clock, store }, log } = this.init
-    const { index, stopping: { signal } } = check
+    const { index, copy, stopping: { signal } } = check
     // If the scrub fails, the others must not wait for its digest.
     check.digest = await computing.catch((error: unknown) => {
       check.digest = ''
       throw error
     })
-    const { verification, digests } = await compareDigests({
+    const { verification, answers } = await compareDigests({
       group, clock, log,
       ask: async (peer, index, signal) => (await peers.request(peer, { readDigest: { index } }, signal)).stateDigest
-    }, index, check.digest, signal)
-    await this.#noteDispute(disputeAfter(this.#dispute, { index, digests }, group.status().configuration))
+    }, index, { digest: check.digest, copy }, signal)
+    const { configuration } = group.status()
+    const isConfirmed = (this.#copy?.index ?? 0) < index && confirms(configuration, answers, group.self)
+    await this.#note(disputeAfter(this.#dispute, { index, answers }, configuration), isConfirmed ? undefined : this.#copy)
     this.#endNeedlessDispute(verification)
     // A member without the digest of another one has compared nothing.
     if (verification.members.filter(({ digest }) => digest !== undefined).length >= Math.min(2, verification.members.length)) {
@@ -210,18 +241,20 @@ export class Scrubber implements Visited {
     return verification
   }
 
-  async #noteDispute (dispute: Dispute | undefined): Promise<void> {
+  async #note (dispute: Dispute | undefined, copy: CopyNote | undefined): Promise<void> {
     const { storage, node: { store, warn } } = this.init
-    if (dispute === this.#dispute) return
+    if (dispute === this.#dispute && copy === this.#copy) return
+    if (dispute !== undefined && dispute !== this.#dispute) warn(this.#describe(dispute), 'damage')
     this.#dispute = dispute
-    if (dispute !== undefined) warn(this.#describe(dispute), 'damage')
-    await writeDispute(store as OrderedStore, storage, dispute)
+    this.#copy = copy && { ...copy, replacesParty: copy.replacesParty && dispute !== undefined }
+    await writeDispute(store as OrderedStore, storage, dispute, this.#copy)
   }
 
   #describe (dispute: Dispute): string {
     const { group, machine } = this.init
     return `The states of ${group.namespace} at log index ${dispute.index} differ, and no majority of the voters agrees ` +
-      `(${partiesOf(dispute).join(', ')}). No member is set aside, and no backup is deleted. Start the missing voters and run ` +
+      `(${partiesOf(dispute).join(', ')}). A member that has copied its state from another one does not count. No member is set ` +
+      'aside, and no backup is deleted. Start the missing voters and run ' +
       `"raftmesh verify", or check ${machine instanceof KvMachine ? 'the disks' : 'that the state machine is deterministic'}. ` +
       'See docs/operating/members-differ.md'
   }

@@ -9597,6 +9597,7 @@ export namespace MemberFingerprint {
 export interface StateDigest {
   incarnation: string
   digest: string
+  copy?: CopiedDigest
 }
 
 export namespace StateDigest {
@@ -9617,6 +9618,11 @@ export namespace StateDigest {
         if ((obj.digest != null && obj.digest !== '')) {
           w.uint32(18)
           w.string(obj.digest)
+        }
+
+        if (obj.copy != null) {
+          w.uint32(26)
+          CopiedDigest.codec().encode(obj.copy, w)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -9642,6 +9648,12 @@ export namespace StateDigest {
               obj.digest = reader.string()
               break
             }
+            case 3: {
+              obj.copy = CopiedDigest.codec().decode(reader, reader.uint32(), {
+                limits: opts.limits?.copy
+              })
+              break
+            }
             default: {
               reader.skipType(tag & 7)
               break
@@ -9662,6 +9674,77 @@ export namespace StateDigest {
 
   export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<StateDigest>): StateDigest {
     return decodeMessage(buf, StateDigest.codec(), opts)
+  }
+}
+
+export interface CopiedDigest {
+  digest: string
+  replacesParty: boolean
+}
+
+export namespace CopiedDigest {
+  let _codec: Codec<CopiedDigest>
+
+  export const codec = (): Codec<CopiedDigest> => {
+    if (_codec == null) {
+      _codec = message<CopiedDigest>((obj, w, opts = {}) => {
+        if (opts.lengthDelimited !== false) {
+          w.fork()
+        }
+
+        if ((obj.digest != null && obj.digest !== '')) {
+          w.uint32(10)
+          w.string(obj.digest)
+        }
+
+        if ((obj.replacesParty != null && obj.replacesParty !== false)) {
+          w.uint32(16)
+          w.bool(obj.replacesParty)
+        }
+
+        if (opts.lengthDelimited !== false) {
+          w.ldelim()
+        }
+      }, (reader, length, opts = {}) => {
+        const obj: any = {
+          digest: '',
+          replacesParty: false
+        }
+
+        const end = length == null ? reader.len : reader.pos + length
+
+        while (reader.pos < end) {
+          const tag = reader.uint32()
+
+          switch (tag >>> 3) {
+            case 1: {
+              obj.digest = reader.string()
+              break
+            }
+            case 2: {
+              obj.replacesParty = reader.bool()
+              break
+            }
+            default: {
+              reader.skipType(tag & 7)
+              break
+            }
+          }
+        }
+
+        return obj
+      })
+    }
+
+    return _codec
+  }
+
+  export function encode (obj: Partial<CopiedDigest>): Uint8Array {
+    return encodeMessage(obj, CopiedDigest.codec())
+  }
+
+  export function decode (buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<CopiedDigest>): CopiedDigest {
+    return decodeMessage(buf, CopiedDigest.codec(), opts)
   }
 }
 

@@ -936,6 +936,7 @@ export interface Offer {
   bytes: number
   digest: Uint8Array
   isStreamed: boolean
+  isDisputed: boolean
 }
 
 export namespace Offer {
@@ -1023,6 +1024,11 @@ export namespace Offer {
           w.bool(obj.isStreamed)
         }
 
+        if ((obj.isDisputed != null && obj.isDisputed !== false)) {
+          w.uint32(128)
+          w.bool(obj.isDisputed)
+        }
+
         if (opts.lengthDelimited !== false) {
           w.ldelim()
         }
@@ -1042,7 +1048,8 @@ export namespace Offer {
           storedBytes: 0,
           bytes: 0,
           digest: noBytes,
-          isStreamed: false
+          isStreamed: false,
+          isDisputed: false
         }
 
         const end = length == null ? reader.len : reader.pos + length
@@ -1109,6 +1116,10 @@ export namespace Offer {
             }
             case 15: {
               obj.isStreamed = reader.bool()
+              break
+            }
+            case 16: {
+              obj.isDisputed = reader.bool()
               break
             }
             default: {
