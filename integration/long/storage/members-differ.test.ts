@@ -1,9 +1,11 @@
 /** Follows docs/operating/members-differ.md. */
 import { rename } from 'node:fs/promises'
 import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import { expect, it, vi } from 'vitest'
 import { openBackups } from '../../../src/index.js'
 import { KvMachine } from '../../../src/machine/index.js'
+import { Scrubber } from '../../../src/node/member/damage/scrubber.js'
 import { directory, form, NS, PATIENCE, start, stop, useDamagedGroup } from '../../storage/damaged-group.js'
 import { FaultySum } from '../../storage/faulty-sum.js'
 import { runCli } from '../../support/cli-process.js'
@@ -39,12 +41,14 @@ it('the page leads to the state of the chosen member', async () => {
 
 it('a member that has missed the comparison deletes no backup until the dispute ends', async () => {
   const machines = NAMES.map((_, i) => new FaultySum(i))
-  const members = await form(name => ({ machine: machines[NAMES.indexOf(name)] }))
+  const members = await form(name => ({ machine: machines[NAMES.indexOf(name)], snapshots: { trailing: 0 } }))
   const [{ cluster }, to] = [members[0], join(directory, 'backups')]
   await cluster.apply(Uint8Array.of(0))
   await cluster.verify()
   await expect.poll(() => disputes(members), PATIENCE).toBe(3)
-  // It catches up from the log, because a snapshot would start another comparison.
+  for (const member of members) await buffer(member.cluster.backup())
+  // No comparison follows a snapshot whose sender has lost its leadership.
+  vi.spyOn(Scrubber.prototype, 'onSnapshotSent').mockReturnValue()
   machines.push(new FaultySum())
   const late = await start('d', { machine: machines[3], role: 'learner', bootstrap: { mode: 'join' }, backups: { to, every: '1s', keep: 1 } })
   const count = async (): Promise<number> => (await openBackups(to).list()).length
