@@ -9,7 +9,8 @@ import type { Readable } from 'node:stream'
 
 const CLI = fileURLToPath(new URL('../../dist/src/cli/main.js', import.meta.url))
 const FLAGS: string[] = []
-tuneHeap({ versions: process.versions, execArgv: [], env: {} }, flag => { FLAGS.push(flag) })
+const { versions, constrainedMemory } = process
+tuneHeap({ versions, constrainedMemory, execArgv: [], env: {} }, flag => { FLAGS.push(flag) })
 
 /** V8's tag is a hash of the values of its flags. So it stays the same only if a flag had that value already. */
 const PROBE = `data:text/javascript,${encodeURIComponent(`

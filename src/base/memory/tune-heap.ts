@@ -2,6 +2,7 @@
  * The memory settings of the processes that do nothing but run a node: `raftmesh start` and the child of `spawnNode`.
  * They affect a whole process, so an application never gets them. docs/internals/memory.md gives their reasons.
  */
+import os from 'node:os'
 import { setFlagsFromString } from 'node:v8'
 
 /** The parts of `process` that decide the settings. */
@@ -9,18 +10,22 @@ export interface Runtime {
   readonly versions: NodeJS.Dict<string>
   readonly execArgv: readonly string[]
   readonly env: NodeJS.ProcessEnv
+  readonly constrainedMemory?: () => number | undefined
 }
 
 const GROWTH = '--heap-growing-percent=130'
 const BUFFERS = '--external-memory-accounted-in-global-limit'
+/** With this many bytes of memory or fewer, `BUFFERS` stays off. It trades up to 100 MiB for a tenth of the CPU time. */
+const SMALL_MEMORY = 2 ** 30
 /** V8 reads this flag only when it creates the heap. */
 const YOUNG_GENERATION = '--max-semi-space-size=8'
 
 /** Applies the settings that a running process can change, except those that the user has chosen. */
 export function tuneHeap (runtime: Runtime = process, setFlag = setFlagsFromString): void {
   const chosen = flagsOfUser(runtime).map(nameOf)
+  const omitted = [YOUNG_GENERATION, ...memoryOf(runtime) <= SMALL_MEMORY ? [BUFFERS] : []]
   for (const flag of knownFlags(runtime)) {
-    if (flag !== YOUNG_GENERATION && !chosen.includes(nameOf(flag))) setFlag(flag)
+    if (!omitted.includes(flag) && !chosen.includes(nameOf(flag))) setFlag(flag)
   }
 }
 
@@ -45,6 +50,9 @@ function knownFlags ({ versions }: Runtime): string[] {
   // A later V8 may drop the flag, and would print an error. Check `node --v8-options` before you raise the bound.
   return [YOUNG_GENERATION, GROWTH, ...major >= 24 && major <= 26 ? [BUFFERS] : []]
 }
+
+/** Returns the bytes that the container or the machine has. Without a limit, Node reports 0, undefined or a huge number. */
+const memoryOf = (runtime: Runtime): number => Math.min(runtime.constrainedMemory?.() || Infinity, os.totalmem())
 
 /** Returns the flags in the order in which Node applies them. */
 function flagsOfUser ({ env, execArgv }: Runtime): string[] {

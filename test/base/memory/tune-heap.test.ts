@@ -1,10 +1,15 @@
-import { describe, expect, it } from 'vitest'
+import os from 'node:os'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { heapStartSettings, tuneHeap } from '../../../src/base/memory/tune-heap.js'
 import type { Runtime } from '../../../src/base/memory/tune-heap.js'
 
+const MIB = 2 ** 20
 const YOUNG = '--max-semi-space-size=8'
 const GROWTH = '--heap-growing-percent=130'
 const BUFFERS = '--external-memory-accounted-in-global-limit'
+
+beforeEach(() => { vi.spyOn(os, 'totalmem').mockReturnValue(16_384 * MIB) })
+afterEach(() => { vi.restoreAllMocks() })
 
 function settingsOf (parts: Partial<Runtime>): ReturnType<typeof heapStartSettings> & { later: string[] } {
   const runtime = { versions: { node: '24.0.0' }, execArgv: [], env: {}, ...parts }
@@ -18,6 +23,22 @@ describe('the memory settings', () => {
     [20, [GROWTH]], [22, [GROWTH]], [24, [GROWTH, BUFFERS]], [26, [GROWTH, BUFFERS]], [27, [GROWTH]]
   ])('have only flags that Node %i is known to have', (major, later) => {
     expect(settingsOf({ versions: { node: `${major}.1.0` } })).toEqual({ flags: [YOUNG], later, env: { MALLOC_ARENA_MAX: '1' } })
+  })
+
+  it.each([
+    [384 * MIB, [GROWTH]], [1_024 * MIB, [GROWTH]], [1_025 * MIB, [GROWTH, BUFFERS]],
+    [0, [GROWTH, BUFFERS]], [undefined, [GROWTH, BUFFERS]], [2 ** 64, [GROWTH, BUFFERS]]
+  ])('let buffers pile up only if a limit of %s bytes leaves room', (limit, later) => {
+    expect(settingsOf({ constrainedMemory: () => limit }).later).toEqual(later)
+  })
+
+  it('take a small machine as a limit', () => {
+    vi.mocked(os.totalmem).mockReturnValueOnce(512 * MIB)
+    expect(settingsOf({ constrainedMemory: () => 2 ** 64 }).later).toEqual([GROWTH])
+  })
+
+  it("pass on the user's flag for buffers under a small limit too", () => {
+    expect(settingsOf({ constrainedMemory: () => 384 * MIB, execArgv: [BUFFERS] }).flags).toEqual([YOUNG, BUFFERS])
   })
 
   it.each(['bun', 'deno', 'electron'])('have no flags on %s', name => {
