@@ -17,7 +17,7 @@ import { sendToKnownGroup, txnForGroup } from './group-bound.js'
 import { jsonView } from './json/json-view.js'
 import { holdLease, keepLease } from './lease.js'
 import { holdingsOf } from '../recipes/shared/granting-group.js'
-import { ttlInGroup } from '../recipes/shared/lease-ttl.js'
+import { graceOf, ttlInGroup } from '../recipes/shared/lease-ttl.js'
 import { NewerCommand } from '../recipes/shared/newer-command.js'
 import { Renewals } from '../recipes/shared/renewals.js'
 import { sendWithDates } from './dated-writes.js'
@@ -380,6 +380,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
       waitsOf: async (queue, signal) => await this.ask({ type: 'unattended', queue }, { signal }),
       countTickets: async (semaphore, permits, signal) => await this.ask({ type: 'tickets', semaphore, permits }, { signal }),
       hasClaim: async (lease, claim, signal) => await hasClaim(this, lease, claim, signal),
+      leaseWithGrace: async (options, graceMs) => await holdLease(this.#leaseContext, options, graceMs),
       keepLease: async (grant, options) => await keepLease(this.#leaseContext, grant, options),
       renew: async (lease, signal) => {
         const [{ ttl }] = await this.ask({ type: 'keepAlive', leases: [lease.id], claims: claimsOf(lease) }, { signal })
@@ -388,9 +389,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
       keepRenewing: lease => this.#leaseContext.renewals.keep(lease),
       run: (command, options) => {
         const { type } = command
-        const bytes = encode(type === 'line-join'
-          ? { ...command, ttl: ttlInGroup(this, command.ttl) }
-          : type === 'queue-take' ? { ...command, visibility: ttlInGroup(this, command.visibility) } : command)
+        const bytes = encode(type === 'queue-take' ? { ...command, visibility: ttlInGroup(command.visibility, graceOf(this)) } : command)
         if (type === 'queue-take' || type === 'line-join') {
           return this.#grant(type, bytes, type === 'queue-take' ? { ...options, last: true } : options).then(grantOf, rethrowFor(options))
         }
@@ -413,7 +412,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
     const cleanUp = { kv: base, clock, random, log, signal: base.context.signal }
     const leases: LeaseContext['leases'] = {
       revoke: async (id, options) => { await revoke(signal.aborted ? base : this, id, options) },
-      grant: async ({ ttl, signal }) => ({ ...await this.#grantClaimed(ttlInGroup(this, ttl), signal), ttl })
+      grant: async ({ ttl, signal }) => await this.#grantClaimed(ttl, signal)
     }
     const { hasClaim, renew } = this.recipes
     return this.#madeLeaseContext = { namespace, clock, log, signal, clusterId, hasClaim, renew, renewals, leases, cleanUp }

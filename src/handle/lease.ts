@@ -5,7 +5,7 @@ import { whenAborted } from '../base/async/signals.js'
 import { isWorthRepeating, repeatCleanUp } from '../recipes/shared/clean-up.js'
 import { giveUpInGroup, hasMoved, holderNameOf } from '../recipes/shared/granting-group.js'
 import { startOfLease } from '../recipes/shared/late-grant.js'
-import { resolveTtl } from '../recipes/shared/lease-ttl.js'
+import { resolveTtl, ttlInGroup } from '../recipes/shared/lease-ttl.js'
 import { printAs } from '../base/print-as.js'
 import type { Timer } from '../base/async/clock.js'
 import type { CleanUpContext } from '../recipes/shared/clean-up.js'
@@ -28,20 +28,20 @@ export interface LeaseContext extends ClaimContext, GrantContext, Pick<CleanUpCo
   readonly cleanUp: CleanUpContext
   readonly namespace: string
   readonly leases: {
-    grant: (options: AbortOptions & { ttl: number }) => Promise<{ ttl: number } & ClaimedLease>
+    grant: (options: AbortOptions & { ttl: number }) => Promise<ClaimedLease>
     revoke: (id: number, options: AbortOptions & OwnLease) => Promise<void>
   }
   readonly renewals: Renewals
 }
 
 /** Grants a lease, and keeps it alive. If the response of a grant is lost, that lease holds no keys, and expires. */
-export async function holdLease (context: LeaseContext, options: LeaseOptions = {}): Promise<HeldLease> {
+export async function holdLease (context: LeaseContext, options: LeaseOptions = {}, graceMs = 0): Promise<HeldLease> {
   checkOptions(options, ['ttl', 'signal'], 'the options of lease')
   const requested = resolveTtl(options.ttl)
   return await retryHarmless(options.signal, async () => {
     const sentAt = context.clock.now()
-    const granted = await context.leases.grant({ signal: options.signal, ttl: requested })
-    return await keepLease(context, { ...granted, sentAt }, options)
+    const granted = await context.leases.grant({ signal: options.signal, ttl: ttlInGroup(requested, graceMs) })
+    return await keepLease(context, { ...granted, ttl: requested, sentAt }, options)
   })
 }
 

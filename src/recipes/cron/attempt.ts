@@ -16,6 +16,7 @@ import type { HandlerScope } from './handler-scope.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { RunRecord, Seen } from './rows.js'
 import type { Definition, RunHandler } from './types.js'
+import type { WorkerGrace } from './worker-grace.js'
 import type { GrantedLease } from '../shared/granting-group.js'
 import type { TxnOperationResult } from '../key-value.js'
 import type { RecipeContext } from '../shared/context.js'
@@ -25,6 +26,7 @@ export interface AttemptInit {
   readonly job: string
   readonly handler: RunHandler
   readonly lease: GrantedLease
+  readonly grace: WorkerGrace | undefined
   readonly tick: number
   readonly claim: Seen<RunRecord>
   /** Aborts when the worker closes. */
@@ -90,6 +92,11 @@ export class Attempt {
   }
 
   async #run (): Promise<void> {
+    const { grace } = this.init
+    await (grace === undefined ? this.#runAndRecord() : grace.cover(async () => { await this.#runAndRecord() }))
+  }
+
+  async #runAndRecord (): Promise<void> {
     const { lease } = this.init
     const begun = await this.#begin(lease.signal)
     if (begun === undefined) return

@@ -3,11 +3,13 @@ import { ClosedError, ConflictError, LeaseLostError, LeaseNotFoundError } from '
 import { revokeSoon } from '../lock/ticket.js'
 import { isWorthRepeating, repeatCleanUp } from '../shared/clean-up.js'
 import { keyInGroup, nameHolder } from '../shared/granting-group.js'
+import { graceOf } from '../shared/lease-ttl.js'
 import { retryForRoom, retryTransient } from '../shared/waiting.js'
 import { followRows } from '../shared/follow-rows.js'
 import { Attempt } from './attempt.js'
 import { callingHandler, waitingHandler } from './handler-scope.js'
 import { encodeRecord, parseKey, runsPrefix, seen, workerKey } from './rows.js'
+import { WorkerGrace } from './worker-grace.js'
 import { LinkedSignal, pause, whenAborted } from '../../base/async/signals.js'
 import { counted } from '../shared/running-work.js'
 import { warnOfSlowEnd } from '../shared/slow-end.js'
@@ -29,6 +31,9 @@ export interface WorkerInit {
   readonly signal: AbortSignal | undefined
 }
 
+/** The lease that names a worker, and its grace if the handle has one. */
+interface Registration { readonly lease: Lease, readonly grace?: WorkerGrace }
+
 const RESTART_MS = 1_000
 /** Time in ms after which a handler that has called `close` and still runs is suspected of waiting for itself. */
 const OWN_CLOSE_MS = 5_000
@@ -49,15 +54,16 @@ export class Worker implements Subscription {
    * the scheduler does not know about a run that is still ending here.
    */
   readonly #waiting = new Map<number, Seen<RunRecord>>()
+  #grace: WorkerGrace | undefined
 
-  /** Without a lease, the worker has ended already. */
-  private constructor (private readonly init: WorkerInit, lease: Lease | undefined) {
+  /** Without a registration, the worker has ended already. */
+  private constructor (private readonly init: WorkerInit, first: Registration | undefined) {
     const { work } = init.context
     // Each run adds a listener.
     setMaxListeners(0, this.#closing.signal)
     this.#aborting = new LinkedSignal([init.signal, init.context.signal, work?.overdue])
     const ignoreShutdown = work === undefined ? undefined : whenAborted(work.stopping, () => { this.#closing.abort() })
-    this.closed = counted(work, 'workers', async () => { if (lease !== undefined) await this.#serve(lease) }).finally(() => {
+    this.closed = counted(work, 'workers', async () => { if (first !== undefined) await this.#serve(first) }).finally(() => {
       this.#aborting[Symbol.dispose]()
       ignoreShutdown?.()
     })
@@ -72,9 +78,9 @@ export class Worker implements Subscription {
     const isTooLate = (): boolean => context.work?.stopping.aborted === true && !context.signal.aborted
     signal?.throwIfAborted()
     if (isTooLate()) return new Worker(init, undefined)
-    const lease = await counted(context.work, 'requests', async () => await register(init, signal))
-    if (!isTooLate()) return new Worker(init, lease)
-    await revokeSoon(context, lease)
+    const first = await counted(context.work, 'requests', async () => await register(init, signal))
+    if (!isTooLate()) return new Worker(init, first)
+    await unregister(context, first)
     return new Worker(init, undefined)
   }
 
@@ -102,16 +108,16 @@ export class Worker implements Subscription {
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.close() }
 
-  async #serve (first: Lease): Promise<void> {
+  async #serve (first: Registration): Promise<void> {
     const { context, job } = this.init
     const { signal: given } = this.#aborting
-    for (let lease = first; ;) {
+    for (let registration = first; ;) {
       try {
-        await this.#serveUnderLease(lease)
+        await this.#serveUnderLease(registration)
         if (this.#closing.signal.aborted || given.aborted) return
         using until = new LinkedSignal([given, this.#closing.signal])
         const who = `the worker of cron job ${job}`
-        lease = await retryForRoom(context, who, until.signal, async () => await register(this.init, until.signal))
+        registration = await retryForRoom(context, who, until.signal, async () => await register(this.init, until.signal))
       } catch (error) {
         if (this.#closing.signal.aborted || given.aborted || error instanceof ClosedError) return
         // Only a new lease helps against these errors. Others would just occur again.
@@ -123,8 +129,9 @@ export class Worker implements Subscription {
   }
 
   /** Runs what is assigned to a lease, until the lease is lost or the subscription ends. All runs have ended when it resolves. */
-  async #serveUnderLease (lease: Lease): Promise<void> {
+  async #serveUnderLease ({ lease, grace }: Registration): Promise<void> {
     const { context, job } = this.init
+    this.#grace = grace
     this.#waiting.clear()
     // Each run adds a listener.
     setMaxListeners(0, lease.signal)
@@ -150,7 +157,7 @@ export class Worker implements Subscription {
       await failed.catch(() => {})
       // A lease that was lost in an outage may still exist, but the worker does not wait for its revocation.
       const isLost = lease.signal.aborted
-      const revoking = context.signal.aborted ? undefined : revokeSoon(context, lease)
+      const revoking = context.signal.aborted ? undefined : unregister(context, { lease, grace })
       if (!isLost) await revoking
     }
   }
@@ -159,9 +166,11 @@ export class Worker implements Subscription {
   async #stopClaims (lease: GrantedLease): Promise<void> {
     const { context, job } = this.init
     const key = keyInGroup(workerKey(job, lease.id), lease)
+    // Runs may still go on.
+    const { id } = this.#grace?.longer ?? lease
     const attempt = async (signal: AbortSignal): Promise<unknown> => await context.kv.txn({
       compare: [{ key, exists: true }],
-      then: [{ type: 'set', key, value: encodeRecord({ concurrency: 0, peer: context.self }), lease: lease.id }]
+      then: [{ type: 'set', key, value: encodeRecord({ concurrency: 0, peer: context.self }), lease: id }]
     }, { signal })
     try {
       await attempt(lease.signal)
@@ -206,6 +215,7 @@ export class Worker implements Subscription {
     const attempt: Attempt = new Attempt({
       ...this.init,
       lease,
+      grace: this.#grace,
       tick,
       claim,
       closing: this.#closing.signal,
@@ -220,7 +230,7 @@ export class Worker implements Subscription {
 }
 
 /** Gets a lease and writes the worker's row under it. */
-async function register ({ context, job, concurrency, ttl }: WorkerInit, signal: AbortSignal | undefined): Promise<Lease> {
+async function register ({ context, job, concurrency, ttl }: WorkerInit, signal: AbortSignal | undefined): Promise<Registration> {
   using until = new LinkedSignal([signal, context.signal])
   const lease: GrantedLease = await retryTransient(context, until.signal, async () => await context.kv.lease({ ttl, signal: until.signal }))
   nameHolder(lease, `the worker of cron job ${job}`)
@@ -230,9 +240,18 @@ async function register ({ context, job, concurrency, ttl }: WorkerInit, signal:
       compare: [{ key, exists: false }],
       then: [{ type: 'set', key, value: encodeRecord({ concurrency, peer: context.self }), lease: lease.id }]
     }, { signal: until.signal }))
-    return lease
+    const graceMs = graceOf(context.kv)
+    if (graceMs === 0) return { lease }
+    const options = { ttl, signal: until.signal }
+    const longer = await retryTransient(context, until.signal, async () => await context.leaseWithGrace(options, graceMs))
+    nameHolder(longer, `the worker of cron job ${job}`)
+    return { lease, grace: new WorkerGrace(context, job, lease, longer) }
   } catch (error) {
     await revokeSoon(context, lease)
     throw error
   }
+}
+
+async function unregister (context: RecipeContext, { lease, grace }: Registration): Promise<void> {
+  await Promise.all([revokeSoon(context, lease), grace === undefined ? undefined : revokeSoon(context, grace.longer)])
 }

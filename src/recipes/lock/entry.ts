@@ -2,7 +2,7 @@ import { MembershipError, NotAuthorizedError, UnknownOutcomeError } from '../../
 import { retry } from '../../base/async/backoff.js'
 import { hex } from '../../base/bytes.js'
 import { isWorthRepeating, repeatCleanUp } from '../shared/clean-up.js'
-import { resolveTtl } from '../shared/lease-ttl.js'
+import { resolveTtl, ttlInGroup } from '../shared/lease-ttl.js'
 import { NewerCommand } from '../shared/newer-command.js'
 import { isTransient } from '../shared/waiting.js'
 import { endSoon } from './ticket.js'
@@ -30,6 +30,8 @@ export interface EntryRequest {
   readonly refuse?: (others: readonly Row[]) => void
   /** With `refuse`: the group looks at only a few tickets, because a member can count the others. */
   readonly brief?: true
+  /** Time in ms for which the group keeps the lease beyond its ttl. */
+  readonly graceMs?: number
 }
 
 /** A new ticket. */
@@ -124,12 +126,13 @@ class Join {
   /** Once an attempt may have been applied, goes on for at least a ttl, because its ticket would block the wait queue for as long. */
   async #send (signal: AbortSignal | undefined): Promise<{ answer: KvAnswer & OfGroup, sentAt: number, isDoubtful: boolean }> {
     const { context: { clock, random, log, run, self = '' }, ttl } = this
-    const { refuse, ...request } = this.request
+    const { refuse, graceMs = 0, ...request } = this.request
+    const join = { claim: this.#claim, ttl: ttlInGroup(ttl, graceMs), peer: self }
     const uniform = refuse === undefined ? {} : { uniform: true as const }
     let sentAt: number
     return await retry(async ({ doubt }) => {
       sentAt = clock.now()
-      const answer = await run({ type: 'line-join', claim: this.#claim, ttl, peer: self, ...request, ...uniform }, { signal })
+      const answer = await run({ type: 'line-join', ...join, ...request, ...uniform }, { signal })
       return { answer, sentAt: this.#firstSentAt ??= sentAt, isDoubtful: doubt !== undefined }
     }, {
       clock, random, signal, backoff: RETRY,

@@ -2,6 +2,7 @@ import { ClosedError, UnavailableError } from '../../errors.js'
 import { giveUpOnError } from './ticket.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { checkWait } from '../../base/arguments.js'
+import { graceOf } from '../shared/lease-ttl.js'
 import { waitAfterDrain } from '../shared/waiting.js'
 import type { WaitQueue, TurnRule } from './wait-queue.js'
 import type { Ticket } from './ticket.js'
@@ -56,7 +57,7 @@ export async function takeTurn (
   const position = await queue.enter(turn.value, turn, { ttl, signal: joining })
   const { ticket } = position
   const ahead = await giveUpOnError(ticket, joining, async () => await queue.inTheWay(position, turn, joining))
-  if (ahead === undefined) return ticket
+  if (ahead === undefined) return await hold(context, queue, turn, ticket, { ttl, signal })
 
   using waitLimit = limited(wait ?? 0, () => new WaitOverError(`${what} was not free within ${wait} ms`))
   const waiting = waitLimit?.signal ?? signal
@@ -69,12 +70,18 @@ export async function takeTurn (
         throw error
       })
     })
-    return ticket
   } catch (error) {
     if (!(error instanceof WaitOverError) || error === signal?.reason) throw error
     if (responds) throw Object.assign(new WaitOverError(`${error.message}: others hold it or wait for it`), { code: 'NOT_FREE' })
     throw new WaitOverError(`${error.message}: the group does not respond, so it is unknown whether others still hold it`)
   }
+  return await hold(context, queue, turn, ticket, { ttl, signal })
+}
+
+/** Adds the handle's grace to a ticket whose turn has come. A waiter has none, because its death would block the others for that long. */
+async function hold (context: RecipeContext, queue: WaitQueue, turn: TurnRequest, ticket: Ticket, options: LeaseOptions): Promise<Ticket> {
+  const graceMs = graceOf(context.kv)
+  return graceMs === 0 ? ticket : await queue.withGrace(ticket, turn.value, graceMs, options)
 }
 
 /** Like `takeTurn`, but returns undefined if it is not this participant's turn at once. */
@@ -92,7 +99,7 @@ export async function takeIfFree (
   const position = await queue.enter(turn.value, turn, { ttl, signal })
   const { ticket } = position
   const ahead = await giveUpOnError(ticket, signal, async () => await queue.inTheWay(position, turn, signal))
-  if (ahead === undefined) return ticket
+  if (ahead === undefined) return await hold(context, queue, turn, ticket, { ttl, signal })
   await ticket.giveUp()
   return undefined
 }

@@ -1,9 +1,9 @@
-import { ConflictError, LockLostError } from '../../errors.js'
+import { ConflictError, LockLostError, QuotaExceededError } from '../../errors.js'
 import { byteString, equalBytes, keyAfter, prefixEnd } from '../../base/bytes.js'
 import { FEW_TICKETS } from '../../machine/kv/rules/wait-queue.js'
 import { numberedKey } from '../shared/names.js'
 import { enterQueue } from './entry.js'
-import { Ticket, failureReason, revokeSoon } from './ticket.js'
+import { Ticket, failureReason, giveUpOnError, revokeSoon } from './ticket.js'
 import { counted } from '../shared/running-work.js'
 import { hasShutDown, retryTransient, slowDown, waitForStop, watchUntil } from '../shared/waiting.js'
 import { LinkedSignal } from '../../base/async/signals.js'
@@ -81,6 +81,45 @@ export class WaitQueue {
     if (entry === undefined) return { ticket: await this.#join(value, options, () => []), ahead: undefined }
     const { lease, own, ahead } = entry
     return { ticket: new Ticket(this.context, this.what, lease, own.key, own.createRevision, this.isRole), ahead }
+  }
+
+  /**
+   * Moves a ticket whose turn has come to a new lease, which the group keeps for `graceMs` beyond its ttl. Its key and token stay, and so
+   * does its place. If that fails, gives up the ticket.
+   */
+  async withGrace (ticket: Ticket, value: Uint8Array, graceMs: number, { ttl, signal: caller }: LeaseOptions): Promise<Ticket> {
+    const { context } = this
+    const { key, token } = ticket
+    const moved = await giveUpOnError(ticket, caller, async () => {
+      using linked = new LinkedSignal([caller, ticket.signal])
+      const { signal } = linked
+      const lease = await retryTransient(context, signal, async () => await this.#longerLease(value, graceMs, { ttl, signal }))
+      const longer = new Ticket(context, this.what, lease, key, token, this.isRole)
+      await giveUpOnError(longer, signal, async () => {
+        // A repetition or a delayed copy does no harm: it writes the same, or fails because the ticket or the lease is gone.
+        // The deletion removes the ticket of the second join. It also lets a group that is short of disk space accept the write.
+        const { succeeded } = await retryTransient(context, signal, async () => await context.kv.txn({
+          compare: [ticket.fence()],
+          then: [{ type: 'set', key, value, lease: lease.id }, { type: 'delete', key: numberedKey(this.prefix, lease.id) }]
+        }, { signal }))
+        if (!succeeded) throw this.#lost()
+      })
+      return longer
+    })
+    // The first lease holds nothing any more.
+    await ticket.giveUp()
+    await giveUpOnError(moved, caller, async () => { moved.throwIfEnded() })
+    return moved
+  }
+
+  /** Gets a lease with a join if the group can, because a grant would not name the holder. */
+  async #longerLease (value: Uint8Array, graceMs: number, options: LeaseOptions): Promise<GrantedLease> {
+    const { context, prefix } = this
+    const entry = await enterQueue(context, { prefix, value, withValues: false, graceMs }, options).catch((error: unknown) => {
+      // A grant needs no key.
+      if (!(error instanceof QuotaExceededError)) throw error
+    })
+    return entry?.lease ?? await context.leaseWithGrace(options, graceMs)
   }
 
   /** Takes a ticket with a grant and a transaction, which every group knows. If that fails, revokes the lease again. */

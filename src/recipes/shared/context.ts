@@ -1,6 +1,6 @@
 import type { ClaimContext, GrantedLease, OfGroup, OwnLease } from './granting-group.js'
 import type { Grant, GrantContext, KeepOptions } from './late-grant.js'
-import type { KeyValue, Watch, WatchOptions, WriteOptions } from '../key-value.js'
+import type { KeyValue, LeaseOptions, Watch, WatchOptions, WriteOptions } from '../key-value.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { KvAnswer, WaitQueueCommand, QueueCommand } from '../../machine/kv/commands/kv-types.js'
 import type { Log } from '../../base/log.js'
@@ -53,6 +53,8 @@ export interface RecipeContext extends ClaimContext, Pick<GrantContext, 'renew'>
   readonly waitsOf?: (queue: string, signal: AbortSignal | undefined) => Promise<QueueWaits>
   /** Has a member count the tickets of a semaphore. An older member refuses with InvalidArgumentError. */
   readonly countTickets?: (semaphore: string, permits: number, signal: AbortSignal | undefined) => Promise<TicketCount>
+  /** Like `kv.lease`, but the group keeps the lease for `graceMs` beyond its ttl. */
+  readonly leaseWithGrace: (options: LeaseOptions, graceMs: number) => Promise<GrantedLease>
   /** Keeps a lease alive that a command has just granted. */
   readonly keepLease: (grant: Grant, options: KeepOptions) => Promise<GrantedLease>
   /** Renews a lease whose deadline the caller watches itself, until the returned function is called. */

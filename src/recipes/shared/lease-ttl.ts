@@ -11,12 +11,12 @@ export function resolveTtl (ttl: unknown): number {
 const graces = new WeakMap<object, number>()
 
 /**
- * Makes the group keep the later leases of a handle for `ms` beyond their ttl. Their holders still renew them and give them up by the ttl,
- * so they have that time to stop before others take over.
+ * Makes the group keep the locks, leaderships, items and cron runs of a handle for `ms` beyond their ttl. Their holders still renew them
+ * and give them up by the ttl, so they have that time to stop before others take over. Waiters and idle workers get no grace.
  */
 export function addLeaseGrace (handle: object, ms: number): void { graces.set(handle, Math.max(0, Math.ceil(ms))) }
 
 export const graceOf = (handle: object): number => graces.get(handle) ?? 0
 
-/** Returns the ttl that a handle asks the group for. */
-export const ttlInGroup = (handle: object, ttl: number): number => Math.min(ttl + graceOf(handle), MAX_LEASE_TTL)
+/** Returns the ttl that a holder asks the group for. */
+export const ttlInGroup = (ttl: number, graceMs: number): number => Math.min(ttl + graceMs, MAX_LEASE_TTL)

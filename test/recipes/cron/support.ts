@@ -55,6 +55,7 @@ export class CronWorld extends World {
   scheduler (client: SimClient, sight?: NodePresence, log: Log = silentLog): CronScheduler {
     const signal = new AbortController().signal
     const context: RecipeContext = {
+      leaseWithGrace: () => { throw new Error('not for a scheduler') },
       renew: () => { throw new Error('not used') }, keepRenewing: () => { throw new Error('Cron gets its leases from kv') },
       kv: client, live: client, clock: client.process, random: () => this.random.next(), log, signal, newId: () => '0'.repeat(16), keepLease: async () => {
         throw new Error('not for a scheduler')
