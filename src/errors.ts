@@ -15,13 +15,29 @@ export type Outcome = 'refused' | 'unknown'
 /** Number of errors that have been created. It shows whether a call has failed before its first `await`. */
 export let createdErrors = 0
 
+/** Errors that the program's own code has thrown, and options that have such a cause. */
+const ofProgram = new WeakSet<object>()
+
+/** Notes a value that the program's own code has thrown, so that it stays as it is in the causes of later errors. Returns that value. */
+export function thrownByProgram<T> (thrown: T): T {
+  if (typeof thrown === 'object' && thrown !== null) ofProgram.add(thrown)
+  return thrown
+}
+
+/** Returns the options for an error whose cause the program's own code has thrown, or has given as the reason of an abort. */
+export function programCause (thrown: unknown): ErrorOptions {
+  const options = { cause: thrownByProgram(thrown) }
+  ofProgram.add(options)
+  return options
+}
+
 /** Base class of all errors that raftmesh throws. */
 export class RaftMeshError extends Error {
   static override readonly name: string = 'RaftMeshError'
   readonly outcome: Outcome = 'refused'
   constructor (message: string, options?: ErrorOptions) {
     super(withoutSecrets(message), options)
-    if (this.cause !== undefined) this.cause = withoutSecrets(this.cause)
+    if (this.cause !== undefined && !ofProgram.has(options as object)) this.cause = withoutSecrets(this.cause)
     this.name = new.target.name
     createdErrors++
     if (blamesArgument(this)) captureDeepStack(this, new.target)
@@ -31,11 +47,11 @@ export class RaftMeshError extends Error {
 /** Maximum number of causes that are searched for secrets. Causes may form a cycle. */
 const MAX_CAUSES = 4
 
-/** Returns a message or a cause without secrets. An error that shows one is replaced and not changed, because it may be the program's. */
+/** Returns a message or a cause without secrets. An error that shows one is replaced and not changed, because others may have it too. */
 function withoutSecrets<T> (value: T, causes = MAX_CAUSES): T {
   if (typeof value === 'string') return hideSecrets(value) as T
   try {
-    if (!isError(value) || value instanceof RaftMeshError || causes === 0) return value
+    if (!isError(value) || value instanceof RaftMeshError || ofProgram.has(value) || causes === 0) return value
     const [message, cause] = [withoutSecrets(value.message), withoutSecrets(value.cause, causes - 1)]
     // Node's errors have the value in a field too, such as `path` or `input`.
     const fields = Object.entries(value).map(([name, field]) => [name, withoutSecrets(field, 0)] as const)
@@ -97,7 +113,19 @@ export class InvalidNamespaceError extends InvalidArgumentError { static overrid
  * A JSON view found a value that is not JSON or does not match the schema. The message names the key, item, job or topic. If the schema
  * refused the value, `cause` is the list of its issues. `increment` throws it for a value that is no integer, or would become too large.
  */
-export class InvalidValueError extends InvalidArgumentError { static override readonly name: string = 'InvalidValueError' }
+export class InvalidValueError extends InvalidArgumentError {
+  static override readonly name: string = 'InvalidValueError'
+  /**
+   * The whole key of the value, decoded as UTF-8. The message may shorten or hide it. It is not enumerable, so logs leave it out.
+   * Undefined for an item, a job, a message or an `append`, and for a transaction that increments several keys.
+   */
+  declare readonly key?: string | undefined
+}
+/** Sets the `key` of an InvalidValueError. Returns the error, and leaves one of another class as it is. */
+export function withKey<E> (error: E, key: string | undefined): E {
+  if (key === undefined || !(error instanceof InvalidValueError)) return error
+  return Object.defineProperty(error, 'key', { value: key, writable: true, configurable: true })
+}
 /** A key or value is larger than its limit. */
 export class TooLargeError extends InvalidArgumentError { static override readonly name: string = 'TooLargeError' }
 /**

@@ -12,6 +12,7 @@ import { commands, execute, parseCommand } from '../../src/cli/args.js'
 import { errorLines } from '../../src/cli/output.js'
 import { streamOutput } from '../../src/cli/stream-output.js'
 import { createNode } from '../../src/index.js'
+import { HIDDEN, hideSecrets } from '../../src/secrets.js'
 import { spawnNode } from '../../src/spawn/index.js'
 import { PASSPHRASE, repeats, SECRETS } from '../../test/support/made-up-secrets.js'
 import type { AddressInfo } from 'node:net'
@@ -199,6 +200,16 @@ describe('a secret in the wrong place of the command line', () => {
     for (const name of names) await run(['queue', 'push', NS, name, 'item', '--data=listing'])
     await run(['queue', 'ls', NS, '--limit=1', '--data=listing'])
     expect(said.join()).toContain(`--after="${names[0]}"`)
+  })
+
+  it('is not suspected in the addresses and namespaces of JSON, but in its other fields', async () => {
+    const [namespace, host] = [`/raft/${hash('sha256', 'a tenant', 'base64url')}`, 'Shop-LoadB-1X7KQ9ZP4TRW2-Vb3nF8sLd0YhJ6uC5aGm.invalid']
+    expect([namespace, host].map(hideSecrets).filter(text => text.includes(HIDDEN))).toHaveLength(2)
+    said = []
+    await run(['start', '--json', `--namespace=${namespace}`, '--expect=1', `--data=${SECRETS.key}`, '--listen=127.0.0.1:0', `--announce=${host}:4001`])
+    const events = said.flatMap(text => text.trim().split('\n')).map(line => JSON.parse(line) as object)
+    expect(events[0]).toMatchObject({ addresses: [expect.stringContaining(host)], data: expect.stringContaining(HIDDEN) })
+    expect(events).toContainEqual(expect.objectContaining({ namespace }))
   })
 
   it('is not repeated if its file is taken for another', async () => {

@@ -1,4 +1,4 @@
-import { InvalidArgumentError, InvalidValueError, isError, messageOf } from '../errors.js'
+import { InvalidArgumentError, InvalidValueError, isError, messageOf, programCause } from '../errors.js'
 
 /**
  * Strictness of a conversion to or from JSON. `lenient` accepts the same values as `JSON.parse` and `JSON.stringify`. `exact` refuses
@@ -13,6 +13,9 @@ const LONG_INTEGER = /\d{16}/
 /** A pattern for a whole string would overflow the stack at a few million escapes. */
 const ESCAPE_QUOTE_OR_NUMBER = /\\.|"|\d[\d.eE+-]*/g
 const BUILT_IN = /^function [^{]*\{\s*\[native code\]/
+
+/** A value has no form in JSON. */
+class NotJsonError extends TypeError {}
 
 const isRangeError = (value: unknown): value is Error => isError(value) && value.name === 'RangeError'
 
@@ -61,12 +64,14 @@ function stringify (value: unknown, what: string, mode: JsonMode, replacer: Repl
   try {
     const text = JSON.stringify(value, replacer) as string | undefined
     // `JSON.stringify` returns undefined for undefined, functions and symbols.
-    if (text === undefined) throw new TypeError(`it is ${describeNonJson(value)}`)
+    if (text === undefined) throw new NotJsonError(`it is ${describeNonJson(value)}`)
     return text
   } catch (cause) {
     const isTooDeep = isRangeError(cause) && cause.message.includes('call stack')
     const problem = isTooDeep ? 'it is nested too deeply. Flatten it, or store it as text' : messageOf(cause)
-    throw new FAILURE[mode](`${what} cannot be written as JSON: ${problem}`, { cause })
+    // These two quote the names of properties. Any other text comes from a getter or a `toJSON` of the program.
+    const isRefusal = cause instanceof NotJsonError || messageOf(cause).includes('circular structure')
+    throw new FAILURE[mode](`${what} cannot be written as JSON: ${problem}`, isRefusal ? { cause } : programCause(cause))
   }
 }
 
@@ -78,7 +83,7 @@ function refuseChange (this: Record<string, unknown>, key: string): unknown {
   const found = describeNonJson(value)
   if (found === undefined) return value
   const where = key === '' ? 'it' : Array.isArray(this) ? `element ${key}` : `the property ${JSON.stringify(key)}`
-  throw new TypeError(`${where} is ${found}. Use only null, booleans, finite numbers, strings, arrays and plain objects, ` +
+  throw new NotJsonError(`${where} is ${found}. Use only null, booleans, finite numbers, strings, arrays and plain objects, ` +
     'or instances of your own classes without getters, hidden properties and toJSON')
 }
 

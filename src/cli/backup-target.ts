@@ -4,7 +4,7 @@ import { systemClock } from '../base/async/clock.js'
 import { BackupError, InvalidArgumentError } from '../errors.js'
 import { STANDARD_STREAM } from './input-file.js'
 import { isStandardOutput, writeNewFile } from './new-file.js'
-import { printPieces, toJson } from './output.js'
+import { printPieces, printProgress, toJson } from './output.js'
 import { UsageError } from './usage-error.js'
 import type { BackupHeader } from '../backup/backup-file.js'
 import type { BackupFilter, BackupProgress, BackupStore } from '../backup/store/index.js'
@@ -110,6 +110,6 @@ export function backupProgress (output: Output, json: boolean, subject: string):
     shownAt = systemClock.now()
     const amount = [progress.bytes, progress.total].map(count => count.toLocaleString('en-US')).join(' of ')
     const step = progress.step === 'write' ? 'writing' : 'reading'
-    output.err(json ? toJson({ subject, ...progress }) : `${subject}: ${step}, ${amount} bytes`)
+    printProgress(output, json, { subject, ...progress }, `${subject}: ${step}, ${amount} bytes`)
   }
 }

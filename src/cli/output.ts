@@ -8,7 +8,7 @@ import { hideSecretsInLog } from '../secrets.js'
 /** Where a command prints: results to `out`, progress and errors to `err`. Each call prints one line, and escapes line breaks in it. */
 export interface Output {
   readonly out: (line: string) => void
-  /** Hides what may be a secret, unless the line is a part of the result. */
+  /** Hides what may be a secret, unless the line is a part of the result or comes from {@link toLogJson}. */
   readonly err: (line: string, options?: { isResult: boolean }) => void
   /**
    * Prints stored data: escaped on a terminal, and unchanged into a pipe or a file. There, `end` follows it, which is a line end unless
@@ -46,6 +46,28 @@ export function table (cells: ReadonlyArray<readonly string[]>): string[] {
 
 export function toJson (value: unknown): string {
   return JSON.stringify(value)
+}
+
+/** The fields of a log that hold a namespace or an address. Programs read them, and a hash in them looks like a secret. */
+const EXACT_FIELDS = ['namespace', 'pool', 'subject', 'address', 'addresses', 'url']
+
+/**
+ * Returns a line of a log as JSON. Its texts are worded for the command line and show no secrets, except in the fields for namespaces and
+ * addresses. `exact` names further such fields.
+ */
+export function toLogJson (fields: object, exact: readonly string[] = []): string {
+  const isExact = (name: string): boolean => EXACT_FIELDS.includes(name) || exact.includes(name)
+  const lists = new Set<unknown>()
+  return JSON.stringify(fields, function (this: unknown, name, value: unknown) {
+    if (isExact(name) && Array.isArray(value)) lists.add(value)
+    return typeof value !== 'string' || isExact(name) || lists.has(this) ? value : fitAdvice(hideSecretsInLog(value), 'cli')
+  })
+}
+
+/** Prints the progress of a command to standard error: `text`, or with `json` the `fields`. `exact`: see {@link toLogJson}. */
+export function printProgress (output: Output, json: boolean, fields: object, text: string, exact?: readonly string[]): void {
+  if (json) output.err(toLogJson(fields, exact), { isResult: true })
+  else output.err(text)
 }
 
 /** Returns bytes as a JSON field: `name` with text if they are UTF-8, otherwise `<name>Base64`. */

@@ -8,7 +8,7 @@ import { singleUse } from '../wire/command/single-use.js'
 import { checkNumber, checkOptions, checkSignal, toBytes, warnOfMisplaced, withOwnBytes } from '../base/arguments.js'
 import {
   spanAfter, checkHeld, checkLease, checkWrite, deletedBy, encode, PAGE, readTxn, resolveBarrier, resolveKeys, resolveRead, resolveScan,
-  toBatch, toCompact, toDelete, toDeleteRange, toGrant, toIncrement, toKey, toSet, toText, toTxn
+  toBatch, toCompact, toDelete, toDeleteRange, toGrant, toIncrement, toKey, toSet, toText, toTxn, withIncrementedKey
 } from './kv-operations.js'
 import { formatJson, parseJson } from '../base/json.js'
 import { readResult, readResultOf, unreadableResult } from '../protocol/kv-results.js'
@@ -466,7 +466,7 @@ export abstract class KvHandle implements KeyValue, Recipes {
     try {
       return readTxn((await this.propose(what, encode(command), options)).result, command)
     } catch (error) {
-      throw forCaller(error, options)
+      throw forCaller(withIncrementedKey(error, command), options)
     }
   }
 
@@ -477,7 +477,11 @@ export abstract class KvHandle implements KeyValue, Recipes {
     const send = (clusterId: string | undefined): Promise<Proposed> =>
       this.propose('txn', txnForGroup(bytes, holdings, clusterId), { ...options, clusterId })
     const { result } = await sendToKnownGroup(this.#presentGroup, send, holdings).catch(rethrowFor(options))
-    return readTxn(result, command)
+    try {
+      return readTxn(result, command)
+    } catch (error) {
+      throw withIncrementedKey(error, command)
+    }
   }
 }
 

@@ -1,5 +1,5 @@
 import { toString } from 'uint8arrays/to-string'
-import { ConflictError, InvalidArgumentError } from '../errors.js'
+import { ConflictError, InvalidArgumentError, InvalidValueError, withKey } from '../errors.js'
 import {
   checkBoolean, checkDuration, checkNumber, checkOneOf, checkOptions, describe, toBytes, toKeyBytes, viewBytes
 } from '../base/arguments.js'
@@ -59,6 +59,13 @@ export function toSet (key: unknown, value: unknown, options: SetOptions = {}): 
   const { version } = options
   const put: KvOp = { type: 'put', key: toKey(key), value: viewBytes(value, 'The value'), ...lifetimeOf(options) }
   return version === undefined ? put : ifVersion(put, version)
+}
+
+/** Gives the error of a refused increment its key. The group does not tell which one of several keys it has refused. */
+export function withIncrementedKey (error: unknown, command: TxnCommand): unknown {
+  if (!(error instanceof InvalidValueError)) return error
+  const keys = new Set([...command.then, ...command.else].flatMap(op => op.type === 'increment' ? toText(op.key) : []))
+  return keys.size === 1 ? withKey(error, [...keys][0]) : error
 }
 
 export function toIncrement (key: unknown, by: unknown, options: IncrementOptions = {}): TxnCommand {

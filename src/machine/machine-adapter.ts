@@ -4,7 +4,7 @@ import { machineVersionOf } from '../base/machine-version.js'
 import { decodeConfiguration } from '../raft/configuration.js'
 import { copyOf } from '../base/bytes.js'
 import { isPromise } from '../base/realms.js'
-import { ClosedError, messageOf, RaftMeshError } from '../errors.js'
+import { ClosedError, messageOf, programCause, RaftMeshError } from '../errors.js'
 import { ON_RESULT } from './exactly-once.js'
 import { ApplyError } from './apply-error.js'
 import { CallLimit } from './call-limit.js'
@@ -232,7 +232,8 @@ export class MachineAdapter implements HostedMachine {
       // Damage of the stored snapshot keeps its class, so that it is repaired.
       if (cause instanceof RaftMeshError) throw cause
       throw new WrongMachineError(`restore() of the state machine has failed for the snapshot at index ${meta.index} ` +
-        `(${messageOf(cause)}). Nothing is lost. If a newer program has written that snapshot, start this node with it`, { cause })
+        `(${messageOf(cause)}). Nothing is lost. If a newer program has written that snapshot, start this node with it`,
+      programCause(cause))
     }
     this.#isWhole = true
     this.#applied = this.#changed = meta.index

@@ -1,5 +1,5 @@
 import { isPromise } from '../base/realms.js'
-import { ClosedError, messageOf } from '../errors.js'
+import { ClosedError, messageOf, thrownByProgram } from '../errors.js'
 import { ApplyError } from './apply-error.js'
 import { unwrap } from './exactly-once.js'
 import type { Command, StateMachine } from './types.js'
@@ -15,6 +15,24 @@ interface Call { readonly method: string, readonly ended: Promise<void>, readonl
 
 /** The machines that keep their state in memory, and still had some when they were closed. */
 const used = new WeakSet<StateMachine>()
+
+/** Calls a method of the machine, and notes what it throws as the program's own. */
+function callProgram<T> (call: () => T): T {
+  try {
+    return call()
+  } catch (error) {
+    throw thrownByProgram(error)
+  }
+}
+
+/** Like `callProgram`, and also for a rejection. */
+async function awaitProgram (call: () => unknown): Promise<void> {
+  try {
+    await call()
+  } catch (error) {
+    throw thrownByProgram(error)
+  }
+}
 
 /** Tracks the running calls of a program's machine, so that a member can find one that hangs, and can stop without it. */
 export class MachineCalls {
@@ -54,7 +72,7 @@ export class MachineCalls {
   async reset (): Promise<void> {
     if (typeof this.own.reset !== 'function') return
     if (this.#abandoned !== undefined) throw new ClosedError(`${this.#abandoned.message}. So the machine was not reset, and keeps its data`)
-    await this.own.reset()
+    await awaitProgram(() => this.own.reset?.())
     this.#hasState = false
   }
 
@@ -128,15 +146,15 @@ export class MachineCalls {
     this.#running.clear()
     this.#updateTimer()
     // This call has no time limit, because the machine may save its state here, and the program may exit afterwards.
-    await this.own.close?.()
+    await awaitProgram(() => this.own.close?.())
   }
 
   #call<T> (method: string, call: () => T): T {
     if (this.#abandoned !== undefined) throw this.#abandoned
-    const result = call()
+    const result = callProgram(call)
     if (!isPromise(result)) return result
     return new Promise((resolve, reject) => {
-      const ended = Promise.resolve(result).then(resolve, reject).then(() => {
+      const ended = Promise.resolve(result).then(resolve, (error: unknown) => { reject(thrownByProgram(error)) }).then(() => {
         this.#running.delete(running)
         this.#updateTimer()
       })

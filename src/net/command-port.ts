@@ -1,5 +1,5 @@
 import { raceSignal } from 'race-signal'
-import { ClosedError } from '../errors.js'
+import { ClosedError, programCause } from '../errors.js'
 import { LinkedSignal, whenAborted } from '../base/async/signals.js'
 import { neverFree, onAnswered, RequestLostError } from '../wire/index.js'
 import { peerTimeout, PROBE, QUEUED_PART } from '../protocol/requests.js'
@@ -79,7 +79,8 @@ export class CommandStreams implements CommandPort {
 
   /** An abort ends the wait, as that for a peer. The member may still carry the request out. */
   async #serveSelfUntil (body: RequestBody, signal: AbortSignal): Promise<Response> {
-    const aborted = (sent: boolean): Error => new RequestLostError('the request to this node was aborted', sent, { cause: signal.reason })
+    const aborted = (sent: boolean): Error =>
+      new RequestLostError('the request to this node was aborted', sent, programCause(signal.reason))
     if (signal.aborted) throw aborted(false)
     return await new Promise((resolve, reject) => {
       const stopListening = whenAborted(signal, () => { reject(aborted(true)) })

@@ -1,6 +1,6 @@
 import { bounded } from '../base/async/signals.js'
 import { RecentAmount } from '../base/recent-amount.js'
-import { BusyError } from '../errors.js'
+import { BusyError, programCause } from '../errors.js'
 import { RequestLostError } from '../wire/index.js'
 import type { Deadlines } from '../base/async/signals.js'
 
@@ -70,7 +70,7 @@ export class WriteWindows {
       ms: waitMs,
       signal,
       late: () => new BusyError(`${target} is overloaded, and has not answered earlier writes of ${window.bytes} bytes: send fewer`),
-      aborted: cause => new RequestLostError('the request was aborted before it was sent', false, { cause })
+      aborted: cause => new RequestLostError('the request was aborted before it was sent', false, programCause(cause))
     })
   }
 

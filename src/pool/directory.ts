@@ -1,4 +1,4 @@
-import { InvalidArgumentError, InvalidNamespaceError, InvalidValueError } from '../errors.js'
+import { InvalidArgumentError, InvalidNamespaceError, InvalidValueError, withKey } from '../errors.js'
 import { quote } from '../base/arguments.js'
 import { COMMAND_SET } from '../base/command-set.js'
 import { checkNamespace } from '../api/validate.js'
@@ -120,8 +120,9 @@ export function versioned<T> ({ key, value, modRevision }: Row): Versioned<T> {
   try {
     return { value: JSON.parse(decoder.decode(value)) as T, revision: modRevision }
   } catch (cause) {
-    throw new InvalidValueError(`The key "${decoder.decode(key)}" in the directory of a pool is not JSON: delete it, ` +
-      "and keep a program's own keys in other namespaces", { cause })
+    const name = decoder.decode(key)
+    throw withKey(new InvalidValueError(`The key "${name}" in the directory of a pool is not JSON: delete it, ` +
+      "and keep a program's own keys in other namespaces", { cause }), name)
   }
 }
 

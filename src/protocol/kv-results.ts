@@ -1,6 +1,6 @@
 import {
-  BusyError, InvalidArgumentError, InvalidValueError, LeaseNotFoundError, LockLostError, quotaExceeded, SessionExpiredError,
-  TooLargeError, UnknownOutcomeError
+  BusyError, InvalidArgumentError, InvalidValueError, LeaseNotFoundError, LockLostError, programCause, quotaExceeded,
+  SessionExpiredError, TooLargeError, UnknownOutcomeError
 } from '../errors.js'
 import { decodeBundle } from '../machine/kv/commands/bundle.js'
 import { decodeKvResult } from '../machine/kv/definitions/kv-result.js'
@@ -73,7 +73,7 @@ export function resultsIn (bundle: Uint8Array): Uint8Array[] {
 /** Returns the error for a write that was sent, and whose caller has aborted it. */
 export function givenUpError (what: string, reason: unknown): UnknownOutcomeError {
   return new UnknownOutcomeError(`${what} was given up by its caller while under way: it may have happened or may still happen`,
-    { cause: reason })
+    programCause(reason))
 }
 
 export function unreadableResult (why: string, cause?: unknown): UnknownOutcomeError {

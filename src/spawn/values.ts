@@ -26,7 +26,15 @@ const PROTOTYPES = new Map(Object.entries({ ...BUILT_IN, ...errors, ...retries }
   .flatMap(([name, value]) => typeof value === 'function' ? [[name, value.prototype as object] as const] : []))
 const CLASS_NAMES = new Map([...PROTOTYPES].map(([name, prototype]) => [prototype, name]))
 
-interface PackedError { readonly kind: string, readonly message: string, readonly stack?: string, cause?: unknown, readonly fields: object }
+interface PackedError {
+  readonly kind: string
+  readonly message: string
+  readonly stack?: string
+  readonly cause?: unknown
+  readonly fields: object
+  /** The `key` of an InvalidValueError, which is not enumerable. */
+  readonly key?: string | undefined
+}
 
 /** Returns a copy of a value that the structured clone can carry. */
 export function pack (value: unknown, own: PackOwn, depth = 0): unknown {
@@ -87,7 +95,8 @@ function packError (error: Error, inner: (item: unknown) => unknown): PackedErro
   // Errors of libraries may refer to sockets and the like.
   const fields = Object.entries(error).filter(([, item]) => ['string', 'number', 'boolean'].includes(typeof item))
   const { name, message, stack, cause } = error
-  const packed = { kind: kindOf(error), message, stack, fields: { name, ...Object.fromEntries(fields) } }
+  const key = error instanceof errors.InvalidValueError ? error.key : undefined
+  const packed = { kind: kindOf(error), message, stack, key, fields: { name, ...Object.fromEntries(fields) } }
   return cause === undefined ? packed : { ...packed, cause: inner(cause) }
 }
 
@@ -99,7 +108,8 @@ function kindOf (error: object): string {
   return CLASS_NAMES.get(prototype) ?? (Object.hasOwn(BUILT_IN, name) ? name : kindOf(prototype))
 }
 
-function unpackError ({ kind, message, stack, cause, fields }: PackedError, own: UnpackOwn): Error {
+function unpackError ({ kind, message, stack, cause, fields, key }: PackedError, own: UnpackOwn): Error {
   const error = new Error(message, cause === undefined ? undefined : { cause: unpack(cause, own) })
-  return Object.assign(Object.setPrototypeOf(error, PROTOTYPES.get(kind) as object) as Error, fields, { stack })
+  Object.setPrototypeOf(error, PROTOTYPES.get(kind) as object)
+  return errors.withKey(Object.assign(error, fields, { stack }), key)
 }

@@ -1,11 +1,16 @@
 import { hash } from 'node:crypto'
+import { PassThrough } from 'node:stream'
 import { inspect } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { principalOf } from '../../src/access/tokens.js'
 import { shorten } from '../../src/base/arguments.js'
+import { printProgress } from '../../src/cli/output.js'
+import { streamOutput } from '../../src/cli/stream-output.js'
 import { KeyRing } from '../../src/crypto/index.js'
-import { EncryptionKeyError, InvalidArgumentError } from '../../src/errors.js'
+import { EncryptionKeyError, InvalidArgumentError, InvalidValueError, withKey } from '../../src/errors.js'
+import { givenUpError } from '../../src/protocol/kv-results.js'
 import { HIDDEN, hideSecrets, hideSecretsInLog, rememberSecret } from '../../src/secrets.js'
+import { pack, unpack } from '../../src/spawn/values.js'
 import { PASSPHRASE, repeats, SECRETS } from '../support/made-up-secrets.js'
 
 const PEER = '12D3KooWGzxzKZYveHXtpG6AsrUJBcWxHBFS2HsEoGTxrMLvKXtf'
@@ -45,6 +50,30 @@ describe('secrets in messages', () => {
     const cause = new Error('harmless')
     cause.cause = cause
     expect(new InvalidArgumentError('failed', { cause }).cause).toBe(cause)
+  })
+
+  it('keeps the reason of an abort, also as the cause of a cause', () => {
+    const reason = new RangeError(SECRETS.key)
+    expect(givenUpError('set', reason).cause).toBe(reason)
+    const outer = new Error('outer', { cause: reason })
+    expect(new InvalidArgumentError('failed', { cause: outer }).cause).toBe(outer)
+  })
+
+  it('passes the key of an InvalidValueError to another process, and keeps it out of logs', () => {
+    const error = unpack(pack(withKey(new InvalidValueError('wrong'), SECRETS.key), () => undefined), () => undefined)
+    expect((error as InvalidValueError).key).toBe(SECRETS.key)
+    expect(repeats(inspect(error), SECRETS.key)).toBe(false)
+  })
+
+  it('searches all texts of progress in JSON but namespaces and addresses', () => {
+    const stderr = new PassThrough({ encoding: 'utf8' })
+    const output = streamOutput({ stdout: new PassThrough(), stderr }, () => {})
+    const { key } = SECRETS
+    const exact = { subject: `/raft/${key}`, name: key, members: [{ addresses: [`/dns4/${key}`] }] }
+    printProgress(output, true, { ...exact, error: key, faults: [key] }, '', ['name'])
+    expect(JSON.parse(stderr.read() as string)).toEqual({ ...exact, error: HIDDEN, faults: [HIDDEN] })
+    printProgress(output, false, exact, key)
+    expect(stderr.read()).toBe(`${HIDDEN}\n`)
   })
 
   it.each<[string, (id: string) => unknown]>([

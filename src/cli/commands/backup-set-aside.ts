@@ -3,7 +3,7 @@ import { systemClock } from '../../base/async/clock.js'
 import { PROGRESS_MS, writeBackupFile } from '../backup-target.js'
 import { dataDirOf } from '../data-dir.js'
 import { keyRing } from '../key-file.js'
-import { toJson, warningLine } from '../output.js'
+import { printProgress, warningLine } from '../output.js'
 import { UsageError } from '../usage-error.js'
 import type { OptionSpec, Parsed, RunContext } from '../command.js'
 import type { SetAsideGroup } from '../../node/restore/set-aside-group.js'
@@ -29,7 +29,7 @@ export async function backUpSetAside (file: string | undefined, parsed: Parsed, 
   const show = (text: string, facts: object): void => {
     if (systemClock.now() - shownAt < PROGRESS_MS) return
     shownAt = systemClock.now()
-    output.err(json ? toJson({ subject: namespace, ...facts }) : `${namespace}: ${text}`)
+    printProgress(output, json, { subject: namespace, ...facts }, `${namespace}: ${text}`)
   }
   const onProgress = (index: number, last: number): void => {
     show(`applying its log, index ${index} of ${last}`, { step: 'apply', index, last })

@@ -3,7 +3,7 @@ import { HeldTicket } from '../../recipes/lock/ticket.js'
 import { WaitOverError } from '../../recipes/lock/turns.js'
 import { addLeaseGrace } from '../../recipes/shared/lease-ttl.js'
 import { GRACE_MS, runCommand } from '../child.js'
-import { toJson } from '../output.js'
+import { printProgress } from '../output.js'
 import { reach } from '../shared-options.js'
 import { throughOutages } from '../standby.js'
 import { withClient } from '../with-client.js'
@@ -27,7 +27,7 @@ export async function runLock (client: Recipes, parsed: Parsed, context: DataCon
   if (lock === undefined || lock instanceof WaitOverError) {
     const code = lock === undefined ? 'NOT_FREE' : lock.code
     const text = lock !== undefined && code === undefined ? lock.message : `the lock "${name}" is not free`
-    output.err(json ? toJson({ lock: name, held: false, code }) : text)
+    printProgress(output, json, { lock: name, held: false, code }, text, ['lock'])
     return NOT_FREE
   }
   const env = { RAFTMESH_LOCK_NAME: lock.name, RAFTMESH_LOCK_TOKEN: String(lock.token) }

@@ -1,7 +1,7 @@
 import { checkNamespace } from '../../api/validate.js'
 import { STANDARD_STREAM } from '../input-file.js'
 import { keyRing } from '../key-file.js'
-import { errorText, toJson } from '../output.js'
+import { errorText, printProgress, toJson } from '../output.js'
 import { reachNode, requestTimeout } from '../reach.js'
 import { eachRequest, reach, rights } from '../shared-options.js'
 import { UsageError } from '../usage-error.js'
@@ -33,7 +33,7 @@ function progressPrinter (parsed: Parsed, { output }: RunContext): (progress: Po
   let shownAt = performance.now()
   return ({ name, step, bytes, total, waitMs = 0, result, done, count }) => {
     const show = (fields: object, text: string): void => {
-      output.err(json ? toJson({ level: 'info', name, step, ...fields }) : `raftmesh: ${text}`)
+      printProgress(output, json, { level: 'info', name, step, ...fields }, `raftmesh: ${text}`, ['name'])
       shownAt = performance.now()
     }
     if (result !== undefined) show({ outcome: result.outcome, done, count }, `${done} of ${count}: ${name}: ${result.outcome}`)

@@ -13,7 +13,7 @@ import { relayOptionsOf, startRelayOptions } from './start-relay.js'
 import { commandLogger } from '../logger.js'
 import { keyRing } from '../key-file.js'
 import { dataDirOf } from '../data-dir.js'
-import { errorText, toJson, warningLine } from '../output.js'
+import { errorText, toLogJson, warningLine } from '../output.js'
 import { readToken } from '../token.js'
 import { keyFile } from '../shared-options.js'
 import { watchLeaderless } from '../leaderless.js'
@@ -245,10 +245,8 @@ type Tell = (event: string, fields: Record<string, unknown>, text: () => string[
 
 function teller (output: Output, json: boolean): Tell {
   return (event, fields, text) => {
-    const fitted = Object.entries(fields).map(([name, value]) => [name, typeof value === 'string' ? fitAdvice(value, 'cli') : value])
-    const log = (line: string): void => { output.out(hideSecretsInLog(line)) }
-    if (json) log(toJson({ level: levelOf(event, fields), event, time: new Date().toISOString(), ...Object.fromEntries(fitted) }))
-    else for (const line of text()) log(fitAdvice(line, 'cli'))
+    if (json) output.out(toLogJson({ level: levelOf(event, fields), event, time: new Date().toISOString(), ...fields }))
+    else for (const line of text()) output.out(hideSecretsInLog(fitAdvice(line, 'cli')))
   }
 }
 

@@ -1,8 +1,9 @@
 import { describe } from '../../base/arguments.js'
 import { checkLength, checkListBytes, leastBytes } from '../../base/list-limits.js'
 import { isPromise } from '../../base/realms.js'
-import { InvalidArgumentError, InvalidValueError, messageOf } from '../../errors.js'
+import { InvalidArgumentError, InvalidValueError, messageOf, programCause, withKey } from '../../errors.js'
 import { formatJson, parseJson } from '../../base/json.js'
+import { toText } from '../kv-operations.js'
 import type { SchemaIssue, SchemaResult, StandardSchema } from '../../recipes/json-types.js'
 
 /** Maximum number of a schema's issues in an error message. The error's `cause` has all of them. */
@@ -14,7 +15,10 @@ export interface Encoded<T> { readonly text: string, readonly value: T }
 /** The fields of a row, item, job or message, with the parsed value in the field `K`. */
 type Decoded<Fields, K extends string, T> = Omit<Fields, K> & Readonly<Record<K, T>> & { readonly error: InvalidValueError | undefined }
 
-/** Converts the values of a JSON view and checks them against its schema. In each method, `what` begins the message of the error. */
+/**
+ * Converts the values of a JSON view and checks them against its schema. In each method, `what` begins the message of the error, and
+ * `key` becomes its field.
+ */
 export class JsonCodec<T> {
   readonly #schema: StandardSchema<unknown, T> | undefined
 
@@ -28,22 +32,24 @@ export class JsonCodec<T> {
   }
 
   /** Returns a promise only if the schema does, so that other writes are sent in the order of their calls. */
-  encode (input: unknown, what: string): Encoded<T> | Promise<Encoded<T>> {
-    const text = formatJson(input, what, 'exact')
-    // The schema gets a copy: the caller may change its object during an asynchronous check.
-    return whenReady(this.#check(JSON.parse(text), what), ({ value }) => ({ text, value }))
+  encode (input: unknown, what: string, key?: Uint8Array): Encoded<T> | Promise<Encoded<T>> {
+    return namingKey(key, () => {
+      const text = formatJson(input, what, 'exact')
+      // The schema gets a copy: the caller may change its object during an asynchronous check.
+      return whenReady(this.#check(JSON.parse(text), what), ({ value }) => ({ text, value }))
+    })
   }
 
-  async decode (bytes: Uint8Array, what: string): Promise<T> {
-    return (await this.#check(parseJson(bytes, what, 'exact'), what)).value
+  async decode (bytes: Uint8Array, what: string, key?: Uint8Array): Promise<T> {
+    return (await namingKey(key, () => this.#check(parseJson(bytes, what, 'exact'), what))).value
   }
 
   /** Returns a copy of `fields` in which the field `name` is parsed. If that fails, the copy has an `error`, and the field throws it. */
   async decodeField<K extends string, Fields extends Readonly<Record<K, Uint8Array>>> (
-    fields: Fields, name: K, what: string
+    fields: Fields, name: K, what: string, key?: Uint8Array
   ): Promise<Decoded<Fields, K, T>> {
     try {
-      return { ...fields, [name]: await this.decode(fields[name], what), error: undefined } as Decoded<Fields, K, T>
+      return { ...fields, [name]: await this.decode(fields[name], what, key), error: undefined } as Decoded<Fields, K, T>
     } catch (error) {
       // Not enumerable, so that a program can log the whole object.
       return Object.defineProperty({ ...fields, error }, name, { enumerable: false, get: () => { throw error } }) as Decoded<Fields, K, T>
@@ -53,7 +59,8 @@ export class JsonCodec<T> {
   #check (value: unknown, what: string): { value: T } | Promise<{ value: T }> {
     if (this.#schema === undefined) return { value: value as T }
     const onThrown = (cause: unknown): never => {
-      throw new InvalidValueError(`${what} could not be checked, because the schema threw an error: ${messageOf(cause)}`, { cause })
+      const message = `${what} could not be checked, because the schema threw an error: ${messageOf(cause)}`
+      throw new InvalidValueError(message, programCause(cause))
     }
     let result: SchemaResult<T> | Promise<SchemaResult<T>>
     try {
@@ -65,6 +72,17 @@ export class JsonCodec<T> {
       if (checked.issues === undefined) return checked
       throw new InvalidValueError(`${what} does not match the schema: ${showIssues(checked.issues)}`, { cause: checked.issues })
     })
+  }
+}
+
+/** Runs a conversion, and gives its error the key. Returns a promise only if the conversion does. */
+function namingKey<R> (key: Uint8Array | undefined, convert: () => R | Promise<R>): R | Promise<R> {
+  const fail = (error: unknown): never => { throw key === undefined ? error : withKey(error, toText(key)) }
+  try {
+    const result = convert()
+    return isPromise(result) ? result.catch(fail) : result
+  } catch (error) {
+    return fail(error)
   }
 }
 

@@ -22,9 +22,9 @@ export function encodeOperation<T> (codec: JsonCodec<T>, operation: JsonBatchOpe
   if (operation?.type !== 'set') return withOwnBytes(operation)
   const key = toKey(operation.key)
   const own = { ...operation, key }
-  return whenReady(codec.encode(own.value, valueOf(key)), ({ text }) => ({ ...own, value: text }))
+  return whenReady(codec.encode(own.value, valueOf(key), key), ({ text }) => ({ ...own, value: text }))
 }
 
 export async function toRow<T> (codec: JsonCodec<T>, row: Row): Promise<JsonRow<T>> {
-  return await codec.decodeField({ ...row, ...keyFields(row.key) }, 'value', valueOf(row.key))
+  return await codec.decodeField({ ...row, ...keyFields(row.key) }, 'value', valueOf(row.key), row.key)
 }

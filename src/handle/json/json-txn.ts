@@ -5,6 +5,7 @@ import { allReady, encodeList, whenReady } from './json-codec.js'
 import { originOf } from './json-origins.js'
 import { encodeAck } from './json-queue.js'
 import { checkScan, encodeOperation, toRow } from './json-rows.js'
+import { toKey } from '../kv-operations.js'
 import { keepGroup } from '../../recipes/shared/granting-group.js'
 import type { JsonCodec } from './json-codec.js'
 import type { JsonComparison, JsonTxnOperation, JsonTxnOperationResult, JsonTxnResult } from '../../recipes/json-types.js'
@@ -35,12 +36,12 @@ export async function transactJson<T> (
   return { ...result, results: await Promise.all(result.results.map(async one => await decodeResult(codec, one))) }
 }
 
-function encodeValue (codec: JsonCodec<unknown>, fields: { value?: unknown }, what: string): object | Promise<object> {
-  return whenReady(codec.encode(fields.value, what), ({ text }) => ({ ...fields, value: text }))
+function encodeValue (codec: JsonCodec<unknown>, fields: { value?: unknown }, what: string, key?: Uint8Array): object | Promise<object> {
+  return whenReady(codec.encode(fields.value, what, key), ({ text }) => ({ ...fields, value: text }))
 }
 
 function encodeComparison (codec: JsonCodec<unknown>, comparison: JsonComparison<unknown>, what: string): object | Promise<object> {
-  return comparison.value === undefined ? comparison : encodeValue(codec, comparison, `The value of ${what}`)
+  return comparison.value === undefined ? comparison : encodeValue(codec, comparison, `The value of ${what}`, toKey(comparison.key))
 }
 
 function encodeTxnOperation (

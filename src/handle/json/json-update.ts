@@ -33,8 +33,8 @@ export async function updateJson<T> (
   const maxAttempts = checkInteger(options.maxAttempts ?? DEFAULT_ATTEMPTS, 1, MAX_ATTEMPTS, 'maxAttempts')
   const lease = options.lease === undefined ? undefined : checkLease(options.lease)
   const compute = async (row: Row | undefined): Promise<Encoded<T>> => {
-    const current = row === undefined ? undefined : await codec.decode(row.value, `The value of ${showKey(key)}`)
-    return await codec.encode(await change(current), `The new value of ${showKey(key)}`)
+    const current = row === undefined ? undefined : await codec.decode(row.value, `The value of ${showKey(key)}`, key)
+    return await codec.encode(await change(current), `The new value of ${showKey(key)}`, key)
   }
   using linked = new LinkedSignal([signal, context.signal])
   using turn = new UpdateTurn(context, key, linked.signal)

@@ -31,12 +31,12 @@ export function jsonView<T, Input> (
     keys: kv.keys.bind(kv),
     set: async (key, value, options) => {
       const own = toKey(key)
-      return await whenReady(codec.encode(value, valueOf(own)), ({ text }) => kv.set(own, text, options))
+      return await whenReady(codec.encode(value, valueOf(own), own), ({ text }) => kv.set(own, text, options))
     },
     get: async (key, options) => {
       const own = toKey(key)
       const bytes = await kv.get(own, options)
-      return bytes === undefined ? undefined : await codec.decode(bytes, valueOf(own))
+      return bytes === undefined ? undefined : await codec.decode(bytes, valueOf(own), own)
     },
     read: async (key, options) => {
       const { row, revision, age } = await kv.read(key, options)

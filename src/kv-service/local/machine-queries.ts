@@ -1,4 +1,4 @@
-import { InvalidArgumentError, messageOf, UnavailableError } from '../../errors.js'
+import { InvalidArgumentError, messageOf, programCause, UnavailableError } from '../../errors.js'
 import { checkQuerySize } from '../../api/kv-limits.js'
 import { bounded } from '../../base/async/signals.js'
 import { copyOf } from '../../base/bytes.js'
@@ -54,7 +54,7 @@ export class MachineQueries {
     try {
       result = query?.(copyOf(data))
     } catch (cause) {
-      throw new InvalidArgumentError(`The query function of ${namespace} has thrown: ${messageOf(cause)}`, { cause })
+      throw new InvalidArgumentError(`The query function of ${namespace} has thrown: ${messageOf(cause)}`, programCause(cause))
     }
     if (!isBytes(result)) {
       // Its rejection would end the process, and the caller gets an error anyway.

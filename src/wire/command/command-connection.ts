@@ -1,6 +1,6 @@
 import {
   BusyError, ClosedError, EncryptionKeyError, ProtocolVersionError, TooLargeError, UnknownNamespaceError, asError, errorFromWire,
-  withFacts
+  programCause, withFacts
 } from '../../errors.js'
 import { RequestLostError } from '../stream/errors.js'
 import { FramedStream } from '../stream/framed-stream.js'
@@ -152,7 +152,9 @@ export class CommandConnection implements AsyncDisposable {
 
   #refusal (request: Request, size: number, signal: AbortSignal | undefined): Error | undefined {
     if (this.#closeReason !== undefined) return this.#lostError(false, this.#closeReason)
-    if (signal?.aborted === true) return new RequestLostError('the request was aborted before it was sent', false, { cause: signal.reason })
+    if (signal?.aborted === true) {
+      return new RequestLostError('the request was aborted before it was sent', false, programCause(signal.reason))
+    }
     const { maxFrameBytes, maxInflight, maxInflightBytes } = this.init
     if (size > maxFrameBytes) return new TooLargeError(`a request of about ${size} bytes is over the frame limit of ${maxFrameBytes} bytes`)
     const factor = limitFactor(request)
@@ -308,7 +310,7 @@ export class CommandConnection implements AsyncDisposable {
     if (sent) this.#outbox.push({ cancels: pending }, CANCEL_BYTES + boxBytes)
     else if (!this.#waitingForSalt.delete(pending)) this.#outbox.remove(pending)
     const message = `the request to ${this.peer} was aborted ${sent ? 'after' : 'before'} it was sent: ${asError(reason).message}`
-    pending.reject(new RequestLostError(message, sent, { cause: reason }))
+    pending.reject(new RequestLostError(message, sent, programCause(reason)))
   }
 
   #end (error?: Error): void {
