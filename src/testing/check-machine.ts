@@ -33,8 +33,12 @@ const RULES = {
   moment: 'snapshot must not see later commands: copy what can change before the first piece',
   replaces: 'restore must replace the whole state, and keep nothing of the old one',
   index: 'appliedIndex must match the stored state: write command.index in apply, and meta.index in restore, together with that state',
-  resets: 'reset must return to the state before the first command, with an appliedIndex of 0'
+  resets: 'reset must return to the state before the first command, with an appliedIndex of 0',
+  erases: 'reset must erase the stored state too, so that a restart finds the state before the first command'
 }
+
+interface Cut { readonly state: unknown, readonly snapshot: Uint8Array }
+type Play<Machine extends StateMachine> = (run: MachineRun<Machine>) => Promise<void>
 
 /**
  * Checks a state machine without a network: it must be deterministic, its snapshots must hold one moment, `restore` and `reset` must
@@ -92,7 +96,8 @@ class MachineCheck<Machine extends StateMachine> {
   readonly #machines = new WeakSet<Machine>()
   readonly #results: Uint8Array[] = []
   /** The first machine at each cut, by the number of commands before it. */
-  readonly #cuts = new Map<number, { state: unknown, snapshot: Uint8Array }>()
+  readonly #cuts = new Map<number, Cut>()
+  #hasReset = false
 
   constructor (
     private readonly factory: (directory: string) => Machine | Promise<Machine>,
@@ -122,19 +127,46 @@ class MachineCheck<Machine extends StateMachine> {
       await this.#scene('when it applies commands', RULES.deterministic, async run => { await this.#expect(run, count) }, count)
       await this.#checkSnapshot(snapshot, count)
     }
-    await this.#scene('after reset', RULES.resets, async run => {
-      if (run.machine.reset === undefined) return
-      await run.advance(all)
-      await run.machine.reset()
+    if (this.#hasReset) await this.#checkReset()
+  }
+
+  async #checkReset (): Promise<void> {
+    const all = this.steps.length
+    const startsEmpty: Play<Machine> = async run => {
       checkIndex(await run.open(), 0, 0)
       await this.#expect(run, 0)
+    }
+    const resetsAfter = (before: Play<Machine>): Play<Machine> => async run => {
+      await before(run)
+      await run.machine.reset?.()
+      await startsEmpty(run)
+    }
+    const { snapshot } = this.#cuts.get(all) as Cut
+    const applies: Play<Machine> = async run => { await run.advance(all) }
+    const restores: Play<Machine> = async run => { await run.restore(snapshot, all) }
+    const opens: Play<Machine> = async run => { await run.open() }
+    const startsOver: Play<Machine> = async run => {
+      await startsEmpty(run)
+      await this.#expect(run, all)
+    }
+    await this.#scene('after reset', RULES.resets, async run => {
+      await resetsAfter(applies)(run)
       await this.#expect(run, all)
     })
+    // A machine may write a file only in `restore`, or only in `close`. The reset must erase each of them.
+    for (const fills of [applies, restores]) {
+      for (const plays of [[resetsAfter(fills), startsOver], [fills, resetsAfter(opens), startsOver]]) {
+        const directory = await mkdtemp(join(this.root, 'machine-'))
+        for (const play of plays) await this.#withMachine(directory, 'when it is reset and restarts', RULES.erases, play)
+        await rm(directory, { recursive: true, force: true })
+      }
+    }
   }
 
   async #record (): Promise<void> {
     const all = this.steps.length
     await this.#scene('in its first run', RULES.works, async run => {
+      this.#hasReset = run.machine.reset !== undefined
       for (let count = 0; count <= all; count++) {
         this.#results.push(...await run.advance(count))
         const endsVersion = count === all || this.steps[count].version !== this.steps[count - 1]?.version

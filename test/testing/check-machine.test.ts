@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { json } from 'node:stream/consumers'
@@ -60,7 +60,32 @@ class Stored extends List {
   async appliedIndex (): Promise<number> { return this.index }
 }
 
+/** Its `reset` forgets the state, and leaves the file. */
+class Forgetful extends Stored { override async reset (): Promise<void> { [this.index, this.items] = [0, []] } }
+
+/** Writes its file only in `close`, and only if it has commands. */
+class StoredAtClose extends Stored {
+  #last = 0
+  override applied (batch: readonly Command[]): void { this.#last = batch[batch.length - 1].index }
+  override async restore (source: Pieces, meta: SnapshotMeta): Promise<void> { [this.items, this.#last] = [await json(source) as [], meta.index] }
+  override async reset (): Promise<void> {
+    [this.index, this.items, this.#last] = [0, [], 0]
+    this.erase()
+  }
+
+  erase (): void { this.save(0) }
+  async close (): Promise<void> { if (this.#last > 0) this.save(this.#last) }
+}
+
 const CORRECT: Record<string, typeof List> = {
+  'whose reset deletes its file': class extends Forgetful {
+    override async reset (): Promise<void> {
+      await super.reset()
+      rmSync(join(this.directory, 'state'))
+    }
+  },
+  'that stores its state when it is closed': StoredAtClose,
+  'with stored state and without reset': class extends Stored { override reset = undefined as never },
   'in memory': List,
   'with stored state': Stored,
   'that stores its state only now and then': class extends Stored {
@@ -119,6 +144,15 @@ const FAULTY: Array<[string, RegExp, typeof List]> = [
   }],
   ['a reset that keeps the state', /reset must return/, class extends List { override async reset (): Promise<void> {} }],
   ['a reset that keeps the index', /reset must return/, class extends Stored { override async reset (): Promise<void> { this.items = [] } }],
+  ['a reset that leaves the file', /reset must erase/, Forgetful],
+  ['a reset that leaves the file of an earlier run', /reset must erase/, class extends StoredAtClose { override erase (): void {} }],
+  ['a reset that leaves the file of a restore', /reset must erase/, class extends Forgetful { override applied (): void {} }],
+  ['a reset that stores only the index', /reset must erase/, class extends Stored {
+    override async reset (): Promise<void> {
+      this.save(0)
+      this.items = []
+    }
+  }],
   ['an index that counts commands', /appliedIndex must match/, class extends Stored {
     override applied (): void { this.save(this.items.length) }
   }],
