@@ -1,6 +1,9 @@
+import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { describe, expect, it } from 'vitest'
-import { ExactlyOnce, InvalidArgumentError, MembershipError, openCommandSession } from '../../src/index.js'
+import { ExactlyOnce, InvalidArgumentError, MembershipError, openCommandSession, restoreGroup } from '../../src/index.js'
+import { LocalNodes } from '../support/local-nodes.js'
 import { Account, deposit, start, TOO_OLD } from '../support/versioned-account.js'
 import type { JoinOptions } from '../../src/index.js'
 
@@ -48,6 +51,32 @@ describe('versions of a state machine', () => {
     await deploy(1, 1)
     await expectAll(3_003, 1)
     expect(accounts[1].seen).toEqual({ snapshots: [0], commands: [1, 1, 1] })
+  })
+
+  it('return with a backup from before the raise, until the version is raised again', async () => {
+    const { mesh, deploy } = await start([0])
+    await deploy(0, 1)
+    await mesh.at(0).cluster.apply(deposit(1))
+    const before = await buffer(mesh.at(0).cluster.backup())
+    await mesh.at(0).cluster.raiseMachineVersion(1)
+    const after = await buffer(mesh.at(0).cluster.backup())
+    await using nodes = await LocalNodes.start([])
+    const dataDir = join(nodes.directory, 'a')
+    await restoreGroup(Readable.from([before]), { dataDir, namespace: '/raft/before' })
+    await restoreGroup(Readable.from([after]), { dataDir, namespace: '/raft/after' })
+    const node = await nodes.add('a')
+    const open = async (namespace: string, machine: Account) => await node.join(namespace, { machine, machineVersion: machine.knows, preset: 'local' })
+    await expect(open('/raft/after', new Account(0))).rejects.toThrow(TOO_OLD)
+    await (await open('/raft/before', new Account(0))).close()
+
+    const account = new Account(1)
+    const cluster = await open('/raft/before', account)
+    await cluster.apply(deposit(1_000))
+    await expect(cluster.apply(deposit(1), { needsVersion: 1 })).rejects.toThrow(MembershipError)
+    expect([account.balance, cluster.stats().machineVersion]).toEqual([1_001, 0])
+    await cluster.raiseMachineVersion(1)
+    await cluster.apply(deposit(1_000), { needsVersion: 1 })
+    expect([account.balance, cluster.stats().machineVersion]).toEqual([1_001, 1])
   })
 
   it('refuse a joiner that is too old', async () => {
