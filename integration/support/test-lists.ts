@@ -115,6 +115,7 @@ export const SLOW = [
   'integration/storage/backup-retention.test.ts',
   'integration/storage/copied-states.test.ts',
   'integration/storage/data-directory.test.ts',
+  'integration/storage/late-snapshots.test.ts',
   'integration/storage/migrate.test.ts',
   'integration/storage/recovery.test.ts',
   'integration/storage/scheduled-backups.test.ts',

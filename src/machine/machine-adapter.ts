@@ -198,6 +198,7 @@ export class MachineAdapter implements HostedMachine {
     await this.#busy
     this.#isWhole = false
     this.#isClosed = true
+    for (const limit of Object.values(this.#limits)) limit.close()
     if (this.init.keepsOpen !== true) await this.#machine.close?.()
   }
 

@@ -2,6 +2,8 @@ import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { describe, expect, it, vi } from 'vitest'
 import { pause } from '../../src/base/async/signals.js'
+import { UnavailableError } from '../../src/errors.js'
+import { repeatIfLate } from '../../src/machine/call-limit.js'
 import { encodeOnce, encodeOpen, ExactlyOnce } from '../../src/machine/exactly-once.js'
 import { MachineAdapter } from '../../src/machine/machine-adapter.js'
 import { MachineCalls } from '../../src/machine/machine-calls.js'
@@ -55,6 +57,52 @@ describe.each(['plain', 'wrapped'])('a %s machine', kind => {
     await clock.advance(2_000)
     expect(running).toBe(0)
     expect((await Promise.all([copy(), clock.advance(7_000)]))[0]).toBe('state')
+  })
+
+  describe('whose late snapshot is repeated', () => {
+    function slow (ms: number) {
+      const calls: number[] = []
+      const host = hosted({ async * snapshot () { calls.push(clock.now()); await pause(clock, ms); yield 'state' } })
+      const { clock } = host
+      const start = clock.now()
+      const outcome = async (signal?: AbortSignal): Promise<unknown> => await repeatIfLate(host.copy, signal).catch((error: unknown) => error)
+      return { ...host, outcome, starts: () => calls.map(at => at - start) }
+    }
+
+    it.each([[4_000, [0]], [6_000, [0, 6_000]]])('gives its state if the first piece takes %i ms', async (ms, expected) => {
+      const { clock, outcome, starts } = slow(ms)
+      const [state] = await Promise.all([outcome(), clock.advance(20_000)])
+      expect([state, starts()]).toEqual(['state', expected])
+    })
+
+    it('also serves a caller that comes while the late call runs', async () => {
+      const { clock, copy, outcome } = slow(7_000)
+      await Promise.all([expect(copy()).rejects.toThrow('within 5 s'), clock.advance(5_000)])
+      expect((await Promise.all([outcome(), clock.advance(20_000)]))[0]).toBe('state')
+    })
+
+    it.each([[12_000, [0, 12_000]], [3_600_000, [0]]])('fails with a class if the first piece takes %i ms', async (ms, expected) => {
+      const { clock, outcome, starts } = slow(ms)
+      const [error] = await Promise.all([outcome(), clock.advance(40_000)])
+      expect(error).toBeInstanceOf(UnavailableError)
+      expect([(error as Error).name, starts()]).toEqual(['UnavailableError', expected])
+    })
+
+    it('is not called again after an abort or a close', async () => {
+      const [aborted, closed] = [slow(6_000), slow(3_600_000)]
+      const outcomes = Promise.all([aborted.outcome(AbortSignal.abort()), closed.outcome()])
+      await aborted.clock.advance(20_000)
+      await closed.clock.advance(5_000)
+      await closed.adapter.close()
+      expect(await outcomes).toMatchObject([{ name: 'AbortError' }, { name: 'UnavailableError' }])
+      expect([aborted.starts(), closed.starts()]).toEqual([[0], [0]])
+    })
+
+    it('is not called again after an error of its own', async () => {
+      const snapshot = vi.fn(() => { throw new Error('a bug') })
+      await expect(repeatIfLate(hosted({ snapshot }).copy)).rejects.toThrow('a bug')
+      expect(snapshot).toHaveBeenCalledOnce()
+    })
   })
 
   it('may take long after an empty first piece, but not for ever', async () => {

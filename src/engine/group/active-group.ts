@@ -4,6 +4,7 @@ import {
   GroupFailedError, ProtocolVersionError, StoreCorruptError, StorePoisonedError, UnknownOutcomeError, asError
 } from '../../errors.js'
 import { ApplyError } from '../../machine/apply-error.js'
+import { repeatIfLate } from '../../machine/call-limit.js'
 import { WrongMachineError } from '../../machine/wrong-machine.js'
 import { LostEntriesError } from '../../raft/assert.js'
 import { isMark } from '../../raft/mark.js'
@@ -279,7 +280,9 @@ export class ActiveGroup {
     return await raceSignal(check, signal)
   }
 
-  async snapshot (signal?: AbortSignal): Promise<void> { await raceSignal(this.#host.builder.request(this.#snapshots), signal) }
+  async snapshot (signal?: AbortSignal): Promise<void> {
+    await raceSignal(repeatIfLate(async () => { await this.#host.builder.request(this.#snapshots) }, signal), signal)
+  }
 
   /** See `GroupHandle.snapshotProgressOf`. */
   snapshotProgressOf (member: MemberId): CatchUpProgress | undefined {
@@ -289,11 +292,13 @@ export class ActiveGroup {
     return sent ?? { phase: builtBytes === undefined ? 'waiting' : 'building', done: builtBytes ?? 0 }
   }
 
-  async salvage (id: string): Promise<MemorySnapshot> { return await this.#snapshots.salvage(id) }
+  async salvage (id: string): Promise<MemorySnapshot> { return await repeatIfLate(async () => await this.#snapshots.salvage(id)) }
 
   async copyToMemory (id: string, maxBytes: number): Promise<MemorySnapshot> { return await this.#snapshots.copyToMemory(id, maxBytes) }
 
-  async shrinkLog (options: ShrinkOptions): Promise<void> { await raceSignal(this.#snapshots.shrinkLog(options), options.signal) }
+  async shrinkLog (options: ShrinkOptions): Promise<void> {
+    await raceSignal(repeatIfLate(async () => { await this.#snapshots.shrinkLog(options) }, options.signal), options.signal)
+  }
 
   trimLog (): void { this.#host.builder.requestInBackground(this.#snapshots, 'trim') }
 
