@@ -15,11 +15,13 @@ import { SnapshotSendQueue } from './snapshots/snapshot-send-queue.js'
 import { Ticker } from './loop/ticker.js'
 import { WriteQueue } from './loop/write-queue.js'
 import { silentLog } from '../base/log.js'
+import { UNLIMITED_ROOM } from '../storage/room.js'
 import type { OutgoingStream } from './snapshots/outgoing-stream.js'
 import type { Configuration, InitialState } from '../raft/types.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 import type { Log } from '../base/log.js'
 import type { NodeFacts } from '../base/group-safety.js'
+import type { DiskRoom } from '../storage/room.js'
 import type { OrderedStore } from '../storage/types.js'
 import type { GroupFrame, Network, NetworkHandler, SnapshotOffer } from '../wire/link/types.js'
 import type { ActiveGroup, GroupHost } from './group/active-group.js'
@@ -74,7 +76,7 @@ export class Engine implements GroupHost {
   readonly sender: SnapshotSendQueue<GroupSnapshots>
   readonly logBudget: SharedBudget<Trimmable>
   readonly keepingStreams = new Set<OutgoingStream>()
-  readonly hasRoom: (bytes: number) => boolean
+  readonly room: DiskRoom
   observer: EngineObserver | undefined
   readonly #store: OrderedStore
   readonly #onFailure: ((error: Error) => void) | undefined
@@ -92,8 +94,8 @@ export class Engine implements GroupHost {
   #turns = 0
   #framesRefused = 0
 
-  constructor ({ store, network, clock, random, logger, options, hasRoom = () => true, onFailure }: EngineInit) {
-    this.hasRoom = hasRoom
+  constructor ({ store, network, clock, random, logger, options, room = UNLIMITED_ROOM, onFailure }: EngineInit) {
+    this.room = room
     this.#store = store
     this.#onFailure = onFailure
     this.network = network

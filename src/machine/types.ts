@@ -90,6 +90,13 @@ export interface StreamedRestore {
   readonly tally: () => TallyValue | undefined
 }
 
+/** Options of a restore. Only a machine in the store uses them. */
+export interface RestoreChecks {
+  readonly stream?: StreamedRestore
+  /** Called before each write, with an upper limit of its size. The restore fails if this rejects. */
+  readonly takeRoom?: ((bytes: number) => Promise<void>) | undefined
+}
+
 /** A state machine as the engine uses it: the built-in KV, or the adapter around a program's own {@link StateMachine}. */
 export interface HostedMachine {
   /**
@@ -129,7 +136,7 @@ export interface HostedMachine {
   /** Returns the state at exactly the present `appliedIndex`. */
   snapshot: () => Promise<MachineSnapshot>
   /** Prepares to replace the whole state with a snapshot's. */
-  prepareRestore: (source: AsyncIterable<Uint8Array>, meta: SnapshotMeta, stream?: StreamedRestore) => Promise<PreparedRestore>
+  prepareRestore: (source: AsyncIterable<Uint8Array>, meta: SnapshotMeta, checks?: RestoreChecks) => Promise<PreparedRestore>
   close: () => Promise<void>
 }
 

@@ -1,12 +1,14 @@
+import { systemClock } from '../base/async/clock.js'
 import { hex } from '../base/bytes.js'
-import { ConflictError } from '../errors.js'
+import { ConflictError, DiskFullError } from '../errors.js'
 import { openBackup } from '../backup/backup-file.js'
 import { resolveKeyRing } from '../api/options.js'
 import { checkNamespace } from '../api/validate.js'
 import { foundFromBackup } from '../node/restore/from-backup.js'
 import { newIdentity } from '../node/restore/restored-group.js'
-import { openGroupStorage, openNodeStore } from '../storage/index.js'
+import { openGroupStorage, openNodeStore, RoomGuard } from '../storage/index.js'
 import { identityOf } from './node-identity.js'
+import { roomOf } from './room.js'
 import type { BackupHeader } from '../backup/backup-file.js'
 import type { JoinOptions } from '../api/api.js'
 import type { AbortOptions } from '../base/async/signals.js'
@@ -30,7 +32,7 @@ export interface Restored { readonly clusterId: string, readonly header: BackupH
  * machine's clock.
  *
  * @throws BackupError if the backup is damaged or incomplete: nothing was restored; EncryptionKeyError if its key is missing; ConflictError
- * if the node has data of that namespace; StoreInUseError if the node is running
+ * if the node has data of that namespace; StoreInUseError if the node is running; DiskFullError if the data does not fit the disk
  */
 export async function restoreGroup (source: AsyncIterable<Uint8Array>, options: RestoreOptions): Promise<Restored> {
   const { dataDir, namespace, signal } = options
@@ -44,7 +46,9 @@ export async function restoreGroup (source: AsyncIterable<Uint8Array>, options: 
       throw new ConflictError(`${dataDir} has data of ${namespace} already: choose another namespace, or another data directory`)
     }
     const identity = newIdentity()
-    await foundFromBackup({ store: store.store, self: await identityOf(store), identity, now: Date.now() }, storage, backup, signal)
+    const guard = new RoomGuard(await roomOf(store), systemClock, () => new DiskFullError(
+      `The disk of ${dataDir} has no room for the backup, and nothing was restored: free some space, or choose a larger disk`))
+    await foundFromBackup({ store: store.store, self: await identityOf(store), identity, now: Date.now() }, storage, backup, signal, guard)
     return { clusterId: hex(identity.clusterId), header: backup.header }
   } finally {
     await storage.close()

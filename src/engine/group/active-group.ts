@@ -332,7 +332,7 @@ export class ActiveGroup {
     // Entries stay in memory until they are applied. A log is received much faster than it is applied.
     const { maxApplyLag, maxApplyLagBytes } = this.#limits
     const takesEntries = this.#applies.bytes <= maxApplyLagBytes && this.#core.commit - this.#applies.applied <= maxApplyLag
-    const hasRoom = this.#host.hasRoom(0)
+    const hasRoom = this.#host.room.bytes() >= 0
     for (const message of frame.messages) {
       // Only this node's own engine may report that a snapshot has been received completely.
       const valid = message.type !== 'install-snapshot' && message.from === frame.from && message.to === this.#core.id

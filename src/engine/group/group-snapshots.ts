@@ -7,6 +7,7 @@ import { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
 import type { SharedBudget } from '../../base/memory/shared-budget.js'
 import type { MachineSnapshot } from '../../machine/types.js'
 import type { Core, MemberId, SnapshotMeta } from '../../raft/types.js'
+import type { DiskRoom } from '../../storage/room.js'
 import type { GroupStorage, SnapshotManifest } from '../../storage/types.js'
 import type { GroupInit, GroupLimits, Retention } from '../loop/options.js'
 import type { GroupCounters } from '../loop/types.js'
@@ -23,8 +24,8 @@ export interface Trimmable { trimLog: () => void }
 /** The parts of the engine that {@link GroupSnapshots} uses. */
 export interface SnapshotHost extends StreamHost {
   readonly writes: WriteQueue
-  /** See `EngineInit.hasRoom`. */
-  readonly hasRoom: (bytes: number) => boolean
+  /** See `EngineInit.room`. */
+  readonly room: DiskRoom
   readonly builder: SnapshotBuilder<GroupSnapshots>
   /** Limits the logs of all groups together; see `EngineOptions.spareEntries`. */
   readonly logBudget: SharedBudget<Trimmable>
@@ -325,7 +326,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
   #neededAfter (): number {
     const { core, init: { fingerprints } } = this.#parts
     // An absent voter can decide a dispute only with the log. A member in doubt has no other way, because it sends no snapshot.
-    const waitsForAll = fingerprints?.isInDoubt() === true || (this.isDisputed && this.#host.hasRoom(this.storage.logBytes))
+    const waitsForAll = fingerprints?.isInDoubt() === true || (this.isDisputed && this.#host.room.bytes() >= this.storage.logBytes)
     const active = core.status().progress.filter(({ recentlyActive, state }) => waitsForAll || recentlyActive || state === 'snapshot')
     if (!active.some(({ state }) => state === 'snapshot')) this.#sending = Infinity
     const needed = active.map(({ state, match, next }) => state === 'snapshot' ? this.#sending : state === 'replicate' ? match : next - 1)
@@ -407,7 +408,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     this.builtBytes = 0
     try {
       for await (const part of source) {
-        if (!this.#host.hasRoom(part.length)) throw noRoomError(this.namespace)
+        if (this.#host.room.bytes() < part.length) throw noRoomError(this.namespace)
         this.builtBytes += part.length
         yield part
       }

@@ -6,6 +6,7 @@ import { checkChunk, ChunkTally, decompress, MAX_CHUNKS } from '../../storage/gr
 import { STREAM_IDLE_MS } from './outgoing-stream.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { HostedMachine, PreparedRestore } from '../../machine/types.js'
+import type { RoomClaim } from '../../storage/room.js'
 import type { SnapshotChunk, SnapshotStaging } from '../../storage/types.js'
 import type { SnapshotOffer } from '../../wire/link/types.js'
 
@@ -16,8 +17,9 @@ export interface IncomingStreamInit {
   readonly clock: Clock
   readonly offer: SnapshotOffer
   readonly machine: Pick<HostedMachine, 'prepareRestore'>
-  /** Throws if the stream must not go on. It gets the size of the chunks so far. */
-  readonly check: (storedBytes: number) => void
+  /** Throws if the stream must not go on. */
+  readonly check: () => void
+  readonly takeRoom: RoomClaim['take']
 }
 
 /**
@@ -46,7 +48,8 @@ export class IncomingStream {
     this.#init = init
     this.offer = init.offer
     this.#noteActivity()
-    this.#prepared = init.machine.prepareRestore(readAhead(this.#pieces()), init.offer.manifest.meta, { tally: () => this.#end })
+    const checks = { stream: { tally: () => this.#end }, takeRoom: init.takeRoom }
+    this.#prepared = init.machine.prepareRestore(readAhead(this.#pieces()), init.offer.manifest.meta, checks)
     this.settled = this.#prepared.then(() => {}, (thrown: unknown) => { this.abort(asError(thrown)) })
   }
 
@@ -105,7 +108,7 @@ export class IncomingStream {
     if (end === undefined) {
       checkChunk(this.offer.manifest.id, chunk)
       this.#tally.add(chunk)
-      this.#init.check(this.#tally.storedBytes)
+      this.#init.check()
       this.#waiting.push(data)
     } else if (!equalBytes(hash, this.#tally.digest())) throw this.#malformed('does not match its digest')
     this.#end = end

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { defer } from '../../base/async/deferred.js'
 import { asError, DiskFullError, UnavailableError } from '../../errors.js'
 import { checkManifest } from '../../storage/group/chunks.js'
+import { bytesOfRows, isSealed, RoomGuard } from '../../storage/room.js'
 import { IncomingStream } from './incoming-stream.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { CatchUpProgress } from '../../base/catch-up-progress.js'
@@ -10,19 +11,18 @@ import type { SnapshotInstall } from '../loop/pending-writes.js'
 import type { GroupCounters } from '../loop/types.js'
 import type { HostedMachine, PreparedRestore } from '../../machine/types.js'
 import type { InstallSnapshot, MemberId, SnapshotMeta } from '../../raft/types.js'
+import type { DiskRoom, RoomClaim } from '../../storage/room.js'
 import type { GroupStorage, SnapshotStaging, StoreOp } from '../../storage/types.js'
 import type { SnapshotOffer } from '../../wire/link/types.js'
 
-type StagingStorage = Pick<GroupStorage, 'discardStaged' | 'namespace' | 'openStaged' | 'promoteStaged' | 'putCheckpoint' | 'stage'>
+type StagingStorage = Pick<GroupStorage,
+  'atRest' | 'discardStaged' | 'namespace' | 'openStaged' | 'promoteStaged' | 'putCheckpoint' | 'stage' | 'stagedIndex'>
 
 /** The parts of the engine that {@link SnapshotInstalls} uses. */
-interface InstallHost { readonly clock: Clock, readonly hasRoom: (bytes: number) => boolean }
+interface InstallHost { readonly clock: Clock, readonly room: DiskRoom }
 
 /** The parts of its group that {@link SnapshotInstalls} uses. */
 interface InstallParts { readonly storage: StagingStorage, readonly machine: HostedMachine, readonly copies?: CopyPorts | undefined }
-
-/** After a stream that did not fit on the disk, the next one waits this many times as long as that one took. */
-const NO_ROOM_PAUSE = 10
 
 export function noRoomError (namespace: string): DiskFullError {
   return new DiskFullError(`The disk of this node has no room for a snapshot of ${namespace}: delete data, or enlarge the disk`)
@@ -73,8 +73,10 @@ export class SnapshotInstalls {
   #current: Install | undefined
   /** The streamed snapshot that the state machine reads, until it is complete or the machine has given it up. */
   #stream: IncomingStream | undefined
-  /** Room that a stream needs before it may begin, and the time until which that holds. */
-  #lacked: { readonly bytes: number, readonly until: number } | undefined
+  /** Created for the first snapshot, because most groups never receive one. */
+  #guard: RoomGuard | undefined
+  /** The room for the stored snapshot that was offered last: for its chunks, and then for its rows. */
+  #storedClaim: RoomClaim | undefined
   #stopped = false
   /** The last step of the incoming snapshot, and the applied index at that time. */
   #last: { readonly progress: CatchUpProgress, readonly applied: number } | undefined
@@ -130,10 +132,31 @@ export class SnapshotInstalls {
     }
   }
 
+  #claimRoom (leastBytes: number, spareBytes?: number): RoomClaim {
+    this.#guard ??= new RoomGuard(this.#host.room, this.#host.clock, () => noRoomError(this.#storage.namespace))
+    return this.#guard.begin(leastBytes, spareBytes)
+  }
+
   async #stageStored ({ manifest }: SnapshotOffer): Promise<SnapshotStaging> {
-    // The chunks are stored, and then the state that is restored from them, which compresses about as well.
-    if (!this.#host.hasRoom(2 * manifest.storedBytes)) throw noRoomError(this.#storage.namespace)
-    return await this.#storage.stage(manifest)
+    const storage = this.#storage
+    // A transfer that resumes may have stored nearly all chunks.
+    const chunkBytes = storage.stagedIndex === manifest.meta.index ? 0 : manifest.storedBytes
+    const rowBytes = bytesOfRows(manifest, this.#machine.isInStore === true && isSealed(storage))
+    const claim = this.#storedClaim = this.#claimRoom(chunkBytes + rowBytes)
+    const staging = await storage.stage(manifest)
+    return {
+      get next () { return staging.next },
+      write: async chunk => {
+        await claim.take(chunk.data.length).catch(async (error: unknown) => {
+          // A later offer may have replaced this one.
+          const discarding = this.#storedClaim === claim ? storage.discardStaged() : Promise.resolve()
+          await discarding.finally(() => { void claim.giveBack() })
+          throw error
+        })
+        await staging.write(chunk)
+      },
+      finish: async () => { await staging.finish() }
+    }
   }
 
   async #stageStream (offer: SnapshotOffer): Promise<SnapshotStaging> {
@@ -152,18 +175,14 @@ export class SnapshotInstalls {
    * compactions and for the other namespaces.
    */
   #openStream (offer: SnapshotOffer): IncomingStream {
-    const [{ clock, hasRoom }, { namespace }] = [this.#host, this.#storage]
-    const startedAt = clock.now()
-    if (!hasRoom(this.#lacked !== undefined && startedAt < this.#lacked.until ? this.#lacked.bytes : 0)) throw noRoomError(namespace)
-    const check = (storedBytes: number): void => {
+    const [{ clock }, { namespace }] = [this.#host, this.#storage]
+    const claim = this.#claimRoom(0, Infinity)
+    const check = (): void => {
       if (this.#machine.appliedIndex >= offer.manifest.meta.index) throw new UnavailableError(`${namespace} has caught up from the log`)
-      if (hasRoom(storedBytes)) return
-      // The disk had room for twice these bytes. The pause ends early if that room has doubled.
-      this.#lacked = { bytes: 4 * storedBytes, until: clock.now() + NO_ROOM_PAUSE * (clock.now() - startedAt) }
-      throw noRoomError(namespace)
     }
-    const stream = new IncomingStream({ clock, offer, machine: this.#machine, check })
+    const stream = new IncomingStream({ clock, offer, machine: this.#machine, check, takeRoom: claim.take })
     void stream.settled.then(() => {
+      void claim.giveBack()
       if (this.#stream !== stream) return
       this.#stream = this.#last = undefined
       this.#counters.snapshotProgress = 0
@@ -189,9 +208,11 @@ export class SnapshotInstalls {
     if (stream !== undefined) this.#stream = undefined
     const install = new Install(offer, this.#storage, this.#copies)
     this.#current = install
+    const claim = this.#storedClaim
     this.#note({ phase: 'reading', done: 0, total: stream === undefined ? offer.manifest.bytes : undefined })
     try {
-      install.prepared = await (stream?.complete() ?? this.#machine.prepareRestore(this.#read(offer), install.meta))
+      const checks = { takeRoom: claim?.take }
+      install.prepared = await (stream?.complete() ?? this.#machine.prepareRestore(this.#read(offer), install.meta, checks))
       install.phase = 'prepared'
     } catch (thrown) {
       // The state machine cannot read it. This member keeps its state. The leader gets the error, and sends a snapshot again.
@@ -200,6 +221,7 @@ export class SnapshotInstalls {
     if (install.error !== undefined || this.#stopped) await this.#drop(install)
     else this.#wake()
     await install.ended.promise
+    if (stream === undefined) void claim?.giveBack()
     if (install.error !== undefined) throw install.error
   }
 

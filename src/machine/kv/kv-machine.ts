@@ -3,7 +3,7 @@ import { nextTurn, systemClock } from '../../base/async/clock.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
 import { untilSettled } from '../../base/async/signals.js'
 import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
-import { ClosedError, StoreCorruptError } from '../../errors.js'
+import { ClosedError, DiskFullError, StoreCorruptError } from '../../errors.js'
 import { decodeConfiguration } from '../../raft/configuration.js'
 import { isFreshMark } from '../../raft/mark.js'
 import { corruptError } from '../../storage/damage.js'
@@ -62,7 +62,7 @@ import type { ReadableLog } from './history/logged-values.js'
 import type { KvCommand, KvRow, QuotaRecord } from './commands/kv-types.js'
 import type { Cell, NamedCell, TableSpan } from './rows/overlay.js'
 import type {
-  HostedMachine, KvObserver, KvState, LogTail, MachineSnapshot, PreparedRestore, RowsOptions, RowsPage, StreamedRestore
+  HostedMachine, KvObserver, KvState, LogTail, MachineSnapshot, PreparedRestore, RowsOptions, RowsPage, RestoreChecks
 } from '../types.js'
 import type { OrderedStore, StoreSnapshot, Vault } from '../../storage/index.js'
 import type { Entry, SnapshotMeta } from '../../raft/types.js'
@@ -797,7 +797,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     return { index: this.#applied, source, close, tally: view.check.found, estimateBytes: () => size.bytes }
   }
 
-  async prepareRestore (source: AsyncIterable<Uint8Array>, meta: SnapshotMeta, stream?: StreamedRestore): Promise<PreparedRestore> {
+  async prepareRestore (source: AsyncIterable<Uint8Array>, meta: SnapshotMeta, checks: RestoreChecks = {}): Promise<PreparedRestore> {
+    const { stream, takeRoom } = checks
     this.#assertUsable()
     // A start deletes the rows of a broken transfer only if a record names the valid generation. A new member has no such record yet.
     if (stream !== undefined && this.#applied === 0 && !this.#generations.hasUnclaimed) {
@@ -808,7 +809,8 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     const tables = this.#tables.of(generation)
     let restored: Awaited<ReturnType<typeof restoreInto>>
     try {
-      restored = await pipe(source, splitKvSnapshot, async items => await restoreInto(tables, this.#store, items, this.#closing.signal))
+      const { signal } = this.#closing
+      restored = await pipe(source, splitKvSnapshot, async items => await restoreInto(tables, this.#store, items, signal, takeRoom))
       if (stream !== undefined) checkTally(restored, stream.tally())
       if (this.#buffer.isHeld) throw new Error(`Another restore of ${this.#namespace} is already prepared: commit or abort it first`)
       this.#buffer.hold()
@@ -817,7 +819,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     } catch (error) {
       this.#generations.delete([generation])
       // A close would leave the deletion to the next start, and a removed member has none.
-      if (stream !== undefined) await untilSettled(this.#clock, CLEAN_UP_MS, this.cleaned())
+      if (stream !== undefined || error instanceof DiskFullError) await untilSettled(this.#clock, CLEAN_UP_MS, this.cleaned())
       throw error
     }
     const contents = { ...restored.tally.value, lastChange: restored.chunks.at(-1)?.last ?? 0 }

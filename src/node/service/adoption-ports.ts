@@ -3,10 +3,10 @@ import { DiskFullError, StoreCorruptError, UnavailableError } from '../../errors
 import { resolveJoinOptions } from '../../api/options.js'
 import { hex } from '../../base/bytes.js'
 import { KvMachine } from '../../machine/index.js'
-import { openDamagedStorage, openGroupStorage } from '../../storage/index.js'
+import { openDamagedStorage, openGroupStorage, RoomGuard, UNLIMITED_ROOM, WORKING_BYTES } from '../../storage/index.js'
 import { peerIdOf } from '../../wire/index.js'
 import { isClosedForAdoption, setClosing } from '../restore/closing.js'
-import { foundFromBackup } from '../restore/from-backup.js'
+import { bytesToRestore, foundFromBackup } from '../restore/from-backup.js'
 import { foundFromCopy, lastEntry } from '../restore/from-copy.js'
 import { IncomingBackup } from '../restore/incoming-backup.js'
 import { highestRevision, readStoredGroup } from '../restore/stored-group.js'
@@ -17,7 +17,7 @@ import type { AbortOptions } from '../../base/async/signals.js'
 import type { GroupHandle } from '../../engine/index.js'
 import type { KvState } from '../../machine/types.js'
 import type { AdoptionPorts, BackupPiece, NewGroup, StoredCopy } from '../../pool/adoption-ports.js'
-import type { GroupStorage, GroupStorageOptions, OrderedStore } from '../../storage/index.js'
+import type { DiskRoom, GroupStorage, GroupStorageOptions, OrderedStore } from '../../storage/index.js'
 
 /** Longest time in which a node stores a piece of a backup, and in which it checks the whole, in ms. */
 const PIECE_MS = 30_000
@@ -25,8 +25,15 @@ const CHECK_MS = 10 * 60_000
 /** A backup needs space three times: as it arrives, as a snapshot, and as rows. */
 const SPACE_FACTOR = 3
 
+function noRoomForBackup (): DiskFullError {
+  return new DiskFullError('The disk of this node has no room for the backup: free some space, or drain the node, and restore again')
+}
+
 /** Does the work of adoptions on the store and the groups of a node. */
 export class NodeAdoptionPorts implements AdoptionPorts {
+  /** By the ids of the backups that are being restored. */
+  readonly #guards = new Map<string, RoomGuard>()
+
   constructor (private readonly parts: () => ServiceParts, private readonly pool: string) {}
 
   readonly newId = (): string => this.parts().node.newId()
@@ -45,15 +52,22 @@ export class NodeAdoptionPorts implements AdoptionPorts {
   }
 
   async keep (id: string, { position, data, last }: BackupPiece, options: JoinOptions): Promise<void> {
-    if (this.parts().node.space?.gauge.hasRoom(SPACE_FACTOR * (position + 1) * data.length) === false) {
-      throw new DiskFullError('The disk of this node has no room for the backup: free some space, or drain the node, and restore again')
-    }
+    if (this.#room.bytes() < SPACE_FACTOR * (position + 1) * data.length) throw noRoomForBackup()
     const backup = new IncomingBackup(this.#store, id)
     await backup.write(position, data)
-    if (last) await backup.check(resolveJoinOptions(options).keys)
+    if (!last) return
+    const { keys, encryptAtRest } = resolveJoinOptions(options)
+    await backup.check(keys)
+    // Until now, a refusal leaves the name with its old group.
+    const needed = bytesToRestore(await backup.open(keys), encryptAtRest && keys !== undefined)
+    await this.#room.measure()
+    if (this.#room.bytes() < needed + Math.min(needed, WORKING_BYTES)) throw noRoomForBackup()
   }
 
-  async discard (id: string): Promise<void> { await new IncomingBackup(this.#store, id).delete() }
+  async discard (id: string): Promise<void> {
+    this.#guards.delete(id)
+    await new IncomingBackup(this.#store, id).delete()
+  }
 
   isClosed (namespace: string): boolean {
     const group = this.parts().hosts.get(namespace)?.group
@@ -93,7 +107,10 @@ export class NodeAdoptionPorts implements AdoptionPorts {
       if (from === 'copy') await foundFromCopy(founding, await readStoredGroup(storage))
       else {
         const backup = await new IncomingBackup(this.#store, id).open(resolveJoinOptions(options).keys)
-        await foundFromBackup(founding, storage, backup, signal)
+        const guard = this.#guards.get(id) ?? new RoomGuard(this.#room, clock, () => new DiskFullError(
+          `The disk of this node has no room to restore ${namespace}: free some space or enlarge the disk, and the restore goes on`))
+        this.#guards.set(id, guard)
+        await foundFromBackup(founding, storage, backup, signal, guard)
       }
     })
   }
@@ -114,6 +131,7 @@ export class NodeAdoptionPorts implements AdoptionPorts {
     }
   }
 
+  get #room (): DiskRoom { return this.parts().node.space?.room ?? UNLIMITED_ROOM }
   get #store (): OrderedStore { return this.parts().node.store as OrderedStore }
 
   #openGroup (namespace: string): { group: GroupHandle, state: KvState } {

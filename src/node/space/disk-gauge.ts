@@ -50,9 +50,9 @@ export class DiskGauge {
     return this.init.reserveBytes ?? Math.floor(Math.min(DEFAULT_RESERVE, (this.#size?.totalBytes ?? 0) * DEFAULT_RESERVE_PART))
   }
 
-  /** Returns whether `bytes` more fit on the disk, without the last reserve. */
-  readonly hasRoom = (bytes: number): boolean => {
-    return this.#size === undefined || this.reserveBytes === 0 || this.#size.freeBytes - bytes >= this.reserveBytes * LAST_PART
+  /** The free space without the last reserve. Infinity if the node keeps no reserve. */
+  get room (): number {
+    return this.#size === undefined || this.reserveBytes === 0 ? Infinity : this.#size.freeBytes - this.reserveBytes * LAST_PART
   }
 
   start (): void { this.#repeater.kick() }
@@ -63,7 +63,7 @@ export class DiskGauge {
   #update (size: DiskSize | undefined): void {
     const before = this.#state
     this.#size = size
-    this.#state = !this.hasRoom(0) ? 'full' : size !== undefined && size.freeBytes < this.reserveBytes ? 'short' : 'ok'
+    this.#state = this.room < 0 ? 'full' : size !== undefined && size.freeBytes < this.reserveBytes ? 'short' : 'ok'
     if (this.#state !== before) this.init.onChange()
   }
 }

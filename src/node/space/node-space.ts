@@ -7,7 +7,7 @@ import { describeShortage, SpaceReports } from './space-reports.js'
 import type { Compacted, CompactOptions, DiskStats } from '../../api/api.js'
 import type { SpaceOverrides } from '../../api/options.js'
 import type { Engine } from '../../engine/index.js'
-import type { NodeStore } from '../../storage/index.js'
+import type { DiskRoom, NodeStore } from '../../storage/index.js'
 import type { CompactionState } from '../../wire/index.js'
 import type { DiskGaugeInit } from './disk-gauge.js'
 import type { ReclaimerInit } from './reclaimer.js'
@@ -43,6 +43,7 @@ const NO_COMPACTION: CompactionState = { running: false, phase: '', done: 0, tot
 export class NodeSpace {
   readonly gauge: DiskGauge
   readonly reports: SpaceReports
+  readonly room: DiskRoom
   readonly #reclaimer: Reclaimer
   /** The compaction that an operator has asked for last. */
   #requested = NO_COMPACTION
@@ -53,6 +54,14 @@ export class NodeSpace {
     const gauge = this.gauge = new DiskGauge({ ...disk, clock, log, onChange: () => { this.#changed() } })
     this.reports = new SpaceReports({ ...init, gauge })
     this.#reclaimer = new Reclaimer({ ...disk, clock, random, log, groups: () => engine.groups(), isShort: () => gauge.state !== 'ok' })
+    // The gauge's own rounds report a disk that cannot be measured.
+    const measure = async (): Promise<void> => { if (gauge.room < Infinity) await gauge.measure() }
+    const reclaim = async (): Promise<void> => {
+      await this.#reclaimer.compactTables().then(measure).catch((error: unknown) => {
+        if (!this.#reclaimer.signal.aborted) log.error('could not free the space of a state that did not fit: %s', messageOf(error))
+      })
+    }
+    this.room = { bytes: () => gauge.room, measure, reclaim }
   }
 
   start (): void {

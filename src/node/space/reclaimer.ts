@@ -107,12 +107,22 @@ export class Reclaimer {
     }
   }
 
+  /** Frees the space of deleted rows and snapshots at full speed, and leaves the logs alone. */
+  async compactTables (): Promise<void> {
+    const round = { urgent: false, now: true, signal: this.signal }
+    await this.#turn.run(async () => { await this.#compactInPasses(round) }, round.signal)
+  }
+
   /** Aborts when this stops. */
   get signal (): AbortSignal { return this.#repeater.signal }
 
   async #reclaim (round: Round): Promise<void> {
     await this.#shrinkLogs(round)
     await this.#shrinkJournal(round)
+    await this.#compactInPasses(round)
+  }
+
+  async #compactInPasses (round: Round): Promise<void> {
     for (let pass = 0; pass < (round.now ? PASSES : 1); pass++) if (!await this.#compactTables(round)) break
   }
 

@@ -5,7 +5,7 @@ import { MAX_KEEPING, OutgoingStream, STREAM_IDLE_MS } from '../../../src/engine
 import { encodeKvCommand, KvMachine } from '../../../src/machine/index.js'
 import { KvTables } from '../../../src/machine/kv/store/kv-tables.js'
 import { CHUNK_BYTES, MAX_CHUNK_WINDOW } from '../../../src/storage/group/chunks.js'
-import { openGroupStorage, plainVault } from '../../../src/storage/index.js'
+import { openGroupStorage, plainVault, UNLIMITED_ROOM } from '../../../src/storage/index.js'
 import { useZlibAtOnce } from '../../support/zlib-at-once.js'
 import { command, World } from '../support/world.js'
 import type { GroupInit } from '../../../src/engine/index.js'
@@ -216,17 +216,19 @@ describe('a streamed snapshot', () => {
   })
 
   it('ends before it fills the disk, and pauses until there is more room', async () => {
-    const group = await behind()
+    const group = await behind({ values: 12 })
     const held = defer()
     const { node: { disk } } = await group.join(async () => { await held.promise })
     await group.world.pass(1_000)
-    disk.hasRoom = bytes => bytes === 0
+    disk.room = { ...UNLIMITED_ROOM, bytes: () => CHUNK_BYTES }
     held.resolve()
     await group.world.pass(3_000)
-    expect([group.sent.length, await group.generations()]).toEqual([MIDDLE + 1, []])
+    // The next write of rows ends it, and the member reads a few chunks ahead.
+    expect(group.sent.length).toBeLessThan(3 * MIDDLE)
+    expect([isEachOnce(group.sent), await group.generations()]).toEqual([true, []])
     expect(group.views.closed).toBe(group.views.opened)
     expect(group.views.opened).toBeLessThan(5)
-    disk.hasRoom = () => true
+    disk.room = UNLIMITED_ROOM
     await group.world.pass(2_000)
     expect(group.machine('c').appliedIndex).toBeGreaterThan(0)
   })

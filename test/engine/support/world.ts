@@ -1,7 +1,7 @@
 import { commandSetField } from '../../../src/base/command-set.js'
 import { Engine } from '../../../src/engine/index.js'
 import { encodeConfiguration } from '../../../src/raft/configuration.js'
-import { MemoryOrderedStore, openGroupStorage } from '../../../src/storage/index.js'
+import { MemoryOrderedStore, openGroupStorage, UNLIMITED_ROOM } from '../../../src/storage/index.js'
 import { memberId } from '../../../src/wire/link/member-id.js'
 import { Journal } from './machine.js'
 import { SimClock } from './sim-clock.js'
@@ -9,7 +9,7 @@ import { SimNetwork, SimWire } from './sim-network.js'
 import type { EngineOptions, GroupHandle, GroupInit, LeaderChange } from '../../../src/engine/index.js'
 import type { HostedMachine } from '../../../src/machine/types.js'
 import type { MemberId, Message } from '../../../src/raft/types.js'
-import type { RecordedBatch } from '../../../src/storage/index.js'
+import type { DiskRoom, RecordedBatch } from '../../../src/storage/index.js'
 import type { GroupFrame } from '../../../src/wire/link/types.js'
 
 export const timings = { heartbeatMs: 50, electionMs: 500, leaseMs: 400 }
@@ -37,7 +37,7 @@ export interface Member {
 /** The disk of a node, which survives restarts. Writes can be delayed or fail, and are recorded in their order. */
 export class Disk {
   readonly batches: RecordedBatch[] = []
-  hasRoom = (_bytes: number): boolean => true
+  room: DiskRoom = UNLIMITED_ROOM
   #held: Array<() => void> | undefined
   #failure: Error | undefined
 
@@ -76,7 +76,7 @@ export class Node {
     this.network = new SimNetwork(world.wire, peer)
     this.engine = new Engine({
       store, network: this.network, clock: world.clock, random: seeded(world.seed + [...peer].reduce((sum, c) => sum * 31 + c.charCodeAt(0), 7)),
-      options, hasRoom: bytes => disk.hasRoom(bytes), onFailure: error => { this.failure = error }
+      options, room: { bytes: () => disk.room.bytes(), measure: () => disk.room.measure(), reclaim: () => disk.room.reclaim() }, onFailure: error => { this.failure = error }
     })
     this.engine.start()
   }

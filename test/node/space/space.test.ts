@@ -27,7 +27,7 @@ describe('the gauge of a disk', () => {
     [200, 10, undefined, 'ok'], [200, 9, undefined, 'short'], [200, 2, undefined, 'full'], [200, 0, 0, 'ok'], [200, 50, 100, 'short']
   ])('of %d MiB with %d free and the reserve %s is %s', async (total, free, reserve, state) => {
     const gauge = await gaugeOf({ totalBytes: total * MIB, freeBytes: free * MIB }, reserve === undefined ? undefined : reserve * MIB)
-    expect([gauge.state, gauge.hasRoom(0)]).toEqual([state, state !== 'full'])
+    expect([gauge.state, gauge.room >= 0]).toEqual([state, state !== 'full'])
   })
 
   it('has room if the file system reports no size', async () => {

@@ -5,6 +5,7 @@ import { joinRow } from '../rows/kv-rows.js'
 import { LeaseTable } from '../rules/lease-table.js'
 import { decodeLease, leaseIdOf } from '../rules/leases.js'
 import { Tally } from '../rows/tally.js'
+import type { RestoreChecks } from '../../types.js'
 import type { HistoryChunk } from '../history/history.js'
 import type { TallyValue } from '../rows/tally.js'
 import type { KvTables } from './kv-tables.js'
@@ -16,6 +17,10 @@ const BATCH_ITEMS = 1000
 const BATCH_BYTES = 1024 * 1024
 /** Bytes of changes that are gathered into chunks. */
 const GATHERED_BYTES = 256 * 1024
+/** Upper limit of what the numbers, the checksum, the seal and LevelDB add to an item. */
+const ITEM_OVERHEAD = 128
+
+interface Batch { readonly ops: StoreOp[], readonly maxBytes: number }
 
 /** The facts about a restored generation that the machine needs. */
 export interface Restored {
@@ -29,7 +34,8 @@ export interface Restored {
 
 /** Writes the items of a snapshot to the store as a new generation, beside the valid one. */
 export async function restoreInto (
-  tables: KvTables, store: OrderedStore, lists: AsyncIterable<readonly EncodedKvItem[]>, signal: AbortSignal
+  tables: KvTables, store: OrderedStore, lists: AsyncIterable<readonly EncodedKvItem[]>, signal: AbortSignal,
+  takeRoom?: RestoreChecks['takeRoom']
 ): Promise<Restored> {
   const chunks: HistoryChunk[] = []
   const leases = new LeaseTable()
@@ -73,22 +79,27 @@ export async function restoreInto (
         if (changed >= GATHERED_BYTES) endChunk()
     }
   }
-  async function * batches (): AsyncGenerator<StoreOp[]> {
+  // Reading the value of an operation would seal it.
+  const batch = (): Batch => ({ ops, maxBytes: ops.reduce((sum, { key }) => sum + key.length + ITEM_OVERHEAD, bytes) })
+  async function * batches (): AsyncGenerator<Batch> {
     for await (const items of lists) {
       signal.throwIfAborted()
       for (const item of items) {
         restore(item)
         if (ops.length < BATCH_ITEMS && bytes < BATCH_BYTES) continue
-        yield ops
+        yield batch()
         ops = []
         bytes = 0
       }
     }
     endChunk()
-    yield ops
+    yield batch()
   }
   // The next batch is encoded while the store writes one.
-  for await (const batch of readAhead(batches())) await store.batch(batch, { sync: true })
+  for await (const next of readAhead(batches())) {
+    await takeRoom?.(next.maxBytes)
+    await store.batch(next.ops, { sync: true })
+  }
   return { compacted, revision, fingerprint, chunks, leases, tally }
 }
 

@@ -1,0 +1,36 @@
+/** A program that does the steps which its parent sends. Argument: the data directory. */
+import { createReadStream } from 'node:fs'
+import { asError } from '../../../src/errors.js'
+import { createNode, restoreGroup } from '../../../src/index.js'
+import type { Cluster, RaftNode } from '../../../src/index.js'
+
+const [dataDir] = process.argv.slice(2)
+let node: RaftNode
+const clusters = new Map<string, Cluster>()
+const keyed = (encryptionKey: string | undefined) => encryptionKey === undefined ? {} : { encryptionKey }
+
+const steps = {
+  async start (bootstrap: string[]) { node = await createNode({ dataDir, bootstrap, listen: ['/ip4/127.0.0.1/tcp/0'] }) },
+  async join (namespace: string, mode: 'force' | 'join', key?: string) {
+    clusters.set(namespace, await node.join(namespace, { bootstrap: { mode }, timeouts: { request: 30_000 }, ...keyed(key) }))
+  },
+  async set (namespace: string) { await clusters.get(namespace)?.set('key', 'value') },
+  async has (namespace: string, key: string) {
+    const cluster = clusters.get(namespace) as Cluster
+    return cluster.stats().appliedIndex > 0 && await cluster.get(key, { consistency: 'stale' }) !== undefined
+  },
+  async failure () { return node.raft.failure?.message },
+  async restore (namespace: string, file: string, key?: string) { await restoreGroup(createReadStream(file), { dataDir, namespace, ...keyed(key) }) },
+  async restoreInPool (file: string, key?: string) {
+    const pool = await node.pool('/raft/pool', { replicas: 1, directory: { bootstrap: { mode: 'force' } }, ...keyed(key) })
+    await pool.restore('name', { from: file })
+  }
+}
+
+export type Steps = typeof steps
+
+process.on('message', ([step, ...args]: [keyof Steps, ...unknown[]]) => {
+  (steps[step] as (...args: unknown[]) => Promise<unknown>)(...args).then(
+    value => process.send?.({ value }), (error: unknown) => process.send?.({ error: `${asError(error).name}: ${asError(error).message}` }))
+})
+process.send?.({})

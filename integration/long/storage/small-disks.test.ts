@@ -1,0 +1,167 @@
+import { execFile, spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { statfsSync } from 'node:fs'
+import { mkdir, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { NEEDED_SETS } from '../../../src/base/command-set.js'
+import { SnapshotSendQueue } from '../../../src/engine/snapshots/snapshot-send-queue.js'
+import { programPath } from '../../../test/support/program.js'
+import { LocalNodes } from '../../support/local-nodes.js'
+import type { Steps } from './small-disk-process.js'
+
+const MIB = 1 << 20
+const DISK = 320 * MIB
+/** The free space of a disk with its ballast. */
+const FREE = 96 * MIB
+const wait = { timeout: 120_000, interval: 100 }
+const UNSHARE = ['--user', '--map-root-user', '--mount', '--']
+const canMount = await promisify(execFile)('unshare', [...UNSHARE, 'mount', '-t', 'tmpfs', 'tmpfs', '/mnt']).then(() => true, () => false)
+const KEY = randomBytes(32).toString('hex')
+
+/** JSON that both kinds of compression shrink to less than a tenth. */
+const json = (): string => JSON.stringify(Array<object>(1_000).fill({ id: randomBytes(4).toString('hex'), state: 'paid', total: 12345 }))
+/** JSON that shrinks as well in a snapshot, but not in the blocks of LevelDB, which hold one such value. */
+const BLOCK = JSON.stringify({ picture: randomBytes(3_600).toString('base64') })
+
+const STATES = {
+  'large and sealed': { bytes: 110 * MIB, key: KEY, value: json },
+  'large and plain in small values': { bytes: 110 * MIB, key: undefined, value: () => BLOCK },
+  'small and sealed': { bytes: 25 * MIB, key: KEY, value: json },
+  'more than half and sealed': { bytes: 55 * MIB, key: KEY, value: json },
+  'large and plain': { bytes: 110 * MIB, key: undefined, value: json }
+}
+type State = keyof typeof STATES
+const TOO_LARGE: State[] = ['large and sealed', 'large and plain in small values']
+const FITTING: State[] = ['small and sealed', 'large and plain']
+
+describe.skipIf(!canMount)('a node with a small disk', { timeout: 300_000 }, () => {
+  let nodes: LocalNodes
+  let count = 0
+  beforeAll(async () => { nodes = await LocalNodes.start(['leader']) })
+  afterAll(async () => { await nodes[Symbol.asyncDispose]() })
+
+  /** Founds a group with that state and without a log. */
+  async function found (state: State) {
+    const { bytes, key, value } = STATES[state]
+    const [node, namespace] = [nodes.all[0], `/raft/state-${count++}`]
+    const options = { history: { bytes: '1MiB' }, timeouts: { request: 60_000 }, ...key === undefined ? {} : { encryptionKey: key } }
+    const cluster = await node.join(namespace, { bootstrap: { mode: 'force' }, ...options })
+    onTestFinished(async () => { await cluster.close() })
+    const length = Math.ceil(MIB / 2 / value().length)
+    for (let i = 0; i < 2 * bytes / MIB; i++) {
+      await cluster.batch(Array.from({ length }, (_, j) => ({ type: 'set', key: `${i}/${j}`, value: value() })))
+    }
+    await cluster.compact((await cluster.set('last', 'value')).revision)
+    await node.compact()
+    const backup = async (): Promise<string> => {
+      const file = join(nodes.directory, `backup-${count++}`)
+      await writeFile(file, cluster.backup())
+      return file
+    }
+    return { namespace, key, backup }
+  }
+
+  /** Starts a process with a file system of its own. */
+  async function startSmall () {
+    const mount = join(nodes.directory, `disk-${count++}`)
+    await mkdir(mount)
+    const program = [process.execPath, programPath('integration/long/storage/small-disk-process.js'), join(mount, 'data')]
+    const script = `mount -t tmpfs -o size=${DISK} tmpfs "$0" && exec "$@"`
+    const child = spawn('unshare', [...UNSHARE, 'sh', '-c', script, mount, ...program], {
+      stdio: ['ignore', 'inherit', 'inherit', 'ipc'], serialization: 'advanced'
+    })
+    let timer: NodeJS.Timeout | undefined = undefined
+    onTestFinished(() => {
+      clearInterval(timer)
+      child.kill('SIGKILL')
+    })
+    await once(child, 'message')
+    const disk = `/proc/${child.pid}/root${mount}`
+    await writeFile(join(disk, 'ballast'), Buffer.alloc(DISK - FREE))
+    const small = {
+      /** The least free space that was seen. */
+      least: Infinity,
+      free: (): number => {
+        const { bavail, bsize } = statfsSync(disk)
+        return bavail * bsize
+      },
+      enlarge: async () => { await rm(join(disk, 'ballast')) },
+      do: async <Step extends keyof Steps>(...message: [Step, ...Parameters<Steps[Step]>]): Promise<unknown> => {
+        child.send(message)
+        const [{ value, error }] = await once(child, 'message') as [{ value?: unknown, error?: string }]
+        if (error !== undefined) throw new Error(error)
+        return value
+      }
+    }
+    timer = setInterval(() => { small.least = Math.min(small.least, small.free()) }, 5)
+    return small
+  }
+
+  describe.each(['stream', 'stored snapshot'])('that gets a %s', kind => {
+    async function joinSmall (state: State) {
+      const offers = vi.spyOn(SnapshotSendQueue.prototype, 'send')
+      // The leader then acts as in a group with older members.
+      if (kind !== 'stream') vi.spyOn(NEEDED_SETS, 'streamedSnapshots', 'get').mockReturnValue(Infinity as never)
+      onTestFinished(() => { vi.restoreAllMocks() })
+      const [{ namespace, key }, small] = [await found(state), await startSmall()]
+      await small.do('start', nodes.all[0].addresses().map(String))
+      await small.do('join', '/raft/other', 'force')
+      await small.do('join', namespace, 'join', key)
+      const caughtUp = async (): Promise<void> => { await expect.poll(async () => await small.do('has', namespace, 'last'), wait).toBe(true) }
+      return { small, offers, caughtUp }
+    }
+
+    it.each(TOO_LARGE)('refuses a state that is %s, serves its other namespace, and catches up with more room', async state => {
+      const { small, offers, caughtUp } = await joinSmall(state)
+      await expect.poll(() => offers.mock.calls.length, wait).toBeGreaterThan(8)
+      expect(await small.do('failure')).toBeUndefined()
+      await expect.poll(small.free, wait).toBeGreaterThan(FREE * 0.8)
+      await small.do('set', '/raft/other')
+      // LevelDB's own work on the last writes takes a part of what the attempt has left.
+      expect(small.least).toBeGreaterThan(kind === 'stream' ? FREE / 4 : 4 * MIB)
+      await small.enlarge()
+      await caughtUp()
+    })
+
+    it.each([...FITTING, ...kind === 'stream' ? [] : ['more than half and sealed' as const]])('takes a state that is %s', async state => {
+      const { caughtUp, offers } = await joinSmall(state)
+      await caughtUp()
+      expect(offers).toHaveBeenCalled()
+    })
+  })
+
+  it.each(TOO_LARGE)('refuses to restore a state that is %s, keeps its other data, and restores it with more room', async state => {
+    const [{ key, backup }, small] = [await found(state), await startSmall()]
+    const file = await backup()
+    await expect(small.do('restore', '/raft/restored', file, key)).rejects.toThrow(/^DiskFullError.*nothing was restored/)
+    expect(small.least).toBeGreaterThan(4 * MIB)
+    expect(small.free()).toBeGreaterThan(FREE * 0.8)
+    await small.enlarge()
+    await small.do('restore', '/raft/restored', file, key)
+  })
+
+  it.each<State>(['more than half and sealed', 'large and plain'])('restores a state that is %s', async state => {
+    const [{ key, backup }, small] = [await found(state), await startSmall()]
+    await small.do('restore', '/raft/restored', await backup(), key)
+    await small.do('start', [])
+    await small.do('join', '/raft/restored', 'join', key)
+    await expect.poll(async () => await small.do('has', '/raft/restored', 'last'), wait).toBe(true)
+  })
+
+  it('refuses in a pool to restore a state that is large and sealed', async () => {
+    const [{ key, backup }, small] = [await found('large and sealed'), await startSmall()]
+    await small.do('start', [])
+    await expect(small.do('restoreInPool', await backup(), key)).rejects.toThrow('no room for the backup')
+    expect(await small.do('failure')).toBeUndefined()
+  })
+
+  it('restores in a pool a state that is small and sealed', async () => {
+    const [{ key, backup }, small] = [await found('small and sealed'), await startSmall()]
+    await small.do('start', [])
+    await small.do('restoreInPool', await backup(), key)
+    expect(await small.do('failure')).toBeUndefined()
+  })
+})

@@ -1,0 +1,91 @@
+import type { Clock } from '../base/async/clock.js'
+import type { DiskFullError } from '../errors.js'
+import type { GroupStorage, SnapshotManifest } from './types.js'
+
+/** The disk space that a store may still fill. */
+export interface DiskRoom {
+  /** Returns the room at the last measurement. Infinity if it is unknown, and negative if the disk is too full. */
+  readonly bytes: () => number
+  readonly measure: () => Promise<void>
+  /** Returns the space of deleted data to the file system. On a running node, it never rejects. */
+  readonly reclaim: () => Promise<void>
+}
+
+export const UNLIMITED_ROOM: DiskRoom = { bytes: () => Infinity, measure: async () => {}, reclaim: async () => {} }
+
+/** One attempt to store a state. */
+export interface RoomClaim {
+  /**
+   * Call it before each write, with an upper limit of its size.
+   *
+   * @throws DiskFullError
+   */
+  readonly take: (bytes: number) => Promise<void>
+  /** Call it when a failed attempt has deleted its data. It does nothing unless `take` has refused a write. */
+  readonly giveBack: () => Promise<void>
+}
+
+/** Room that LevelDB needs to move two write buffers into tables. */
+export const WORKING_BYTES = 16 << 20
+/** The disk is measured again after writes of this part of the room, or of `WORKING_BYTES`. */
+const UNMEASURED_PART = 1 / 16
+/** After an attempt that did not fit, the next one waits this many times as long as that one took. */
+const PAUSE_FACTOR = 10
+
+/** Estimates the size of the rows of a snapshot. LevelDB compresses plain rows about as well as the chunks, and sealed rows not at all. */
+export function bytesOfRows ({ bytes, storedBytes }: Pick<SnapshotManifest, 'bytes' | 'storedBytes'>, isSealed: boolean): number {
+  return isSealed ? bytes : storedBytes
+}
+
+export const isSealed = ({ atRest }: Pick<GroupStorage, 'atRest'>): boolean => atRest.key !== undefined
+
+/**
+ * Ends the attempts to store a received or restored state before they fill the disk, and pauses between them.
+ *
+ * No size that is known in advance tells what a state takes, because that depends on sealing and on LevelDB's compression. So the guard
+ * measures how much room has gone. It counts at most what the attempt has written, because other namespaces take room too.
+ */
+export class RoomGuard {
+  /** Room that the next attempt needs, and the time until which that holds. */
+  #lacked: { readonly bytes: number, until: number } | undefined
+
+  constructor (
+    private readonly room: DiskRoom, private readonly clock: Pick<Clock, 'now'>, private readonly refusal: () => DiskFullError
+  ) {}
+
+  /**
+   * Begins an attempt that needs at least `leastBytes`. It must leave as much room as it has taken, but no more than `spareBytes`.
+   *
+   * @throws DiskFullError
+   */
+  begin (leastBytes: number, spareBytes = WORKING_BYTES): RoomClaim {
+    const { room, clock } = this
+    const startedAt = clock.now()
+    const awaited = this.#lacked !== undefined && startedAt < this.#lacked.until ? this.#lacked.bytes : 0
+    if (room.bytes() < Math.max(leastBytes, awaited)) throw this.refusal()
+    let [written, measuredAt, measured, most] = [0, 0, 0, 0]
+    let failure: { readonly lacked: { until: number }, readonly until: number } | undefined
+    return {
+      take: async bytes => {
+        if (written + bytes - measuredAt >= Math.min(measured * UNMEASURED_PART, WORKING_BYTES)) {
+          await room.measure()
+          measuredAt = written
+          measured = room.bytes()
+          most = Math.max(most, measured)
+        }
+        written += bytes
+        const left = Math.min(room.bytes(), measured - (written - measuredAt))
+        if (left === Infinity || left >= Math.min(written, most - left, spareBytes)) return
+        // The pause lasts until the space has returned. Otherwise each attempt would take half of what the one before has left.
+        const lacked = this.#lacked = { bytes: 2 * most, until: Infinity }
+        failure = { lacked, until: clock.now() + PAUSE_FACTOR * (clock.now() - startedAt) }
+        throw this.refusal()
+      },
+      giveBack: async () => {
+        if (failure === undefined) return
+        await room.reclaim()
+        failure.lacked.until = failure.until
+      }
+    }
+  }
+}
