@@ -249,7 +249,9 @@ function healthBytes ({ groupHealth, healthReport }: Request | Response): number
   return size
 }
 
-function idBytes (once: WriteId | undefined): number { return once === undefined ? 0 : textBytes(once.id) + refusedBytes(once.leftOut) }
+function idBytes (once: WriteId | undefined): number {
+  return once === undefined ? 0 : textBytes(once.id) + (once.caller?.length ?? 0) + refusedBytes(once.leftOut)
+}
 
 function refusedBytes (refused: readonly Refused[]): number {
   return refused.reduce((sum, { failure }) => sum + (failure === undefined ? 0 : failureBytes(failure)), 0)

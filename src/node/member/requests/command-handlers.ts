@@ -43,7 +43,7 @@ import type { RequestOptions } from '../../../protocol/leader-call.js'
 import type { QuerySender } from '../../../kv-service/local/member-queries.js'
 import type { Answer as QueryAnswer, Query, QueryType } from '../../../protocol/queries.js'
 import type { Proposed } from '../../../protocol/proposed.js'
-import type { Request, Response } from '../../../wire/index.js'
+import type { Request, Response, WriteId } from '../../../wire/index.js'
 
 /** The member that serves the requests of peers for one namespace. */
 export interface RequestHost extends MemberParts {
@@ -318,7 +318,7 @@ export async function handleRequest (host: RequestHost | undefined, request: Inc
     forwarded: request.forwarded && request.relayed !== true,
     asIntermediary: request.relayed === true,
     arrivedIn: member.clusterId,
-    once: request.propose?.once,
+    once: writeIdOf(request, peer, by),
     needsVersion: request.propose?.needsVersion,
     signal: undefined,
     // Set for members too, because the member that gets this next may know already that the caller was removed.
@@ -363,6 +363,12 @@ function resolveCaller (host: RequestHost, { forwarded, origin, operatorToken, a
   const isOperator = operatorToken !== undefined && host.node.isOperator(operatorToken)
   if (isOperator || (forPool === true && access.mayActForPool(peer))) return host.node.self.toString()
   return forwarded && origin !== undefined && origin !== '' && access.isMember(peer) ? origin : peer
+}
+
+/** Each member lends its own rights to a node of the pool. The id names that node, because its next copy may go to another member. */
+function writeIdOf ({ propose, forPool, accessToken }: Incoming, peer: string, by: string): WriteId | undefined {
+  const once = propose?.once
+  return once !== undefined && forPool === true && accessToken === undefined && by !== peer ? { ...once, caller: peer } : once
 }
 
 /** The response to a request that has no result. */
@@ -436,6 +442,7 @@ function propose (call: Call, body: Body<'propose'>): Promise<Answer> {
     if (!isValidId(once.id) || request.clusterId === undefined) throw idRefusal('it is malformed, or the request names no group')
     // The refusals go into the log.
     if (once.leftOut.length > 0 && !host.access.isMember(peer)) throw idRefusal('only members may leave out commands')
+    if (once.caller !== undefined && !host.access.isMember(peer)) throw idRefusal('only members may name its caller')
   }
   return whileLed(call, true, options => body.kv ? proposeToKv(call, body, options) : proposeToMachine(call, body.command, options))
 }

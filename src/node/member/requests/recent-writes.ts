@@ -82,16 +82,16 @@ export class RecentWrites {
    * its entry is applied or ruled out.
    */
   async once (group: Group, once: WriteId, principal: string, append: (checked: NewWrite) => Promise<Proposed>): Promise<Proposed> {
-    const { id } = once
+    const { id, caller = principal } = once
     const underWay = this.#underWay ??= new Map<string, Array<() => void> | undefined>()
     while (underWay.has(id)) await new Promise<void>(resolve => { underWay.set(id, [...underWay.get(id) ?? [], resolve]) })
     const earlier = this.#find(once)
-    if (earlier !== undefined) return outcomeIn(earlier, id, principal, group.namespace)
+    if (earlier !== undefined) return outcomeIn(earlier, id, [caller, principal], group.namespace)
     if (once.after > this.#applied && once.after > group.status().lastIndex) throw await beyondLog(group, once.after)
     this.#checkKnown(group, once.after)
     underWay.set(id, undefined)
     try {
-      return await append({ once, principal, term: this.#appliedTerm })
+      return await append({ once, principal: caller, term: this.#appliedTerm })
     } finally {
       underWay.get(id)?.forEach(wake => { wake() })
       underWay.delete(id)
@@ -126,12 +126,13 @@ async function beyondLog (group: Group, after: number): Promise<Error> {
     : new NoLeaderError(`This member of ${namespace} was behind its group: try again`)
 }
 
-function outcomeIn (entries: RememberedEntries, id: string, principal: string, namespace: string): Proposed {
+/** `callers` includes the member that has lent its rights, because an older leader records that one. */
+function outcomeIn (entries: RememberedEntries, id: string, callers: readonly string[], namespace: string): Proposed {
   const notes = entries.notes()
   const position = notes.findIndex(note => idsIn(note).includes(id))
   const index = entries.lastIndex - (notes.length - 1 - position)
   const result = entries.resultAt(position)
-  const outcome = result === undefined ? undefined : recordedOutcome(notes[position], { index, result }, id, principal)
+  const outcome = result === undefined ? undefined : recordedOutcome(notes[position], { index, result }, id, ...callers)
   if (outcome !== undefined) return outcome
   throw withHint(new UnknownOutcomeError(`A write in ${namespace} was sent again, and the leader does not have the result of its ` +
     'first copy: it may have happened. Read the data to find out'), 'no-result')

@@ -2196,6 +2196,7 @@ export interface WriteId {
   id: string
   after: number
   leftOut: Refused[]
+  caller?: string
 }
 
 export namespace WriteId {
@@ -2223,6 +2224,11 @@ export namespace WriteId {
             w.uint32(26)
             Refused.codec().encode(value, w)
           }
+        }
+
+        if (obj.caller != null) {
+          w.uint32(34)
+          w.string(obj.caller)
         }
 
         if (opts.lengthDelimited !== false) {
@@ -2257,6 +2263,10 @@ export namespace WriteId {
               obj.leftOut.push(Refused.codec().decode(reader, reader.uint32(), {
                 limits: opts.limits?.leftOut$
               }))
+              break
+            }
+            case 4: {
+              obj.caller = reader.string()
               break
             }
             default: {

@@ -477,6 +477,23 @@ describe('handleRequest', () => {
     expect(await handleRequest(host, request({ removed: { configurationIndex: 3 } }), asker)).toEqual({})
     expect(membership.suspect).toHaveBeenCalledWith('asker')
   })
+  it('names a node of the pool as the caller of its write, and accepts a caller only from members', async () => {
+    const { host, operations } = fake({ node: { self: 'self' } })
+    vi.spyOn(host.access, 'mayActForPool').mockImplementation(peer => peer === 'node')
+    const send = async (peer: string, more: Partial<RequestBody>, caller?: string): Promise<unknown> => {
+      const propose = { command: encode(toSet('k', 'v')), kv: true, once: { id: 'a'.repeat(16), after: 0, leftOut: [], caller } }
+      await handleRequest(host, request({ propose }, { clusterId: new Uint8Array(32), ...more }), { peer })
+      const { origin, once } = operations.propose.mock.lastCall?.[2] as { origin: string, once: { caller?: string } }
+      return [origin, once.caller]
+    }
+    expect(await send('node', { forPool: true })).toEqual(['self', 'node'])
+    expect(await send('stranger', { forPool: true })).toEqual(['stranger', undefined])
+    expect(await send('asker', { forwarded: true, origin: 'asker' }, 'node')).toEqual(['asker', 'node'])
+    for (const peer of ['node', 'stranger']) {
+      await expect(send(peer, { forPool: true }, 'another')).rejects.toThrow('only members may name its caller')
+    }
+  })
+
   it('checks a forwarded request with the rights of its origin, and accepts an origin only from members', async () => {
     const policy = encodePolicy(setRole(emptyPolicy, 'weak', new Uint8Array(0), 'none'))
     const { host, operations } = fake({ policy })

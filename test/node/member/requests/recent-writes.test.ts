@@ -25,10 +25,10 @@ class Leader {
   }
 
   /** Returns the index of an earlier copy, "appended", or the hint or name of the error. */
-  async copy (id: string, { after = 0, principal = 'me', appended = Promise.resolve(APPENDED) } = {}): Promise<number | string> {
+  async copy (id: string, { after = 0, principal = 'me', caller = undefined as string | undefined, appended = Promise.resolve(APPENDED) } = {}): Promise<number | string> {
     const status = (): unknown => ({ committedConfiguration: { commandSet: this.commandSet }, commit: this.index, lastIndex: this.index })
     const group = { namespace: '/raft/a', status, readIndex: async () => this.committedElsewhere ?? this.index } as GroupHandle
-    return await this.writes.once(group, { id, after, leftOut: [] }, principal, async () => await appended)
+    return await this.writes.once(group, { id, after, leftOut: [], caller }, principal, async () => await appended)
       .then(done => done === APPENDED ? 'appended' : done.index, (error: Error & { outcome: string }) => {
         return `${error.outcome}: ${factsOf(error).hint ?? error.name}`
       })
@@ -42,6 +42,14 @@ describe('a leader', () => {
     expect(await leader.copy('a')).toBe(1)
     expect(await leader.copy('a', { principal: 'another' })).toBe('unknown: no-result')
     expect(await leader.copy('b')).toBe('appended')
+  })
+
+  it('knows a caller with the rights of a member by its own name, and by the name that an older leader has recorded', async () => {
+    const leader = new Leader()
+    leader.apply('a')
+    expect(await leader.copy('a', { principal: 'member', caller: 'me' })).toBe(1)
+    expect(await leader.copy('a', { principal: 'me', caller: 'node' })).toBe(1)
+    expect(await leader.copy('a', { principal: 'member', caller: 'node' })).toBe('unknown: no-result')
   })
 
   it('lets a copy wait for an earlier one, and appends it only if that has failed', async () => {
