@@ -136,6 +136,126 @@ tests:
     promql_expr_test:
       - { eval_time: 15m, expr: 'count_over_time(ALERTS{alertstate="firing"}[15m])', exp_samples: [] }
 
+  - name: a node dies, and a minute later the others drop a namespace and a pool
+    interval: 30s
+    input_series:
+      - { series: 'up{job="shop", instance="a"}', values: 1x9 0x30 }
+      - { series: 'up{job="shop", instance="b"}', values: 1x40 }
+      - { series: 'raft_has_leader{job="shop", instance="a", namespace="/a"}', values: 1x9 stale }
+      - { series: 'raft_has_leader{job="shop", instance="b", namespace="/a"}', values: 1x11 stale }
+      - { series: 'raft_pool_up{job="shop", instance="a", pool="/p"}', values: 1x9 stale }
+      - { series: 'raft_pool_up{job="shop", instance="b", pool="/p"}', values: 1x11 stale }
+    promql_expr_test:
+      - { eval_time: 15m, expr: 'count_over_time(ALERTS{alertstate="firing"}[15m])', exp_samples: [] }
+
+  - name: a node drops a namespace and a pool, and then their last node dies
+    interval: 30s
+    input_series:
+      - { series: 'up{job="shop", instance="a"}', values: 1x10 0x30 }
+      - { series: 'up{job="shop", instance="b"}', values: 1x40 }
+      - { series: 'raft_has_leader{job="shop", instance="a", namespace="/a"}', values: 1x10 stale }
+      - { series: 'raft_has_leader{job="shop", instance="b", namespace="/a"}', values: 1x9 stale }
+      - { series: 'raft_pool_up{job="shop", instance="a", pool="/p"}', values: 1x10 stale }
+      - { series: 'raft_pool_up{job="shop", instance="b", pool="/p"}', values: 1x9 stale }
+    promql_expr_test:
+      - eval_time: 15m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="RaftNoLeader", job="shop", namespace="/a"}', value: 1 }
+          - { labels: '{alertname="RaftPoolNoDirectory", job="shop", pool="/p"}', value: 1 }
+
+  - name: a node dies, and a minute later the others drop a namespace and a pool, in Kubernetes
+    interval: 30s
+    input_series:
+      - { series: 'up{job="shop", instance="a", namespace="prod"}', values: 1x9 0x30 }
+      - { series: 'up{job="shop", instance="b", namespace="prod"}', values: 1x40 }
+      - { series: 'raft_has_leader{job="shop", instance="a", namespace="prod", exported_namespace="/a"}', values: 1x9 stale }
+      - { series: 'raft_has_leader{job="shop", instance="b", namespace="prod", exported_namespace="/a"}', values: 1x11 stale }
+      - { series: 'raft_pool_up{job="shop", instance="a", namespace="prod", pool="/p"}', values: 1x9 stale }
+      - { series: 'raft_pool_up{job="shop", instance="b", namespace="prod", pool="/p"}', values: 1x11 stale }
+    promql_expr_test:
+      - { eval_time: 15m, expr: 'count_over_time(ALERTS{alertstate="firing"}[15m])', exp_samples: [] }
+
+  - name: a node drops a namespace and a pool, and then their last node dies, in Kubernetes
+    interval: 30s
+    input_series:
+      - { series: 'up{job="shop", instance="a", namespace="prod"}', values: 1x10 0x30 }
+      - { series: 'up{job="shop", instance="b", namespace="prod"}', values: 1x40 }
+      - { series: 'raft_has_leader{job="shop", instance="a", namespace="prod", exported_namespace="/a"}', values: 1x10 stale }
+      - { series: 'raft_has_leader{job="shop", instance="b", namespace="prod", exported_namespace="/a"}', values: 1x9 stale }
+      - { series: 'raft_pool_up{job="shop", instance="a", namespace="prod", pool="/p"}', values: 1x10 stale }
+      - { series: 'raft_pool_up{job="shop", instance="b", namespace="prod", pool="/p"}', values: 1x9 stale }
+    promql_expr_test:
+      - eval_time: 15m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="RaftNoLeader", job="shop", namespace="prod", exported_namespace="/a"}', value: 1 }
+          - { labels: '{alertname="RaftPoolNoDirectory", job="shop", namespace="prod", pool="/p"}', value: 1 }
+
+  - name: a node dies, and the scrapes notice that only after a deletion
+    interval: 15s
+    input_series:
+      - { series: 'up{job="shop", instance="a"}', values: 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ _ 0x50 }
+      - { series: 'up{job="shop", instance="b"}', values: 1x63 }
+      - { series: 'raft_has_leader{job="shop", instance="a", namespace="/a"}', values: 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ _ stale }
+      - { series: 'raft_has_leader{job="shop", instance="b", namespace="/a"}', values: 1x10 stale }
+      - { series: 'raft_pool_up{job="shop", instance="a", pool="/p"}', values: 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ _ stale }
+      - { series: 'raft_pool_up{job="shop", instance="b", pool="/p"}', values: 1x10 stale }
+    promql_expr_test:
+      - { eval_time: 15m, expr: 'count_over_time(ALERTS{alertstate="firing"}[15m])', exp_samples: [] }
+
+  - name: all nodes die, and one comes back without its data
+    interval: 30s
+    input_series:
+      - { series: 'up{job="shop", instance="a"}', values: 1x9 0x30 }
+      - { series: 'up{job="shop", instance="b"}', values: 1x9 0 1x30 }
+      - { series: 'raft_has_leader{job="shop", instance="a", namespace="/a"}', values: 1x9 stale }
+      - { series: 'raft_has_leader{job="shop", instance="b", namespace="/a"}', values: 1x9 stale }
+      - { series: 'raft_pool_up{job="shop", instance="a", pool="/p"}', values: 1x9 stale }
+      - { series: 'raft_pool_up{job="shop", instance="b", pool="/p"}', values: 1x9 stale }
+    promql_expr_test:
+      - eval_time: 15m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="RaftNoLeader", job="shop", namespace="/a"}', value: 1 }
+          - { labels: '{alertname="RaftPoolNoDirectory", job="shop", pool="/p"}', value: 1 }
+
+  - name: a pool is closed while one node is long dead
+    interval: 30s
+    input_series:
+      - { series: 'up{job="shop", instance="a"}', values: 1x3 0x30 }
+      - { series: 'up{job="shop", instance="b"}', values: 1x34 }
+      - { series: 'raft_pool_up{job="shop", instance="a", pool="/p"}', values: 1x3 stale }
+      - { series: 'raft_pool_up{job="shop", instance="b", pool="/p"}', values: 1x19 stale }
+    promql_expr_test:
+      - { eval_time: 15m, expr: 'count_over_time(ALERTS{alertstate="firing"}[15m])', exp_samples: [] }
+
+  - name: all nodes stop, and a scrape meets one that has closed its groups
+    interval: 30s
+    input_series:
+      - { series: 'up{job="shop", instance="a"}', values: 1x9 0x30 }
+      - { series: 'up{job="shop", instance="b"}', values: 1x10 0x30 }
+      - { series: 'raft_has_leader{job="shop", instance="a", namespace="/a"}', values: 1x9 stale }
+      - { series: 'raft_has_leader{job="shop", instance="b", namespace="/a"}', values: 1x9 stale }
+      - { series: 'raft_pool_up{job="shop", instance="a", pool="/p"}', values: 1x9 stale }
+      - { series: 'raft_pool_up{job="shop", instance="b", pool="/p"}', values: 1x9 stale }
+    promql_expr_test:
+      - eval_time: 15m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="RaftNoLeader", job="shop", namespace="/a"}', value: 1 }
+          - { labels: '{alertname="RaftPoolNoDirectory", job="shop", pool="/p"}', value: 1 }
+
+  - name: a node is removed with its own namespace and pool, and then another one dies
+    interval: 30s
+    input_series:
+      - { series: 'up{job="shop", instance="a"}', values: 1x9 stale }
+      - { series: 'raft_has_leader{job="shop", instance="a", namespace="/a"}', values: 1x9 stale }
+      - { series: 'raft_pool_up{job="shop", instance="a", pool="/p"}', values: 1x9 stale }
+      - { series: 'up{job="shop", instance="b"}', values: 1x11 0x30 }
+    promql_expr_test:
+      - { eval_time: 15m, expr: 'count_over_time(ALERTS{alertstate="firing"}[15m])', exp_samples: [] }
+
   - name: a scale-down takes a node and its own namespace and pool away
     interval: 30s
     input_series:

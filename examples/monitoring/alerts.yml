@@ -10,11 +10,21 @@
 groups:
   - name: raftmesh
     rules:
-      # The namespaces of a node that has just stopped answering, or has left service discovery.
+      # When a node has last reported each of its namespaces and pools.
+      - record: raft_node:seen_at
+        expr: timestamp(raft_has_leader) or timestamp(raft_pool_up)
+
+      # The same, for a node that has just stopped answering, or has left service discovery.
       - record: raft_node:silent
         expr: |
-          (last_over_time(raft_has_leader[2m]) or raft_has_leader offset 2m)
-          unless ignoring (namespace) up == 1 unless ignoring (exported_namespace) up == 1
+          last_over_time(raft_node:seen_at[2m])
+          unless ignoring (namespace) up == 1 unless ignoring (exported_namespace) up == 1 unless ignoring (pool) up == 1
+
+      # Since when a node answers without one of them. It lasts longer than the silence of another node. The rule reads its own last result.
+      - record: raft_node:dropped_at
+        expr: |
+          (raft_node:dropped_at and last_over_time(raft_node:seen_at[4m]) or last_over_time(raft_node:seen_at[2m]) * 0 + time())
+          unless raft_node:seen_at unless raft_node:silent
 
       # A value below 0 may be only the view of a node that is cut off. RaftNoLeader reports a lost majority.
       - record: raft_node:no_fault_tolerance
@@ -56,16 +66,37 @@ groups:
             controller_revision_hash, statefulset_kubernetes_io_pod_name, apps_kubernetes_io_pod_index, app_kubernetes_io_version, helm_sh_chart
           ) (up)
 
+      # The namespaces and pools of silent nodes, if they still existed when the silence began. It reads the last results of later rules.
+      - record: raft:silent
+        expr: |
+          max without (metric) (raft:max{metric="node:silent"}) and (raft:silent or raft:has_leader or raft:pool_up)
+          unless ignoring (namespace) raft:all_up == 1 unless ignoring (exported_namespace) raft:all_up == 1
+          unless ignoring (pool) raft:all_up == 1
+
+      # The same, except those that another node has dropped since, as after a deletion. That node must keep answering, because a node
+      # that stops drops them too.
+      - record: raft:lost
+        expr: raft:silent unless max without (metric) (raft:max{metric="node:dropped_at"}) > raft:silent
+
       # 1 if a member knows a leader, 0 if none does, and -1 if the last member has fallen silent. The rule reads its own last result.
       # It forgets a namespace when all targets answer without it, or when the deployment has had no target for an hour.
       - record: raft:has_leader
         expr: |
           max without (metric) (raft:max{metric="has_leader"})
           or (
-            raft:has_leader * 0 - 1 and max without (metric) (raft:max{metric="node:silent"})
+            last_over_time(raft:has_leader[4m]) * 0 - 1 and raft:lost
             or raft:has_leader == -1 and ignoring (namespace) last_over_time(raft:all_up[60m])
             or raft:has_leader == -1 and ignoring (exported_namespace) last_over_time(raft:all_up[60m])
           ) unless ignoring (namespace) raft:all_up == 1 unless ignoring (exported_namespace) raft:all_up == 1
+
+      # The same for the directory of a pool.
+      - record: raft:pool_up
+        expr: |
+          max without (metric) (raft:max{metric="pool_up"})
+          or (
+            last_over_time(raft:pool_up[4m]) * 0 - 1 and raft:lost
+            or raft:pool_up == -1 and ignoring (pool) last_over_time(raft:all_up[60m])
+          ) unless ignoring (pool) raft:all_up == 1
 
       # A namespace stays optional while its members are silent.
       - record: raft:optional
@@ -331,13 +362,7 @@ groups:
           description: '"raftmesh pool status" lists them with the alarms. Start the missing nodes again, or add new ones.'
 
       - alert: RaftPoolNoDirectory
-        expr: |
-          max without (metric) (raft:max{metric="pool_up"}) == 0
-          or (
-            max without (metric) (last_over_time(raft:max{metric="pool_up"}[2m]))
-            or max without (metric) (last_over_time(raft:max{metric="pool_up"}[60m]))
-            and ignoring (alertname, alertstate, severity) ALERTS{alertname="RaftPoolNoDirectory"}
-          ) unless max without (metric) (raft:max{metric="pool_up"}) unless ignoring (pool) raft:all_up == 1
+        expr: raft:pool_up < 1
         for: 1m
         labels: { severity: critical }
         annotations:

@@ -103,6 +103,11 @@ export function evaluate (expression: string, history: readonly Moment[]): Sampl
       return first.length === 0 ? [] : first.filter(isAmong(of(right), operator === 'and', names, how === 'on'))
     }],
     [/^(.+) (==|<|>|>=) (-?[\d.]+)$/d, withNumber],
+    [/^(.+) > (.+)$/d, (left, right) => {
+      const others = groupBy(of(right), other => keyOf(other))
+      return of(left).filter(one => others.get(keyOf(one))?.some(({ value }) => one.value > value))
+    }],
+    [/^(.+) \+ time\(\)$/d, left => of(left).map(({ labels, value }) => ({ labels, value: value + ago(0) / 1_000 }))],
     [/^(.+) - ignoring \((_+)\) group_right \(\) (.+)$/d, (left, names, right) => {
       const ones = groupBy(of(left), one => keyOf(one, names))
       return of(right).flatMap(each => ones.get(keyOf(each, names))?.map(one => ({ ...each, value: one.value - each.value })) ?? [])
@@ -110,6 +115,7 @@ export function evaluate (expression: string, history: readonly Moment[]): Sampl
     [/^(.+) ([-*]) (\d+)$/d, withNumber],
     [/^\((_+)\)$/d, of],
     [/^(min|max) without \((_+)\) \((_+)\)$/d, (name, names, inner) => aggregate(of(inner), name, names)],
+    [/^timestamp\((_+)\)$/d, inner => of(inner).map(({ labels }) => ({ labels, value: ago(0) / 1_000 }))],
     [/^label_replace\((_+)\)$/d, inner => {
       const [, selector, to, from, pattern] = /^(.+), "(\w+)", "\$1", "(\w+)", "(.+)"$/.exec(inner) ?? refuse(expression)
       return of(selector).map(({ labels, value }) => ({ labels: { ...labels, [to]: labels[from].replace(new RegExp(pattern), '$1') }, value }))

@@ -48,9 +48,12 @@ describe('the examples for monitoring', () => {
   it('use only metrics and labels that exist', async () => {
     const exported = seriesOf(await metrics(['/raft/a']) + await workMetrics(someWork))
     const grafana = JSON.parse(readFileSync(`${folder}grafana.json`, 'utf8')) as { panels: Array<{ targets: Array<{ expr: string }> }> }
-    const alerts = rules.map(({ expression }) => expression.replace(/raft:max\{metric="(\w+)"/g, 'raft_$1{'))
+    const recorded = new Set(rules.map(({ name }) => name))
+    const alerts = rules.map(({ expression }) => {
+      return expression.replace(/raft:max\{metric="(\w+)"/g, 'raft_$1{').replace(/raft_node:\w+/g, name => recorded.has(name) ? '' : name)
+    })
     const panels = grafana.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr))
-    expect([alerts.length, panels.length]).toEqual([38, 13])
+    expect([alerts.length, panels.length]).toEqual([43, 13])
     const used = usedBy([...alerts, ...panels])
     expect(used.length).toBeGreaterThan(15)
     expect(used.filter(([name, labels]) => !exported.has(name) || labels.some(label => exported.get(name)?.has(label) !== true))).toEqual([])
