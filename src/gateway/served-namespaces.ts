@@ -1,5 +1,6 @@
 import { isToken } from '../access/policy.js'
 import { isServingState } from '../api/serving-states.js'
+import { internalsOf } from '../node/service/internals-of.js'
 import { memberInternals } from '../node/service/node-readiness.js'
 import type { ServedPools } from './served-pools.js'
 import type { Clock } from '../base/async/clock.js'
@@ -28,8 +29,6 @@ interface Served {
 
 /** Number of events to keep. */
 const HISTORY = 500
-/** Shortest time between two looks for new namespaces, in ms. A node can have thousands of them. */
-const REFRESH_MS = 100
 
 /** The namespaces of a node that a gateway serves, with the tokens that are valid in them and their recent events. */
 export class ServedNamespaces {
@@ -37,11 +36,12 @@ export class ServedNamespaces {
   readonly #events: GroupEvent[] = []
   #sequence = 0
   #isStopping = false
-  #refreshedAt = -Infinity
+  /** The version of the node's namespaces, and its served pools, at the last look. */
+  #seen: readonly unknown[] = []
 
   /** @param wanted - names of the namespaces to serve. Default: all without an encryption key. Those of `pools` are served, too */
   constructor (
-    private readonly raft: Pick<Raft, 'isDeleted' | 'joined' | 'namespaces'>, private readonly wanted: readonly string[] | undefined,
+    private readonly raft: Raft, private readonly wanted: readonly string[] | undefined,
     private readonly clock: Clock, private readonly pools: Pick<ServedPools, 'all' | 'contains' | 'missing' | 'locate'>
   ) {}
 
@@ -62,7 +62,6 @@ export class ServedNamespaces {
 
   find (namespace: string): Cluster | undefined {
     this.refresh()
-    if (!this.#served.has(namespace) && this.raft.joined(namespace) !== undefined) this.#reconcile()
     return this.#served.get(namespace)?.cluster
   }
 
@@ -125,16 +124,21 @@ export class ServedNamespaces {
     return false
   }
 
-  /** Notices which namespaces the node has joined or closed, unless that was done a moment ago. */
-  refresh (): void { if (this.clock.now() - this.#refreshedAt >= REFRESH_MS) this.#reconcile() }
+  /** Notices which namespaces and pools the node has opened or closed. A request may come right after that, so it never waits. */
+  refresh (): void {
+    const now = [internalsOf(this.raft).namespacesVersion(), ...this.pools.all()]
+    if (now.length === this.#seen.length && now.every((part, i) => part === this.#seen[i])) return
+    this.#seen = now
+    this.#reconcile()
+  }
 
   close (): void {
     for (const { stop } of this.#served.values()) stop()
     this.#served.clear()
+    this.#seen = []
   }
 
   #reconcile (): void {
-    this.#refreshedAt = this.clock.now()
     const { raft, wanted, pools } = this
     for (const [namespace, { cluster }] of this.#served) {
       if (raft.joined(namespace) !== cluster) this.#remove(cluster)

@@ -76,6 +76,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   readonly #deleted = new Set<string>()
   readonly #work = new RunningWork()
   #lastId = 0
+  #namespacesVersion = 0
   #drained: Promise<Drained> | undefined
   #hasEnded = false
   #opensGroups = false
@@ -108,6 +109,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
   readonly leaveAll = this.#forward('leaveAll')
 
   readonly [INTERNALS]: NodeInternals = {
+    namespacesVersion: () => this.#namespacesVersion,
     whyNotReady: expected => this.#whyNotReady(expected),
     objectionsToStop: async expected => await this.#objectionsToStop(expected),
     beginDrain: ms => {
@@ -286,6 +288,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     const cluster = new PipedCluster(init, known)
     this.#deleted.delete(namespace)
     if (!known.isClosed) this.#joined.set(namespace, cluster)
+    this.#namespacesVersion++
     return cluster
   }
 
@@ -338,6 +341,7 @@ export class SpawnedNode extends NodeBase implements SpawnedNodeApi, SpawnedRaft
     this.#entries.delete(id)
     this.#joining.delete(id)
     if (cluster !== undefined && this.#joined.get(cluster.namespace) === cluster) this.#joined.delete(cluster.namespace)
+    if (cluster !== undefined) this.#namespacesVersion++
     known.isClosed = true
     known.closing.abort(reason)
     for (const end of known.loans.splice(0)) end()

@@ -30,6 +30,8 @@ export interface Objection {
 export interface Expected { readonly namespaces?: readonly string[] | undefined, readonly pools?: readonly string[] | undefined }
 
 export interface NodeInternals {
+  /** Returns a value that changes whenever the node joins or closes a namespace. It is cheaper than a look at thousands of them. */
+  namespacesVersion: () => unknown
   /**
    * Returns the reasons why the node should get no requests. `isReady()` and `/ready` both read them. The first empty result is the node's
    * first readiness, after which optional namespaces no longer count.

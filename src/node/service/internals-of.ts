@@ -11,6 +11,7 @@ export function internalsOf (raft: Raft & Partial<WithInternals<NodeInternals>>)
   if (raft[INTERNALS] !== undefined) return raft[INTERNALS]
   const facts = { raft, pools: new NodePools() }
   return {
+    namespacesVersion: () => Symbol('unknown'),
     whyNotReady: expected => whyNotReady({
       ...facts, expected, isStopping: false, opensGroups: false, wasReady: false, isDiskStalled: raft.stats().diskStalled === true
     }),

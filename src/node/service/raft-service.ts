@@ -104,6 +104,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
   readonly #init: ReturnType<typeof resolveInit>
   readonly #log: Logger
   readonly #hosts = new Map<string, NamespaceHost>()
+  #namespacesVersion = 0
   readonly #deleted = new Set<string>()
   /** The namespaces that `join` was ever called for, and whether that call is still running. */
   readonly #isLoading = new Map<string, boolean>()
@@ -166,6 +167,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
   readonly [serviceDependencies]: string[] = ['@libp2p/identify']
 
   readonly [INTERNALS]: NodeInternals = {
+    namespacesVersion: () => this.#namespacesVersion,
     whyNotReady: expected => {
       const reasons = whyNotReady({
         raft: this, pools: this.pools, isStopping: !this.#started || this.#isStopAnnounced, opensGroups: this.opensGroups,
@@ -369,6 +371,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
     }
     const host: NamespaceHost = new NamespaceHost(namespace, resolved, node, () => {
       this.#hosts.delete(namespace)
+      this.#namespacesVersion++
       if (host.member.isDeleted) this.#deleted.add(namespace)
       // Another namespace may get the slot of this one among the protocols. libp2p stores that on disk, which fails if the disk is full.
       advertised.remove(namespace).catch((error: Error) => {
@@ -376,6 +379,7 @@ export class RaftService extends GuardedEmitter<RaftEvents> implements Raft, Sta
       })
     })
     this.#hosts.set(namespace, host)
+    this.#namespacesVersion++
     this.#isLoading.set(namespace, true)
     this.#failedJoins.delete(namespace)
     this.#refused.forget(namespace)
