@@ -22,6 +22,7 @@ export interface ResolvedGatewayOptions {
   readonly limits: InNumbers<Omit<GatewayLimits, NamespaceLimit>> & Partial<Record<NamespaceLimit, number>>
 }
 
+export const DEFAULT_STREAMS = 4_000
 export const GATEWAY_OPTIONS = ['secret', 'namespaces', 'pools', 'admin', 'proxies', 'dashboard', 'limits']
 
 /** @throws InvalidArgumentError */
@@ -47,7 +48,7 @@ export function resolveGatewayOptions (options: GatewayOptions = {}): ResolvedGa
     limits: {
       body: checkSize(limits?.body, 8 << 20, 'limits.body', { min: 1, max: 64 << 20, integer: true }),
       requests: limit('requests', 1_000, 100_000),
-      streams: limit('streams', 4_000, 100_000),
+      streams: limit('streams', DEFAULT_STREAMS, 100_000),
       failedLogins: limit('failedLogins', 20, 1_000_000),
       namespaceRequests: optional('namespaceRequests', 100_000),
       namespaceStreams: optional('namespaceStreams', 100_000),

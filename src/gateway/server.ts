@@ -5,13 +5,13 @@ import { createBareServer } from './bare-server.js'
 import { isLoopbackAddress } from './connection.js'
 import { gateway } from './gateway.js'
 import { handleClientErrors } from './client-errors.js'
-import { evictIdleConnections } from './idle-connections.js'
-import { GATEWAY_OPTIONS } from './options.js'
+import { ConnectionLimit, limitConnections, processLimit } from './connection-limit.js'
+import { DEFAULT_STREAMS, GATEWAY_OPTIONS, resolveGatewayOptions } from './options.js'
 import { serveMetrics } from './metrics-server.js'
 import type { GatewayNode } from './options.js'
 import type { GatewayOptions, HttpServer, HttpServerOptions } from '../api/api.js'
 
-/** A client that sends its headers or its body more slowly than this is cut off, in ms. */
+/** A client that needs longer for its TLS handshake, its headers or its body is cut off, in ms. */
 const HEADERS_MS = 5_000
 const REQUEST_MS = 60_000
 /**
@@ -29,8 +29,8 @@ const STALLED_MS = 75_000
 export const MAX_HEADER_BYTES = 16 << 10
 /** More than the event streams and requests that a gateway accepts by default. */
 const MAX_CONNECTIONS = 8_000
-/** Above this number of connections, idle ones are closed early. The rest is room for a burst of new ones. */
-const CROWDED_CONNECTIONS = 7_000
+/** Part of the process's connections that event streams may take by default. They are never idle, so they would lock the probes out. */
+const STREAMS_PART = 3 / 4
 
 /**
  * Starts an HTTP server with the gateway of a node.
@@ -47,19 +47,18 @@ export async function serveHttp (node: GatewayNode, given: HttpServerOptions = {
   if (metricsOnly) return await serveMetrics(node, given)
   checkExposure(host, (tls ?? tlsFiles) !== undefined, options)
   // Before the first await, so that the error for a wrong argument has the caller's line.
-  const web = gateway(node, options)
+  const web = gateway(node, withStreamLimit(options))
   const { server, listen } = await createBareServer({ tls, tlsFiles }, {
     headersTimeout: HEADERS_MS, requestTimeout: REQUEST_MS, keepAliveTimeout: IDLE_MS, connectionsCheckingInterval: 1_000,
-    maxHeaderSize: MAX_HEADER_BYTES, keepAlive: true, keepAliveInitialDelay: PROBE_MS
+    handshakeTimeout: HEADERS_MS, maxHeaderSize: MAX_HEADER_BYTES, keepAlive: true, keepAliveInitialDelay: PROBE_MS
   }).catch((error: unknown) => {
     web.close()
     throw error
   })
   server.on('request', web.listener)
-  server.maxConnections = MAX_CONNECTIONS
   server.timeout = STALLED_MS
   handleClientErrors(server)
-  evictIdleConnections(server, CROWDED_CONNECTIONS)
+  limitConnections(server, [new ConnectionLimit(MAX_CONNECTIONS), processLimit()])
   // Node would send "100 Continue" at once. Ask for the body only when the request has passed its checks, and the gateway begins to read.
   server.on('checkContinue', (request, response) => {
     request.once('resume', () => { if (!response.headersSent) response.writeContinue() })
@@ -67,6 +66,13 @@ export async function serveHttp (node: GatewayNode, given: HttpServerOptions = {
   })
   // With Node's backlog of 511, a burst of connections is reset, and the outcomes of their writes are unknown.
   return await listen('HTTP', { host, port, backlog: MAX_CONNECTIONS }, () => { web.close() })
+}
+
+function withStreamLimit (options: GatewayOptions): GatewayOptions {
+  // Check first, because the copy would hide limits that are no object.
+  resolveGatewayOptions(options)
+  const streams = options.limits?.streams ?? Math.min(DEFAULT_STREAMS, Math.ceil(processLimit().most * STREAMS_PART))
+  return { ...options, limits: { ...options.limits, streams } }
 }
 
 /** Refuses null and a text. Other wrong values only get a warning, because earlier releases ignored them. */
