@@ -7,9 +7,9 @@ import { addOldBackups } from '../../test/backup/store/old-backups.js'
 import { ENCRYPTION_KEY, startNode } from '../../test/compatibility/stored-data/nodes.js'
 import { joinAll, openFixture } from '../../test/compatibility/stored-data/set-10/node.js'
 import { FIXTURES } from '../../test/compatibility/stored-data/set-11/node.js'
-import { joinSealed, loseRun, partsOf, SEALED, SEATS, SET_13, TARGET } from '../../test/compatibility/stored-data/set-13/node.js'
+import { joinSealed, partsOf, SEALED, SET_13, TARGET } from '../../test/compatibility/stored-data/set-13/node.js'
 import { temporaryDirectory } from '../../test/storage/support.js'
-import { expectRulesOfSet12, POLL, testFixtureSet } from './stored-sets.js'
+import { expectRulesOfSet12, expectRulesOfSet13, POLL, testFixtureSet } from './stored-sets.js'
 import type { KvMachine } from '../../src/machine/index.js'
 
 testFixtureSet(SET_13)
@@ -18,18 +18,7 @@ it.each(FIXTURES)('the rules that command set 13 has stored in the fixture "%s" 
   await using opened = await openFixture(raftmesh, SET_13.data, fixture)
   const { jobs } = (await joinAll(raftmesh, opened.node, 'join')).clusters
   await expectRulesOfSet12(jobs)
-
-  const calls = jobs.queue('calls')
-  expect(await calls.pop()).toEqual([])
-  await calls.promote('put off')
-  expect(await calls.pop({ limit: 2 })).toMatchObject([{ id: 'put off', attempts: 1 }])
-
-  const seats = jobs.semaphore('seats', SEATS)
-  expect(await seats.tryAcquire()).toBeDefined()
-  expect(await seats.tryAcquire()).toBeUndefined()
-
-  await loseRun(jobs)
-  expect(await jobs.cron.history('cleanup')).toMatchObject([{ state: 'lost' }, { state: 'lost' }])
+  await expectRulesOfSet13(jobs)
 })
 
 it('a new member computes from the log the fingerprint that 0.5.0 has stored', async () => {

@@ -5,6 +5,7 @@ import { COMMAND_SET } from '../../src/base/command-set.js'
 import * as raftmesh from '../../src/index.js'
 import { joinAll, NAMESPACES, openFixture } from '../../test/compatibility/stored-data/set-10/node.js'
 import { clusterIds, FIXTURES, LOST } from '../../test/compatibility/stored-data/set-11/node.js'
+import { loseRun, SEATS } from '../../test/compatibility/stored-data/set-13/node.js'
 import type { FixtureSet } from '../../test/compatibility/stored-data/set-11/node.js'
 
 export const POLL = { timeout: 60_000 }
@@ -86,4 +87,19 @@ export async function expectRulesOfSet12 (jobs: raftmesh.Cluster): Promise<void>
   await expect.poll(async () => await jobs.cron.history('invoices'), POLL).toMatchObject([{ state: 'done' }])
   expect(await jobs.cron.list()).toContainEqual(expect.objectContaining({ name: 'invoices', paused: true }))
   await worker.close()
+}
+
+/** Checks the delay of a released item, the holders of a semaphore, and the `maxExpiries` of a cron job. */
+export async function expectRulesOfSet13 (jobs: raftmesh.Cluster): Promise<void> {
+  const calls = jobs.queue('calls')
+  expect(await calls.pop()).toEqual([])
+  await calls.promote('put off')
+  expect(await calls.pop({ limit: 2 })).toMatchObject([{ id: 'put off', attempts: 1 }])
+
+  const seats = jobs.semaphore('seats', SEATS)
+  expect(await seats.tryAcquire()).toBeDefined()
+  expect(await seats.tryAcquire()).toBeUndefined()
+
+  await loseRun(jobs)
+  expect(await jobs.cron.history('cleanup')).toMatchObject([{ state: 'lost' }, { state: 'lost' }])
 }

@@ -19,7 +19,7 @@ export interface Writer { readonly checkout: string, readonly raftmesh: Raftmesh
 export interface FixturePlan extends FixtureSet {
   /** Fills the namespaces, which `node` has just founded. */
   readonly writeContent: (writer: Writer, host: Host, node: RaftNode) => Promise<void>
-  /** The writers of further data directories, by the name of their fixture. */
+  /** The writers of further data directories, or of folders with several, by the name of their fixture. */
   readonly others?: Readonly<Record<string, (writer: Writer, dataDir: string) => Promise<void>>>
 }
 
