@@ -127,6 +127,7 @@ export const SLOW = [
   'integration/storage/stored-set-11.test.ts',
   'integration/storage/stored-set-12.test.ts',
   'integration/storage/stored-set-13.test.ts',
+  'integration/storage/stored-set-14.test.ts',
   'integration/support/harness.test.ts',
   'integration/wire/wire-commands.test.ts',
   'integration/wire/wire-sealed.test.ts',
@@ -164,7 +165,7 @@ export const RISKS = [
   'overload/open-loop.test.ts',
   'spawn/processes.test.ts',
   'storage/damage-repair.test.ts',
-  'upgrade-set-13.test.ts'
+  'upgrade-set-14.test.ts'
 ].map(file => `integration/long/${file}`)
 
 /** The tests that run a second time, with `spawnNode` in the place of `createNode`. `npm run test:risks` leaves out the long ones. */

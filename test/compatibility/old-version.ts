@@ -30,7 +30,10 @@ export const SET_12_RELEASE = '2f12903'
 /** Version 0.5.0, with format 6 and command set 13. All later versions support it too. */
 export const SET_13_RELEASE = 'd09683c'
 
-export const LAST_RELEASE = SET_13_RELEASE
+/** Version 0.6.0, with format 6 and command set 14. All later versions support it too. */
+export const SET_14_RELEASE = '6b5aadc'
+
+export const LAST_RELEASE = SET_14_RELEASE
 
 /** The last commit with format 2 of the data directory, or the commit or tag in `UPGRADE_FROM`. */
 export const OLDER_COMMIT = process.env.UPGRADE_FROM ?? '39b0141'
@@ -43,7 +46,8 @@ export const CHECKOUT_VARIABLES: ReadonlyMap<string, string> = new Map([
   [SET_10_RELEASE, 'SET_10_CHECKOUT'],
   [SET_11_RELEASE, 'SET_11_CHECKOUT'],
   [SET_12_RELEASE, 'SET_12_CHECKOUT'],
-  [SET_13_RELEASE, 'SET_13_CHECKOUT']
+  [SET_13_RELEASE, 'SET_13_CHECKOUT'],
+  [SET_14_RELEASE, 'SET_14_CHECKOUT']
 ])
 
 /** The commits of all releases, oldest first. */

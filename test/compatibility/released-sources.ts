@@ -37,7 +37,9 @@ function sourcesOf (commit: string, file: string, text: string): ReleasedSource[
   // Other pages import the tutorial's modules, so these files keep their names, and all snippets share a folder.
   if (file === 'docs/tutorial.md') return [...filesOf(text)].map(([name, code]) => ({ kind: 'snippet', where: `${commit} ${name} of ${file}`, path: `${folder}/${name}`, text: code }))
   return snippetsOf(text).map(({ line, code }) => {
-    return { kind: 'snippet', where: `${commit} ${file}:${line}`, path: `${folder}/${file.replaceAll('/', '-')}-${line}.ts`, text: `${code}\nexport {}\n` }
+    // Other snippets import this one.
+    const name = code.startsWith('// votes.mts') ? 'votes.mts' : `${file.replaceAll('/', '-')}-${line}.ts`
+    return { kind: 'snippet', where: `${commit} ${file}:${line}`, path: `${folder}/${name}`, text: `${code}\nexport {}\n` }
   })
 }
 

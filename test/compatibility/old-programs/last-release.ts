@@ -1,8 +1,8 @@
 /** Lists where the tests of the last release do not run as they were written, and why. */
-import { root, SET_13_RELEASE } from '../old-version.js'
+import { root, SET_14_RELEASE } from '../old-version.js'
 
 /** The release to which these lists belong. When a newer one takes its place, it needs fixed programs in `programs/`. */
-export const TESTED_RELEASE = SET_13_RELEASE
+export const TESTED_RELEASE = SET_14_RELEASE
 
 const FRAMES = 'builds or reads frames with internal encoders'
 const TRANSPORT = 'builds a peer from internal classes of the transport'
@@ -28,6 +28,7 @@ export const EXCLUDED: Readonly<Record<string, string>> = {
   'integration/long/backups/s3-': 'tests the internal client for S3',
   'integration/long/pool/planner-size.test.ts': 'tests the internal planner',
   'integration/long/simulation/': 'assembles nodes from internal classes',
+  'integration/long/spawn/idle-reports.test.ts': 'assembles the child of spawnNode from internal classes',
   'integration/long/storage/expiring-keys.test.ts': 'drives the internal state machine',
   'integration/long/storage/power-cuts.test.ts': 'drives the internal store',
   'integration/long/cli/long-timeouts.test.ts': 'replaces an internal module with a mock',
@@ -70,42 +71,6 @@ const skip = (file: string, title: string, reason: string): Edit => ({ file, fro
 export const EDITS: readonly Edit[] = [
   skip('integration/long/api/durations.test.ts', 'and this test has all of them', 'it searches the sources of its own repository'),
   {
-    file: 'integration/cli/terminal.test.ts',
-    from: "split(' '), NS, `",
-    to: "split(' '), NS, '12D3KooW' + `",
-    reason: 'an error now hides a long text that does not begin like a peer id, because it may be a secret'
-  },
-  {
-    file: 'integration/gateway/gateway-security.test.ts',
-    from: 'tlsFiles, secret/',
-    to: 'tlsFiles, metricsOnly, secret/',
-    reason: 'the error lists one more option'
-  },
-  {
-    file: 'integration/long/docs/alerts.test.ts',
-    from: "toEqual(['RaftMemberFarBehind /raft/slow c'])",
-    to: "toEqual(['RaftNoFaultTolerance /raft/slow', 'RaftMemberFarBehind /raft/slow c'])",
-    reason: 'a member whose apply hangs no longer counts as a voter'
-  },
-  {
-    file: 'integration/kinds/catch-up-progress.test.ts',
-    from: "it.each(KINDS)('a new member of %s shows the build",
-    to: "it.skip('a new member of %s shows the build",
-    reason: 'it holds internal steps of a stored snapshot, and the member now gets a stream'
-  },
-  {
-    file: 'integration/long/membership/returning.test.ts',
-    from: "printed('ready', NS, '--timeout', '3s')",
-    to: "printed('ready', NS, '--timeout', '15s')",
-    reason: 'on a busy machine, the command needs most of three seconds to load its modules'
-  },
-  {
-    file: 'integration/long/networks/relay-server.test.ts',
-    from: "await expect(client.set('second', value)).rejects.toThrow('was lost')",
-    to: "await client.set('repeated', value)",
-    reason: 'a write whose connection is lost is now sent again, and succeeds'
-  },
-  {
     file: 'integration/long/storage/permission-model.test.ts',
     from: "fileURLToPath(new URL('../../..', import.meta.url))",
     to: JSON.stringify(root),
@@ -120,10 +85,16 @@ export const EDITS: readonly Edit[] = [
   {
     file: 'integration/long/kubernetes/images.ts',
     from: "[version, 'next']",
-    to: "['0.5.0', 'next']",
+    to: "['0.6.0', 'next']",
     reason: "the release's manifest names the image by its own version, but the project has today's package.json"
+  },
+  {
+    file: 'integration/long/kubernetes/kubernetes.test.ts',
+    from: "'../../../test/compatibility/old-version.js'",
+    to: JSON.stringify(`${root}dist/test/compatibility/old-version.js`),
+    reason: 'one story needs a build of 0.5.0, and the project is no clone'
   }
 ]
 
 /** Today's paths of the sources that have moved since the release, by their old paths. */
-export const MOVED: Readonly<Record<string, string>> = { 'src/cli/tune-heap.ts': 'src/base/memory/tune-heap.ts' }
+export const MOVED: Readonly<Record<string, string>> = {}
