@@ -112,6 +112,8 @@ export interface ClusterStats {
   readonly optional?: boolean | undefined
   /** Names running nodes that this one cannot reach while it has no leader, with their addresses and what helps. Absent otherwise. */
   readonly missingPath?: string | undefined
+  /** Why peers do not admit this node while it is `joining`, and what to do. Absent if they give no reason. */
+  readonly joinRefusal?: string | undefined
   /** Why this member cannot get back to its group by itself, and what a person must do. Absent otherwise. */
   readonly needsDecision?: string | undefined
   /** The damage that has stopped this member, until it is repaired. Absent if there is none. */

@@ -1,6 +1,7 @@
 import { backoffMs } from '../base/async/backoff.js'
 import { isError, messageOf, RemovedError } from '../errors.js'
 import { peerOf } from '../wire/link/member-id.js'
+import { JoinAnswers } from './join-answers.js'
 import { RemovalInquiry } from './removal-inquiry.js'
 import { STRANDED } from './pure/stranded.js'
 import { Repeater } from '../base/async/repeater.js'
@@ -19,6 +20,7 @@ import type { Configuration, MemberId } from '../raft/types.js'
 export interface JoinerPorts {
   readonly clock: Clock
   readonly random: () => number
+  readonly namespace: string
   readonly clusterId: Uint8Array
   readonly group: JoinerGroup
   /** Limits how many groups of this node ask at the same time whether they were left without a leader because of a removal. */
@@ -64,6 +66,8 @@ export interface JoinerPorts {
    * when there is nothing to decide.
    */
   readonly onStranded: (why: string | undefined) => void
+  /** Reports why peers do not admit this node (see `JoinAnswers.refusal`). Called with undefined when that no longer holds. */
+  readonly onRefusal: (refusal: string | undefined) => void
   /** Called after each inquiry of a member without a leader. See `Findings.missingVoters`. */
   readonly onMissingVoters?: (peers: readonly string[] | undefined) => void
   /** Reports progress as text for people. */
@@ -92,6 +96,7 @@ const BARRED_MS = 6_000
 export class Joiner {
   readonly #repeater: Repeater
   readonly #inquiry: RemovalInquiry
+  readonly #answers: JoinAnswers
   #attempts = 0
   #wasMember: boolean
   #leaderlessSince: number | undefined
@@ -111,6 +116,7 @@ export class Joiner {
   constructor (private readonly ports: JoinerPorts) {
     this.#wasMember = ports.wasMember
     this.#inquiry = new RemovalInquiry(ports)
+    this.#answers = new JoinAnswers(ports.namespace)
     this.#repeater = new Repeater(ports.clock, async stopping => await this.#check(stopping), error => {
       this.#report(`could not send a join request: ${messageOf(error)}`)
     }, undefined, ports.onSettled)
@@ -231,11 +237,15 @@ export class Joiner {
   /** Sends join requests to one peer after another. Resolves with true once a response says that this node is a member. */
   async #requestToJoin (leader: string | undefined, signal: AbortSignal): Promise<boolean> {
     let problem = 'no peer that serves the namespace is known'
-    for (const peer of this.#order(leader)) {
+    const peers = this.#order(leader)
+    this.#keepAnswers(peers)
+    for (const peer of peers) {
       signal.throwIfAborted()
+      let report: MembersReport | undefined
       try {
         const at = await limited(this.ports.clock, ATTEMPT_MS, signal, async limit => await this.ports.members(peer, { signal: limit }))
-        if (this.#isOurs(at)) this.#hint = at.leader ?? this.#hint
+        if (this.#isOurs(at)) report = at
+        this.#hint = report?.leader ?? this.#hint
         // This node was added during its requests and has been removed again. A join request now would undo what an operator wants.
         if (this.#isOurs(at) && this.#wasMember && at.members.length > 0 && !names(at, this.ports.group.self)) {
           this.#suspected = true
@@ -249,21 +259,32 @@ export class Joiner {
         this.#hint = response.leader ?? this.#hint
         this.#attempts = 0
         if (isWanted) this.ports.wish.isWanted = false
+        this.#keepAnswers([])
         this.#setBarred(false)
         return true
       } catch (error) {
         signal.throwIfAborted()
         if (error instanceof RemovedError) {
+          this.#keepAnswers([])
           this.#setBarred(true)
           this.#report(messageOf(error))
           return false
         }
         this.#hint = leaderNamedBy(error) ?? (this.#hint === peer ? undefined : this.#hint)
         problem = `${peer}: ${messageOf(error)}`
+        this.#answers.note(peer, error, report)
+        this.ports.onRefusal(this.#answers.refusal)
       }
     }
-    this.#report(`not a member yet (${problem}): retrying`)
+    // A round tries only some peers, and the next one must find out whether the refusal still holds.
+    this.#hint ??= this.#answers.refuser
+    this.#report(`not a member yet (${this.#answers.refusal ?? problem}): retrying`)
     return false
+  }
+
+  #keepAnswers (peers: readonly string[]): void {
+    this.#answers.keepOnly(peers)
+    this.ports.onRefusal(this.#answers.refusal)
   }
 
   /** Asks for a removal, unless this member has found a leader while it waited for its turn. */

@@ -68,10 +68,10 @@ export interface FormationPorts {
   readonly slots: Pick<FormingSlots, 'hasBacklog' | 'isCongested' | 'load' | 'notePeerBacklog' | 'noteResponse'>
   /** Shared likewise. Absent: each founding waits for a silent peer anew. */
   readonly silences?: PeerSilences | undefined
-  /** The formation record on disk. `save` resolves once the record is synced; `undefined` deletes it. */
+  /** The formation record on disk. `save` resolves once the record is synced. */
   readonly promises: {
     load: () => Promise<Uint8Array | undefined>
-    save: (record: Uint8Array | undefined) => Promise<void>
+    save: (record: Uint8Array) => Promise<void>
   }
   readonly discovery: CandidateSource
   /** Called after each step, with the missing path that keeps this node from forming a group. Must not throw. */

@@ -40,6 +40,7 @@ export interface NamespaceView {
   readonly relayed?: ClusterStats['relayed']
   readonly needsDecision?: string | undefined
   readonly missingPath?: string | undefined
+  readonly joinRefusal?: string | undefined
   readonly quota?: QuotaStatus | undefined
   readonly backups?: ClusterStats['backups']
   /** Number of other groups under this name. */
@@ -118,6 +119,7 @@ export class MeshView {
       namespace, clusterId, state, term, leader, commitIndex, faultTolerance, faults, needsDecision,
       relayed: own.relayed,
       missingPath: own.missingPath === undefined ? undefined : fitAdvice(own.missingPath, 'cli'),
+      joinRefusal: own.joinRefusal === undefined ? undefined : fitAdvice(own.joinRefusal, 'cli'),
       quota: own.quota,
       backups: own.backups,
       otherGroups: otherGroups.length,

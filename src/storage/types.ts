@@ -273,6 +273,13 @@ export interface GroupStorage {
    * This closes the storage: open it again.
    */
   abandon: (rejoin: Uint8Array) => Promise<void>
+  /**
+   * Ends the encryption of a storage that has nothing but the value `name`, so that any key opens it next. `value` replaces that one, and
+   * undefined deletes it. Any other storage stays as it is.
+   *
+   * This closes the storage: open it again.
+   */
+  unseal: (name: string, value: Uint8Array | undefined) => Promise<void>
   /** Data of earlier memberships, newest first. */
   readonly setAsideData: readonly SetAside[]
   /** Deletes the data of one earlier membership, or of all. */

@@ -1,7 +1,10 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { defer } from '../../src/base/async/deferred.js'
 import { TaskLimit } from '../../src/base/async/task-limit.js'
-import { NotLeaderError, RemovedError, UnavailableError } from '../../src/errors.js'
+import {
+  BusyError, EncryptionKeyError, ForeignClusterError, MembershipError, NamespaceDeletedError, NoLeaderError, NotAuthorizedError,
+  NotLeaderError, ProtocolVersionError, RemovedError, UnavailableError
+} from '../../src/errors.js'
 import { Turns } from '../../src/base/async/turns.js'
 import { Joiner } from '../../src/formation/joiner.js'
 import { ManualClock, quiet } from './clock.js'
@@ -31,6 +34,7 @@ let byHand: boolean
 let wish: { isWanted: boolean }
 let readIndex: () => Promise<number>
 let stranded: string | undefined
+let refusal: string | undefined
 let inquiries: TaskLimit
 let joinings: Turns
 
@@ -47,7 +51,7 @@ beforeEach(() => {
   bars = []
   settled = 0
   wish = { isWanted: false }
-  stranded = undefined
+  stranded = refusal = undefined
   inquiries = new TaskLimit(1)
   joinings = new Turns(clock, 1, 3_000)
   answer = async () => ({})
@@ -59,6 +63,7 @@ function start (role: 'voter' | 'learner' = 'voter', wasMember = false): { joine
   const joiner = new Joiner({
     clock,
     random: generator(5),
+    namespace: '/raft/x',
     clusterId: CLUSTER,
     inquiries,
     joinings,
@@ -85,6 +90,7 @@ function start (role: 'voter' | 'learner' = 'voter', wasMember = false): { joine
     onSettled: () => { settled++ },
     onBarred: barred => { bars.push(barred) },
     onStranded: why => { stranded = why },
+    onRefusal: why => { refusal = why },
     onProgress: detail => { told.push(detail) }
   })
   const abort = new AbortController()
@@ -92,6 +98,79 @@ function start (role: 'voter' | 'learner' = 'voter', wasMember = false): { joine
   joiner.start()
   return { joiner, abort, result: result.promise }
 }
+
+describe('the refusal that a joiner reports', () => {
+  const listing = (leader?: string) => async (): Promise<MembersReport> =>
+    ({ clusterId: CLUSTER, members: [], configurationIndex: 7, pending: false, term: 2, leader })
+  const failing = (error: Error) => async (): Promise<never> => { throw error }
+  const nextRounds = async (): Promise<void> => { await clock.advance(25_000) }
+
+  it.each([
+    [new MembershipError('too old'), 'the group refuses this node: too old'],
+    [new NotAuthorizedError('not listed'), 'the group refuses this node: not listed'],
+    [new UnavailableError('timed out'), 'the leader, node A, has not admitted this node so far: timed out']
+  ])('lasts while the leader answers with %s', async (error, text) => {
+    peers = ['A', 'B', 'down']
+    const [led, leaderless] = [listing('A'), listing()]
+    members = async peer => await (peer === 'down' ? failing(new UnavailableError('out of reach')) : led)()
+    answer = failing(error)
+    start()
+    await nextRounds()
+    expect([refusal, told]).toEqual([text, [`not a member yet (${text}): retrying`]])
+
+    members = leaderless
+    answer = failing(new NoLeaderError('no majority'))
+    await nextRounds()
+    expect(refusal).toBeUndefined()
+
+    members = led
+    answer = failing(error)
+    await nextRounds()
+    expect(refusal).toBe(text)
+    answer = async () => ({})
+    await nextRounds()
+    expect(refusal).toBeUndefined()
+  })
+
+  it('survives the limit on requests, but not the silence of all peers', async () => {
+    members = listing('A')
+    answer = failing(new MembershipError('too old'))
+    start()
+    await nextRounds()
+    answer = failing(new BusyError('too many requests'))
+    await nextRounds()
+    expect(refusal).toMatch(/too old/)
+    members = failing(new UnavailableError('out of reach'))
+    await nextRounds()
+    expect(refusal).toBeUndefined()
+  })
+
+  it.each([
+    [new ForeignClusterError('other'), /node B has another group/],
+    [new EncryptionKeyError('other key'), /node B refuses this node: other key/],
+    [new ProtocolVersionError('other protocol'), /node B refuses this node: other protocol/]
+  ])('is %s only while no member answers', async (error, text) => {
+    members = async peer => await failing(peer === 'B' ? error : new UnavailableError('out of reach'))()
+    start()
+    await nextRounds()
+    expect(refusal).toMatch(text)
+    members = async peer => await (peer === 'B' ? failing(error) : listing())()
+    answer = failing(new NoLeaderError('no majority'))
+    await nextRounds()
+    expect(refusal).toBeUndefined()
+  })
+
+  it('is a deletion that one of many peers reports, also beside a member that has missed it', async () => {
+    peers = ['A', 'B', ...'CDEFGHIJKLMNOPQRST']
+    members = async peer => await (peer === 'B' ? failing(new NamespaceDeletedError('deleted')) : listing())()
+    answer = failing(new NoLeaderError('no majority'))
+    start()
+    for (let i = 0; i < 10; i++) {
+      await nextRounds()
+      expect(refusal).toMatch(/^node B reports that \/raft\/x was deleted/)
+    }
+  })
+})
 
 describe('Joiner', () => {
   it('joins as a learner, repeats its wish for a vote occasionally, and stops as a voter', async () => {

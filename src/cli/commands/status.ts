@@ -126,6 +126,7 @@ function statusLines (stats: ClusterStats, backlogs: Backlogs): string[] {
       : [['machine', `version ${stats.machineVersion}, and this member knows ${stats.knownMachineVersion}`]],
     ...commandSet === undefined ? [] : [['command set', String(commandSet)]]
   ])
+  if (stats.joinRefusal !== undefined) lines.push('', `NOT ADMITTED: ${fitAdvice(stats.joinRefusal, 'cli')}`)
   if (stats.missingPath !== undefined) lines.push('', `No leader here: ${fitAdvice(stats.missingPath, 'cli')}`)
   if (otherGroups.length > 0) lines.push('', splitWarning(namespace, clusterId, otherGroups))
   for (const other of pendingMerges) {

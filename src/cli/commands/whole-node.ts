@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import { setTimeout as pause } from 'node:timers/promises'
+import { fitAdvice } from '../../api/advice.js'
 import { systemClock } from '../../base/async/clock.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
@@ -41,7 +42,7 @@ export function nodeOrNamespace (forNode: Command['run'], forNamespace: Command[
 export function problemsOf (stats: ClusterStats): string[] {
   const { state, leader, faults = [], catchUp, otherGroups, needsDecision, damage, dispute, disk, diskStalled, backups, quota } = stats
   return [
-    ...stateProblems(state, leader !== undefined),
+    ...stats.joinRefusal === undefined ? stateProblems(state, leader !== undefined) : [fitAdvice(stats.joinRefusal, 'cli')],
     diskStalled === true && 'the disk of this node does not finish its writes',
     stats.machineHang,
     ...faults,

@@ -7,9 +7,11 @@ import { drawQuota } from './quota.js'
 import { drawTimeline } from './timeline.js'
 
 /** Returns what is wrong with a group, in words, or undefined. */
-export function problemOf ({ faultTolerance, faults = [], leader, members, otherGroups, needsDecision, missingPath, state, backups }) {
+export function problemOf (group) {
+  const { faultTolerance, faults = [], leader, members, otherGroups, needsDecision, missingPath, joinRefusal, state, backups } = group
   const why = faults.length === 0 ? '' : `: ${faults.join(', and ')}`
   if (needsDecision !== undefined) return { level: 'bad', text: needsDecision }
+  if (joinRefusal !== undefined) return { level: 'bad', text: `Not admitted: ${joinRefusal}` }
   if (missingPath !== undefined) return { level: 'bad', text: `No leader here: ${missingPath}` }
   if (state === 'failed') return { level: 'bad', text: 'The group has failed on this node. The log of the node has the cause' }
   if (otherGroups > 0) return { level: 'bad', text: 'There is a second group under this name. They share no data' }

@@ -368,6 +368,7 @@ export class Cluster extends AdminHandle implements ClusterApi, WithInternals<Me
     const lost = (stats.unreachable ?? []).map(peer => [peer, node.engine?.network.downSince?.(peer)]).filter(([, at]) => at !== undefined)
     if (lost.length > 0) Object.assign(stats, { unreachableSince: Object.fromEntries(lost) })
     if (formation.missingPath !== undefined) Object.assign(stats, { missingPath: formation.missingPath })
+    if (membership?.joinRefusal !== undefined) Object.assign(stats, { joinRefusal: membership.joinRefusal })
     if (this.host.options.isOptional || node.pools.hasOptional(this.namespace)) Object.assign(stats, { optional: true })
     const { catchUp, machineKind } = this.host
     if (machineKind?.kind !== undefined) Object.assign(stats, { machineKind: machineKind.kind })

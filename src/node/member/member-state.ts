@@ -18,13 +18,15 @@ import type { GroupHandle } from '../../engine/index.js'
 import type { RaftStatus } from '../../raft/types.js'
 import type { PeerId } from '@libp2p/interface'
 
-/** Says why a node that follows no leader is still joining, and what to do. */
+/** Says why a node that follows no leader is still joining, and what to do, if no peer has given a reason. */
 export const NOT_ADMITTED = 'has not heard from a leader, and only a leader can admit it. If this lasts, the group may have lost its ' +
   'majority: start its missing voters with their data. "raftmesh status" on a member names them'
 
 /** Returns the error for a request to a node that is outside its group and follows no leader. */
-export const guestError = (namespace: string): NoLeaderError =>
-  new NoLeaderError(`This node is still joining ${namespace}: ask a member. This node ${NOT_ADMITTED}`)
+export function guestError ({ namespace, joinRefusal }: Pick<MemberState, 'joinRefusal' | 'namespace'>): NoLeaderError {
+  const why = joinRefusal === undefined ? `This node ${NOT_ADMITTED}` : `It is not admitted, because ${joinRefusal}`
+  return new NoLeaderError(`This node is still joining ${namespace}: ask a member. ${why}`)
+}
 
 export interface MemberStateInit {
   readonly namespace: string
@@ -36,6 +38,8 @@ export interface MemberStateInit {
   readonly whyUnserved: (origin?: string) => string
   /** See `NamespacePeers.keyTrouble`. */
   readonly keyTrouble: () => string | undefined
+  /** See `Membership.joinRefusal`. */
+  readonly joinRefusal: () => string | undefined
   /** Called when this node's group has another cluster id. */
   readonly onGroupId: () => void
   readonly onState: (change: { readonly state: ClusterState, readonly previous: ClusterState }) => void
@@ -89,6 +93,8 @@ export class MemberState {
 
   get clusterId (): string | undefined { return this.#clusterId }
   get failure (): Error | undefined { return this.#failure }
+  /** See `Membership.joinRefusal`. */
+  get joinRefusal (): string | undefined { return this.init.joinRefusal() }
   get isForming (): boolean { return this.#state === 'forming' }
 
   /** Whether this node is not a member yet, or not any more, and follows no leader. The members then serve its callers. */
@@ -172,7 +178,7 @@ export class MemberState {
     if (own === undefined) throw new NoLeaderError(`${this.namespace} has not formed yet on this node: ask a member`)
     if (Buffer.compare(own, clusterId) === 0) return
     // A node that joins follows a leader before it has the configuration, which says whether this group has replaced the caller's.
-    if (this.isGuest) throw guestError(this.namespace)
+    if (this.isGuest) throw guestError(this)
     if (this.state === 'joining') throw new NoLeaderError(`This node is still joining ${this.namespace}: ask a member`)
     throw new ForeignClusterError(`This node is in cluster ${hex(own)} of ${this.namespace}, ` +
       `and the request is for cluster ${hex(clusterId.subarray(0, own.byteLength))}: ` +
@@ -230,10 +236,12 @@ export class MemberState {
   }
 
   /** Says why the group does not serve a call, and what to do. `origin`: the peer that gets the text. Default: the program. */
-  whyUnserved (origin?: string): string { return this.init.whyUnserved(origin) }
+  whyUnserved (origin?: string): string { return this.joinRefusal ?? this.init.whyUnserved(origin) }
 
   /** The error for a request that no leader could serve. */
   leaderless (origin?: string): Error {
+    const { namespace, joinRefusal } = this
+    if (joinRefusal !== undefined) return this.#unavailable(`This node cannot join ${namespace}, because ${joinRefusal}`)
     return this.#unavailable(this.#state === 'removed'
       ? `An operator has removed this node from ${this.namespace}, so it follows no leader: make this call on a member`
       : `${this.namespace} has no leader: ${this.whyUnserved(origin)}`)

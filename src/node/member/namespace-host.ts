@@ -129,6 +129,7 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
       namespace, options, node,
       notFormed: () => this.formation.notFormed,
       keyTrouble: () => this.peers.keyTrouble,
+      joinRefusal: () => this.membership?.joinRefusal,
       whyUnserved: origin => whyUnserved(this, origin),
       onGroupId: () => { this.peers.groupChanged() },
       onState: change => { this.emit('state', change) }
@@ -678,15 +679,27 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     await this.merger.close()
     await this.formation.close()
     this.peers.close()
+    const isUncontacted = this.group?.status().term === 0
     try {
       const limit = timeLimit(clock, Math.min(CLOSE_TIMEOUT_MS, this.options.timings.electionMs * 2))
       const handOver = !member.isDeleted
       await this.openGroup?.close({ handOver, signal: signal === undefined ? limit : AbortSignal.any([signal, limit]) })
     } finally {
       await this.#anyStorage?.close()
+      await this.#releaseKey(isUncontacted)
       await this.#closeGuests()
       await this.#end()
     }
+  }
+
+  /** See `FormationRecordStore.releaseKey`. `isUncontacted`: the group was open, and no member has sent it anything. */
+  async #releaseKey (isUncontacted: boolean): Promise<void> {
+    const [storage, { clusterId, poolSettings }] = [this.#storage, this.options]
+    if (storage === undefined || this.node.store?.failure !== undefined) return
+    const isChosen = clusterId !== undefined && poolSettings === undefined && storage.setAsideData.length === 0
+    await this.formation.record.releaseKey(storage, isUncontacted && isChosen).catch((error: unknown) => {
+      this.log.error('%s has no data on this node, but its next start needs the same key: %e', this.namespace, error)
+    })
   }
 
   async #end (): Promise<void> {

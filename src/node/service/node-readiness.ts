@@ -50,7 +50,8 @@ function whyStranded (cluster: Cluster | undefined): string | undefined {
 
 /** Adds the cause to the reason why a member does not serve. The result is only for those who may know the members. */
 export function withFaults (why: string, cluster: Cluster | undefined): string {
-  const { faults = [], needsDecision } = cluster?.stats() ?? {}
+  const { faults = [], needsDecision, joinRefusal } = cluster?.stats() ?? {}
+  if (joinRefusal !== undefined) return `${why}, but ${joinRefusal}`
   const advice = needsDecision ?? (cluster && memberInternals(cluster).rollout().obstacle)
   if (advice !== undefined) return `${why}. ${advice}`
   return faults.length === 0 ? why : `${why}: ${faults.join(', and ')}`

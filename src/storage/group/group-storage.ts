@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto'
-import { hex, keyAfter } from '../../base/bytes.js'
+import { equalBytes, hex, keyAfter, prefixRange } from '../../base/bytes.js'
 import { checkCommandSet, commandSetOf } from '../../base/command-set.js'
-import { StoreCorruptError } from '../../errors.js'
+import { EncryptionKeyError, StoreCorruptError } from '../../errors.js'
 import { corruptError, decodeStored } from '../damage.js'
-import { deleteRange } from '../delete-range.js'
+import { deleteRange, firstKey } from '../delete-range.js'
 import { RecordLog, termAt } from './record-log.js'
 import { KeyLayout } from '../keys.js'
 import { decodeHardState, decodeIdentity, decodeNamed, encodeHardState, encodeIdentity, encodeNamed } from './records.js'
@@ -111,7 +111,7 @@ class DiskGroupStorage implements GroupStorage, DamagedStorage {
     const { slot, rejoin } = options.migrating === true ? { slot: 0, rejoin: undefined } : await slots.current()
     const storage = new DiskGroupStorage(store, namespace, slot, options)
     await storage.#finishDestroy()
-    await storage.#openVault(options)
+    await storage.#openVault(options).catch(async (error: unknown) => { throw await storage.#withWayOut(error, slots) })
     await storage.#load()
     const { randomId } = storage.#snapshotOptions
     if (storage.#identity === undefined && rejoin !== undefined) await storage.create({ clusterId: rejoin, incarnation: randomId() })
@@ -291,6 +291,16 @@ class DiskGroupStorage implements GroupStorage, DamagedStorage {
     await this.#store.batch(ops, { sync: true })
   }
 
+  async unseal (name: string, value: Uint8Array | undefined): Promise<void> {
+    await this.close()
+    const [key, { epochs, all }] = [this.#keys.named(name), this.#keys]
+    for await (const page of this.#store.range({ ...all, keysOnly: true })) {
+      if (page.some(([other]) => !equalBytes(other, key) && !equalBytes(other, epochs))) return
+    }
+    const op: StoreOp = value === undefined ? { type: 'del', key } : plainVault.put(key, encodeNamed(key, value))
+    await this.#store.batch([op, { type: 'del', key: epochs }], { sync: true })
+  }
+
   async dropSetAside (incarnation?: string): Promise<void> { await this.#setAside.drop(incarnation) }
 
   async close (): Promise<void> {
@@ -303,6 +313,17 @@ class DiskGroupStorage implements GroupStorage, DamagedStorage {
     if (ring === undefined) await refuseSealed(this.#store, namespace, this.#keys)
     else this.#sealed = await SealedVault.open(
       { store: this.#store, namespace, keys: this.#keys, ring, randomId: this.#snapshotOptions.randomId, log: log ?? silentLog })
+  }
+
+  /** Adds advice to the refusal of a key, if the namespace has no data on this node. Its records may be a promise, so a person decides. */
+  async #withWayOut (error: unknown, slots: Slots): Promise<unknown> {
+    if (!(error instanceof EncryptionKeyError) || (await slots.old()).some(({ isDropped }) => !isDropped)) return error
+    const { namespace } = this
+    for (const prefix of [this.#keys.log, this.#keys.snapshots]) {
+      if (await firstKey(this.#store, prefixRange(prefix)) !== undefined) return error
+    }
+    return new EncryptionKeyError(`${error.message}. This node has only waited for a group so far, and has no log of ${namespace}. ` +
+      `If the earlier key was a mistake, call dropData('${namespace}') on this node, and join again`, { cause: error })
   }
 
   async #openSetAside (slots: Slots, { keys: ring, log = silentLog }: GroupStorageOptions): Promise<void> {

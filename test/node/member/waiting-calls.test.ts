@@ -49,7 +49,7 @@ class Follower {
     const options = resolveJoinOptions(joinOptions)
     const member = this.member = new MemberState({
       namespace: '/raft/t', options, node, notFormed: () => '', whyUnserved: () => 'b and c are missing', onGroupId: () => {}, onState: () => {},
-      keyTrouble: () => undefined
+      keyTrouble: () => undefined, joinRefusal: () => undefined
     })
     member.group = this.group as unknown as GroupHandle
     member.setState('follower')

@@ -6,6 +6,7 @@ import { MembershipError, NotAuthorizedError, UnknownNamespaceError } from '../.
 import { nextLeader } from '../../../engine/index.js'
 import { pause } from '../../../base/async/signals.js'
 import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
+import { logInfo } from '../../../base/log.js'
 import { CommandSets } from './command-sets.js'
 import { Departures } from './departures.js'
 import { callFormerMembers } from './former-members.js'
@@ -71,6 +72,7 @@ export class Membership {
   #deletionWitnesses: Set<string> | undefined
   #joinRequest: Promise<unknown> | undefined
   #stranded: string | undefined
+  #joinRefusal: string | undefined
   #winner: Uint8Array | undefined
   #isKept = false
   #isEnforcing = false
@@ -100,6 +102,9 @@ export class Membership {
 
   /** A decision that only a person can make. Undefined: there is none. */
   get stranded (): string | undefined { return this.stops.hasEnded ? undefined : this.#stranded }
+
+  /** Why peers do not admit this node, and what to do. Undefined unless it is joining, and they give a reason. */
+  get joinRefusal (): string | undefined { return this.host.member.state === 'joining' ? this.#joinRefusal : undefined }
 
   /** Whether a leader has confirmed a request to join, which also says whether this node wants a vote. */
   get hasAskedToJoin (): boolean { return this.#hasAskedToJoin }
@@ -346,6 +351,7 @@ export class Membership {
       clock,
       random,
       group,
+      namespace: group.namespace,
       clusterId: group.clusterId,
       inquiries,
       joinings,
@@ -373,6 +379,7 @@ export class Membership {
       },
       onBarred: barred => { host.onBarred(barred) },
       onStranded: why => { this.#strand(why) },
+      onRefusal: refusal => { this.#noteRefusal(refusal) },
       onMissingVoters: voters => { formation.noteMissingVoters(voters) },
       members: async (peer, { signal }) => await peers.membersOf(peer, signal),
       onProgress: detail => { formation.report('joining', detail) }
@@ -421,6 +428,12 @@ export class Membership {
       // Its connection may have been closing at that moment.
       if (tries > 1) clock.setTimer(RETRY_REMOVED_MS, () => { if (member.leading) this.#tellRemoved(peer, configurationIndex, tries - 1) })
     })
+  }
+
+  #noteRefusal (refusal: string | undefined): void {
+    if (refusal === this.#joinRefusal) return
+    this.#joinRefusal = refusal
+    if (this.joinRefusal !== undefined) logInfo(this.host.log, 'not a member yet: %s', refusal)
   }
 
   /** Logged as an error, because this member makes no progress until a person decides. */

@@ -1,5 +1,5 @@
 import { Formation } from '../../../formation/index.js'
-import { isRefusal } from '../../../formation/refusal.js'
+import { FormationRecordStore } from './formation-record.js'
 import { MissingPaths } from './missing-paths.js'
 import { rolloutOf } from './rollout.js'
 import { encodePolicy, provisionalPolicy, withMachineVersion } from '../../../access/policy.js'
@@ -7,21 +7,19 @@ import { NEAREST } from '../../../net/dht/distance.js'
 import { requireField } from '../../../protocol/requests.js'
 import { peerIdOf } from '../../../wire/index.js'
 import type { Log } from '../../../base/log.js'
+import type { FormationStorage } from './formation-record.js'
 import type { NamespacePeers } from './namespace-peers.js'
 import type { MemberView } from '../member-state.js'
 import type { ResolvedJoinOptions } from '../../../api/options.js'
 import type { Rollout } from '../../context/internals.js'
 import type { NodeContext } from '../../context/node-context.js'
 import type { FormationOptions, FormationOutcome } from '../../../formation/index.js'
-import type { GroupStorage, OrderedStore, StoreOp } from '../../../storage/index.js'
+import type { OrderedStore } from '../../../storage/index.js'
 
-const FORMATION_RECORD = 'formation'
 /** Time for which other nodes may run without the namespace before a warning, in ms. They may be about to join it. */
 const ROLLOUT_NOTICE_MS = 5_000
 
 interface Progress { readonly phase: string, readonly detail: string, readonly elapsedMs: number }
-
-type FormationStorage = Pick<GroupStorage, 'getStable' | 'identity' | 'putStable'>
 
 export interface NamespaceFormationInit {
   readonly member: MemberView
@@ -39,6 +37,7 @@ export interface NamespaceFormationInit {
 export class NamespaceFormation {
   /** The time at which this process founded the group. Undefined if it did not. */
   foundedAt: number | undefined
+  readonly record: FormationRecordStore
   /** Exists only until the group has a leader, and while a peer gets an answer. */
   #formation: Formation | undefined
   /** Exists only while this node follows no leader. */
@@ -50,9 +49,6 @@ export class NamespaceFormation {
   /** Cluster id of the group that this node is in, or was in last. Peers get it from a node that was just removed, too. */
   #clusterId: Uint8Array | undefined
   #storage!: FormationStorage
-  /** `new`: this handle has made the stored record, which has only an incarnation. `used`: it may have more, or is older. */
-  #record: 'none' | 'new' | 'used' = 'none'
-  #isRefused = false
   #startedAt: number | undefined
   #phase = 'discovering'
   /** Events before `join` resolves are kept until its caller can add a listener. */
@@ -60,7 +56,9 @@ export class NamespaceFormation {
   /** Call it when the group has its first leader. */
   #leaveSlot: () => void = () => {}
 
-  constructor (private readonly init: NamespaceFormationInit) {}
+  constructor (private readonly init: NamespaceFormationInit) {
+    this.record = new FormationRecordStore(init.node.store as OrderedStore)
+  }
 
   /** Whether `start` has loaded what is needed to answer peers. */
   get isStarted (): boolean { return this.#startedAt !== undefined }
@@ -81,12 +79,10 @@ export class NamespaceFormation {
     this.endWait()
     // Made here if there is none, so that a later message finds a closed one.
     if (this.isStarted) await this.#started.close()
-    // The record may be encrypted with a wrong key, and would then refuse the right one.
-    if (this.#isRefused && this.#record === 'new' && this.#clusterId === undefined) await this.#save(undefined)
   }
 
   /** Resolves once this node has looked for peers for the first time. Rejects if every host that it reached refuses it. */
-  get greeted (): Promise<void> { return this.#notingRefusal(this.#started.greeted) }
+  get greeted (): Promise<void> { return this.#started.greeted }
 
   /** Says, for errors, why there is no group yet: the phase of formation, and what it waits for. */
   get notFormed (): string {
@@ -122,7 +118,7 @@ export class NamespaceFormation {
     const mayHurry = options.machine === undefined && options.hasBootstrapTimeout !== true && node.isUnknown !== undefined
     const isUnknown = mayHurry && await node.isUnknown()
     const waiting = node.formingNotice.begin(() => this.notFormed)
-    const outcome = await this.#notingRefusal(this.#started.run({ signal, isUnknown })).finally(() => { waiting?.cancel() })
+    const outcome = await this.#started.run({ signal, isUnknown }).finally(() => { waiting?.cancel() })
     if (outcome.kind === 'founded') {
       this.foundedAt = node.clock.now()
       node.forming.noteFounding(member.namespace)
@@ -159,7 +155,7 @@ export class NamespaceFormation {
     peers.candidates.note(from)
     node.forming.call(member.namespace)
     try {
-      return await this.#started.handle(from, message)
+      return await this.record.disclosedBy(this.#started.handle(from, message))
     } finally {
       if (member.leader !== undefined) this.#dropFormation()
     }
@@ -247,7 +243,7 @@ export class NamespaceFormation {
       random,
       request: async (peer, message, { timeoutMs }) => {
         const formation = { message: message as Uint8Array<ArrayBuffer> }
-        const response = await peers.request(peer, { formation }, undefined, timeoutMs)
+        const response = await this.record.disclosedBy(peers.request(peer, { formation }, undefined, timeoutMs))
         return requireField(response.formation, 'its view of the formation', peerIdOf(peer)).message
       },
       meet: async (peer, limits) => await node.exchange.meet(peer, { namespace, keys: options.keys }, limits),
@@ -261,34 +257,15 @@ export class NamespaceFormation {
       entryPoints: () => options.bootstrap.waitForAddresses === false ? [] : node.entryPoints?.() ?? [],
       slots: node.forming,
       silences: node.silences,
-      promises: { load: async () => await this.#load(), save: async record => { await this.#save(record) } },
+      promises: {
+        load: async () => await this.record.load(this.#storage),
+        save: async record => { await this.record.save(this.#storage, record) }
+      },
       discovery: peers.candidates,
       onProgress: (phase, detail) => { this.report(phase, detail) }
     }, { ...formationOptions(options), commandSet: node.commandSet, machineVersion: options.machineVersion, known: options.binding })
     if (this.#clusterId !== undefined) formation.setFormed(this.#clusterId)
     return formation
-  }
-
-  async #notingRefusal<T> (step: Promise<T>): Promise<T> {
-    try {
-      return await step
-    } catch (error) {
-      this.#isRefused ||= isRefusal(error)
-      throw error
-    }
-  }
-
-  async #load (): Promise<Uint8Array | undefined> {
-    const record = await this.#storage.getStable(FORMATION_RECORD)
-    if (record !== undefined) this.#record = 'used'
-    return record
-  }
-
-  async #save (record: Uint8Array | undefined): Promise<void> {
-    this.#record = this.#record === 'none' ? 'new' : 'used'
-    const ops: StoreOp[] = []
-    this.#storage.putStable(ops, FORMATION_RECORD, record)
-    await (this.init.node.store as OrderedStore).batch(ops, { sync: true })
   }
 }
 

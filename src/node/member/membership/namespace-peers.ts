@@ -4,7 +4,7 @@ import { EncryptionKeyError, NamespaceDeletedError, UnknownNamespaceError } from
 import { Candidates } from '../../../formation/index.js'
 import { OtherGroups } from './other-groups.js'
 import { isOnlyClient, MAX_PEERS_EXCHANGED } from '../../../net/peers/peer-exchange.js'
-import { hasMarker, mayHideDeletion } from '../../../protocol/deletion.js'
+import { deletedError, hasMarker, mayHideDeletion } from '../../../protocol/deletion.js'
 import { allMembers, peerPart } from '../../../protocol/group-view.js'
 import { requireField } from '../../../protocol/requests.js'
 import { peerIdOf } from '../../../wire/index.js'
@@ -193,6 +193,7 @@ export class NamespacePeers implements Presence, OtherGroupsPorts, NameSource {
       const isDeleted = error instanceof NamespaceDeletedError ||
         (asks && await hasMarker(node.port, peerIdOf(peer), clusterId, { timeoutMs, signal }))
       if (isDeleted && clusterId !== undefined && clusterId === member.groupId) this.init.onDeletion(peer)
+      if (isDeleted && !(error instanceof NamespaceDeletedError)) throw deletedError(namespace)
       if (error instanceof EncryptionKeyError) this.keyTrouble = error.message
       if (isOnlyClient(error)) throw new UnknownNamespaceError(`${peer} hosts no namespaces: ask another`, { cause: error })
       throw error

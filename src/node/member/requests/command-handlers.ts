@@ -343,7 +343,7 @@ function checkState ({ member }: RequestHost, { clusterId }: Incoming, state: St
   }
   member.checkOpen()
   // The caller would wait for this node, while the members could answer at once.
-  if (state === 'member' && member.isGuest) throw guestError(member.namespace)
+  if (state === 'member' && member.isGuest) throw guestError(member)
 }
 
 /** A node that is no working member says that instead, so that the caller tries another one. */

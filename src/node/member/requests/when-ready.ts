@@ -78,6 +78,7 @@ function unreachedVoters (parts: MemberParts): string | undefined {
 function whyJoining (parts: MemberParts): string {
   const joining = 'this node is joining the group'
   if (parts.operations.diskFault === 'full') return NO_ROOM_TO_JOIN
+  if (parts.member.joinRefusal !== undefined) return `${joining}, but ${parts.member.joinRefusal}`
   if (parts.formation.missingPath !== undefined) return parts.formation.withMissingPath(joining)
   const shortfall = knownShortfall(parts)
   if (shortfall !== undefined) return `${joining}, and ${shortfall}`
