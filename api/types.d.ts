@@ -321,6 +321,7 @@ declare module 'raftmesh' {
     readonly unreachableSince?: Readonly<Record<string, number>> | undefined;
     readonly optional?: boolean | undefined;
     readonly missingPath?: string | undefined;
+    readonly joinRefusal?: string | undefined;
     readonly needsDecision?: string | undefined;
     readonly damage?: string | undefined;
     readonly dispute?: string | undefined;
@@ -790,6 +791,7 @@ declare module 'raftmesh' {
   }
   export class InvalidValueError extends InvalidArgumentError {
     static readonly name: string;
+    readonly key?: string | undefined;
   }
   export type ItemName = number | string | {
     readonly pendingId: string;
@@ -2255,6 +2257,7 @@ declare module 'raftmesh' {
     readonly peer: string;
     readonly result: 'equal' | 'differs' | 'disputed' | 'no-digest' | 'no-response';
     readonly digest?: string | undefined;
+    readonly copy?: 'unconfirmed' | 'replaces-party' | undefined;
   }
   export interface VerifyOperations {
     verify: (options?: VerifyOptions) => Promise<Verification>;
