@@ -1,7 +1,9 @@
 /** A member that has copied its state from another one must not outvote a third. */
 import { buffer } from 'node:stream/consumers'
 import { describe, expect, it, vi } from 'vitest'
+import { defer } from '../../src/base/async/deferred.js'
 import { KvMachine } from '../../src/machine/index.js'
+import { readComparisonNotes } from '../../src/node/member/damage/comparison-notes.js'
 import { form, PATIENCE, start, stop, useDamagedGroup } from './damaged-group.js'
 import { FaultySum } from './faulty-sum.js'
 import type { Member } from './damaged-group.js'
@@ -62,40 +64,46 @@ describe("a program's own machine", () => {
     const { sum } = machineOf(right)
     if (isKnown) expect(await verify([wrong, right])).toEqual(['disputed', 'disputed'])
     let third = await startFromSnapshot(absent.name, own(absent.name))
-    await expect.poll(() => [wrong, right, third].map(isDisputed), PATIENCE).toEqual([true, true, true])
     await stop(third.name)
     third = await start(third.name, own(third.name))
     await third.cluster.apply(Uint8Array.of(1))
     expect(await verify([wrong, right, third])).toEqual(['disputed', 'disputed', 'disputed, unconfirmed'])
     expect([machineOf(right).sum, right.cluster.stats().damage]).toEqual([sum + 1, undefined])
+    await expect.poll(() => [wrong, right, third].map(isDisputed), PATIENCE).toEqual([true, true, true])
+    expect(JSON.stringify(await right.node.safeToStop())).toMatch(/"ok":false.*the only right one/)
 
     // The two states that count agree, so the copy is the one that is repaired.
     machineOf(wrong).sum--
     expect(await verify([wrong, right])).toEqual(['equal', 'equal'])
     await expect.poll(() => [third.cluster.stats().repairs, machineOf(third).sum], PATIENCE).toEqual([1, sum + 1])
+    await expect.poll(async () => await right.node.safeToStop(), PATIENCE).toMatchObject({ ok: true })
   })
 
   it('a copy votes once all members have had its digest', async () => {
     const [leader, other, absent] = await withoutThird(0)
     const third = await startFromSnapshot(absent.name, own(absent.name))
+    expect(await verify([leader, other, third])).toEqual(['equal', 'equal', 'equal'])
     await expect.poll(() => third.cluster.stats().comparedAt, PATIENCE).toBeDefined()
     machineOf(other).sum++
     expect(await verify([leader, third])).toEqual(['equal', 'equal'])
     await expect.poll(() => other.cluster.stats().repairs, PATIENCE).toBe(1)
   })
 
-  it('a leader keeps the log for an absent party, but only up to a limit, and a replaced party ends no dispute', async () => {
+  it('all members keep the log for an absent party up to a limit, and a replaced party ends no dispute', async () => {
     const [wrong, right, absent] = await withoutThird(1)
     const third = await startFromSnapshot(absent.name, own(absent.name))
+    await wrong.cluster.verify()
     await expect.poll(() => [wrong, right, third].map(isDisputed), PATIENCE).toEqual([true, true, true])
     await stop(right.name)
     const { lastIndex } = wrong.cluster.stats()
     await expect.poll(() => wrong.cluster.stats().progress?.find(({ peer }) => peer === peerOf(right))?.active, PATIENCE).toBe(false)
     for (let n = 0; n < 10; n++) await wrong.cluster.apply(Uint8Array.of(1))
-    await buffer(wrong.cluster.backup())
-    expect(wrong.cluster.stats().firstIndex).toBeLessThanOrEqual(lastIndex + 1)
+    for (const { cluster } of [wrong, third]) {
+      await buffer(cluster.backup())
+      expect(cluster.stats().firstIndex).toBeLessThanOrEqual(lastIndex + 1)
+    }
 
-    const hugeLog = vi.spyOn(groupOf(wrong).storage, 'logBytesAfter').mockReturnValue(2 ** 40)
+    const hugeLog = vi.spyOn(groupOf(wrong).storage, 'logBytes', 'get').mockReturnValue(2 ** 40)
     await compactPast(wrong, right, async () => await wrong.cluster.apply(Uint8Array.of(1)))
     hugeLog.mockRestore()
     const replaced = await startFromSnapshot(right.name, own(right.name))
@@ -105,6 +113,28 @@ describe("a program's own machine", () => {
     await replaced.cluster.leave()
     await expect.poll(() => [wrong, third].map(isDisputed), PATIENCE).toEqual([false, false])
     expect(await verify([wrong, third])).toEqual(['equal', 'equal'])
+  })
+
+  it('a dispute is stored while a member keeps the comparison waiting, and a missing digest does not end it', async () => {
+    const [leader, other, slow] = await form(own)
+    const held = defer()
+    Object.assign(machineOf(slow), { digest: async () => await held.promise.then(() => '7') })
+    machineOf(leader).sum++
+    const verifying = verify([leader, other, slow])
+    await expect.poll(async () => (await readComparisonNotes(groupOf(other).storage)).dispute, PATIENCE).toBeDefined()
+    expect(isDisputed(other)).toBe(true)
+    held.resolve()
+    expect(await verifying).toEqual(['disputed', 'disputed', 'disputed'])
+    machineOf(leader).fault = machineOf(other).fault = 'digest'
+    expect(await leader.cluster.verify()).toMatchObject({ ok: false })
+  })
+
+  it('a join starts no comparison, which would pause the writes', async () => {
+    const [leader, , absent] = await withoutThird(0)
+    const digest = vi.spyOn(machineOf(leader), 'digest')
+    const third = await startFromSnapshot(absent.name, own(absent.name))
+    await third.cluster.apply(Uint8Array.of(1))
+    expect(digest).not.toHaveBeenCalled()
   })
 })
 

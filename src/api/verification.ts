@@ -13,7 +13,7 @@ export interface VerifiedMember {
   /**
    * - `equal`: no member with a digest has another one, or a majority of the voters has this one.
    * - `differs`: a majority of the voters has another digest. The member stops serving, and repairs itself.
-   * - `disputed`: no digest has a majority, and they differ or a copy has replaced a state that differed. No member stops.
+   * - `disputed`: the digests differ, or have differed and are not known to be equal now. None has a majority, so no member stops.
    * - `no-digest`: the member offers none, for example because its state machine has no `digest`.
    * - `no-response`: the member is out of reach, or has found damage in its own data.
    */
@@ -33,7 +33,7 @@ export interface VerifiedMember {
 export interface Verification {
   /** Log index at which the members have compared their states. */
   readonly index: number
-  /** Whether all members have responded, and no two digests differ. */
+  /** Whether all members have responded, no two digests differ, and no dispute is left. */
   readonly ok: boolean
   /** All members, learners too. */
   readonly members: readonly VerifiedMember[]

@@ -5,7 +5,6 @@ import { buffer } from 'node:stream/consumers'
 import { expect, it, vi } from 'vitest'
 import { openBackups } from '../../../src/index.js'
 import { KvMachine } from '../../../src/machine/index.js'
-import { Scrubber } from '../../../src/node/member/damage/scrubber.js'
 import { directory, form, NS, PATIENCE, start, stop, useDamagedGroup } from '../../storage/damaged-group.js'
 import { FaultySum } from '../../storage/faulty-sum.js'
 import { runCli } from '../../support/cli-process.js'
@@ -47,8 +46,6 @@ it('a member that has missed the comparison deletes no backup until the dispute 
   await cluster.verify()
   await expect.poll(() => disputes(members), PATIENCE).toBe(3)
   for (const member of members) await buffer(member.cluster.backup())
-  // No comparison follows a snapshot whose sender has lost its leadership.
-  vi.spyOn(Scrubber.prototype, 'onSnapshotSent').mockReturnValue()
   machines.push(new FaultySum())
   const late = await start('d', { machine: machines[3], role: 'learner', bootstrap: { mode: 'join' }, backups: { to, every: '1s', keep: 1 } })
   const count = async (): Promise<number> => (await openBackups(to).list()).length

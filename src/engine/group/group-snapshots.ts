@@ -312,10 +312,7 @@ export class GroupSnapshots implements Buildable, SendingGroup {
 
   hasMember (member: MemberId): boolean { return isMember(this.#parts.core.status().configuration, member) }
 
-  snapshotSent (member: MemberId, index: number): void {
-    this.#parts.group.run(core => { core.snapshotSent(member, index) })
-    this.#parts.init.copies?.onSent()
-  }
+  snapshotSent (member: MemberId, index: number): void { this.#parts.group.run(core => { core.snapshotSent(member, index) }) }
 
   snapshotFailed (member: MemberId): void { this.#parts.group.run(core => { core.snapshotFailed(member) }) }
 
@@ -324,10 +321,12 @@ export class GroupSnapshots implements Buildable, SendingGroup {
    * entries after it deleted, get another snapshot, and never catch up. But a member that is too slow must not make the log grow for ever.
    */
   #neededAfter (): number {
-    const { core, init: { fingerprints } } = this.#parts
-    // An absent voter can decide a dispute only with the log. A member in doubt has no other way, because it sends no snapshot.
-    const waitsForAll = fingerprints?.isInDoubt() === true || (this.isDisputed && this.#host.room.bytes() >= this.storage.logBytes)
-    const active = core.status().progress.filter(({ recentlyActive, state }) => waitsForAll || recentlyActive || state === 'snapshot')
+    const { core, limits, init: { fingerprints } } = this.#parts
+    // A snapshot would replace a state that may be the only right one. Followers keep their logs too, because they may lead next.
+    if (this.isDisputed && this.storage.logBytes <= Math.min(limits.maxLogBytes, this.#host.room.bytes())) return 0
+    // A member in doubt sends no snapshot, and an absent voter can decide the doubt only with the log.
+    const isInDoubt = fingerprints?.isInDoubt() === true
+    const active = core.status().progress.filter(({ recentlyActive, state }) => isInDoubt || recentlyActive || state === 'snapshot')
     if (!active.some(({ state }) => state === 'snapshot')) this.#sending = Infinity
     const needed = active.map(({ state, match, next }) => state === 'snapshot' ? this.#sending : state === 'replicate' ? match : next - 1)
     const index = Math.min(...needed)

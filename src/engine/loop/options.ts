@@ -146,10 +146,8 @@ export interface FingerprintPorts {
 
 /** Tells which states were copied from another member, because a copy must not outvote anybody. None of these may throw. */
 export interface CopyPorts {
-  /** Returns whether this member's state is disputed. Its snapshots then say so, and it keeps the log that absent members lack. */
+  /** Returns whether this member's state is disputed. Its snapshots then say so, and it keeps a longer log. */
   readonly isDisputed: () => boolean
-  /** Called when a member has installed a snapshot of this leader. */
-  readonly onSent: () => void
   /** Called with the batch that installs a snapshot. It may add operations. */
   readonly onInstall: (ops: StoreOp[], offer: SnapshotOffer) => void
 }

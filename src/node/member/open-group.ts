@@ -158,7 +158,6 @@ export class OpenGroup {
           : undefined,
         copies: {
           isDisputed: () => open?.scrubber.isDisputed === true,
-          onSent: () => { open?.scrubber.onSnapshotSent() },
           onInstall: (ops, offer) => { open?.scrubber.onInstall(ops, offer) }
         },
         onApplied: (entries, liveTerm, results) => {

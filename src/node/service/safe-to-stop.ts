@@ -59,9 +59,13 @@ function adviceOnVanishing (isOfPool: boolean): string {
 
 const plainly = (why: string): Objection => ({ why, summary: why })
 
-/** Checks whether the group keeps its majority if this node stops now. */
+const DISPUTED = 'the states of its members differ, and this node may have the only right one. Stop it only briefly, and keep its ' +
+  'data: see docs/operating/members-differ.md'
+
+/** Checks whether the group keeps its majority and its data if this node stops now. */
 function objectionOf (cluster: Cluster, isDraining: boolean, probed: ProbedSafety | undefined): Objection | undefined {
   const stats = cluster.stats()
+  if (stats.dispute !== undefined && stats.state !== 'failed') return plainly(DISPUTED)
   const { faultTolerance, faults = [], lacksOnlySpace } = stats
   const reported = faultTolerance === undefined ? undefined : { faultTolerance, faults, lacksOnlySpace }
   const safety = reported && (probed?.(reported, stats.configuration) ?? reported)

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { COMMAND_SET } from '../../../src/base/command-set.js'
 import { KvMachine } from '../../../src/machine/index.js'
 import { verdictOf } from '../../../src/node/member/damage/comparison.js'
+import { disputeAfter } from '../../../src/node/member/damage/dispute.js'
 import { Scrubber } from '../../../src/node/member/damage/scrubber.js'
 import { Scrubs } from '../../../src/node/context/scrubs.js'
 import { prefixRange } from '../../../src/base/bytes.js'
@@ -121,7 +122,8 @@ describe('a member', () => {
 describe('the verdict of a comparison', () => {
   const results = (digests: Record<string, string>, shape = {}): string[] => {
     const { configuration } = statusOf({ voters: ['A.1', 'B.1', 'C.1'], learners: ['L.1'], ...shape })
-    return verdictOf(1, configuration, new Map(Object.entries(digests).map(([peer, digest]) => [`${peer}.1`, { digest }]))).members.map(({ result }) => result)
+    const answers = new Map(Object.entries(digests).map(([peer, digest]) => [`${peer}.1`, { digest }]))
+    return verdictOf(1, configuration, answers, disputeAfter(undefined, { index: 1, answers }, configuration) !== undefined).members.map(({ result }) => result)
   }
 
   it('follows a majority of the voters, and learners do not count', () => {

@@ -42,35 +42,33 @@ export interface ComparisonPorts {
   readonly log: Log
   /** Asks a peer for its digest at a mark. Resolves with undefined if that is not ready yet. */
   readonly ask: (peer: string, index: number, signal: AbortSignal) => Promise<MemberDigest | undefined>
+  /** Called after each response, with the answers so far. */
+  readonly onAnswer: (answers: Answers) => void
 }
 
 /** Pauses between two requests to a member whose digest is not ready. */
 const POLL = { minMs: 20, maxMs: 10_000 }
 
-/** The result of a comparison, and the answers that it is based on. */
-export interface Comparison { readonly verification: Verification, readonly answers: Answers }
-
 /**
  * Compares this member's digest at a mark with those of all others. Each member does that for itself, and stops its own group if a majority
  * of the voters has another digest. So no member can stop another one.
  */
-export async function compareDigests (ports: ComparisonPorts, index: number, own: Answer, signal: AbortSignal): Promise<Comparison> {
+export async function compareDigests (ports: ComparisonPorts, index: number, own: Answer, signal: AbortSignal): Promise<Answers> {
   const { group } = ports
   const { configuration } = group.status()
   // At once, because a slow member must not keep this one serving.
   const onAnswer = (answers: Answers): void => {
+    ports.onAnswer(answers)
     if (own.digest === '' || own.digest === (majorityDigest(configuration, answers) ?? own.digest)) return
     group.stopDamaged(corruptError(group.namespace, `its state at log index ${index} differs from that of a majority of the voters`))
   }
   const answers = await gatherDigests({ ...ports, onAnswer }, index, own, signal)
   signal.throwIfAborted()
-  return { verification: verdictOf(index, configuration, answers), answers }
+  return answers
 }
 
-/** Resolves with the answers of the members that respond before `signal` aborts. `onAnswer` gets those so far after each response. */
-export async function gatherDigests (
-  ports: ComparisonPorts & { readonly onAnswer: (answers: Answers) => void }, index: number, own: Answer, signal: AbortSignal
-): Promise<Answers> {
+/** Resolves with the answers of the members that respond before `signal` aborts. */
+export async function gatherDigests (ports: ComparisonPorts, index: number, own: Answer, signal: AbortSignal): Promise<Answers> {
   const { group, onAnswer } = ports
   const answers = new Map<MemberId, Answer>([[group.self, own]])
   const others = allMembers(group.status().configuration).filter(member => member !== group.self)
@@ -122,13 +120,13 @@ export function confirms (configuration: Configuration, answers: Answers, member
   const own = answers.get(member)?.digest
   const majority = majorityDigest(configuration, answers)
   if (majority !== undefined) return majority === own
-  return own !== '' && !hasReplacedParty(answers) && allMembers(configuration).every(other => answers.get(other)?.digest === own)
+  const hasReplacedParty = [...answers.values()].some(({ copy }) => copy?.replacesParty === true)
+  return own !== '' && !hasReplacedParty && allMembers(configuration).every(other => answers.get(other)?.digest === own)
 }
 
-/** Returns the result of a comparison at the mark with this index. */
-export function verdictOf (index: number, configuration: Configuration, answers: Answers): Verification {
+/** Returns the result of a comparison at the mark with this index. `isDisputed`: a dispute is left after it. */
+export function verdictOf (index: number, configuration: Configuration, answers: Answers, isDisputed: boolean): Verification {
   const majority = majorityDigest(configuration, answers)
-  const isDisputed = majority === undefined && (offered(answers).length > 1 || hasReplacedParty(answers))
   const resultOf = (digest: string | undefined): VerifiedMember['result'] => {
     if (digest === undefined) return 'no-response'
     if (digest === '') return 'no-digest'
@@ -141,10 +139,8 @@ export function verdictOf (index: number, configuration: Configuration, answers:
       ...(isDisputed && copy !== undefined ? { copy: copy.replacesParty ? 'replaces-party' : 'unconfirmed' } : {})
     }
   })
-  return { index, ok: members.every(({ result }) => result === 'equal' || result === 'no-digest'), members }
+  return { index, ok: !isDisputed && members.every(({ result }) => result === 'equal' || result === 'no-digest'), members }
 }
-
-const hasReplacedParty = (answers: Answers): boolean => [...answers.values()].some(({ copy }) => copy?.replacesParty === true)
 
 function offered (answers: Answers): string[] {
   return [...new Set([...answers.values()].map(({ digest }) => digest))].filter(digest => digest !== '' && digest !== DAMAGED)

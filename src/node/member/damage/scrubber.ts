@@ -2,14 +2,15 @@ import { LazyAbortController } from '../../../base/async/lazy-abort-controller.j
 import { commandSetOf, NEEDED_SETS } from '../../../base/command-set.js'
 import { ClosedError, messageOf, StoreCorruptError, UnavailableError } from '../../../errors.js'
 import { KvMachine } from '../../../machine/index.js'
+import { allMembers } from '../../../protocol/group-view.js'
 import { peerOf } from '../../../wire/index.js'
 import { MachineAlarm } from './machine-alarm.js'
-import { compareDigests, confirms, responseOf } from './comparison.js'
+import { compareDigests, confirms, responseOf, verdictOf } from './comparison.js'
 import { putCopy, writeComparedAt, writeDispute } from './comparison-notes.js'
 import { digestIn, disputeAfter, isSettledByRemoval, partiesOf } from './dispute.js'
 import { FingerprintWatch } from './fingerprint-watch.js'
 import type { ComparisonNotes, CopyNote } from './comparison-notes.js'
-import type { MemberDigest } from './comparison.js'
+import type { Answers, MemberDigest } from './comparison.js'
 import type { Dispute } from './dispute.js'
 import type { MemberView } from '../member-state.js'
 import type { NamespacePeers } from '../membership/namespace-peers.js'
@@ -97,12 +98,6 @@ export class Scrubber implements Visited {
     return this.#dispute !== undefined || (fingerprints !== undefined && (fingerprints.isInDoubt || this.#copy !== undefined))
   }
 
-  /** Whether a copy needs a comparison. A program's own machine has no fingerprint, so its source may differ without knowing it. */
-  get #mustConfirmCopies (): boolean {
-    const { machine } = this.init
-    return this.isDisputed || (!(machine instanceof KvMachine) && machine.hasDigest)
-  }
-
   get isBusy (): boolean { return this.#running > 0 }
 
   /** A date in the future comes from a clock that was wrong, and must not put the comparison off. */
@@ -126,20 +121,21 @@ export class Scrubber implements Visited {
     this.fingerprints?.onApplied(index)
     // A replay passes configurations from before the dispute.
     if (this.#dispute === undefined || index <= this.#dispute.index) return
-    if (isSettledByRemoval(this.#dispute, this.init.group.status().committedConfiguration)) {
-      this.#watch(this.#note(undefined, this.#copy), this.#closing)
-    }
+    const { committedConfiguration } = this.init.group.status()
+    // The digest in the dispute is no longer that of this member's state.
+    if (this.#copy?.replacesParty === true && allMembers(committedConfiguration).length > 1) return
+    if (isSettledByRemoval(this.#dispute, committedConfiguration)) this.#watch(this.#note(undefined, this.#copy), this.#closing)
   }
 
   /** See `CopyPorts.onInstall`. */
   onInstall (ops: StoreOp[], { isDisputed, manifest: { meta: { index } } }: SnapshotOffer): void {
-    if (isDisputed !== true && !this.#mustConfirmCopies) return
+    const { machine, storage } = this.init
+    // A program's own machine has no fingerprint, so the sender may differ from the others without knowing it.
+    const isUnwatched = !(machine instanceof KvMachine) && machine.hasDigest
+    if (isDisputed !== true && !this.isDisputed && !isUnwatched) return
     this.#copy = { index, replacesParty: this.#copy?.replacesParty ?? this.#dispute !== undefined }
-    putCopy(ops, this.init.storage, this.#copy)
+    putCopy(ops, storage, this.#copy)
   }
-
-  /** Has the members compare their states, so that the new copy is confirmed, or is known to differ. */
-  onSnapshotSent (): void { if (this.#mustConfirmCopies && this.#canMark && !this.#closing.aborted) this.visit() }
 
   visit (): void {
     const { group, node: { clock }, log } = this.init
@@ -218,20 +214,27 @@ export class Scrubber implements Visited {
   }
 
   async #compare (check: MarkCheck, computing: Promise<string>): Promise<Verification> {
-    const { group, storage, peers, node: { clock, store }, log } = this.init
+    const { group, storage, peers, node: { clock, store, warn }, log } = this.init
     const { index, copy, stopping: { signal } } = check
     // If the scrub fails, the others must not wait for its digest.
     check.digest = await computing.catch((error: unknown) => {
       check.digest = ''
       throw error
     })
-    const { verification, answers } = await compareDigests({
+    const before = this.#dispute
+    const disputeOf = (answers: Answers): Dispute | undefined => disputeAfter(before, { index, answers }, group.status().configuration)
+    const answers = await compareDigests({
       group, clock, log,
+      // A slow member must not hide a difference, and a crash must not lose it.
+      onAnswer: soFar => { this.#watch(this.#note(disputeOf(soFar), this.#copy), check.stopping) },
       ask: async (peer, index, signal) => (await peers.request(peer, { readDigest: { index } }, signal)).stateDigest
     }, index, { digest: check.digest, copy }, signal)
     const { configuration } = group.status()
     const isConfirmed = (this.#copy?.index ?? 0) < index && confirms(configuration, answers, group.self)
-    await this.#note(disputeAfter(this.#dispute, { index, answers }, configuration), isConfirmed ? undefined : this.#copy)
+    const dispute = disputeOf(answers)
+    if (dispute !== undefined && dispute !== before) warn(this.#describe(dispute), 'damage')
+    await this.#note(dispute, isConfirmed ? undefined : this.#copy)
+    const verification = verdictOf(index, configuration, answers, dispute !== undefined)
     this.#endNeedlessDispute(verification)
     // A member without the digest of another one has compared nothing.
     if (verification.members.filter(({ digest }) => digest !== undefined).length >= Math.min(2, verification.members.length)) {
@@ -242,9 +245,8 @@ export class Scrubber implements Visited {
   }
 
   async #note (dispute: Dispute | undefined, copy: CopyNote | undefined): Promise<void> {
-    const { storage, node: { store, warn } } = this.init
+    const { storage, node: { store } } = this.init
     if (dispute === this.#dispute && copy === this.#copy) return
-    if (dispute !== undefined && dispute !== this.#dispute) warn(this.#describe(dispute), 'damage')
     this.#dispute = dispute
     this.#copy = copy && { ...copy, replacesParty: copy.replacesParty && dispute !== undefined }
     await writeDispute(store as OrderedStore, storage, dispute, this.#copy)
