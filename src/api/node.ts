@@ -326,7 +326,8 @@ export interface RaftNode extends AsyncDisposable, TypedEventTarget<RaftNodeEven
   stop: (options?: StopOptions) => Promise<void>
   /**
    * Checks whether every group of this node keeps its majority if the node stops now, as `/safe-to-stop` of the HTTP API does. On a node
-   * that hosts for a pool, every group of the pool must be able to lose a node, and each is asked.
+   * that hosts for a pool, every group of the pool must be able to lose a node, and each is asked. It also fails while
+   * the members of a group differ.
    */
   safeToStop: (options?: AbortOptions) => Promise<StopCheck>
   /**

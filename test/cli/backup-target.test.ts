@@ -14,5 +14,5 @@ it.each([
     now.mockReturnValue(bytes)
     onProgress({ step: 'read', bytes, total: 9_000 })
   }
-  expect([output.out.mock.calls, output.err.mock.calls]).toEqual([[], [[line]]])
+  expect([output.out.mock.calls, output.err.mock.calls.map(([text]) => text)]).toEqual([[], [line]])
 })

@@ -71,12 +71,6 @@ const skip = (file: string, title: string, reason: string): Edit => ({ file, fro
 export const EDITS: readonly Edit[] = [
   skip('integration/long/api/durations.test.ts', 'and this test has all of them', 'it searches the sources of its own repository'),
   {
-    file: 'integration/long/storage/members-differ.test.ts',
-    from: 'expect(disputes([late])).toBe(0)',
-    to: '',
-    reason: 'a member that gets a snapshot of an own machine is now compared at once, and so learns of the dispute'
-  },
-  {
     file: 'integration/long/storage/permission-model.test.ts',
     from: "fileURLToPath(new URL('../../..', import.meta.url))",
     to: JSON.stringify(root),
