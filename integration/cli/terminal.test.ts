@@ -110,5 +110,6 @@ it('inspect finds no problem in a namespace whose node was stopped before its gr
     await early.join(NS, { ...options, bootstrap: { mode: 'expect', expect: 3 } })
   }
   expect(await run(['inspect'], { data: 'plain' })).toEqual({ code: 0, text: expect.stringContaining(`${NS}\ncluster   none: this node has no group yet\n`) as string })
-  expect((await inspectNode({ dataDir: join(directory, 'sealed'), keys: new KeyRing(encryptionKey) })).groups).toEqual([{ namespace: NS, clusterId: null, setAside: [] }])
+  // With a key, the stop has deleted the record, because that key may have been wrong.
+  expect((await inspectNode({ dataDir: join(directory, 'sealed'), keys: new KeyRing(encryptionKey) })).groups).toEqual([])
 })

@@ -71,6 +71,12 @@ const skip = (file: string, title: string, reason: string): Edit => ({ file, fro
 export const EDITS: readonly Edit[] = [
   skip('integration/long/api/durations.test.ts', 'and this test has all of them', 'it searches the sources of its own repository'),
   {
+    file: 'integration/cli/terminal.test.ts',
+    from: '.groups).toEqual([{ namespace: NS, clusterId: null, setAside: [] }])',
+    to: '.groups).toEqual([])',
+    reason: 'a node that has only waited alone keeps no encrypted record, which would refuse the right key after a wrong one'
+  },
+  {
     file: 'integration/long/storage/permission-model.test.ts',
     from: "fileURLToPath(new URL('../../..', import.meta.url))",
     to: JSON.stringify(root),
