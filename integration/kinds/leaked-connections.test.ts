@@ -47,6 +47,21 @@ for (const kind of process.platform === 'win32' ? [] : KINDS) {
     expect([...statuses]).toEqual(['200', '503'])
     await expectToServe()
 
+    // More takes than there are connections left. They wait, so none of their connections is idle.
+    const abort = new AbortController()
+    const takes: Array<Promise<unknown>> = []
+    for (let refused = 0; refused < DESCRIPTORS / 8;) {
+      const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"wait":30000}', signal: abort.signal }
+      takes.push(fetch(`${second}/v1/queues/empty/take`, init).then(async response => {
+        refused++
+        expect([response.status, await response.text()]).toEqual([503, expect.stringContaining('ulimit -n')])
+      }, (error: unknown) => { if (!abort.signal.aborted) throw error }))
+      expect([await leak(first, '/ready'), await leak(metrics, '/metrics')]).toEqual(['200', '200'])
+    }
+    abort.abort()
+    await Promise.all(takes)
+    await expect.poll(async () => await leak(second, '/v1/kv/missing')).toBe('404')
+
     child.stdin.end()
     expect(await once(child, 'exit')).toEqual([0, null])
   }, 120_000)

@@ -2,6 +2,7 @@ import {
   BusyError, EncryptionKeyError, ForeignClusterError, MembershipError, messageOf, NamespaceDeletedError, NoLeaderError,
   NotAuthorizedError, NotLeaderError, ProtocolVersionError
 } from '../errors.js'
+import { hasHint } from '../wire/command/hints.js'
 import type { MembersReport } from './request-members.js'
 
 /** Kinds of answers, by how much they say about the group. A peer with another group or key may just be a stranger. */
@@ -39,6 +40,7 @@ export class JoinAnswers {
   get #best (): Answer | undefined { return [...this.#answers.values()].sort((a, b) => b.rank - a.rank).at(0) }
 
   #judge (peer: string, error: unknown, report: MembersReport | undefined): Omit<Answer, 'peer'> | undefined {
+    if (hasLostRace(error)) return { rank: RANK.member }
     if (error instanceof MembershipError || error instanceof NotAuthorizedError) {
       return { rank: RANK.refused, refusal: `the group refuses this node: ${error.message}` }
     }
@@ -54,6 +56,10 @@ export class JoinAnswers {
     return { rank, refusal: `no member answers, and node ${peer} refuses this node: ${error.message}` }
   }
 }
+
+/** Returns whether another node was admitted first, which is normal. Leaders before 0.7.0 send no hint. */
+const hasLostRace = (error: unknown): boolean =>
+  hasHint(error, 'sign-again') || (error instanceof MembershipError && error.message.includes('sign a new request'))
 
 /** A node without the configuration cannot tell a member from a stranger, so only a person can confirm the report. */
 const deletionReport = (namespace: string, peer: string): string =>

@@ -1,6 +1,7 @@
 import { commandSetOf } from '../base/command-set.js'
 import { machineVersionOf } from '../base/machine-version.js'
 import { asError, BusyError, ClosedError, MembershipError, NotLeaderError, RemovedError } from '../errors.js'
+import { withHint } from '../wire/command/hints.js'
 import { memberId, peerOf } from '../wire/link/member-id.js'
 import { isRemoved, pruneRecord } from './pure/group-record.js'
 import { MemberHealth } from './pure/member-health.js'
@@ -278,10 +279,10 @@ export class Steward implements AsyncDisposable {
     const term = this.#checkLeading()
     const current = this.ports.group.status().configurationIndex
     if (configurationIndex !== current) {
-      throw new MembershipError(
+      throw withHint(new MembershipError(
         `${peer} signed its join request at configuration ${configurationIndex}, but the current one is ${current}: ` +
         'sign a new request (if the node did not send this one, somebody replayed an old request)'
-      )
+      ), 'sign-again')
     }
     return term
   }

@@ -2,13 +2,21 @@ import { descriptorLimit } from './descriptor-limit.js'
 import type { Server } from 'node:http'
 import type { Socket } from 'node:net'
 
+/** Part of the connections that ordinary requests may keep. The rest is for probes, metrics, renewals and refusals. */
+const REQUESTS_PART = 7 / 8
+
 /** A limit on the connections of one or more servers. */
 export class ConnectionLimit {
   /** The connections without an open request, oldest first. */
   readonly idle = new Set<Socket>()
   count = 0
+  /** Number of connections with an open request. */
+  busy = 0
 
   constructor (readonly most: number) {}
+
+  /** Whether requests that wait could soon keep all connections. */
+  get isCrowded (): boolean { return this.busy > this.most * REQUESTS_PART }
 }
 
 let ofProcess: ConnectionLimit | undefined
@@ -25,6 +33,11 @@ export const processLimit = (): ConnectionLimit => ofProcess ??= new ConnectionL
  */
 export function limitConnections (server: Server, limits: readonly ConnectionLimit[]): void {
   const openRequests = new WeakMap<Socket, number>()
+  const countRequests = (socket: Socket, count: number): void => {
+    const change = Math.sign(count) - Math.sign(openRequests.get(socket) ?? 0)
+    openRequests.set(socket, count)
+    for (const limit of limits) limit.busy += change
+  }
   const endIdling = (socket: Socket): void => { for (const { idle } of limits) idle.delete(socket) }
   // With TLS, this is another socket than that of the requests.
   server.on('connection', (socket: Socket) => {
@@ -34,12 +47,17 @@ export function limitConnections (server: Server, limits: readonly ConnectionLim
     if (full !== undefined) (takeOldest(full.idle) ?? socket).destroy()
   })
   server.prependListener('request', ({ socket }, response) => {
-    if (!openRequests.has(socket)) socket.on('close', () => { endIdling(socket) })
-    openRequests.set(socket, (openRequests.get(socket) ?? 0) + 1)
+    if (!openRequests.has(socket)) {
+      socket.on('close', () => {
+        countRequests(socket, 0)
+        endIdling(socket)
+      })
+    }
+    countRequests(socket, (openRequests.get(socket) ?? 0) + 1)
     endIdling(socket)
     response.on('close', () => {
-      const left = (openRequests.get(socket) ?? 1) - 1
-      openRequests.set(socket, left)
+      const left = Math.max(0, (openRequests.get(socket) ?? 0) - 1)
+      countRequests(socket, left)
       if (left === 0 && socket.writable) for (const { idle } of limits) idle.add(socket)
     })
   })

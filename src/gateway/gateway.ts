@@ -61,10 +61,13 @@ export interface Gateway extends AsyncDisposable {
  *
  * @throws InvalidArgumentError for a wrong option
  */
-export function gateway (node: GatewayNode, options?: GatewayOptions): Gateway {
+export function gateway (node: GatewayNode, options?: GatewayOptions): Gateway { return gatewayOfServer(node, options, () => false) }
+
+/** Like {@link gateway}. It refuses ordinary requests while `isCrowded` says that its server runs out of connections. */
+export function gatewayOfServer (node: GatewayNode, options: GatewayOptions | undefined, isCrowded: () => boolean): Gateway {
   const context = makeContext(node, options)
   const routes = new Routes(report, context.options.limits.requests)
-  const requests = new RequestServer(context)
+  const requests = new RequestServer(context, isCrowded)
   for (const endpoint of endpoints) {
     for (const path of [endpoint.path, ...endpoint.aliases ?? []]) routes.add(endpoint.method, path, requests.responderOf(endpoint, path))
   }

@@ -16,7 +16,7 @@ import { NamespaceRates } from './namespace-rates.js'
 import { checkStillConnected, Pauses } from './pauses.js'
 import { checkWriteWithoutEtag } from './preconditions.js'
 import { json, Reply } from './reply.js'
-import { SharedLimit } from './shared-limit.js'
+import { busy, SharedLimit } from './shared-limit.js'
 import { UrlParser } from './url-parser.js'
 import { whenCleanedUp } from '../recipes/shared/clean-up.js'
 import type { Caller } from './callers.js'
@@ -48,6 +48,8 @@ interface Running {
 /** A caller whose token other nodes of a pool have accepted. */
 interface Accepted { readonly caller: Caller, readonly access: NamespaceAccess, readonly release: () => void }
 
+const CROWDED = 'This node has no connections left for more requests: use another node, or give it more file descriptors (ulimit -n)'
+
 /** The limits for one kind of requests. */
 interface Lane { readonly running: SharedLimit, readonly rates: NamespaceRates | undefined, readonly starts: FairStarts }
 
@@ -62,7 +64,7 @@ export class RequestServer {
   #cleaningClients = 0
   readonly #bodyBytes: SharedLimit
 
-  constructor (private readonly context: GatewayContext) {
+  constructor (private readonly context: GatewayContext, private readonly isCrowded: () => boolean) {
     this.acquisitions = new Acquisitions(context.clock)
     this.pauses = new Pauses(context.clock)
     const { requests, body, namespaceRequests, namespaceBytes, namespaceRate } = context.options.limits
@@ -98,6 +100,7 @@ export class RequestServer {
         const turn = this.#turnOf(lane, caller, endpoint, request)
         if (turn !== undefined) await turn
         if (caller.tenant !== undefined) lane.rates?.take(caller.tenant.namespace)
+        if (endpoint.lane === undefined && this.isCrowded()) throw busy(CROWDED)
         lane.running.take(caller)
         running = { exchange, caller, access: accepted?.access, bodyBytes: 0 }
         const result = await this.#carryOut(endpoint, urls, running)

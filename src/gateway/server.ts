@@ -3,7 +3,7 @@ import { warnOnce } from '../base/warn.js'
 import { InvalidArgumentError } from '../errors.js'
 import { createBareServer } from './bare-server.js'
 import { isLoopbackAddress } from './connection.js'
-import { gateway } from './gateway.js'
+import { gatewayOfServer } from './gateway.js'
 import { handleClientErrors } from './client-errors.js'
 import { ConnectionLimit, limitConnections, processLimit } from './connection-limit.js'
 import { DEFAULT_STREAMS, GATEWAY_OPTIONS, resolveGatewayOptions } from './options.js'
@@ -29,7 +29,7 @@ const STALLED_MS = 75_000
 export const MAX_HEADER_BYTES = 16 << 10
 /** More than the event streams and requests that a gateway accepts by default. */
 const MAX_CONNECTIONS = 8_000
-/** Part of the process's connections that event streams may take by default. They are never idle, so they would lock the probes out. */
+/** Part of the process's connections that event streams may take by default. They are never idle, so they would lock requests out. */
 const STREAMS_PART = 3 / 4
 
 /**
@@ -46,8 +46,9 @@ export async function serveHttp (node: GatewayNode, given: HttpServerOptions = {
   if (tls !== undefined && tlsFiles !== undefined) throw new InvalidArgumentError('serveHttp has both tls and tlsFiles: leave one out')
   if (metricsOnly) return await serveMetrics(node, given)
   checkExposure(host, (tls ?? tlsFiles) !== undefined, options)
+  const limits = [new ConnectionLimit(MAX_CONNECTIONS), processLimit()]
   // Before the first await, so that the error for a wrong argument has the caller's line.
-  const web = gateway(node, withStreamLimit(options))
+  const web = gatewayOfServer(node, withStreamLimit(options), () => limits.some(limit => limit.isCrowded))
   const { server, listen } = await createBareServer({ tls, tlsFiles }, {
     headersTimeout: HEADERS_MS, requestTimeout: REQUEST_MS, keepAliveTimeout: IDLE_MS, connectionsCheckingInterval: 1_000,
     handshakeTimeout: HEADERS_MS, maxHeaderSize: MAX_HEADER_BYTES, keepAlive: true, keepAliveInitialDelay: PROBE_MS
@@ -58,7 +59,7 @@ export async function serveHttp (node: GatewayNode, given: HttpServerOptions = {
   server.on('request', web.listener)
   server.timeout = STALLED_MS
   handleClientErrors(server)
-  limitConnections(server, [new ConnectionLimit(MAX_CONNECTIONS), processLimit()])
+  limitConnections(server, limits)
   // Node would send "100 Continue" at once. Ask for the body only when the request has passed its checks, and the gateway begins to read.
   server.on('checkContinue', (request, response) => {
     request.once('resume', () => { if (!response.headersSent) response.writeContinue() })

@@ -50,4 +50,4 @@ export class SharedLimit {
   }
 }
 
-const busy = (message: string): HttpError => new HttpError(503, 'BusyError', message, { 'Retry-After': '1' })
+export const busy = (message: string): HttpError => new HttpError(503, 'BusyError', message, { 'Retry-After': '1' })

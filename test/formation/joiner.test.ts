@@ -7,6 +7,7 @@ import {
 } from '../../src/errors.js'
 import { Turns } from '../../src/base/async/turns.js'
 import { Joiner } from '../../src/formation/joiner.js'
+import { withHint } from '../../src/wire/command/hints.js'
 import { ManualClock, quiet } from './clock.js'
 import { statusOf } from './group.js'
 import { generator } from './world.js'
@@ -130,6 +131,18 @@ describe('the refusal that a joiner reports', () => {
     answer = async () => ({})
     await nextRounds()
     expect(refusal).toBeUndefined()
+  })
+
+  it.each([
+    withHint(new MembershipError('any text'), 'sign-again'),
+    new MembershipError('B signed its join request at configuration 1, but the current one is 3: sign a new request')
+  ])('is absent if only another node was quicker: %s', async error => {
+    peers = ['A']
+    members = listing('A')
+    answer = failing(error)
+    start()
+    await nextRounds()
+    expect([refusal, told.length]).toEqual([undefined, 1])
   })
 
   it('survives the limit on requests, but not the silence of all peers', async () => {
