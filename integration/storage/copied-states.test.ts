@@ -74,9 +74,11 @@ describe("a program's own machine", () => {
 
     // The two states that count agree, so the copy is the one that is repaired.
     machineOf(wrong).sum--
+    // No command has made this change, so the repair must not get the older snapshot.
+    await buffer(wrong.cluster.backup())
     expect(await verify([wrong, right])).toEqual(['equal', 'equal'])
     await expect.poll(() => [third.cluster.stats().repairs, machineOf(third).sum], PATIENCE).toEqual([1, sum + 1])
-    await expect.poll(async () => await right.node.safeToStop(), PATIENCE).toMatchObject({ ok: true })
+    await expect.poll(async () => await right.node.safeToStop(), PATIENCE).toEqual({ ok: true, reasons: {} })
   })
 
   it('a copy votes once all members have had its digest', async () => {
