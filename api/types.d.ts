@@ -173,6 +173,7 @@ declare module 'raftmesh' {
     readonly phase: 'waiting' | 'building' | 'receiving' | 'reading' | 'applying';
     readonly done: number;
     readonly total?: number | undefined;
+    readonly lacksRoom?: boolean | undefined;
   }
   export interface ChangeOptions extends AbortOptions {
     expectedIndex?: number | undefined;

@@ -12,13 +12,16 @@ export interface CatchUpProgress {
   readonly done: number
   /** The value of `done` at the end of this phase. Absent if it is not known. */
   readonly total?: number | undefined
+  /** Set while it waits because the snapshot does not fit on its disk. Only the member itself knows that. */
+  readonly lacksRoom?: boolean | undefined
 }
 
 /** The reason that probes and `ready()` give for a new member whose disk is full. */
 export const NO_ROOM_TO_JOIN = 'this node cannot join, because its disk is full'
 
 /** Describes the progress for people. The text names no peer and no namespace, so that every probe may show it. */
-export function describeCatchUp ({ phase, done, total }: CatchUpProgress): string {
+export function describeCatchUp ({ phase, done, total, lacksRoom }: CatchUpProgress): string {
+  if (lacksRoom === true) return 'the snapshot does not fit on its disk, which needs free room for twice the data: enlarge the disk'
   const part = total === undefined || total === 0 ? '' : `: ${Math.floor(100 * done / total)} %`
   switch (phase) {
     case 'waiting': return 'waiting for a snapshot'

@@ -4,6 +4,7 @@ import { fitAdvice } from '../../api/advice.js'
 import { systemClock } from '../../base/async/clock.js'
 import { LinkedSignal } from '../../base/async/signals.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
+import { describeCatchUp } from '../../base/catch-up-progress.js'
 import { UnavailableError } from '../../errors.js'
 import { stateProblems } from '../../node/service/node-readiness.js'
 import { isTransient } from '../../recipes/shared/waiting.js'
@@ -46,7 +47,7 @@ export function problemsOf (stats: ClusterStats): string[] {
     diskStalled === true && 'the disk of this node does not finish its writes',
     stats.machineHang,
     ...faults,
-    catchUp !== undefined && 'this node is catching up',
+    catchUp !== undefined && (catchUp.lacksRoom === true ? describeCatchUp(catchUp) : 'this node is catching up'),
     otherGroups.length > 0 && 'another group has the same name',
     needsDecision, damage, dispute, stats.snapshotFailure, stats.digestFailure,
     disk !== undefined && disk.state !== 'ok' && 'this node is short of disk space',

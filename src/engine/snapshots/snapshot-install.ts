@@ -119,7 +119,11 @@ export class SnapshotInstalls {
       await this.#stream.settled
     }
     if (this.#current !== undefined || this.#stopped) return undefined
-    const staging = offer.isStreamed === true ? await this.#stageStream(offer) : await this.#stageStored(offer)
+    const staging = await (offer.isStreamed === true ? this.#stageStream(offer) : this.#stageStored(offer)).catch((error: unknown) => {
+      // The attempt has freed its space, so the state of the disk does not show this.
+      if (error instanceof DiskFullError) this.#note({ phase: 'waiting', done: 0, lacksRoom: true })
+      throw error
+    })
     this.#note({ phase: 'receiving', done: staging.next, total: offer.isStreamed === true ? undefined : manifest.chunks })
     return {
       get next () { return staging.next },

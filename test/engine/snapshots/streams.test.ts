@@ -218,7 +218,7 @@ describe('a streamed snapshot', () => {
   it('ends before it fills the disk, and pauses until there is more room', async () => {
     const group = await behind({ values: 12 })
     const held = defer()
-    const { node: { disk } } = await group.join(async () => { await held.promise })
+    const { node: { disk }, handle } = await group.join(async () => { await held.promise })
     await group.world.pass(1_000)
     disk.room = { ...UNLIMITED_ROOM, bytes: () => CHUNK_BYTES }
     held.resolve()
@@ -228,9 +228,11 @@ describe('a streamed snapshot', () => {
     expect([isEachOnce(group.sent), await group.generations()]).toEqual([true, []])
     expect(group.views.closed).toBe(group.views.opened)
     expect(group.views.opened).toBeLessThan(5)
+    expect(handle.snapshotProgressOf(handle.self)).toEqual({ phase: 'waiting', done: 0, lacksRoom: true })
     disk.room = UNLIMITED_ROOM
     await group.world.pass(2_000)
     expect(group.machine('c').appliedIndex).toBeGreaterThan(0)
+    expect(handle.snapshotProgressOf(handle.self)).toBeUndefined()
   })
 
   it('ends if the log that it keeps has grown too long', async () => {
