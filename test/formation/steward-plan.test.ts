@@ -241,6 +241,22 @@ describe('steward plan: failed voters', () => {
     expect(plan({ ...full, silent: ['A.1'], after: HOUR })).toBeUndefined()
   })
 
+  it('counts a learner as caught up only while it gets the committed entries, however few it lacks', () => {
+    const health = new MemberHealth(stewardDefaults)
+    const status = statusOf({ voters: ['A.1'], learners: ['B.1'] })
+    let now = 0
+    const keepsUp = (commit: number, match: number): boolean => {
+      health.observe(now += 500, { ...status, commit, progress: status.progress.map(each => ({ ...each, match })) })
+      return health.keepsUp('B.1')
+    }
+    expect([10, 50, 100, 150, 199].map(match => keepsUp(200, match))).not.toContain(true)
+    // In a busy group, it never has the newest entries.
+    expect([300, 400, 500, 600, 700, 800].map(commit => keepsUp(commit, commit - 100))).not.toContain(false)
+    // Its disk is full.
+    expect([1, 2, 3, 4, 5].map(() => keepsUp(800, 700))).toEqual([true, true, true, true, false])
+    expect(keepsUp(800, 800)).toBe(true)
+  })
+
   it('does not treat its own suspension as a failure of others', () => {
     const health = new MemberHealth(stewardDefaults)
     const shape: GroupShape = { voters: ['A.1', 'B.1', 'C.1'], learners: ['D.1'] }

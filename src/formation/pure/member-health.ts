@@ -21,6 +21,8 @@ export class MemberHealth {
   /** Silence of each member that did not respond at the last observation, in ms. Counted from the first observation that it missed. */
   readonly #silent = new Map<MemberId, number>()
   readonly #steady = new Map<MemberId, number>()
+  /** The commit index of an earlier observation that each member has not reached yet, and for how long, in ms. */
+  readonly #goals = new Map<MemberId, { readonly index: number, readonly ms: number }>()
   readonly #running = new Map<MemberId, number>()
   readonly #heard = new Set<MemberId>()
   /** Members that have announced their stop, with the time at which that notice ends. */
@@ -41,7 +43,7 @@ export class MemberHealth {
     this.#lookedAt = now
     const isSilent = (member: MemberId): boolean => this.isSilent(member)
     const present = new Set(status.progress.map(({ member }) => member))
-    for (const known of [this.#silent, this.#steady, this.#running, this.#heard, this.#stopping, this.#missedBy]) {
+    for (const known of [this.#silent, this.#steady, this.#goals, this.#running, this.#heard, this.#stopping, this.#missedBy]) {
       for (const member of [...known.keys()]) if (!present.has(member)) known.delete(member)
     }
     for (const member of present) this.#missedBy.set(member, this.#missedBy.get(member)?.filter(isSilent) ?? [...this.#silent.keys()])
@@ -56,7 +58,8 @@ export class MemberHealth {
       if (this.isStopping(member)) this.#followStop(member, active, now)
       if (!this.isActive(member)) this.#running.delete(member)
       else this.#running.set(member, this.#running.has(member) ? this.runningFor(member) + passed : 0)
-      if (active && !this.isStopping(member) && this.#keepsUp(progress, status)) {
+      if (!active) this.#goals.delete(member)
+      if (active && !this.isStopping(member) && this.#keepsUp(progress, status, passed)) {
         this.#steady.set(member, this.#steady.has(member) ? this.steadyFor(member) + passed : 0)
       } else if (active || !this.isActive(member)) this.#steady.delete(member)
     }
@@ -99,8 +102,25 @@ export class MemberHealth {
     if (!active || now >= (this.#stopping.get(member) ?? 0)) this.#stopping.delete(member)
   }
 
-  #keepsUp (progress: ProgressView, status: RaftStatus): boolean {
+  #keepsUp (progress: ProgressView, status: RaftStatus, passed: number): boolean {
     if (progress.member === status.id) return true
-    return progress.state === 'replicate' && progress.match > 0 && progress.match + this.options.maxLag >= status.commit
+    const isTimely = this.#followGoal(progress, status.commit, passed)
+    return isTimely && progress.state === 'replicate' && progress.match > 0 && progress.match + this.options.maxLag >= status.commit
+  }
+
+  /**
+   * Returns whether the member gets committed entries within `graceMs`. The number of entries that it lacks does not tell that: a few may
+   * be very large, or its disk may be full.
+   */
+  #followGoal ({ member, match }: ProgressView, commit: number, passed: number): boolean {
+    const goal = this.#goals.get(member)
+    const index = goal?.index ?? commit
+    if (match >= index) {
+      this.#goals.set(member, { index: commit, ms: 0 })
+      return true
+    }
+    const ms = goal === undefined ? 0 : goal.ms + passed
+    this.#goals.set(member, { index, ms })
+    return this.keepsUp(member) && ms <= this.options.graceMs
   }
 }
