@@ -21,7 +21,7 @@ import type { Configuration, InitialState } from '../raft/types.js'
 import type { Clock, Timer } from '../base/async/clock.js'
 import type { Log } from '../base/log.js'
 import type { NodeFacts } from '../base/group-safety.js'
-import type { DiskRoom } from '../storage/room.js'
+import type { NodeRoom } from '../storage/room.js'
 import type { OrderedStore } from '../storage/types.js'
 import type { GroupFrame, Network, NetworkHandler, SnapshotOffer } from '../wire/link/types.js'
 import type { ActiveGroup, GroupHost } from './group/active-group.js'
@@ -76,7 +76,7 @@ export class Engine implements GroupHost {
   readonly sender: SnapshotSendQueue<GroupSnapshots>
   readonly logBudget: SharedBudget<Trimmable>
   readonly keepingStreams = new Set<OutgoingStream>()
-  readonly room: DiskRoom
+  readonly room: NodeRoom
   observer: EngineObserver | undefined
   readonly #store: OrderedStore
   readonly #onFailure: ((error: Error) => void) | undefined
@@ -155,6 +155,13 @@ export class Engine implements GroupHost {
   async [Symbol.asyncDispose] (): Promise<void> { await this.stop() }
 
   groups (): GroupHandle[] { return [...this.#groups.values()] }
+
+  /** Returns the size of the entries of all groups that will take more disk space than they have now. */
+  pendingBytes (): number {
+    let bytes = 0
+    for (const group of this.#groups.values()) bytes += group.pendingBytes
+    return bytes
+  }
 
   /** Returns the groups that this node leads. */
   ledGroups (): GroupHandle[] {

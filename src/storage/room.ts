@@ -11,7 +11,17 @@ export interface DiskRoom {
   readonly reclaim: () => Promise<void>
 }
 
-export const UNLIMITED_ROOM: DiskRoom = { bytes: () => Infinity, measure: async () => {}, reclaim: async () => {} }
+/** The room of a running node, which also takes log entries. */
+export interface NodeRoom extends DiskRoom {
+  /** Returns whether the disk is `full`. It may have room for a state that is under way, but not for one that begins. */
+  readonly isFull: () => boolean
+  /** Returns whether the node may take log entries of this size from a leader. If so, they are counted. */
+  readonly admit: (bytes: number) => boolean
+}
+
+export const UNLIMITED_ROOM: NodeRoom = {
+  bytes: () => Infinity, measure: async () => {}, reclaim: async () => {}, isFull: () => false, admit: () => true
+}
 
 /** One attempt to store a state. */
 export interface RoomClaim {

@@ -10,7 +10,9 @@ const clusters = new Map<string, Cluster>()
 const keyed = (encryptionKey: string | undefined) => encryptionKey === undefined ? {} : { encryptionKey }
 
 const steps = {
-  async start (bootstrap: string[]) { node = await createNode({ dataDir, bootstrap, listen: ['/ip4/127.0.0.1/tcp/0'] }) },
+  async start (bootstrap: string[], diskReserve?: number) {
+    node = await createNode({ dataDir, bootstrap, diskReserve, listen: ['/ip4/127.0.0.1/tcp/0'] })
+  },
   async join (namespace: string, mode: 'force' | 'join', key?: string) {
     clusters.set(namespace, await node.join(namespace, { bootstrap: { mode }, timeouts: { request: 30_000 }, ...keyed(key) }))
   },
@@ -19,6 +21,7 @@ const steps = {
     const cluster = clusters.get(namespace) as Cluster
     return cluster.stats().appliedIndex > 0 && await cluster.get(key, { consistency: 'stale' }) !== undefined
   },
+  async disk () { return node.raft.stats().disk?.state },
   async failure () { return node.raft.failure?.message },
   async restore (namespace: string, file: string, key?: string) { await restoreGroup(createReadStream(file), { dataDir, namespace, ...keyed(key) }) },
   async restoreInPool (file: string, key?: string) {

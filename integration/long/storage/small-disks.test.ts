@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { NEEDED_SETS } from '../../../src/base/command-set.js'
+import { ActiveGroup } from '../../../src/engine/group/active-group.js'
 import { SnapshotSendQueue } from '../../../src/engine/snapshots/snapshot-send-queue.js'
 import { programPath } from '../../../test/support/program.js'
 import { LocalNodes } from '../../support/local-nodes.js'
@@ -43,8 +44,8 @@ describe.skipIf(!canMount)('a node with a small disk', { timeout: 300_000 }, () 
   beforeAll(async () => { nodes = await LocalNodes.start(['leader']) })
   afterAll(async () => { await nodes[Symbol.asyncDispose]() })
 
-  /** Founds a group with that state and without a log. */
-  async function found (state: State) {
+  /** Founds a group with that state, and without a log unless `keepsLog`. */
+  async function found (state: State, keepsLog = false) {
     const { bytes, key, value } = STATES[state]
     const [node, namespace] = [nodes.all[0], `/raft/state-${count++}`]
     const options = { history: { bytes: '1MiB' }, timeouts: { request: 60_000 }, ...key === undefined ? {} : { encryptionKey: key } }
@@ -55,17 +56,17 @@ describe.skipIf(!canMount)('a node with a small disk', { timeout: 300_000 }, () 
       await cluster.batch(Array.from({ length }, (_, j) => ({ type: 'set', key: `${i}/${j}`, value: value() })))
     }
     await cluster.compact((await cluster.set('last', 'value')).revision)
-    await node.compact()
+    if (!keepsLog) await node.compact()
     const backup = async (): Promise<string> => {
       const file = join(nodes.directory, `backup-${count++}`)
       await writeFile(file, cluster.backup())
       return file
     }
-    return { namespace, key, backup }
+    return { namespace, key, backup, cluster }
   }
 
   /** Starts a process with a file system of its own. */
-  async function startSmall () {
+  async function startSmall (free = FREE) {
     const mount = join(nodes.directory, `disk-${count++}`)
     await mkdir(mount)
     const program = [process.execPath, programPath('integration/long/storage/small-disk-process.js'), join(mount, 'data')]
@@ -80,7 +81,7 @@ describe.skipIf(!canMount)('a node with a small disk', { timeout: 300_000 }, () 
     })
     await once(child, 'message')
     const disk = `/proc/${child.pid}/root${mount}`
-    await writeFile(join(disk, 'ballast'), Buffer.alloc(DISK - FREE))
+    await writeFile(join(disk, 'ballast'), Buffer.alloc(DISK - free))
     const small = {
       /** The least free space that was seen. */
       least: Infinity,
@@ -130,6 +131,51 @@ describe.skipIf(!canMount)('a node with a small disk', { timeout: 300_000 }, () 
       const { caughtUp, offers } = await joinSmall(state)
       await caughtUp()
       expect(offers).toHaveBeenCalled()
+    })
+  })
+
+  describe('that gets a log', () => {
+    async function joinSmall (state: State, free: number, reserve?: number) {
+      const offers = vi.spyOn(SnapshotSendQueue.prototype, 'send')
+      // Otherwise the leader would drop its log in time, and send a snapshot.
+      vi.spyOn(ActiveGroup.prototype, 'shrinkLog').mockResolvedValue()
+      onTestFinished(() => { vi.restoreAllMocks() })
+      const [{ namespace, key, cluster }, small] = [await found(state, true), await startSmall(free)]
+      await small.do('start', nodes.all[0].addresses().map(String), reserve)
+      await small.do('join', '/raft/other', 'force')
+      await small.do('join', namespace, 'join', key)
+      const caughtUp = async (): Promise<void> => {
+        await expect.poll(async () => await small.do('failure') ?? await small.do('has', namespace, 'last'), wait).toBeTruthy()
+        expect(await small.do('failure')).toBeUndefined()
+        expect(offers).not.toHaveBeenCalled()
+        await expect.poll(async () => await small.do('disk'), wait).toBe('ok')
+        await small.do('set', '/raft/other')
+      }
+      return { small, cluster, caughtUp }
+    }
+
+    it.each([
+      [96, undefined], [150, 128]
+    ])('stops when %d MiB are full (reserve: %s), gets no vote, and catches up with more room', async (free, reserve) => {
+      const { small, cluster, caughtUp } = await joinSmall('large and sealed', free * MIB, reserve && reserve * MIB)
+      // The node frees its own log, and goes on. It has stopped for good when it stays full for several such rounds.
+      let fullChecks = 0
+      await expect.poll(async () => {
+        fullChecks = await small.do('disk') === 'full' ? fullChecks + 1 : 0
+        return await small.do('failure') ?? fullChecks > 80
+      }, wait).toBeTruthy()
+      expect(await small.do('failure')).toBeUndefined()
+      expect(await small.do('has', '/raft/other', 'key')).toBe(false)
+      expect((await cluster.members()).filter(({ voter }) => voter)).toHaveLength(1)
+      await cluster.set('key', 'the leader needs no other member')
+      await small.enlarge()
+      await caughtUp()
+      await expect.poll(async () => (await cluster.members()).filter(({ voter }) => voter), wait).toHaveLength(2)
+    })
+
+    it.each(FITTING)('takes a state that is %s', async state => {
+      const { caughtUp } = await joinSmall(state, FREE)
+      await caughtUp()
     })
   })
 

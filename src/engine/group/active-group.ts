@@ -16,7 +16,7 @@ import { ApplyLag } from './apply-lag.js'
 import { ApplyQueue, SMALL_PAGE_BYTES } from './apply-queue.js'
 import { GroupMembers } from './group-members.js'
 import { GroupSnapshots } from './group-snapshots.js'
-import { beginsTerm, Inbox } from './inbox.js'
+import { beginsTerm, bytesOf, Inbox } from './inbox.js'
 import { LeadershipTransfers } from './leadership-transfers.js'
 import { LivenessChecks, waitsForSlow } from './liveness-checks.js'
 import { MessageBatcher } from './message-batcher.js'
@@ -332,14 +332,25 @@ export class ActiveGroup {
     // Entries stay in memory until they are applied. A log is received much faster than it is applied.
     const { maxApplyLag, maxApplyLagBytes } = this.#limits
     const takesEntries = this.#applies.bytes <= maxApplyLagBytes && this.#core.commit - this.#applies.applied <= maxApplyLag
-    const hasRoom = this.#host.room.bytes() >= 0
     for (const message of frame.messages) {
       // Only this node's own engine may report that a snapshot has been received completely.
       const valid = message.type !== 'install-snapshot' && message.from === frame.from && message.to === this.#core.id
-      if (valid) this.#inbox.push(message, takesEntries && (hasRoom || beginsTerm(message, this.#core.lastTerm)))
+      if (valid) this.#inbox.push(message, takesEntries && this.#hasRoomFor(message))
     }
     this.requestTurn()
     return true
+  }
+
+  #hasRoomFor (message: Message): boolean {
+    return this.#host.room.admit(bytesOf(message)) || beginsTerm(message, this.#core.lastTerm)
+  }
+
+  /** Size of the entries that will take more disk space: they are not in the log yet, or their rows are not in the store. */
+  get pendingBytes (): number {
+    if (this.#ended) return 0
+    const { machine, storage } = this.#init
+    const logged = machine.isInStore === true ? storage.logBytesAfter(machine.durableIndex) : 0
+    return this.#inbox.bytes + this.writes.entryBytes + logged
   }
 
   /** Returns whether messages from `member` are processed. If not, counts and reports the sender. */

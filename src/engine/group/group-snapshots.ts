@@ -7,7 +7,7 @@ import { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
 import type { SharedBudget } from '../../base/memory/shared-budget.js'
 import type { MachineSnapshot } from '../../machine/types.js'
 import type { Core, MemberId, SnapshotMeta } from '../../raft/types.js'
-import type { DiskRoom } from '../../storage/room.js'
+import type { NodeRoom } from '../../storage/room.js'
 import type { GroupStorage, SnapshotManifest } from '../../storage/types.js'
 import type { GroupInit, GroupLimits, Retention } from '../loop/options.js'
 import type { GroupCounters } from '../loop/types.js'
@@ -25,7 +25,7 @@ export interface Trimmable { trimLog: () => void }
 export interface SnapshotHost extends StreamHost {
   readonly writes: WriteQueue
   /** See `EngineInit.room`. */
-  readonly room: DiskRoom
+  readonly room: NodeRoom
   readonly builder: SnapshotBuilder<GroupSnapshots>
   /** Limits the logs of all groups together; see `EngineOptions.spareEntries`. */
   readonly logBudget: SharedBudget<Trimmable>
@@ -407,7 +407,8 @@ export class GroupSnapshots implements Buildable, SendingGroup {
     this.builtBytes = 0
     try {
       for await (const part of source) {
-        if (this.#host.room.bytes() < part.length) throw noRoomError(this.namespace)
+        const { room } = this.#host
+        if (room.bytes() < part.length || (this.builtBytes === 0 && room.isFull())) throw noRoomError(this.namespace)
         this.builtBytes += part.length
         yield part
       }

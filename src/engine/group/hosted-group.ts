@@ -62,6 +62,7 @@ export class HostedGroup implements GroupHandle, PeerGroup, Resting, Trimmable {
   get namespace (): string { return this.#init.namespace }
   get failure (): Error | undefined { return this.#active?.failure }
   get confirmedReadIndex (): number { return this.#active?.confirmedReadIndex ?? 0 }
+  get pendingBytes (): number { return this.#active?.pendingBytes ?? 0 }
   get lastApplyLagMs (): number { return this.#active?.applyLag.lastMs ?? 0 }
   get applyLagMs (): number { return this.#active?.applyLag.oldestMs(this.#host.clock.now()) ?? 0 }
   get resting (): object | undefined { return this.#resting }

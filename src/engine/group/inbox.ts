@@ -4,7 +4,8 @@ import type { Message } from '../../raft/types.js'
 const MAX_BYTES = 64 << 20
 const MAX_BEGINNING_BYTES = 256 << 10
 
-const bytesOf = (message: Message): number => {
+/** Returns the size of the entries in a message. */
+export const bytesOf = (message: Message): number => {
   if (message.type !== 'append') return 0
   let bytes = 0
   for (const entry of message.entries) bytes += entry.data.length + (entry.note?.length ?? 0)
@@ -35,6 +36,7 @@ export class Inbox {
   }
 
   get length (): number { return this.#messages.length }
+  get bytes (): number { return this.#bytes }
   get dropped (): number { return this.#dropped }
 
   /** @param takesEntries - false if the state machine is too far behind for more entries, or the disk is too full */

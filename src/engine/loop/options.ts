@@ -2,7 +2,7 @@ import type { Clock } from '../../base/async/clock.js'
 import type { Fingerprint } from '../../base/fingerprint.js'
 import type { HostedMachine } from '../../machine/types.js'
 import type { Configuration, Entry, MemberId, RaftOptions } from '../../raft/types.js'
-import type { DiskRoom } from '../../storage/room.js'
+import type { NodeRoom } from '../../storage/room.js'
 import type { GroupStorage, OrderedStore, StoreOp } from '../../storage/types.js'
 import type { Network, SnapshotOffer } from '../../wire/link/types.js'
 import type { GroupTimings, SnapshotPolicy } from './types.js'
@@ -19,7 +19,7 @@ export interface EngineInit {
   readonly logger?: Log
   readonly options?: Partial<EngineOptions>
   /** Without room, a follower takes no entries, and no snapshot is built or received. Default: unlimited. */
-  readonly room?: DiskRoom
+  readonly room?: NodeRoom
   /** Called once, when a write to the store has failed and every group has stopped. The process should report the error and exit. */
   readonly onFailure?: (error: Error) => void
 }

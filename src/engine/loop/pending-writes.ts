@@ -72,6 +72,13 @@ export class PendingWrites {
    */
   get urgent (): boolean { return this.#urgent }
 
+  /** Size of the entries that wait. */
+  get entryBytes (): number {
+    let bytes = 0
+    for (const item of this.#items) if (item instanceof MergedWrite) for (const { data } of item.entries) bytes += data.length
+    return bytes
+  }
+
   add (write: StorageWrite, install: SnapshotInstall | undefined): void {
     const last = this.#items.at(-1)
     if (!(last instanceof MergedWrite) || install !== undefined || !last.merge(write)) this.#items.push(new MergedWrite(write, install))

@@ -11,7 +11,7 @@ import type { SnapshotInstall } from '../loop/pending-writes.js'
 import type { GroupCounters } from '../loop/types.js'
 import type { HostedMachine, PreparedRestore } from '../../machine/types.js'
 import type { InstallSnapshot, MemberId, SnapshotMeta } from '../../raft/types.js'
-import type { DiskRoom, RoomClaim } from '../../storage/room.js'
+import type { NodeRoom, RoomClaim } from '../../storage/room.js'
 import type { GroupStorage, SnapshotStaging, StoreOp } from '../../storage/types.js'
 import type { SnapshotOffer } from '../../wire/link/types.js'
 
@@ -19,7 +19,7 @@ type StagingStorage = Pick<GroupStorage,
   'atRest' | 'discardStaged' | 'namespace' | 'openStaged' | 'promoteStaged' | 'putCheckpoint' | 'stage' | 'stagedIndex'>
 
 /** The parts of the engine that {@link SnapshotInstalls} uses. */
-interface InstallHost { readonly clock: Clock, readonly room: DiskRoom }
+interface InstallHost { readonly clock: Clock, readonly room: NodeRoom }
 
 /** The parts of its group that {@link SnapshotInstalls} uses. */
 interface InstallParts { readonly storage: StagingStorage, readonly machine: HostedMachine, readonly copies?: CopyPorts | undefined }
@@ -137,6 +137,7 @@ export class SnapshotInstalls {
   }
 
   #claimRoom (leastBytes: number, spareBytes?: number): RoomClaim {
+    if (this.#host.room.isFull()) throw noRoomError(this.#storage.namespace)
     this.#guard ??= new RoomGuard(this.#host.room, this.#host.clock, () => noRoomError(this.#storage.namespace))
     return this.#guard.begin(leastBytes, spareBytes)
   }

@@ -31,7 +31,7 @@ import type { Stops } from '../context/stops.js'
 import type { NodeLimits } from '../../api/node-limits.js'
 import type { EngineOptions } from '../../engine/index.js'
 import type { Routing } from '../../formation/index.js'
-import type { DiskRoom, OrderedStore } from '../../storage/index.js'
+import type { NodeRoom, OrderedStore } from '../../storage/index.js'
 import type { BackupTargetsInit } from '../backups/backup-targets.js'
 import type { NodeHealthInit } from '../health/node-health.js'
 import type { NodeContext } from '../context/node-context.js'
@@ -208,10 +208,13 @@ export class AssembledNode {
   #makeEngine (store: OrderedStore, { engine: options }: InnerLimits): Engine {
     const { network, clock, random, logger, onFailure } = this.init
     // The node's space is created after its engine.
-    const room = (): DiskRoom => this.context.space?.room ?? UNLIMITED_ROOM
+    const room = (): NodeRoom => this.context.space?.room ?? UNLIMITED_ROOM
     return new Engine({
       store, network: network.links, clock, random, options, logger: logger.forComponent('raft:engine'),
-      room: { bytes: () => room().bytes(), measure: () => room().measure(), reclaim: () => room().reclaim() },
+      room: {
+        bytes: () => room().bytes(), measure: () => room().measure(), reclaim: () => room().reclaim(),
+        isFull: () => room().isFull(), admit: bytes => room().admit(bytes)
+      },
       onFailure: failure => {
         // Idle groups send nothing that could be missed. Only the end of its links tells the others that this node has stopped.
         network.closeLinks().catch((error: Error) => {

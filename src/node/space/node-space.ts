@@ -1,4 +1,5 @@
 import { LinkedSignal } from '../../base/async/signals.js'
+import { mebibytes } from '../../base/values.js'
 import { messageOf } from '../../errors.js'
 import { directoryBytes, diskSize } from '../../storage/index.js'
 import { DiskGauge } from './disk-gauge.js'
@@ -7,7 +8,7 @@ import { describeShortage, SpaceReports } from './space-reports.js'
 import type { Compacted, CompactOptions, DiskStats } from '../../api/api.js'
 import type { SpaceOverrides } from '../../api/options.js'
 import type { Engine } from '../../engine/index.js'
-import type { DiskRoom, NodeStore } from '../../storage/index.js'
+import type { NodeRoom, NodeStore } from '../../storage/index.js'
 import type { CompactionState } from '../../wire/index.js'
 import type { DiskGaugeInit } from './disk-gauge.js'
 import type { ReclaimerInit } from './reclaimer.js'
@@ -15,7 +16,7 @@ import type { SpaceReportsInit } from './space-reports.js'
 
 /** The disk of a data directory: how it is measured, and how its store frees space. */
 export interface DataDisk extends
-  Pick<DiskGaugeInit, 'measure' | 'reserveBytes'>, Pick<ReclaimerInit, 'store' | 'directoryBytes' | 'roundMs'> {
+  Pick<DiskGaugeInit, 'measure' | 'reserveBytes' | 'workingBytes'>, Pick<ReclaimerInit, 'store' | 'directoryBytes' | 'roundMs'> {
   readonly dataDir: string
 }
 
@@ -31,6 +32,7 @@ export function dataDisk ({ dataDir, store }: NodeStore, reserveBytes: number | 
   return {
     dataDir, store, reserveBytes, roundMs,
     measure: async () => await sizeOf(dataDir),
+    workingBytes: async () => await store.workingBytes(),
     directoryBytes: async () => await directoryBytes(dataDir)
   }
 }
@@ -43,7 +45,7 @@ const NO_COMPACTION: CompactionState = { running: false, phase: '', done: 0, tot
 export class NodeSpace {
   readonly gauge: DiskGauge
   readonly reports: SpaceReports
-  readonly room: DiskRoom
+  readonly room: NodeRoom
   readonly #reclaimer: Reclaimer
   /** The compaction that an operator has asked for last. */
   #requested = NO_COMPACTION
@@ -51,7 +53,9 @@ export class NodeSpace {
 
   constructor (private readonly init: NodeSpaceInit) {
     const { clock, random, log, engine, disk } = init
-    const gauge = this.gauge = new DiskGauge({ ...disk, clock, log, onChange: () => { this.#changed() } })
+    const gauge = this.gauge = new DiskGauge({
+      ...disk, clock, log, pendingBytes: () => engine.pendingBytes(), onChange: () => { this.#changed() }
+    })
     this.reports = new SpaceReports({ ...init, gauge })
     this.#reclaimer = new Reclaimer({ ...disk, clock, random, log, groups: () => engine.groups(), isShort: () => gauge.state !== 'ok' })
     // The gauge's own rounds report a disk that cannot be measured.
@@ -61,7 +65,7 @@ export class NodeSpace {
         if (!this.#reclaimer.signal.aborted) log.error('could not free the space of a state that did not fit: %s', messageOf(error))
       })
     }
-    this.room = { bytes: () => gauge.room, measure, reclaim }
+    this.room = { bytes: () => gauge.room, measure, reclaim, isFull: () => gauge.state === 'full', admit: bytes => gauge.admit(bytes) }
   }
 
   start (): void {
@@ -94,13 +98,14 @@ export class NodeSpace {
 
   #changed (): void {
     const { clock, log, disk, warn } = this.init
-    const { state, size, reserveBytes } = this.gauge
+    const { state, usableBytes, heldBytes, reserveBytes } = this.gauge
     this.reports.changed()
-    if (state === 'ok' || size === undefined) return log('the disk has room again')
+    if (state === 'ok' || usableBytes === undefined) return log('the disk has room again')
     this.#reclaimer.kick()
     if (clock.now() - this.#warnedAt < WARNING_MS) return
     this.#warnedAt = clock.now()
-    warn(`The disk of ${disk.dataDir} has ${describeShortage({ freeBytes: size.freeBytes, reserveBytes })}. ` +
+    const held = heldBytes === 0 ? '' : `Up to ${mebibytes(heldBytes)} more are free, but the compactions of the database need them. `
+    warn(`The disk of ${disk.dataDir} has ${describeShortage({ freeBytes: usableBytes, reserveBytes })}. ${held}` +
       'Groups that need this node refuse writes that take more space. Delete data, or enlarge the disk')
   }
 }

@@ -22,7 +22,7 @@ export interface SpaceReportsInit {
   readonly log: Log
   readonly port: CommandPort
   readonly engine: Pick<Engine, 'facts' | 'ledGroups' | 'neighbours'>
-  readonly gauge: Pick<DiskGauge, 'reserveBytes' | 'size' | 'state'>
+  readonly gauge: Pick<DiskGauge, 'reserveBytes' | 'state' | 'usableBytes'>
   readonly isLinked: (peer: string) => boolean
   /** Returns whether a peer has reported that its disk does not finish its writes. */
   readonly isStalled: (peer: string) => boolean
@@ -125,8 +125,8 @@ export class SpaceReports {
   }
 
   get #own (): DiskReport {
-    const { size, reserveBytes } = this.init.gauge
-    return { freeBytes: size?.freeBytes ?? reserveBytes, reserveBytes }
+    const { usableBytes, reserveBytes } = this.init.gauge
+    return { freeBytes: usableBytes ?? reserveBytes, reserveBytes }
   }
 
   async #tell (peer: string, signal: AbortSignal): Promise<void> {

@@ -186,6 +186,12 @@ export class JournaledStore implements OrderedStore {
 
   async releaseFiles (options: { slackBytes: number, signal: AbortSignal }): Promise<void> { await this.level.releaseFiles(options) }
 
+  /** Estimates the free space that the store needs for a moment to rewrite its files. 0 if it writes nothing any more. */
+  async workingBytes (): Promise<number> {
+    if (this.#closed || this.#failure !== undefined) return 0
+    return Math.max(this.journal.workingBytes, await this.level.workingBytes())
+  }
+
   get isSuspect (): boolean { return this.level.isSuspect }
 
   async forgetDamage (range: ByteRange): Promise<void> { await this.level.forgetDamage(range) }

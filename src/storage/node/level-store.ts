@@ -7,7 +7,7 @@ import { describe, DirectoryLostError, diskError, levelCode, poisonedError } fro
 import { directoryBytes } from '../directory/disk-usage.js'
 import { EMPTY_RANGE, erase } from './erase.js'
 import { findGarbage } from './garbage.js'
-import { parseTables } from './level-files/table-list.js'
+import { parseLevels, parseTables } from './level-files/table-list.js'
 import { LevelBatchPool } from './level-batch.js'
 import { lostError, namespaceOf } from './level-files/damaged-rows.js'
 import { openIterators, openReader, VIEWS } from './level-iterators.js'
@@ -25,6 +25,9 @@ import type { DamagedRows } from './level-files/damaged-rows.js'
 import type { OrderedStore, RangeOptions, StoreOp, StoreSnapshot } from '../types.js'
 import type { PageReader, RootLevel } from './level-iterators.js'
 import type { SnapshotOption } from './whole-snapshot.js'
+
+/** Size of the tables that one table overlaps in the next level. LevelDB aims at ten tables of 2 MiB. */
+const LOWER_COMPACTION_BYTES = 24 << 20
 
 /** Methods that only the Node.js implementation of Level has. */
 interface CompactableLevel {
@@ -306,6 +309,20 @@ export class LevelOrderedStore implements OrderedStore {
     if (await directoryBytes(this.#level.location, isSpare) <= slackBytes) return
     await level.compactRange(EMPTY_RANGE)
     this.#writes++
+  }
+
+  /**
+   * Estimates the free space that LevelDB's next compaction needs, because it deletes its input only at its end. It may merge the logs
+   * and all of levels 0 and 1, or a part of them with tables of the next level. The sum of both leaves room for the writes meanwhile.
+   */
+  async workingBytes (): Promise<number> {
+    const levels = parseLevels((this.#level as unknown as CompactableLevel).getProperty('leveldb.stats'))
+    let [upper, lower] = [await directoryBytes(this.#level.location, name => name.endsWith('.log')), 0]
+    for (const { level, bytes } of levels) {
+      if (level <= 1) upper += bytes
+      else lower += bytes
+    }
+    return upper + Math.min(upper + lower, LOWER_COMPACTION_BYTES)
   }
 
   #erasable (signal: AbortSignal): ErasableLevel {

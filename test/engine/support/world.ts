@@ -9,7 +9,7 @@ import { SimNetwork, SimWire } from './sim-network.js'
 import type { EngineOptions, GroupHandle, GroupInit, LeaderChange } from '../../../src/engine/index.js'
 import type { HostedMachine } from '../../../src/machine/types.js'
 import type { MemberId, Message } from '../../../src/raft/types.js'
-import type { DiskRoom, RecordedBatch } from '../../../src/storage/index.js'
+import type { NodeRoom, RecordedBatch } from '../../../src/storage/index.js'
 import type { GroupFrame } from '../../../src/wire/link/types.js'
 
 export const timings = { heartbeatMs: 50, electionMs: 500, leaseMs: 400 }
@@ -37,7 +37,7 @@ export interface Member {
 /** The disk of a node, which survives restarts. Writes can be delayed or fail, and are recorded in their order. */
 export class Disk {
   readonly batches: RecordedBatch[] = []
-  room: DiskRoom = UNLIMITED_ROOM
+  room: NodeRoom = UNLIMITED_ROOM
   #held: Array<() => void> | undefined
   #failure: Error | undefined
 
@@ -76,7 +76,11 @@ export class Node {
     this.network = new SimNetwork(world.wire, peer)
     this.engine = new Engine({
       store, network: this.network, clock: world.clock, random: seeded(world.seed + [...peer].reduce((sum, c) => sum * 31 + c.charCodeAt(0), 7)),
-      options, room: { bytes: () => disk.room.bytes(), measure: () => disk.room.measure(), reclaim: () => disk.room.reclaim() }, onFailure: error => { this.failure = error }
+      options, onFailure: error => { this.failure = error },
+      room: {
+        bytes: () => disk.room.bytes(), measure: () => disk.room.measure(), reclaim: () => disk.room.reclaim(),
+        isFull: () => disk.room.isFull(), admit: bytes => disk.room.admit(bytes)
+      }
     })
     this.engine.start()
   }

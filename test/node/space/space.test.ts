@@ -15,8 +15,11 @@ import type { DiskSize } from '../../../src/storage/index.js'
 
 const MIB = 2 ** 20
 
-async function gaugeOf (size: DiskSize | undefined, reserveBytes?: number): Promise<DiskGauge> {
-  const gauge = new DiskGauge({ clock: systemClock, log: silentLog, measure: async () => size, reserveBytes, onChange: () => {} })
+async function gaugeOf (size: DiskSize | undefined, reserveBytes?: number, store = { working: 0, pending: 0 }): Promise<DiskGauge> {
+  const gauge = new DiskGauge({
+    clock: systemClock, log: silentLog, measure: async () => size, reserveBytes, onChange: () => {},
+    workingBytes: async () => store.working * MIB, pendingBytes: () => store.pending * MIB
+  })
   await gauge.measure()
   return gauge
 }
@@ -28,6 +31,25 @@ describe('the gauge of a disk', () => {
   ])('of %d MiB with %d free and the reserve %s is %s', async (total, free, reserve, state) => {
     const gauge = await gaugeOf({ totalBytes: total * MIB, freeBytes: free * MIB }, reserve === undefined ? undefined : reserve * MIB)
     expect([gauge.state, gauge.room >= 0]).toEqual([state, state !== 'full'])
+  })
+
+  it.each([
+    [16, 96, 60, 'ok'], [16, 70, 60, 'short'], [16, 59, 60, 'full'], [512, 512, 60, 'ok'], [512, 128, 500, 'short'], [0, 1, 60, 'ok']
+  ])('with the reserve %d, %d MiB free and compactions that need %d is %s', async (reserve, free, working, state) => {
+    const gauge = await gaugeOf({ totalBytes: 1e12, freeBytes: free * MIB }, reserve * MIB, { working, pending: 0 })
+    expect([gauge.state, gauge.admit(1)]).toEqual([state, state !== 'full'])
+  })
+
+  it('admits entries only while those that it has admitted before still fit', async () => {
+    const store = { working: 0, pending: 0 }
+    const gauge = await gaugeOf({ totalBytes: 1e12, freeBytes: 34 * MIB }, 16 * MIB, store)
+    expect([gauge.admit(8 * MIB), gauge.admit(8 * MIB), gauge.admit(1)]).toEqual([true, true, false])
+    store.pending = 16
+    await gauge.measure()
+    expect([gauge.state, gauge.admit(1)]).toEqual(['ok', false])
+    store.pending = 0
+    await gauge.measure()
+    expect(gauge.admit(100 * MIB)).toBe(true)
   })
 
   it('has room if the file system reports no size', async () => {
@@ -42,14 +64,14 @@ describe('a leader', async () => {
   const group = { namespace: '/raft/x', status: () => ({ configuration }) } as unknown as GroupHandle
   let now = 0
 
-  async function reportsOf (freeMib: number, down: string[] = [], stalled: string[] = [], led: GroupHandle[] = []): Promise<SpaceReports> {
+  async function reportsOf (freeMib: number, down: string[] = [], stalled: string[] = [], led: GroupHandle[] = [], working = 0): Promise<SpaceReports> {
     return new SpaceReports({
       self: a,
       clock: { ...systemClock, now: () => now },
       log: silentLog,
       port: { request: async () => ({ id: 0 }) },
       engine: { facts: undefined, ledGroups: () => led, neighbours: new Set([b, c]) },
-      gauge: await gaugeOf({ freeBytes: freeMib * MIB, totalBytes: 1e12 }, 100 * MIB),
+      gauge: await gaugeOf({ freeBytes: freeMib * MIB, totalBytes: 1e12 }, 100 * MIB, { working, pending: 0 }),
       isLinked: peer => !down.includes(peer),
       isStalled: peer => stalled.includes(peer),
       describe: peer => 'abc'[[a, b, c].indexOf(peer)]
@@ -92,6 +114,11 @@ describe('a leader', async () => {
 
   it('refuses growth if its own disk is full', async () => {
     expect((await reportsOf(10)).refusal(group)?.message).toContain('node a has 10 MiB')
+  })
+
+  it('counts a disk as full whose free space its compactions need', async () => {
+    const reports = await reportsOf(40, [], [], [], 50)
+    expect([...reports.shortages]).toEqual([[a, 'full']])
   })
 
   it('takes no report of a stranger', async () => {

@@ -35,6 +35,7 @@ export function simulatedStorage (world: World, node: SimNode): NodeStorage {
       store: NO_FILES,
       reserveBytes: RESERVE,
       measure: async () => node.freeBytes === undefined ? undefined : { freeBytes: node.freeBytes, totalBytes: 2 * FREE.ok },
+      workingBytes: async () => 0,
       directoryBytes: async () => 0
     },
     openTarget: to => new BackupStore(simulatedTarget(world.backupFiles, to, async () => { await life.sleep(WRITE_MS) }))

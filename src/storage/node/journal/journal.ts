@@ -84,6 +84,9 @@ export class Journal {
     return { fileBytes, liveBytes: this.#liveBytes, writtenBytes: this.#written }
   }
 
+  /** Estimates the free space that erasing needs. It copies the current values of a file, and is worth it if they are less than half. */
+  get workingBytes (): number { return Math.min(this.usage.fileBytes, this.fileBytes) / 2 }
+
   /** Names of the files that have records, or will get some. */
   get fileNames (): string[] { return [...this.#used, ...this.#free].map(({ number }) => nameOf(number)) }
 

@@ -10,6 +10,14 @@ const LEVEL = /^--- level (\d+) ---$/
  */
 const TABLE = /^ (\d+):(\d+)\['(.*)' @ \d+ : \d+ \.\. '(.*)' @ \d+ : \d+\]$/
 
+/** One level: its number, the number of its files, and their size in MiB. */
+const LEVEL_STATS = /^ *(\d+) +\d+ +(\d+) /gm
+
+/** Returns the levels that have had files, from LevelDB's property `leveldb.stats`. Sizes are rounded to MiB. */
+export function parseLevels (stats: string): Array<{ readonly level: number, readonly bytes: number }> {
+  return [...stats.matchAll(LEVEL_STATS)].map(([, level, size]) => ({ level: Number(level), bytes: Number(size) * 2 ** 20 }))
+}
+
 /** Parses LevelDB's property `leveldb.sstables`. */
 export function parseTables (list: string): ListedTable[] {
   const tables: ListedTable[] = []
