@@ -5,7 +5,8 @@ export interface DiskStats {
   /**
    * - `ok`: the free space is at least the reserve, or it is not known.
    * - `short`: it is less. Groups that need this node for a majority refuse writes that take more space.
-   * - `full`: it is less than a quarter of the reserve. This node takes no more log entries from other nodes.
+   * - `full`: it is less than a quarter of the reserve, or than the next compaction needs. This node takes no more log entries from other
+   *   nodes.
    */
   readonly state: 'ok' | 'short' | 'full'
   /** Space that this user may still fill. Absent if the file system does not report it. */

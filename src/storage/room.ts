@@ -35,10 +35,10 @@ export interface RoomClaim {
   readonly giveBack: () => Promise<void>
 }
 
-/** Room that LevelDB needs to move two write buffers into tables. */
-export const WORKING_BYTES = 16 << 20
-/** The disk is measured again after writes of this part of the room, or of `WORKING_BYTES`. */
-const UNMEASURED_PART = 1 / 16
+/** Room that a stored state must leave, because LevelDB needs up to 35 MiB to compact the last writes. */
+export const WORKING_BYTES = 40 << 20
+/** The disk is measured again after writes of this part of the room, or of these bytes. */
+const UNMEASURED = { part: 1 / 16, bytes: 16 << 20 }
 /** After an attempt that did not fit, the next one waits this many times as long as that one took. */
 const PAUSE_FACTOR = 10
 
@@ -77,7 +77,7 @@ export class RoomGuard {
     let failure: { readonly lacked: { until: number }, readonly until: number } | undefined
     return {
       take: async bytes => {
-        if (written + bytes - measuredAt >= Math.min(measured * UNMEASURED_PART, WORKING_BYTES)) {
+        if (written + bytes - measuredAt >= Math.min(measured * UNMEASURED.part, UNMEASURED.bytes)) {
           await room.measure()
           measuredAt = written
           measured = room.bytes()

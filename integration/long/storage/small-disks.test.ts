@@ -17,6 +17,8 @@ const MIB = 1 << 20
 const DISK = 320 * MIB
 /** The free space of a disk with its ballast. */
 const FREE = 96 * MIB
+/** Free space of which a large state takes more than half. */
+const TIGHT = 190 * MIB
 const wait = { timeout: 120_000, interval: 100 }
 const UNSHARE = ['--user', '--map-root-user', '--mount', '--']
 const canMount = await promisify(execFile)('unshare', [...UNSHARE, 'mount', '-t', 'tmpfs', 'tmpfs', '/mnt']).then(() => true, () => false)
@@ -31,7 +33,6 @@ const STATES = {
   'large and sealed': { bytes: 110 * MIB, key: KEY, value: json },
   'large and plain in small values': { bytes: 110 * MIB, key: undefined, value: () => BLOCK },
   'small and sealed': { bytes: 25 * MIB, key: KEY, value: json },
-  'more than half and sealed': { bytes: 55 * MIB, key: KEY, value: json },
   'large and plain': { bytes: 110 * MIB, key: undefined, value: json }
 }
 type State = keyof typeof STATES
@@ -102,12 +103,12 @@ describe.skipIf(!canMount)('a node with a small disk', { timeout: 300_000 }, () 
   }
 
   describe.each(['stream', 'stored snapshot'])('that gets a %s', kind => {
-    async function joinSmall (state: State) {
+    async function joinSmall (state: State, free?: number) {
       const offers = vi.spyOn(SnapshotSendQueue.prototype, 'send')
       // The leader then acts as in a group with older members.
       if (kind !== 'stream') vi.spyOn(NEEDED_SETS, 'streamedSnapshots', 'get').mockReturnValue(Infinity as never)
       onTestFinished(() => { vi.restoreAllMocks() })
-      const [{ namespace, key }, small] = [await found(state), await startSmall()]
+      const [{ namespace, key }, small] = [await found(state), await startSmall(free)]
       await small.do('start', nodes.all[0].addresses().map(String))
       await small.do('join', '/raft/other', 'force')
       await small.do('join', namespace, 'join', key)
@@ -127,8 +128,8 @@ describe.skipIf(!canMount)('a node with a small disk', { timeout: 300_000 }, () 
       await caughtUp()
     })
 
-    it.each([...FITTING, ...kind === 'stream' ? [] : ['more than half and sealed' as const]])('takes a state that is %s', async state => {
-      const { caughtUp, offers } = await joinSmall(state)
+    it.each([...FITTING, ...kind === 'stream' ? [] : ['large and sealed' as const]])('takes a state that is %s', async state => {
+      const { caughtUp, offers } = await joinSmall(state, FITTING.includes(state) ? FREE : TIGHT)
       await caughtUp()
       expect(offers).toHaveBeenCalled()
     })
@@ -189,8 +190,8 @@ describe.skipIf(!canMount)('a node with a small disk', { timeout: 300_000 }, () 
     await small.do('restore', '/raft/restored', file, key)
   })
 
-  it.each<State>(['more than half and sealed', 'large and plain'])('restores a state that is %s', async state => {
-    const [{ key, backup }, small] = [await found(state), await startSmall()]
+  it.each<[State, number]>([['large and sealed', TIGHT], ['large and plain', FREE]])('restores a state that is %s', async (state, free) => {
+    const [{ key, backup }, small] = [await found(state), await startSmall(free)]
     await small.do('restore', '/raft/restored', await backup(), key)
     await small.do('start', [])
     await small.do('join', '/raft/restored', 'join', key)
