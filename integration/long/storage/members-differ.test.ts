@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { expect, it, vi } from 'vitest'
 import { openBackups } from '../../../src/index.js'
+import { GroupSnapshots } from '../../../src/engine/group/group-snapshots.js'
 import { KvMachine } from '../../../src/machine/index.js'
 import { directory, form, NS, PATIENCE, start, stop, useDamagedGroup } from '../../storage/damaged-group.js'
 import { FaultySum } from '../../storage/faulty-sum.js'
@@ -45,7 +46,10 @@ it('a member that has missed the comparison deletes no backup until the dispute 
   await cluster.apply(Uint8Array.of(0))
   await cluster.verify()
   await expect.poll(() => disputes(members), PATIENCE).toBe(3)
+  // The logs are compacted past the mark, as after a long dispute.
+  const keepsLog = vi.spyOn(GroupSnapshots.prototype, 'isDisputed', 'get').mockReturnValue(false)
   for (const member of members) await buffer(member.cluster.backup())
+  keepsLog.mockRestore()
   machines.push(new FaultySum())
   const late = await start('d', { machine: machines[3], role: 'learner', bootstrap: { mode: 'join' }, backups: { to, every: '1s', keep: 1 } })
   const count = async (): Promise<number> => (await openBackups(to).list()).length

@@ -71,6 +71,12 @@ const skip = (file: string, title: string, reason: string): Edit => ({ file, fro
 export const EDITS: readonly Edit[] = [
   skip('integration/long/api/durations.test.ts', 'and this test has all of them', 'it searches the sources of its own repository'),
   {
+    file: 'integration/long/storage/members-differ.test.ts',
+    from: 'expect(disputes([late])).toBe(0)',
+    to: '',
+    reason: 'members keep their logs during a dispute, so a new member replays the mark and learns of the dispute'
+  },
+  {
     file: 'integration/cli/terminal.test.ts',
     from: '.groups).toEqual([{ namespace: NS, clusterId: null, setAside: [] }])',
     to: '.groups).toEqual([])',
