@@ -14,7 +14,7 @@ const steps = {
     node = await createNode({ dataDir, bootstrap, diskReserve, listen: ['/ip4/127.0.0.1/tcp/0'] })
   },
   async join (namespace: string, mode: 'force' | 'join', key?: string) {
-    clusters.set(namespace, await node.join(namespace, { bootstrap: { mode }, timeouts: { request: 30_000 }, ...keyed(key) }))
+    clusters.set(namespace, await node.join(namespace, { bootstrap: { mode }, ...keyed(key) }))
   },
   async set (namespace: string) { await clusters.get(namespace)?.set('key', 'value') },
   async has (namespace: string, key: string) {

@@ -49,7 +49,7 @@ describe.skipIf(!canMount)('a node with a small disk', { timeout: 300_000 }, () 
   async function found (state: State, keepsLog = false) {
     const { bytes, key, value } = STATES[state]
     const [node, namespace] = [nodes.all[0], `/raft/state-${count++}`]
-    const options = { history: { bytes: '1MiB' }, timeouts: { request: 60_000 }, ...key === undefined ? {} : { encryptionKey: key } }
+    const options = { history: { bytes: '1MiB' }, ...key === undefined ? {} : { encryptionKey: key } }
     const cluster = await node.join(namespace, { bootstrap: { mode: 'force' }, ...options })
     onTestFinished(async () => { await cluster.close() })
     const length = Math.ceil(MIB / 2 / value().length)
