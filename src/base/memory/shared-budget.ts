@@ -13,8 +13,13 @@ export class SharedBudget<User> {
   /** Growth since users were last asked to release something. */
   #grown = 0
 
-  /** @param release - makes a user release its part. The user must report its new amount with {@link set}, now or later */
-  constructor (readonly limit: number, private readonly release: (user: User) => void) {}
+  /**
+   * @param release - makes a user release all but `keep`. The user must report its new amount with {@link set}, now or later
+   * @param takes - `all`: a few users release all that they have. `excess`: the largest users are cut down to the same amount
+   */
+  constructor (
+    readonly limit: number, private readonly release: (user: User, keep: number) => void, private readonly takes: 'all' | 'excess' = 'all'
+  ) {}
 
   get total (): number { return this.#total }
 
@@ -33,10 +38,23 @@ export class SharedBudget<User> {
   #releaseLargest (): void {
     this.#grown = 0
     let excess = this.#total - this.limit * (1 - STEP)
-    for (const [user, amount] of [...this.#amounts].sort((a, b) => b[1] - a[1])) {
-      if (excess <= 0) return
-      excess -= amount
-      this.release(user)
+    const largest = [...this.#amounts].sort((a, b) => b[1] - a[1])
+    const keep = this.takes === 'all' ? 0 : commonLevel(largest.map(([, amount]) => amount), excess)
+    for (const [user, amount] of largest) {
+      if (excess <= 0 || amount <= keep) return
+      excess -= amount - keep
+      this.release(user, keep)
     }
   }
+}
+
+/** Returns the level above which the amounts have `excess` together. They must be sorted, with the largest first. */
+function commonLevel (amounts: readonly number[], excess: number): number {
+  let sum = 0
+  for (const [i, amount] of amounts.entries()) {
+    sum += amount
+    const level = (sum - excess) / (i + 1)
+    if (level >= (amounts.at(i + 1) ?? 0)) return level
+  }
+  return 0
 }

@@ -1,4 +1,5 @@
 import { Fifo } from '../../base/async/fifo.js'
+import { SharedBudget } from '../../base/memory/shared-budget.js'
 import type { Clock } from '../../base/async/clock.js'
 import type { RememberedEntries } from './remembered-entries.js'
 
@@ -11,21 +12,43 @@ export interface WriteMemoryLimits {
 
 const LIMITS: WriteMemoryLimits = { entryBytes: 16 << 20, resultBytes: 16 << 20 }
 const KEPT_MS = 60_000
+const SWEEP_MS = KEPT_MS / 6
 /** A longer time without an applied entry counts as this long. It may be an outage, after which the last writes are repeated. */
 const MAX_GAP_MS = 10_000
 /** The memory of entries: their objects, and a multiple of their notes, which includes the index of a leader. */
 const COST = { fixed: 128, notes: 3 }
 
-/** Limits the applied writes that all groups of a node remember. The oldest ones are forgotten first. */
+/** The remembered entries of one group, the oldest first. */
+interface Holding {
+  readonly entries: Fifo<RememberedEntries>
+  /** Those of the entries that still have a large result. */
+  large: Fifo<RememberedEntries> | undefined
+  entryBytes: number
+  resultBytes: number
+}
+
+/**
+ * Limits the applied writes that all groups of a node remember. At a limit, the groups that have the most forget their oldest writes. So a
+ * busy group takes nothing from a quiet one.
+ */
 export class WriteMemory {
-  readonly #entries = new Fifo<RememberedEntries>()
-  readonly #large = new Fifo<RememberedEntries>()
-  #entryBytes = 0
-  #resultBytes = 0
+  readonly #holdings = new Map<RememberedEntries['group'], Holding>()
+  readonly #entryBudget: SharedBudget<Holding>
+  readonly #resultBudget: SharedBudget<Holding>
   #time = 0
   #advancedAt = -Infinity
+  #sweptAt = 0
 
-  constructor (private readonly clock: Pick<Clock, 'now'>, private readonly limits = LIMITS) {}
+  constructor (private readonly clock: Pick<Clock, 'now'>, { entryBytes, resultBytes } = LIMITS) {
+    this.#entryBudget = new SharedBudget(entryBytes, (holding, keep) => {
+      while (holding.entryBytes > keep) forgetOldest(holding)
+      this.#report(holding)
+    }, 'excess')
+    this.#resultBudget = new SharedBudget(resultBytes, (holding, keep) => {
+      while (holding.resultBytes > keep) forgetOldestResult(holding)
+      this.#report(holding)
+    }, 'excess')
+  }
 
   /** Returns the time by which entries age, in ms. */
   advance (): number {
@@ -36,27 +59,52 @@ export class WriteMemory {
   }
 
   add (entries: RememberedEntries): void {
-    this.#entries.push(entries)
-    this.#entryBytes += costOf(entries)
-    if (entries.isLarge) {
-      this.#large.push(entries)
-      this.#resultBytes += entries.resultBytes
+    if (this.#time - this.#sweptAt >= SWEEP_MS) this.#sweep()
+    let holding = this.#holdings.get(entries.group)
+    if (holding === undefined) {
+      holding = { entries: new Fifo(), large: undefined, entryBytes: 0, resultBytes: 0 }
+      this.#holdings.set(entries.group, holding)
     }
-    while (this.#resultBytes > this.limits.resultBytes) this.#forgetResult()
-    for (let oldest = this.#entries.first; oldest !== undefined; oldest = this.#entries.first) {
-      if (this.#entryBytes <= this.limits.entryBytes && entries.appliedAt - oldest.appliedAt <= KEPT_MS) return
-      this.#entries.shift()
-      this.#entryBytes -= costOf(oldest)
-      if (this.#large.first === oldest) this.#forgetResult()
-      oldest.group.forget(oldest)
+    holding.entries.push(entries)
+    holding.entryBytes += costOf(entries)
+    if (entries.isLarge) {
+      (holding.large ??= new Fifo()).push(entries)
+      holding.resultBytes += entries.resultBytes
+    }
+    this.#expire(holding)
+  }
+
+  /** Forgets the old writes of groups that have gone quiet, or were closed. */
+  #sweep (): void {
+    this.#sweptAt = this.#time
+    for (const [group, holding] of this.#holdings) {
+      this.#expire(holding)
+      if (holding.entries.length === 0) this.#holdings.delete(group)
     }
   }
 
-  #forgetResult (): void {
-    const oldest = this.#large.shift() as RememberedEntries
-    this.#resultBytes -= oldest.resultBytes
-    oldest.forgetResults()
+  #expire (holding: Holding): void {
+    while ((holding.entries.first?.appliedAt ?? Infinity) < this.#time - KEPT_MS) forgetOldest(holding)
+    this.#report(holding)
   }
+
+  #report (holding: Holding): void {
+    this.#entryBudget.set(holding, holding.entryBytes)
+    this.#resultBudget.set(holding, holding.resultBytes)
+  }
+}
+
+function forgetOldest (holding: Holding): void {
+  const oldest = holding.entries.shift() as RememberedEntries
+  holding.entryBytes -= costOf(oldest)
+  if (holding.large?.first === oldest) forgetOldestResult(holding)
+  oldest.group.forget(oldest)
+}
+
+function forgetOldestResult (holding: Holding): void {
+  const oldest = holding.large?.shift() as RememberedEntries
+  holding.resultBytes -= oldest.resultBytes
+  oldest.forgetResults()
 }
 
 function costOf ({ noteBytes, resultBytes, isLarge }: RememberedEntries): number {

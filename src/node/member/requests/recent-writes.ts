@@ -68,7 +68,7 @@ export class RecentWrites {
     this.noteCommitted(this.#applied)
   }
 
-  /** The node's memory calls it with the oldest entries. */
+  /** The node's memory calls it with the oldest entries of this group. */
   forget (entries: RememberedEntries): void {
     this.#knownAfter = Math.max(this.#knownAfter, entries.lastIndex)
     if (this.#unread?.first === entries) this.#unread.shift()

@@ -123,14 +123,43 @@ describe('a leader', () => {
 })
 
 describe('the budget of a node', () => {
-  it.each([true, false])('drops the oldest write of any group (looked up before: %s)', async isRead => {
-    const memory = new WriteMemory(standing, { entryBytes: 400, resultBytes: 0 })
+  it.each([true, false])('drops the oldest writes of the group that has the most (looked up before: %s)', async isRead => {
+    const memory = new WriteMemory(standing, { entryBytes: 4_000, resultBytes: 0 })
     const [quiet, busy] = [new Leader(memory), new Leader(memory)]
     quiet.apply('a')
-    if (isRead) await quiet.copy('a')
+    busy.apply('b0')
+    if (isRead) await Promise.all([quiet.copy('a'), busy.copy('b0')])
     for (let i = 1; i <= 100; i++) busy.apply(`b${i}`)
-    expect([await quiet.copy('a'), await quiet.copy('c', { after: 1 })]).toEqual(['refused: no-id', 'appended'])
-    expect([await busy.copy('b98'), await busy.copy('b99')]).toEqual(['refused: no-id', 99])
+    expect([await quiet.copy('a'), await quiet.copy('c')]).toEqual([1, 'appended'])
+    expect([await busy.copy('b0'), await busy.copy('b70'), await busy.copy('b80')]).toEqual(['refused: no-id', 'refused: no-id', 81])
+  })
+
+  it.each([1, 8])('keeps the results of a quiet group while %d others read 1 MB twelve times a second', async count => {
+    let now = 0
+    const memory = new WriteMemory({ now: () => now })
+    const [quiet, ...busy] = Array.from({ length: 1 + count }, () => new Leader(memory))
+    // A hundred increments share an entry, whose result is not small.
+    quiet.apply('a', 2_000)
+    for (let i = 0; i < 36; i++, now += 1_000 / 12) for (const leader of busy) leader.apply(`b${i}`, 1_000_000)
+    expect([await quiet.copy('a'), await busy[0].copy('b0'), await busy[0].copy('b35')]).toEqual([1, 'unknown: no-result', 36])
+  })
+
+  it('leaves each of many equally busy groups its newest writes', async () => {
+    const memory = new WriteMemory(standing, { entryBytes: 100_000, resultBytes: 0 })
+    const leaders = Array.from({ length: 100 }, () => new Leader(memory))
+    for (let i = 1; i <= 30; i++) for (const leader of leaders) leader.apply(`a${i}`)
+    for (const leader of leaders) expect([await leader.copy('a20'), await leader.copy('a27')]).toEqual(['refused: no-id', 27])
+  })
+
+  it('forgets the old writes of a group that has gone quiet', async () => {
+    let now = 0
+    const memory = new WriteMemory({ now: () => now })
+    const [quiet, busy] = [new Leader(memory), new Leader(memory)]
+    quiet.apply('a')
+    for (; now <= 60_000; now += 1_000) busy.apply(`b${now}`)
+    expect(await quiet.copy('a')).toBe(1)
+    for (; now <= 71_000; now += 1_000) busy.apply(`b${now}`)
+    expect(await quiet.copy('a')).toBe('refused: no-id')
   })
 
   it('drops large results without their ids, and without small results', async () => {
