@@ -196,6 +196,18 @@ describe('command service', () => {
     await Promise.all([first, second])
   })
 
+  it.each([{ maxInflight: 2 }, { maxInflightBytes: 10_000 }])('both ends hold back only the namespace that fills %o', async limits => {
+    const held = new Held()
+    await serve(held.handle, limits)
+    const [c, unlimited] = [await connect(limits), await connect()]
+    const [a, b, more, quiet] = [...'abcd'].map(letter => letter.repeat(4_000))
+    const requests = [c.request(getOf(a)), c.request(getOf(b))]
+    await held.of(b)
+    for (const each of [c, unlimited]) await expect(each.request(getOf(more))).rejects.toMatchObject({ name: 'BusyError' })
+    requests.push(c.request({ ...getOf(quiet), namespace: '/raft/quiet' }))
+    await Promise.all([...requests, ...[a, b, quiet].map(async key => { (await held.of(key)).answer({}) })])
+  })
+
   it('also limits the bytes in flight', async () => {
     const held = new Held()
     await serve(held.handle)

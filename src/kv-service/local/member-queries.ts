@@ -324,7 +324,7 @@ export class MemberQueries {
    * one caller could take all slots of that member. This node's own program has no limit.
    */
   async #polled<T> ({ type }: { readonly type: QueryType }, sender: QuerySender | undefined, run: () => Promise<T>): Promise<T> {
-    return sender === undefined ? await run() : await within(this.init.node.polls, sender, run, type === 'pollWaits' ? SET_POLL_FACTOR : 1)
+    return await this.#within(this.init.node.polls, sender, run, type === 'pollWaits' ? SET_POLL_FACTOR : 1)
   }
 
   /**
@@ -332,7 +332,11 @@ export class MemberQueries {
    * that is read. The wait for a state that is new enough does not count.
    */
   async #scanned<T> (sender: QuerySender | undefined, run: () => Promise<T>): Promise<T> {
-    return sender === undefined ? await run() : await within(this.init.node.scans, sender, run)
+    return await this.#within(this.init.node.scans, sender, run)
+  }
+
+  #within<T> (limit: PollLimit, sender: QuerySender | undefined, run: () => Promise<T>, factor = 1): Promise<T> {
+    return sender === undefined ? run() : whileCounted(limit.enter(sender.by, this.init.member.namespace, 1, factor), run)
   }
 
   async #changes (query: Query<'changes'>, options: RequestOptions, sender: QuerySender | undefined): Promise<Answer<'changes'>> {
@@ -373,7 +377,7 @@ export class MemberQueries {
     throw new UnavailableError(`${namespace} is being taken over by another group of its name: try again in a moment`)
   }
 
-  get #sets (): WaitSets { return this.#madeSets ??= new WaitSets(this.init.node) }
+  get #sets (): WaitSets { return this.#madeSets ??= new WaitSets(this.init.node, this.init.member.namespace) }
 
   #callerOf (sender: QuerySender | undefined): WaitCaller {
     return { by: sender?.by, check: query => { if (sender !== undefined) this.init.access.check(sender.by, rightsForQuery(query)) } }
@@ -444,7 +448,7 @@ export class MemberQueries {
   /** These waits have a limit of their own, because each consumer may also watch its queue. */
   async #asIdleConsumer (sender: QuerySender | undefined, wait: () => Promise<Answer<'items'>>): Promise<Answer<'items'>> {
     try {
-      const outcome = await (sender === undefined ? wait() : within(this.init.node.idleConsumers, sender, wait))
+      const outcome = await this.#within(this.init.node.idleConsumers, sender, wait)
       sender?.check()
       return outcome
     } catch (error) {
@@ -471,8 +475,7 @@ export class MemberQueries {
   }
 }
 
-async function within<T> (limit: PollLimit, { by }: QuerySender, run: () => Promise<T>, factor = 1): Promise<T> {
-  const leave = limit.enter(by, 1, factor)
+async function whileCounted<T> (leave: () => void, run: () => Promise<T>): Promise<T> {
   try {
     return await run()
   } finally {

@@ -83,13 +83,13 @@ export interface WaitingNode {
 export class WaitSets {
   readonly #sets = new Map<string, WaitSet>()
 
-  constructor (private readonly node: WaitingNode) {}
+  constructor (private readonly node: WaitingNode, private readonly namespace: string) {}
 
   /** Returns the refusals of single waits. `open` is called for the first request of a set. */
   update (query: Query<'updateWaits'>, caller: WaitCaller, open: (events: SourceEvents) => WaitSource): Answer<'updateWaits'> {
     const name = nameOf(query, caller)
     if (query.sequence === 0 && !this.#sets.has(name)) {
-      this.#sets.set(name, new WaitSet(this.node, caller.by, open, () => { this.#sets.delete(name) }))
+      this.#sets.set(name, new WaitSet(this.node, this.namespace, caller.by, open, () => { this.#sets.delete(name) }))
     }
     return this.#sets.get(name)?.update(query, caller) ?? LOST
   }
@@ -122,8 +122,8 @@ class WaitSet {
   #unchecked: number[] = []
 
   constructor (
-    private readonly node: WaitingNode, private readonly by: string | undefined, open: (events: SourceEvents) => WaitSource,
-    private readonly onClose: () => void
+    private readonly node: WaitingNode, private readonly namespace: string, private readonly by: string | undefined,
+    open: (events: SourceEvents) => WaitSource, private readonly onClose: () => void
   ) {
     this.#leave = this.#enter(SET_WEIGHT)
     this.#source = open({ wake: () => { this.#wake?.() }, lose: () => { this.#close() } })
@@ -225,7 +225,7 @@ class WaitSet {
   #enter (weight: number): (() => void) | undefined {
     const { sharedWaits } = this.node
     const isSmall = this.#waits.size < Math.min(SMALL_SET.waits, sharedWaits.perPeer * SMALL_SET.part)
-    return this.by === undefined ? undefined : sharedWaits.enter(this.by, weight, isSmall ? SMALL_SET_FACTOR : 1)
+    return this.by === undefined ? undefined : sharedWaits.enter(this.by, this.namespace, weight, isSmall ? SMALL_SET_FACTOR : 1)
   }
 
   #remove (id: number): void {

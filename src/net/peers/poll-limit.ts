@@ -1,3 +1,4 @@
+import { SharedLimit } from '../../base/load/shared-limit.js'
 import { BusyError } from '../../errors.js'
 
 /** All peers together may have this many times the limit of one peer. */
@@ -22,13 +23,13 @@ export const SCANS = 'read pages of rows or leases on this node'
  * for as long as they wait, and one for requests with large responses.
  */
 export class PollLimit {
-  readonly #peers = new Map<string, number>()
-  #waiting = 0
+  readonly #peers = new Map<string, SharedLimit>()
+  readonly #all: SharedLimit
   #refused = 0
 
-  constructor (readonly perPeer: number, private readonly what = POLLS) {}
+  constructor (readonly perPeer: number, private readonly what = POLLS) { this.#all = new SharedLimit(ALL * perPeer) }
 
-  get waiting (): number { return this.#waiting }
+  get waiting (): number { return this.#all.total }
   get refused (): number { return this.#refused }
 
   /**
@@ -36,20 +37,20 @@ export class PollLimit {
    *
    * @throws BusyError if there are too many
    */
-  enter (peer: string, weight = 1, factor = 1): () => void {
-    const waiting = this.#peers.get(peer) ?? 0
-    if (waiting + weight > factor * this.perPeer || this.#waiting + weight > factor * ALL * this.perPeer) {
+  enter (peer: string, namespace: string, weight = 1, factor = 1): () => void {
+    const own = this.#peers.get(peer) ?? new SharedLimit(this.perPeer)
+    if (!own.admits(namespace, weight, factor) || !this.#all.admits(namespace, weight, factor)) {
       this.#refused++
-      throw new BusyError(`${this.#waiting} requests ${this.what}, and ${waiting} of them are yours: ` +
+      throw new BusyError(`${this.waiting} requests ${this.what}, and ${own.total} of them are yours: ` +
         'use another node, or send fewer at a time')
     }
-    this.#waiting += weight
-    this.#peers.set(peer, waiting + weight)
+    this.#peers.set(peer, own)
+    own.add(namespace, weight, factor)
+    this.#all.add(namespace, weight, factor)
     return () => {
-      this.#waiting -= weight
-      const left = (this.#peers.get(peer) ?? weight) - weight
-      if (left === 0) this.#peers.delete(peer)
-      else this.#peers.set(peer, left)
+      own.remove(namespace, weight)
+      this.#all.remove(namespace, weight)
+      if (own.total === 0) this.#peers.delete(peer)
     }
   }
 }

@@ -5,12 +5,13 @@ import {
 import { RequestLostError } from '../stream/errors.js'
 import { FramedStream } from '../stream/framed-stream.js'
 import {
-  COMMAND_MAJOR, COMMAND_MINOR, checkCommandHello, decodeCommandFrame, encodeCommandHello, isRenewal, limitFactor, onWire, requestBytes
+  COMMAND_MAJOR, COMMAND_MINOR, checkCommandHello, decodeCommandFrame, encodeCommandHello, isRenewal, onWire, requestBytes
 } from './commands.js'
 import { COMMAND_BOX_OVERHEAD, CommandSeal, CommandFrameBuilder } from './command-seal.js'
 import { Outbox } from './outbox.js'
 import { copyResponseBytes } from './response-bytes.js'
 import { keyName } from '../stream/stream-seal.js'
+import { RequestsInFlight } from './requests-in-flight.js'
 import type { FrameSource } from '../stream/framed-stream.js'
 import type { Timer } from '../../base/async/clock.js'
 import type { Deadlines } from '../../base/async/signals.js'
@@ -82,12 +83,13 @@ export class CommandConnection implements AsyncDisposable {
   /** Requests that cannot be sealed before the peer's hello arrives with its salt. */
   readonly #waitingForSalt = new Set<Pending>()
   #seal: CommandSeal | undefined
+  readonly #inflight: RequestsInFlight
   #lastId = 0
-  #bytes = 0
   #helloReceived = false
   #closeReason: Error | undefined
 
   constructor (stream: FrameSource, readonly peer: string, private readonly init: CommandConnectionInit) {
+    this.#inflight = new RequestsInFlight(init.maxInflight, init.maxInflightBytes)
     this.#outbox = new Outbox<Item>(() => this.#framed, {
       maxFrameBytes: init.maxFrameBytes,
       encode: items => this.#encode(items),
@@ -133,7 +135,7 @@ export class CommandConnection implements AsyncDisposable {
       const deadline = timeout?.deadlines.add(timeout.ms, () => { this.#cancel(id, new Error('time is up')) })
       const pending: Pending = { request, size, signal, keys, resolve, reject, sent: false, deadline }
       this.#pending.set(request.id, { pending })
-      this.#bytes += size
+      this.#inflight.add(request, size)
       if (signal !== undefined) this.#watch(signal, request.id)
       if (keys !== undefined && this.#seal === undefined) this.#waitingForSalt.add(pending)
       else this.#outbox.push(pending, size, isRenewal(request))
@@ -155,11 +157,11 @@ export class CommandConnection implements AsyncDisposable {
     if (signal?.aborted === true) {
       return new RequestLostError('the request was aborted before it was sent', false, programCause(signal.reason))
     }
-    const { maxFrameBytes, maxInflight, maxInflightBytes } = this.init
+    const { maxFrameBytes } = this.init
     if (size > maxFrameBytes) return new TooLargeError(`a request of about ${size} bytes is over the frame limit of ${maxFrameBytes} bytes`)
-    const factor = limitFactor(request)
-    if (this.#pending.size < factor * maxInflight && this.#bytes + size <= factor * maxInflightBytes) return undefined
-    return new BusyError(`${this.#pending.size} requests with ${this.#bytes} bytes are waiting for ${this.peer}: send fewer at a time`)
+    if (this.#inflight.admits(request, size)) return undefined
+    const { count, bytes } = this.#inflight
+    return new BusyError(`${count} requests with ${bytes} bytes are waiting for ${this.peer}: send fewer at a time`)
   }
 
   #onFrame (bytes: Uint8Array): void {
@@ -276,7 +278,7 @@ export class CommandConnection implements AsyncDisposable {
     const { pending } = slot
     slot.pending = undefined
     this.#pending.delete(id)
-    this.#bytes -= pending.size
+    this.#inflight.remove(pending.request.namespace, pending.size)
     pending.deadline?.cancel()
     if (pending.box !== undefined && --pending.box.unanswered === 0) this.#boxes.delete(pending.box.name)
     if (pending.signal !== undefined) this.#unwatch(pending.signal, id)

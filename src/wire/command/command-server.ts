@@ -3,7 +3,7 @@ import { systemClock } from '../../base/async/clock.js'
 import { BusyError, ClosedError, InvalidArgumentError, MalformedFrameError } from '../../errors.js'
 import { COMMAND_PROTOCOL, namespaceProtocol } from '../protocol-names.js'
 import { CommandStream } from './command-stream.js'
-import { limitFactor } from './commands.js'
+import { RequestsInFlight } from './requests-in-flight.js'
 import { BrokenSealError } from '../stream/errors.js'
 import { DEFAULT_MAX_FRAME_BYTES } from '../stream/frames.js'
 import { LogLimit } from '../stream/log-limit.js'
@@ -53,7 +53,7 @@ export interface CommandServerStats {
 
 const noKeys: NamespaceKeys = { ringOf: () => undefined, hosts: () => true }
 
-interface PeerLoad { streams: number, inflight: number, bytes: number }
+interface PeerLoad { streams: number, readonly inflight: RequestsInFlight }
 
 /** Serves the command protocols of a node: one for all its namespaces, and one for each advertised namespace. */
 export class CommandServer implements NamespaceService, AsyncDisposable {
@@ -94,7 +94,7 @@ export class CommandServer implements NamespaceService, AsyncDisposable {
 
   stats (): CommandServerStats {
     let inflight = 0
-    for (const load of this.#peers.values()) inflight += load.inflight
+    for (const load of this.#peers.values()) inflight += load.inflight.count
     return { ...this.#counters, streams: this.#streams.size, inflight }
   }
 
@@ -122,7 +122,8 @@ export class CommandServer implements NamespaceService, AsyncDisposable {
 
   #onStream (stream: Stream, connection: Connection, namespace: string | undefined): void {
     const peer = connection.remotePeer.toString()
-    const load = this.#peers.get(peer) ?? { streams: 0, inflight: 0, bytes: 0 }
+    const { maxInflight = 8_192, maxInflightBytes = 64 * 1024 * 1024 } = this.options
+    const load = this.#peers.get(peer) ?? { streams: 0, inflight: new RequestsInFlight(maxInflight, maxInflightBytes) }
     if (this.#closed || load.streams >= (this.options.maxStreams ?? 16)) {
       this.#counters.refused++
       const held = this.#limit.pass(`refused ${peer}`)
@@ -140,7 +141,7 @@ export class CommandServer implements NamespaceService, AsyncDisposable {
       clock: this.options.clock ?? systemClock,
       maxFrameBytes: this.options.maxFrameBytes ?? DEFAULT_MAX_FRAME_BYTES,
       partial: this.options.partial,
-      maxQueueBytes: this.options.maxInflightBytes ?? 64 * 1024 * 1024,
+      maxQueueBytes: maxInflightBytes,
       limit: this.#limitOf(peer, load),
       self: this.components.peerId.toString(),
       salt: (this.options.randomBytes ?? randomBytes)(SALT_BYTES),
@@ -177,29 +178,26 @@ export class CommandServer implements NamespaceService, AsyncDisposable {
 
   /** Limits what a peer has in flight over all its streams. */
   #limitOf (peer: string, load: PeerLoad): RequestLimit {
-    const most = this.options.maxInflight ?? 8_192
-    const mostBytes = this.options.maxInflightBytes ?? 64 * 1024 * 1024
+    const { inflight } = load
     return {
       enter: (size, request) => {
-        const factor = limitFactor(request)
-        if (load.inflight >= factor * most || (load.inflight > 0 && load.bytes + size > factor * mostBytes)) {
+        if (inflight.count > 0 && !inflight.admits(request, size)) {
           this.#counters.busy++
-          return new BusyError(`${load.inflight} of your requests (${load.bytes} bytes) are in progress on this node: send fewer at a time`)
+          const { count, bytes } = inflight
+          return new BusyError(`${count} of your requests (${bytes} bytes) are in progress on this node: send fewer at a time`)
         }
-        load.inflight++
-        load.bytes += size
+        inflight.add(request, size)
         return undefined
       },
-      leave: size => {
-        load.inflight--
-        load.bytes -= size
+      leave: (size, namespace) => {
+        inflight.remove(namespace, size)
         this.#tidy(peer, load)
       }
     }
   }
 
   #tidy (peer: string, load: PeerLoad): void {
-    if (load.streams === 0 && load.inflight === 0 && this.#peers.get(peer) === load) this.#peers.delete(peer)
+    if (load.streams === 0 && load.inflight.count === 0 && this.#peers.get(peer) === load) this.#peers.delete(peer)
   }
 }
 

@@ -28,7 +28,7 @@ export interface RequestContext {
 export interface RequestLimit {
   /** Counts a request. Returns an error if it exceeds the limit. */
   enter: (size: number, request: Request) => Error | undefined
-  leave: (size: number) => void
+  leave: (size: number, namespace: string) => void
 }
 
 export interface CommandStreamInit {
@@ -146,6 +146,8 @@ export class CommandStream {
   #take (request: Request, envelope: Envelope | undefined): void {
     if (envelope === undefined && this.#refuseUnsealed(request)) return
     const size = requestBytes(request)
+    // The handler may fill in the namespace.
+    const { namespace } = request
     const refused = this.#contexts.has(request.id)
       ? new BusyError(`request id ${request.id} is in use: wait for its response, or use another id`)
       : this.init.limit.enter(size, request)
@@ -156,10 +158,10 @@ export class CommandStream {
     const context = new Context(this.peer, envelope)
     this.#contexts.set(request.id, context)
     this.init.handle(copyBytes(request), context).then(response => {
-      this.#leave(request.id, context, size)
+      this.#leave(request.id, context, size, namespace)
       this.#answer(request.id, response, envelope)
     }, err => {
-      this.#leave(request.id, context, size)
+      this.#leave(request.id, context, size, namespace)
       if (!(err instanceof RaftMeshError) && !context.aborted) this.init.onError(asError(err).stack ?? asError(err).message)
       this.#answer(request.id, { failure: failureOf(err) }, envelope)
     })
@@ -180,8 +182,8 @@ export class CommandStream {
     return { ...failureOf(error), isBlank: this.init.keys.isBlank?.(namespace) }
   }
 
-  #leave (id: number, context: Context, size: number): void {
-    this.init.limit.leave(size)
+  #leave (id: number, context: Context, size: number, namespace: string): void {
+    this.init.limit.leave(size, namespace)
     if (this.#contexts.get(id) === context) this.#contexts.delete(id)
   }
 
