@@ -4,6 +4,7 @@ import { byteString } from '../base/bytes.js'
 import { commandSetOf } from '../base/command-set.js'
 import { ClosedError, InvalidArgumentError, StorePoisonedError, asError } from '../errors.js'
 import { Fifo } from '../base/async/fifo.js'
+import { Scheduler } from '../base/async/scheduler.js'
 import { SharedBudget } from '../base/memory/shared-budget.js'
 import { LongTurn } from './loop/long-turn.js'
 import { RestTimer } from './loop/rest-timer.js'
@@ -18,7 +19,7 @@ import { silentLog } from '../base/log.js'
 import { UNLIMITED_ROOM } from '../storage/room.js'
 import type { OutgoingStream } from './snapshots/outgoing-stream.js'
 import type { Configuration, InitialState } from '../raft/types.js'
-import type { Clock, Timer } from '../base/async/clock.js'
+import type { Clock } from '../base/async/clock.js'
 import type { Log } from '../base/log.js'
 import type { NodeFacts } from '../base/group-safety.js'
 import type { NodeRoom } from '../storage/room.js'
@@ -58,12 +59,14 @@ export interface EngineObserver {
  *
  * 1. Every group that has work processes its messages and its tick, sends messages and queues its writes.
  * 2. The writes of all groups go to disk as one batch.
- * 3. The groups apply the entries that are committed, and resolve the promises of their callers.
+ * 3. The groups apply the entries that are committed, and resolve the promises of their callers. If the node is busy, each does that in
+ *    the steps of its namespace.
  *
  * Writes that are queued while a batch is on its way to the disk form the next batch.
  */
 export class Engine implements GroupHost {
   readonly clock: Clock
+  readonly scheduler: Scheduler
   readonly random: () => number
   readonly network: Network
   readonly log: Log
@@ -84,7 +87,7 @@ export class Engine implements GroupHost {
   /** Cluster ids of the groups that are being opened. */
   readonly #opening = new Set<string>()
   readonly #groupsWithWork = new Fifo<ActiveGroup>()
-  #turnTimer: Timer | undefined
+  #isScheduled = false
   readonly #beforeTurn = new Set<() => void>()
   readonly #longTurn: LongTurn
   #isInTurn = false
@@ -94,12 +97,13 @@ export class Engine implements GroupHost {
   #turns = 0
   #framesRefused = 0
 
-  constructor ({ store, network, clock, random, logger, options, room = UNLIMITED_ROOM, onFailure }: EngineInit) {
+  constructor ({ store, network, clock, scheduler, random, logger, options, room = UNLIMITED_ROOM, onFailure }: EngineInit) {
     this.room = room
     this.#store = store
     this.#onFailure = onFailure
     this.network = network
     this.clock = clock ?? systemClock
+    this.scheduler = scheduler ?? new Scheduler(this.clock)
     this.random = random ?? Math.random
     this.log = logger ?? silentLog
     this.options = { ...defaultEngineOptions, ...options }
@@ -148,8 +152,6 @@ export class Engine implements GroupHost {
     this.restTimer.stop()
     this.peers.stop()
     this.builder.stop()
-    this.#turnTimer?.cancel()
-    this.#turnTimer = undefined
   }
 
   async [Symbol.asyncDispose] (): Promise<void> { await this.stop() }
@@ -243,7 +245,9 @@ export class Engine implements GroupHost {
 
   /** Schedules one turn after the I/O of this round of the event loop, however often it is called. */
   #schedule (): void {
-    this.#turnTimer ??= this.clock.setImmediate(this.#turn)
+    if (this.#isScheduled) return
+    this.#isScheduled = true
+    this.scheduler.control(this.#turn)
   }
 
   /** Calls back at the start of the next turn, so that what the callback proposes is still part of that turn. */
@@ -265,13 +269,12 @@ export class Engine implements GroupHost {
   }
 
   readonly #turn = (): void => {
+    if (this.#stopped) return
     this.#runBeforeTurn()
-    this.#turnTimer = undefined
+    this.#isScheduled = false
     this.#turns++
     this.#isInTurn = true
     const now = this.clock.now()
-    const ends = now + this.options.turnMs
-    const isOver = (): boolean => this.clock.now() >= ends
     const worked: ActiveGroup[] = []
     // Only the groups that are queued now. A group that still has work after its share is queued again, behind all others.
     for (let left = this.#groupsWithWork.length; left > 0; left--) {
@@ -279,16 +282,34 @@ export class Engine implements GroupHost {
       group.turnRequested = false
       group.work(now)
       worked.push(group)
-      if (isOver()) break
+      if (this.scheduler.isRoundOver) break
     }
     // First, so that the followers write to their disks while this node writes to its own.
     this.network.flush?.()
     this.peers.flush()
     this.writes.flush()
     this.observer?.onTurn()
-    for (const group of worked) group.apply(isOver)
+    for (const group of worked) {
+      if (group.isApplyQueued) continue
+      if (group.canApply && group.share.isOver) this.#queueApply(group)
+      else this.#apply(group)
+    }
     this.#isInTurn = false
     if (this.#groupsWithWork.length > 0) this.#schedule()
+  }
+
+  #apply (group: ActiveGroup): void {
+    if (group.apply()) this.#queueApply(group)
+  }
+
+  #queueApply (group: ActiveGroup): void {
+    group.isApplyQueued = true
+    group.share.run(() => {
+      group.isApplyQueued = false
+      this.#isInTurn = true
+      this.#apply(group)
+      this.#isInTurn = false
+    })
   }
 
   /**

@@ -4,7 +4,7 @@ import { decodeBundle, encodeBundle, isBundle } from '../machine/kv/commands/bun
 import { decodeKvCommand } from '../machine/kv/definitions/kv-command.js'
 import { resultsIn, unreadableResult } from './kv-results.js'
 import { bothRefused, partition, partitionInTurns } from './refused-items.js'
-import type { TimeSlice } from '../base/async/time-slice.js'
+import type { Share } from '../base/async/scheduler.js'
 import type { KvCommand } from '../machine/index.js'
 import type { Proposed } from './proposed.js'
 import type { Check, Partition, RefusedItem } from './refused-items.js'
@@ -84,9 +84,9 @@ export class PendingWrite {
   }
 
   /** Like {@link check}, but lets other work run during a large bundle. Returns a promise only if it had to wait. */
-  checkInTurns (check: Check<PendingCommand>, slice: TimeSlice): PendingWrite | Promise<PendingWrite> {
+  checkInTurns (check: Check<PendingCommand>, share: Share): PendingWrite | Promise<PendingWrite> {
     if (!this.isBundle || this.#isSmall) return this.check(check)
-    const checked = partitionInTurns(this.commands, check, slice)
+    const checked = partitionInTurns(this.commands, check, share)
     return isPromise(checked) ? checked.then(rest => this.#with(rest)) : this.#with(checked)
   }
 

@@ -1,6 +1,6 @@
 import { errorFromWire, InvalidArgumentError, isError, NotAuthorizedError } from '../errors.js'
 import { failureOf } from '../wire/command/commands.js'
-import type { TimeSlice } from '../base/async/time-slice.js'
+import type { Share } from '../base/async/scheduler.js'
 import type { Refused } from '../wire/index.js'
 
 /** An item of a request with many commands or keys that was refused. The others are served. */
@@ -34,23 +34,21 @@ const STEP = 64
  * write a single key could stop this node with them. Returns a promise only if it had to wait, so that most requests keep their order.
  */
 export function partitionInTurns<T> (
-  items: readonly T[], check: Check<T>, slice: TimeSlice
+  items: readonly T[], check: Check<T>, share: Share
 ): Partition<T> | Promise<Partition<T>> {
   const refused: RefusedItem[] = []
   let next = 0
   const isDone = (): boolean => {
-    for (; next < items.length; next += STEP) {
-      if (slice.isOver) return false
-      checkItems(items, next, Math.min(next + STEP, items.length), check, refused)
-    }
-    return true
+    do checkItems(items, next, Math.min(next += STEP, items.length), check, refused)
+    while (next < items.length && !share.isOver)
+    return next >= items.length
   }
   const rest = async (): Promise<Partition<T>> => {
-    do await slice.next()
+    do await share.turn()
     while (!isDone())
     return without(items, refused)
   }
-  return isDone() ? without(items, refused) : rest()
+  return !share.isOver && isDone() ? without(items, refused) : rest()
 }
 
 /** Checks the items from position `from` to `to` (exclusive), and adds those that fail to `refused`. */

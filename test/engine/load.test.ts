@@ -223,7 +223,7 @@ describe('many groups', { timeout: 60_000 }, () => {
 
   it('a flood of writes to one group does not delay the others', async () => {
     const world = new World()
-    const node = world.add('a', undefined, { turnMs: 2 })
+    const node = world.add('a')
     for (const namespace of spaces(200)) await node.open(namespace, ['a'])
     for (const namespace of spaces(200)) await world.leader(namespace)
     world.clock.costPerLook = 0.05

@@ -5,7 +5,7 @@ import { decodeBundle, encodeBundle, isBundle } from '../../src/machine/index.js
 import { GatheredReads } from '../../src/handle/gathered-reads.js'
 import { GatheredWrites } from '../../src/handle/gathered-writes.js'
 import { bothRefused, partition, partitionInTurns, withRefused } from '../../src/protocol/refused-items.js'
-import { TimeSlice } from '../../src/base/async/time-slice.js'
+import { Scheduler } from '../../src/base/async/scheduler.js'
 import { backlogContext } from '../node/support/backlog-context.js'
 import { ManualClock } from '../node/support/manual-clock.js'
 import type { SendRead } from '../../src/handle/gathered-reads.js'
@@ -31,7 +31,7 @@ describe('refused items', () => {
 
   it('are found in several turns if the checks take long', async () => {
     let [time, turns] = [0, 1]
-    const slice = new TimeSlice({ now: () => time, setImmediate: fire => { setImmediate(() => { turns++; fire() }); return { cancel: () => {} } } }, 5)
+    const slice = new Scheduler({ now: () => time, setImmediate: fire => { setImmediate(() => { turns++; fire() }); return { cancel: () => {} } } }).serving('/raft/a')
     const items = Array.from({ length: 1_000 }, (_, i) => i)
     const slow = (item: number): void => { time += 0.05; even(item) }
     expect(partitionInTurns(items.slice(0, 50), slow, slice)).toEqual(partition(items.slice(0, 50), even))

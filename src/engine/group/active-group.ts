@@ -25,6 +25,7 @@ import { Reads } from './reads.js'
 import { refusalError } from './refusals.js'
 import { firstCandidate, isStalled, nextLeader, nextLeaders } from './next-leader.js'
 import type { Timer } from '../../base/async/clock.js'
+import type { Scheduler, Share } from '../../base/async/scheduler.js'
 import type { NodeFacts } from '../../base/group-safety.js'
 import type {
   Configuration, Core, Entry, LogFetch, MemberId, Message, Proposed, Ready, Refusal, RestingMember, SoftState
@@ -50,6 +51,7 @@ import type { MemorySnapshot } from '../../storage/group/memory-snapshot.js'
 /** The parts of the engine that its groups use. */
 export interface GroupHost extends SnapshotHost {
   readonly network: Network
+  readonly scheduler: Scheduler
   readonly options: EngineOptions
   readonly ticker: Ticker<ActiveGroup>
   readonly restTimer: RestTimer<Resting>
@@ -110,6 +112,9 @@ export class ActiveGroup {
   readonly writes: PendingWrites
   /** Whether the group is in the engine's queue of groups with work. The engine sets it. */
   turnRequested = false
+  /** Whether a step of {@link share} waits to apply entries. The engine sets it. */
+  isApplyQueued = false
+  readonly share: Share
   readonly applyLag = new ApplyLag()
 
   readonly #host: GroupHost
@@ -172,6 +177,7 @@ export class ActiveGroup {
     this.#counters = counters
     this.#latency = latency
     this.#tickPhase = host.random()
+    this.share = host.scheduler.serving(init.namespace)
     this.writes = new PendingWrites(init.storage)
     this.#proposals = new Proposals(init.namespace, limits.maxQueuedProposals, limits.maxUncommittedBytes)
     this.#reads = new Reads(init.namespace, this.#leaderWaitMs)
@@ -461,16 +467,21 @@ export class ActiveGroup {
     this.#events.flush()
   }
 
-  apply (done: () => boolean): void {
-    if (this.#ended) return
+  get canApply (): boolean { return this.#applies.canRun }
+
+  /** Returns whether it has left entries, because its time was over. */
+  apply (): boolean {
+    if (this.#ended) return false
+    let isCut = false
     try {
-      if (!this.#gathersEntries()) this.#applies.run(done)
+      isCut = !this.#gathersEntries() && this.#applies.run(this.share)
       if (this.#isDoneAgain) this.#becomeQuiet()
       if (this.#core.hasReady()) this.requestTurn()
     } catch (thrown) {
       this.fail(asError(thrown))
     }
     this.#events.flush()
+    return isCut
   }
 
   /**

@@ -1,6 +1,7 @@
 import { Fifo } from '../../base/async/fifo.js'
 import { asError } from '../../errors.js'
 import { isMark } from '../../raft/mark.js'
+import type { Share } from '../../base/async/scheduler.js'
 import type { HostedMachine } from '../../machine/types.js'
 import type { Entry } from '../../raft/types.js'
 
@@ -65,9 +66,12 @@ export class ApplyQueue {
     else work()
   }
 
-  /** Applies entries until `done()` returns true, because the turn is over. */
-  run (done: () => boolean): void {
-    while (!this.#busy && this.#holds === 0 && !this.#stopped && this.#batches.length > 0) {
+  /** Whether {@link run} would apply an entry. */
+  get canRun (): boolean { return !this.#busy && this.#holds === 0 && !this.#stopped && this.#batches.length > 0 }
+
+  /** Applies at least one page. Returns whether it has left others, because its time was over. */
+  run (share: Pick<Share, 'isOver'>): boolean {
+    while (this.canRun) {
       const page = this.#nextPage()
       const results = this.#machine.apply(page)
       if (Array.isArray(results)) {
@@ -75,13 +79,11 @@ export class ApplyQueue {
       } else {
         this.#busy = true
         void this.#settle(page, results)
-        return
+        return false
       }
-      if (this.#batches.length > 0 && done()) {
-        this.#events.more()
-        return
-      }
+      if (this.canRun && share.isOver) return true
     }
+    return false
   }
 
   /** Stops applying entries until `resume()`. Call it only between two pages. */

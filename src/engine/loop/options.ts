@@ -6,6 +6,7 @@ import type { NodeRoom } from '../../storage/room.js'
 import type { GroupStorage, OrderedStore, StoreOp } from '../../storage/types.js'
 import type { Network, SnapshotOffer } from '../../wire/link/types.js'
 import type { GroupTimings, SnapshotPolicy } from './types.js'
+import type { Scheduler } from '../../base/async/scheduler.js'
 import type { Log } from '../../base/log.js'
 
 export interface EngineInit {
@@ -14,6 +15,8 @@ export interface EngineInit {
   readonly network: Network
   /** Default: the system clock. */
   readonly clock?: Clock
+  /** The scheduler of its node. Default: one of its own. */
+  readonly scheduler?: Scheduler
   /** Returns a number in [0, 1). Default: `Math.random`. Tests and simulations pass a seeded one. */
   readonly random?: () => number
   readonly logger?: Log
@@ -25,8 +28,6 @@ export interface EngineInit {
 }
 
 export interface EngineOptions {
-  /** Longest time that the engine works before it returns to the event loop. Default 4 ms. */
-  readonly turnMs: number
   /** Groups tick only at multiples of this time, so that one timer serves them all. Default 5 ms. */
   readonly tickGrainMs: number
   /** Maximum number of messages that one group processes before the next group has its turn. Default 256. */
@@ -50,7 +51,7 @@ export interface EngineOptions {
 }
 
 export const defaultEngineOptions: EngineOptions = {
-  turnMs: 4, tickGrainMs: 5, messagesPerTurn: 256, wakeAtOnce: 32, wakeSpacingMs: 5, snapshotBuilds: 1, snapshotSends: 3,
+  tickGrainMs: 5, messagesPerTurn: 256, wakeAtOnce: 32, wakeSpacingMs: 5, snapshotBuilds: 1, snapshotSends: 3,
   spareEntries: 131_072
 }
 

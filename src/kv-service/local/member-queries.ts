@@ -29,6 +29,7 @@ import type { Access } from '../../access/access.js'
 import type { LeaseAccess } from '../../access/lease-rights.js'
 import type { ResolvedJoinOptions } from '../../api/options.js'
 import type { CronWorkerPresence } from '../leader/cron-worker-presence.js'
+import type { Share } from '../../base/async/scheduler.js'
 import type { WaitingNode } from './wait-sets.js'
 import type { PeerId } from '@libp2p/interface'
 import type { PollLimit } from '../../net/peers/poll-limit.js'
@@ -49,6 +50,7 @@ export interface QuerySender {
 export interface MemberQueriesInit {
   readonly member: ReadingMember
   readonly node: WaitingNode & { readonly self: PeerId } & Readonly<Record<'idleConsumers' | 'polls' | 'scans', PollLimit>>
+  readonly share: Share
   readonly options: Pick<ResolvedJoinOptions, 'limits' | 'requestMs'>
   readonly kv: Pick<LocalKv, 'atLeader' | 'queues' | 'readable' | 'state'>
   readonly access: Pick<Access, 'basisOf' | 'check' | 'ownerFor'> & LeaseAccess
@@ -260,13 +262,13 @@ export class MemberQueries {
 
   /** Reads as many keys as fit into a response. Lets other work run now and then, because each key may be read from the disk. */
   async #rowsOf (keys: readonly Uint8Array[], kv: KvState): Promise<Pick<Answer<'rowsOf'>, 'rows' | 'revision'>> {
-    const { readSlice } = this.init.node
+    const { share } = this.init
     // Read before the rows: they then include everything up to this revision.
     const { revision } = kv
     const rows: Array<KvRow | undefined> = []
     let bytes = 0
     for (const key of keys) {
-      if (rows.length % READ_STEP === 0) while (readSlice.isOver) await readSlice.next()
+      if (rows.length % READ_STEP === 0 && share.isOver) await share.turn()
       const row = kv.rowNow(key)
       bytes += row?.value.byteLength ?? 0
       if (rows.length > 0 && bytes > PAGE_BYTES) break
@@ -277,11 +279,11 @@ export class MemberQueries {
 
   /** Adds the time that each key has left now. A key that was deleted meanwhile gets 1 ms, so that it does not look permanent. */
   async #withTtls (page: Pick<Answer<'rows'>, 'rows' | 'revision'>, { kv, clock }: ReadableKv): Promise<RowWithTtl[]> {
-    const { readSlice } = this.init.node
+    const { share } = this.init
     const view = { row: (key: Uint8Array) => kv.rowNow(key) }
     const rows: RowWithTtl[] = []
     for (const row of page.rows) {
-      if (rows.length % READ_STEP === 0) while (readSlice.isOver) await readSlice.next()
+      if (rows.length % READ_STEP === 0 && share.isOver) await share.turn()
       const present = kv.revision === page.revision ? row : kv.rowNow(row.key)
       const due = present === undefined ? 0 : dueTimeOf(view, present)
       rows.push(due === undefined ? row : { ...row, ttl: ttlAt(due, clock.time()) })
@@ -386,10 +388,10 @@ export class MemberQueries {
   async #updateWaits (
     query: Query<'updateWaits'>, options: RequestOptions, sender: QuerySender | undefined
   ): Promise<Answer<'updateWaits'>> {
-    const { checkRoute, kv, node: { readSlice } } = this.init
+    const { checkRoute, kv, share } = this.init
     checkRoute()
     const { kv: state, feed } = await kv.readable(STALE, options)
-    while (readSlice.isOver) await readSlice.next()
+    if (share.isOver) await share.turn()
     if (kv.state !== state) return { answers: [], isLost: true }
     this.#checkNotTakenOver()
     return this.#sets.update(query, this.#callerOf(sender), events => query.atLeader

@@ -7,7 +7,7 @@ import { bytesOfWait } from '../../protocol/queries.js'
 import { encodeResponse } from '../../protocol/query-codec.js'
 import type { Clock, Timer } from '../../base/async/clock.js'
 import type { Deadlines } from '../../base/async/signals.js'
-import type { TimeSlice } from '../../base/async/time-slice.js'
+import type { Scheduler } from '../../base/async/scheduler.js'
 import type { PollLimit } from '../../net/peers/poll-limit.js'
 import type { Answer, NumberedWait, Query, QuietMark, WaitType } from '../../protocol/queries.js'
 import type { WaitAnswer } from '../../wire/index.js'
@@ -72,7 +72,7 @@ export interface PollOptions {
 export interface WaitingNode {
   readonly clock: Clock
   readonly deadlines: Deadlines
-  readonly readSlice: TimeSlice
+  readonly scheduler: Pick<Scheduler, 'serving'>
   readonly sharedWaits: PollLimit
 }
 
@@ -166,7 +166,8 @@ class WaitSet {
   }
 
   async #nextAnswers (caller: WaitCaller, { waitMs, signal, checkServing, rights }: PollOptions): Promise<WaitAnswer[]> {
-    const { clock, deadlines, readSlice } = this.node
+    const { clock, deadlines, scheduler } = this.node
+    const share = scheduler.serving(this.namespace)
     const source = this.#source
     const endsAt = clock.now() + waitMs
     const answers: WaitAnswer[] = []
@@ -180,7 +181,7 @@ class WaitSet {
       checkServing()
       this.#noteRights(rights())
       if (hasWork()) {
-        while (readSlice.isOver) await readSlice.next()
+        if (share.isOver) await share.turn()
         this.#checkSome(caller, deliver)
         await source.collect(deliver)
       }

@@ -23,8 +23,7 @@ export class ApplyRun {
   open: OpenEntry | undefined
   steps = 0
 
-  /** @param since - the time at which the run began, or last continued */
-  constructor (readonly entries: readonly Entry[], public since: number) {}
+  constructor (readonly entries: readonly Entry[]) {}
 
   /** Notes that a command of the open entry has written. `change` is undefined if it has written only leases or sessions. */
   noteChange (change: KvChange | undefined): void {

@@ -11,13 +11,11 @@ export interface KvBudgetLimits {
   readonly historyBatchBytes?: number
 }
 
-/** The memory and time that all key-value machines of a node share. With the defaults, a single machine reaches its own limits first. */
+/** The memory that all key-value machines of a node share. With the defaults, a single machine reaches its own limits first. */
 export class KvBudgets {
   readonly pending: SharedBudget<{ startWrite: () => void }>
   readonly caches: SharedBudget<{ dropCache: () => void }>
   readonly historyBatchBytes: number
-  /** Number of machines that need more than one turn of the event loop for their present entries. */
-  longRuns = 0
 
   constructor (limits: KvBudgetLimits = {}) {
     const { pendingBytes = 32 * 1024 * 1024, cachedBytes = 32 * 1024 * 1024, historyBatchBytes = HISTORY_BATCH_BYTES } = limits

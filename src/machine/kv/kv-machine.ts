@@ -1,6 +1,7 @@
 import { pipe } from 'it-pipe'
-import { nextTurn, systemClock } from '../../base/async/clock.js'
+import { systemClock } from '../../base/async/clock.js'
 import { LazyAbortController } from '../../base/async/lazy-abort-controller.js'
+import { Scheduler } from '../../base/async/scheduler.js'
 import { untilSettled } from '../../base/async/signals.js'
 import { COMMAND_SET, commandSetOf, NEEDED_SETS } from '../../base/command-set.js'
 import { ClosedError, DiskFullError, StoreCorruptError } from '../../errors.js'
@@ -47,6 +48,7 @@ import { Tally } from './rows/tally.js'
 import { splitKvSnapshot } from './store/kv-snapshot.js'
 import { WriteBuffer } from './store/write-buffer.js'
 import { DirectoryLostError } from '../../storage/directory/disk-errors.js'
+import type { Share } from '../../base/async/scheduler.js'
 import type { BaseState, RangeRequest } from './rows/buffered-view.js'
 import type { HistoryPart } from './store/read-history.js'
 import type { OpenEntry, Wait } from './apply-run.js'
@@ -72,13 +74,6 @@ const ABSORBED_NAME = cellName('answer', ABSORBED_KEY)
 const QUOTA_NAME = cellName('answer', QUOTA_KEY)
 /** Size from which on the history refers to a log entry. To copy a smaller one costs less than to read it before the log is compacted. */
 const REFERRED_ENTRY_BYTES = 1024
-/**
- * Milliseconds that a run may take before it yields. Cells that are not in memory are read from disk, and a slow disk would otherwise delay
- * heartbeats.
- */
-const TURN_MS = 5
-/** The same for all machines of a node together. */
-const SHARED_TURN_MS = 20
 /** Maximum number of cells that a range reads one by one. Each may come from the disk, and nothing else runs meanwhile. */
 const MAX_CELLS_NOW = 128
 /** Number of commands between two looks at the clock. */
@@ -102,7 +97,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   readonly #log: ReadableLog | undefined
   readonly #buffer: WriteBuffer
   readonly #cacheBudget: KvBudgets['caches'] | undefined
-  readonly #shared: Pick<KvBudgets, 'longRuns'>
+  readonly #serving: Share
   readonly #clock: MachineClock
   readonly #closing = new LazyAbortController()
   readonly #history: History
@@ -157,7 +152,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     this.#generations = new Generations(store, () => this.#tables, this.#closing, error => { this.#fail(error) })
     this.#history = new History(options.namespace)
     this.#clock = options.clock ?? systemClock
-    this.#shared = options.budgets ?? { longRuns: 0 }
+    this.#serving = (options.scheduler ?? new Scheduler(this.#clock)).serving(namespace)
     this.#cacheBudget = options.budgets?.caches
     const historyBatchBytes = options.budgets?.historyBatchBytes ?? HISTORY_BATCH_BYTES
     this.#buffer = new WriteBuffer({
@@ -283,26 +278,23 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   apply (entries: readonly Entry[]): Uint8Array[] | Promise<Uint8Array[]> {
     this.#assertUsable()
     this.#isCold = false
-    const run = new ApplyRun(entries, this.#clock.now())
+    const run = new ApplyRun(entries)
     const wait = this.#runUntilBlocked(run)
     if (wait === undefined) return this.#finishApply(run)
     const done = this.#runRest(run, wait).then(() => this.#finishApply(run))
-    this.#shared.longRuns++
-    const onEnd = (): void => { this.#shared.longRuns-- }
     // This copy is only for waiting. The caller gets the error.
-    this.#applying = done.then(onEnd, onEnd)
+    this.#applying = done.catch(() => {})
     return done
   }
 
   async #runRest (run: ApplyRun, wait: Wait | undefined): Promise<void> {
     while (wait !== undefined) {
-      if (wait === YIELD) await nextTurn(this.#clock)
+      if (wait === YIELD) await this.#serving.turn()
       else {
         const region = this.#names.missed(wait)
         if (region !== undefined) await this.#loadRegion(region)
         run.ranges.add(wait, await this.#loadRange(wait))
       }
-      run.since = this.#clock.now()
       wait = this.#runUntilBlocked(run)
     }
   }
@@ -347,7 +339,7 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
   /** Runs the commands of an entry that have no result yet. Returns what the next one must wait for. */
   #runCommands (run: ApplyRun, { commands, results }: OpenEntry, time: number): Wait | undefined {
     while (results.length < commands.length) {
-      if (++run.steps % STEP === 0 && this.#clock.now() - run.since > this.#turnMs) return YIELD
+      if (++run.steps % STEP === 0 && this.#serving.isOver) return YIELD
       try {
         results.push(this.#runCommand(run, commands[results.length], time))
       } catch (thrown) {
@@ -361,8 +353,6 @@ export class KvMachine implements HostedMachine, KvState, BaseState {
     }
     return undefined
   }
-
-  get #turnMs (): number { return Math.min(TURN_MS, SHARED_TURN_MS / this.#shared.longRuns) }
 
   #runCommand (run: ApplyRun, bytes: Uint8Array, time: number): Uint8Array {
     let command: KvCommand

@@ -2,6 +2,7 @@ import type { KvBudgets } from './kv-budgets.js'
 import type { ReadableLog } from './history/logged-values.js'
 import type { FlushOptions } from './store/flush-plan.js'
 import type { Clock } from '../../base/async/clock.js'
+import type { Scheduler } from '../../base/async/scheduler.js'
 import type { StoreCorruptError } from '../../errors.js'
 import type { OrderedStore, Vault } from '../../storage/index.js'
 
@@ -15,6 +16,8 @@ export interface KvMachineOptions extends FlushOptions {
   /** The group's log. With it, values that are in the log are not written to the history, too. */
   readonly log?: ReadableLog
   readonly clock?: MachineClock
+  /** The scheduler of its node. Default: one of its own. */
+  readonly scheduler?: Scheduler | undefined
   /** Limits the memory of all machines of a node together. Default: only the limits of this machine apply. */
   readonly budgets?: KvBudgets | undefined
   /** Limits the scrub in `open`, which is given up if it would read more. Default: no limit. */

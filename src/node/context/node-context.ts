@@ -28,7 +28,7 @@ import type { Clock } from '../../base/async/clock.js'
 import type { PeriodicSweep, Visited } from '../../base/async/periodic-sweep.js'
 import type { Staggerer } from '../../base/async/staggerer.js'
 import type { TaskLimit } from '../../base/async/task-limit.js'
-import type { TimeSlice } from '../../base/async/time-slice.js'
+import type { Scheduler } from '../../base/async/scheduler.js'
 import type { Turns } from '../../base/async/turns.js'
 import type { Engine, GroupHandle } from '../../engine/index.js'
 import type { EntryPoint, FormingSlots, Rendezvous, Routing } from '../../formation/index.js'
@@ -84,6 +84,8 @@ export interface NodeContext {
   readonly clock: Clock
   readonly random: () => number
   readonly deadlines: Deadlines
+  /** Shares the time of this node among its namespaces. */
+  readonly scheduler: Scheduler
   readonly port: CommandPort
   /** Undefined on a node without a data directory, like `store`. */
   readonly engine: Engine | undefined
@@ -171,10 +173,6 @@ export interface NodeContext {
   readonly idleConsumers: PollLimit
   /** Spreads the changes of policy that this node's groups make by themselves. */
   readonly policyStaggerer: Staggerer
-  /** Limits how long requests with many commands or keys are checked in one turn of the event loop. */
-  readonly checkSlice: TimeSlice
-  /** The same for reading the keys. */
-  readonly readSlice: TimeSlice
   /** Creates a client for the group with this cluster id. It uses only other nodes, and only those that it trusts. */
   readonly makeGuest: (namespace: string, clusterId: Uint8Array, options: ClientOptions, peers: GuestPeers) => GuestClient
 }

@@ -218,7 +218,8 @@ export class NamespaceHost implements ClusterHost, GroupHost, RequestHost {
     // A follower whose disk takes no entries sees no changes, so its waiting watches must go to the leader.
     const moveWatches = (): void => { if (this.operations.diskFault !== undefined) kv.wakeWatches() }
     if (!member.isStopping) node.health?.watch(this.#onNodeFacts = moveWatches)
-    return this.#queries = new MemberQueries({ member, node, options, access, kv, machineQueries, workers, callLeader, checkRoute })
+    const share = node.scheduler.serving(this.namespace)
+    return this.#queries = new MemberQueries({ member, node, share, options, access, kv, machineQueries, workers, callLeader, checkRoute })
   }
 
   get merger (): Merger {

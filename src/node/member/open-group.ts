@@ -124,7 +124,8 @@ export class OpenGroup {
       })
       : new KvMachine({
         namespace, store: node.store as OrderedStore, vault: storage.vault, slot: storage.slot, log: storage,
-        clock: node.clock, random: node.random, budgets: node.kvBudgets, openingScrub: isSuspect ? undefined : node.scrubs,
+        scheduler: node.scheduler, clock: node.clock, random: node.random, budgets: node.kvBudgets,
+        openingScrub: isSuspect ? undefined : node.scrubs,
         isWatched: !isSuspect && (storage.storedConfiguration?.voters.length ?? 0) >= WATCHING_VOTERS,
         onDamage: damage => { if (open !== undefined && open.#isCurrent) open.group.stopDamaged(damage) }
       })

@@ -1,7 +1,7 @@
 import { PeriodicSweep } from '../../base/async/periodic-sweep.js'
 import { Staggerer } from '../../base/async/staggerer.js'
 import { TaskLimit } from '../../base/async/task-limit.js'
-import { TimeSlice } from '../../base/async/time-slice.js'
+import { Scheduler } from '../../base/async/scheduler.js'
 import { Turns } from '../../base/async/turns.js'
 import { Engine } from '../../engine/index.js'
 import { FormingSlots, Rendezvous } from '../../formation/index.js'
@@ -40,10 +40,6 @@ import type { WriteMemoryLimits } from '../context/write-memory.js'
 import type { ScrubLimits } from '../context/scrubs.js'
 import type { DataDisk } from '../space/node-space.js'
 
-/** How long requests with many commands or keys are checked in one turn of the event loop, in ms. */
-const CHECKS_MS = 5
-/** How long many keys are read in one turn, in ms. The first responses leave then, and their callers work while this node goes on. */
-const READS_MS = 1
 /** Maximum number of groups that this node joins at the same time. */
 const JOININGS = 8
 /** Time after which a group that does not admit this node no longer holds up the next one, in ms. */
@@ -94,6 +90,8 @@ export interface NodeInit extends Given, Pick<NodeNamesInit, 'name' | 'onName'>,
   /** Undefined for a node that hosts no groups. */
   readonly storage: NodeStorage | undefined
   readonly limits: NodeLimits
+  /** Default: a new one. */
+  readonly scheduler?: Scheduler | undefined
   readonly innerLimits?: InnerLimits
   readonly balanceLeaders: boolean
   readonly warn: (message: string, kind?: WarningKind) => void
@@ -116,7 +114,8 @@ export class AssembledNode {
     const log = logger.forComponent('raft')
     const store = storage?.store
     stops.add(async () => { await network.closeLinks() })
-    const engine = stops.of(store && this.#makeEngine(store, inner))
+    const scheduler = init.scheduler ?? new Scheduler(clock)
+    const engine = stops.of(store && this.#makeEngine(store, scheduler, inner))
     stops.add(async () => { await network.closeRequests() })
     stops.add(() => { deadlines.close() })
     const deletions = stops.of(store && new Deletions(store, log))
@@ -140,7 +139,7 @@ export class AssembledNode {
     this.#balancer = engine === undefined || !init.balanceLeaders ? undefined : this.#makeBalancer(engine, openings)
     this.context = {
       ...given, self, port, addresses, keyRings, dialer, introductions, lastDialFailure, routing,
-      store, engine, deletions, backups, addressBook, names, health, exchange, silences, rendezvous, openings,
+      scheduler, store, engine, deletions, backups, addressBook, names, health, exchange, silences, rendezvous, openings,
       space: engine && storage && this.#makeSpace(engine, storage.disk, names),
       balancer: this.#balancer,
       outages,
@@ -163,8 +162,6 @@ export class AssembledNode {
       sharedWaits: new PollLimit(WAITS_PER_POLL * limits.watches, SHARED_WAITS),
       idleConsumers: new PollLimit(limits.watches),
       scans: new PollLimit(limits.scans, SCANS),
-      checkSlice: new TimeSlice(clock, CHECKS_MS),
-      readSlice: new TimeSlice(clock, READS_MS),
       policyStaggerer: new Staggerer(clock, inner.policySpacingMs)
     }
   }
@@ -205,12 +202,12 @@ export class AssembledNode {
     dialer?.stop()
   }
 
-  #makeEngine (store: OrderedStore, { engine: options }: InnerLimits): Engine {
+  #makeEngine (store: OrderedStore, scheduler: Scheduler, { engine: options }: InnerLimits): Engine {
     const { network, clock, random, logger, onFailure } = this.init
     // The node's space is created after its engine.
     const room = (): NodeRoom => this.context.space?.room ?? UNLIMITED_ROOM
     return new Engine({
-      store, network: network.links, clock, random, options, logger: logger.forComponent('raft:engine'),
+      store, network: network.links, clock, scheduler, random, options, logger: logger.forComponent('raft:engine'),
       room: {
         bytes: () => room().bytes(), measure: () => room().measure(), reclaim: () => room().reclaim(),
         isFull: () => room().isFull(), admit: bytes => room().admit(bytes)

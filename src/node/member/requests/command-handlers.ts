@@ -522,7 +522,7 @@ async function answerMany (call: Call, query: Query<'rowsOf'>): Promise<Answer> 
   const checked = partitionInTurns(query.keys, key => {
     checkKey(key, host.options.limits)
     if (!holdsAll) access.check(by, [{ role: 'read', key }])
-  }, host.node.checkSlice)
+  }, host.node.scheduler.serving(host.member.namespace))
   const { accepted: keys, refused } = isPromise(checked) ? await checked : checked
   if (keys.length === 0) return encodeResponse('rowsOf', { rows: [], refused, revision: 0, age: Infinity })
   const check = (): void => {

@@ -48,7 +48,8 @@ export class WriteChecks {
       throw new TooLargeError(`The bundle has ${bytes.byteLength} bytes, at most ${MAX_BUNDLE_BYTES} are allowed: ` +
         'send fewer commands at a time')
     }
-    const checked = write.checkInTurns(command => { this.#checkNow(command) }, this.host.node.checkSlice)
+    const { node, member: { namespace } } = this.host
+    const checked = write.checkInTurns(command => { this.#checkNow(command) }, node.scheduler.serving(namespace))
     return isPromise(checked) || this.#undecided !== undefined ? this.#checkLeases(checked, options) : checked
   }
 

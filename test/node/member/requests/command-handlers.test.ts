@@ -16,7 +16,7 @@ import { PollLimit, SCANS } from '../../../../src/net/peers/poll-limit.js'
 import { resolveJoinOptions } from '../../../../src/api/options.js'
 import { Deadlines } from '../../../../src/base/async/signals.js'
 import { systemClock } from '../../../../src/base/async/clock.js'
-import { TimeSlice } from '../../../../src/base/async/time-slice.js'
+import { Scheduler } from '../../../../src/base/async/scheduler.js'
 import { decodeBundle, decodeKvResult, encodeBundle, MAX_BUNDLE_BYTES } from '../../../../src/machine/index.js'
 import { decodeLease, encodeLease, leaseKey } from '../../../../src/machine/kv/rules/leases.js'
 import { byteString } from '../../../../src/base/bytes.js'
@@ -81,9 +81,9 @@ function fake ({ policy, ...fields }: Fields = {}): Fake {
     options: resolveJoinOptions(),
     kv: { checkBuiltIn: () => {}, readable, ...fields.kv },
     workers: { serves: () => {}, kept: () => {}, lostElsewhere: () => {} },
-    node: { clock: { now: () => 0 }, scans: new PollLimit(2, SCANS), checkSlice: new TimeSlice(systemClock, 5), readSlice: new TimeSlice(systemClock, 1), ...fields.node }
+    node: { clock: { now: () => 0 }, scans: new PollLimit(2, SCANS), scheduler: new Scheduler(systemClock), ...fields.node }
   }
-  const queries = new MemberQueries({ ...parts, access, callLeader: operations.callLeader, checkRoute: () => {} } as unknown as MemberQueriesInit)
+  const queries = new MemberQueries({ ...parts, share: parts.node.scheduler.serving('/raft/a'), access, callLeader: operations.callLeader, checkRoute: () => {} } as unknown as MemberQueriesInit)
   return { host: { ...parts, access, formation, membership, peers, operations, queries } as unknown as RequestHost, operations, membership, state: state as unknown as Fake['state'], readable }
 }
 
@@ -217,14 +217,14 @@ describe('handleRequest', () => {
   })
 
   it('does not report keys as missing if the group was closed while it read them', async () => {
-    const slice = { isOver: false, next: async () => { slice.isOver = false } }
-    const { host, state } = fake({ node: { checkSlice: slice, readSlice: slice } })
+    const slice = { isOver: false, turn: async () => { slice.isOver = false } }
+    const { host, state } = fake({ node: { scheduler: { serving: () => slice } } })
     state.rowNow.mockImplementation(() => { slice.isOver = true; return undefined })
     const keys = Array.from({ length: 40 }, (_, i) => utf8(`k${i}`))
     const read = async (): Promise<unknown> => (await handleRequest(host, request({ getMany: { keys, consistency: Consistency.STALE } }), asker)).gotMany?.values.length
     expect(await read()).toBe(40)
     slice.isOver = false
-    slice.next = async () => { slice.isOver = false; Object.assign(host.member, { group: undefined }) }
+    slice.turn = async () => { slice.isOver = false; Object.assign(host.member, { group: undefined }) }
     await expect(read()).rejects.toThrow(UnavailableError)
   })
 

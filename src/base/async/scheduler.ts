@@ -1,0 +1,177 @@
+import { StepQueue } from './step-queue.js'
+import type { Clock } from './clock.js'
+
+/** Time after which a step ends if another one waits, in ms. */
+export const STEP_MS = 1
+/** Time that all steps get in a round of the event loop, in ms. Control gets the same, and so does work that found no step waiting. */
+export const ROUND_MS = 3
+/** While both classes have steps, serving gets this many times as long as upkeep. */
+const SERVING_PER_UPKEEP = 3
+
+export type SchedulerClock = Pick<Clock, 'now' | 'setImmediate' | 'afterReactions'>
+
+/**
+ * The part of a node's time that a namespace gets for one class of work. Long work asks before each piece of it:
+ *
+ * ```ts
+ * for (const piece of pieces) {
+ *   if (share.isOver) await share.turn()
+ *   work(piece)
+ * }
+ * ```
+ *
+ * After a turn, do a piece before you ask again. A step lasts until its promise reactions have run, so it ends at any wait for I/O.
+ */
+export interface Share {
+  /** Whether further work must wait for a turn, because others wait or the round has used its time. */
+  readonly isOver: boolean
+  /** Resolves when the next step may begin. The steps of a share keep their order. */
+  turn: () => Promise<void>
+  /** Like {@link turn}, without a promise. `step` must not throw. */
+  run: (step: () => void) => void
+}
+
+/** The share of work that has its process for itself, or is too short to pause. */
+export const UNLIMITED_SHARE: Share = { isOver: false, turn: async () => {}, run: step => { step() } }
+
+/**
+ * Decides which work of a node runs next, so that no round of the event loop is long, and no namespace delays another one.
+ * docs/internals/engine.md explains it.
+ *
+ * A round first runs the control steps, and then the steps of the shares. It never sleeps: if steps are left, the next round follows
+ * the I/O of the event loop. While no step waits, work runs where it arises, and costs only a look at the clock.
+ */
+export class Scheduler {
+  readonly #clock: SchedulerClock
+  readonly #serving = new StepQueue()
+  readonly #upkeep = new StepQueue()
+  #controls: Array<() => void> = []
+  /** The end of the time for the present phase. Undefined until some work of this round of the event loop asks. */
+  #endsAt: number | undefined
+  #isScheduled = false
+  #isStepping = false
+  #running: { readonly queue: StepQueue, readonly namespace: string, readonly endsAt: number } | undefined
+  /** The time by which serving is ahead of its part, in ms. Upkeep is next unless it is negative. */
+  #servingLead = 0
+  #upkeepWaitedMs = 0
+
+  constructor (clock: SchedulerClock) { this.#clock = clock }
+
+  /** For calls, applying, and all that they wait for. */
+  serving (namespace: string): Share { return new QueuedShare(this, this.#serving, namespace) }
+
+  /** For foundings, openings, snapshots, scrubs, backups and the like, whoever has asked for them. */
+  upkeep (namespace: string): Share { return new QueuedShare(this, this.#upkeep, namespace) }
+
+  /** Runs `step` at the start of the next round, before all shares. It must end when {@link isRoundOver}. */
+  control (step: () => void): void {
+    this.#controls.push(step)
+    this.#schedule()
+  }
+
+  /** Whether the work of this round of the event loop has used its time. */
+  get isRoundOver (): boolean {
+    const now = this.#clock.now()
+    if (this.#endsAt === undefined) {
+      this.#endsAt = now + ROUND_MS
+      this.#schedule()
+    }
+    return now >= this.#endsAt
+  }
+
+  /** How long the last step of upkeep had waited, in ms. 0 if no other one waits. */
+  get upkeepDelayMs (): number { return this.#upkeep.length === 0 ? 0 : this.#upkeepWaitedMs }
+
+  /** For the shares. See {@link Share.isOver}. */
+  isOver (queue: StepQueue, namespace: string): boolean {
+    const running = this.#running
+    if (running?.queue === queue && running.namespace === namespace && this.#clock.now() < running.endsAt) return false
+    return this.#hasSteps || this.isRoundOver
+  }
+
+  /** For the shares. See {@link Share.run}. */
+  add (queue: StepQueue, namespace: string, run: () => void): void {
+    queue.push({ namespace, run, queuedAt: this.#clock.now() })
+    if (!this.#isStepping) this.#schedule()
+  }
+
+  get #hasSteps (): boolean { return this.#serving.length + this.#upkeep.length > 0 }
+
+  #schedule (): void {
+    if (this.#isScheduled) return
+    this.#isScheduled = true
+    this.#clock.setImmediate(this.#round)
+  }
+
+  readonly #round = (): void => {
+    const controls = this.#controls
+    this.#controls = []
+    this.#endsAt = this.#clock.now() + ROUND_MS
+    try {
+      for (const step of controls) step()
+    } finally {
+      this.#isScheduled = false
+      if (this.#controls.length > 0) this.#schedule()
+      if (!this.#hasSteps) this.#endsAt = undefined
+      else if (!this.#isStepping) void this.#runSteps()
+    }
+  }
+
+  async #runSteps (): Promise<void> {
+    this.#isStepping = true
+    try {
+      // Or the first step would pay for the reactions of earlier work.
+      await this.#reactions()
+      let now = this.#clock.now()
+      let reactedAt = now
+      const endsAt = this.#endsAt = now + ROUND_MS
+      while (this.#hasSteps && now < endsAt) {
+        const isUpkeep = this.#upkeep.length > 0 && (this.#serving.length === 0 || this.#servingLead >= 0)
+        const queue = isUpkeep ? this.#upkeep : this.#serving
+        const { namespace, run, queuedAt } = queue.shift()
+        const began = now
+        if (isUpkeep) this.#upkeepWaitedMs = began - queuedAt
+        this.#running = { queue, namespace, endsAt: began + STEP_MS }
+        try {
+          run()
+          await undefined
+          now = this.#clock.now()
+          // The sockets send when the reactions have run. So short calls wait for that together, which saves system calls.
+          if (isUpkeep || now - reactedAt >= STEP_MS / 2) {
+            await this.#reactions()
+            reactedAt = now = this.#clock.now()
+          }
+        } finally {
+          this.#charge(queue, now - began)
+        }
+      }
+    } finally {
+      this.#isStepping = false
+      this.#running = this.#endsAt = undefined
+      if (this.#hasSteps) this.#schedule()
+    }
+  }
+
+  /** Neither class earns credit while it has no steps. */
+  #charge (queue: StepQueue, ms: number): void {
+    queue.charge(ms)
+    if (queue === this.#upkeep) this.#servingLead = Math.max(this.#servingLead, 0) - SERVING_PER_UPKEEP * ms
+    else this.#servingLead = Math.min(this.#servingLead + ms, this.#upkeep.length > 0 ? Infinity : 0)
+  }
+
+  /** Resolves when no promise reaction is left to run. */
+  #reactions (): Promise<void> | undefined {
+    const { afterReactions } = this.#clock
+    return afterReactions && new Promise(resolve => { afterReactions(resolve) })
+  }
+}
+
+class QueuedShare implements Share {
+  constructor (private readonly scheduler: Scheduler, private readonly queue: StepQueue, private readonly namespace: string) {}
+
+  get isOver (): boolean { return this.scheduler.isOver(this.queue, this.namespace) }
+
+  turn (): Promise<void> { return new Promise(resolve => { this.run(resolve) }) }
+
+  run (step: () => void): void { this.scheduler.add(this.queue, this.namespace, step) }
+}

@@ -1,0 +1,79 @@
+import { Fifo } from './fifo.js'
+
+export interface Step {
+  readonly namespace: string
+  readonly run: () => void
+  readonly queuedAt: number
+}
+
+interface Line {
+  readonly namespace: string
+  readonly steps: Fifo<Step>
+  /** The time that its steps have taken, in ms, on top of what the others had used when it came. */
+  used: number
+}
+
+/**
+ * The waiting steps of one class. The next one is the oldest of the namespace that has used the least time. A namespace that comes anew
+ * begins level with that one, so idleness earns no credit. This is start-time fair queueing.
+ */
+export class StepQueue {
+  readonly #lines = new Map<string, Line>()
+  /** The next line is the last one. A line without steps stays until it is the next one, so that a pause forgives no time. */
+  readonly #order: Line[] = []
+  /** The line whose step runs. It is not in the order meanwhile. */
+  #running: Line | undefined
+  #level = 0
+  #length = 0
+
+  get length (): number { return this.#length }
+
+  push (step: Step): void {
+    const { namespace } = step
+    let line = this.#lines.get(namespace)
+    if (line === undefined) {
+      line = { namespace, steps: new Fifo(), used: this.#level }
+      this.#lines.set(namespace, line)
+      this.#insert(line)
+    }
+    line.steps.push(step)
+    this.#length++
+  }
+
+  /** Takes the next step, of which there must be one. Call {@link charge} when it has run. */
+  shift (): Step {
+    for (;;) {
+      const line = this.#order.pop() as Line
+      const step = line.steps.shift()
+      if (step === undefined) {
+        this.#lines.delete(line.namespace)
+        continue
+      }
+      this.#running = line
+      this.#level = line.used
+      this.#length--
+      return step
+    }
+  }
+
+  charge (ms: number): void {
+    const line = this.#running as Line
+    this.#running = undefined
+    line.used += ms
+    this.#insert(line)
+    if (this.#length > 0) return
+    this.#lines.clear()
+    this.#order.length = this.#level = 0
+  }
+
+  /** A line comes after those that have used as much. */
+  #insert (line: Line): void {
+    let [low, high] = [0, this.#order.length]
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (this.#order[middle].used > line.used) low = middle + 1
+      else high = middle
+    }
+    this.#order.splice(low, 0, line)
+  }
+}

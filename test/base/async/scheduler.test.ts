@@ -1,0 +1,139 @@
+import { describe, expect, it } from 'vitest'
+import { systemClock } from '../../../src/base/async/clock.js'
+import { ROUND_MS, Scheduler, STEP_MS } from '../../../src/base/async/scheduler.js'
+import type { Share } from '../../../src/base/async/scheduler.js'
+
+/** A scheduler on the real event loop, whose time passes only by the work of the test. */
+class Node {
+  time = 0
+  /** The time at which each round began. */
+  readonly rounds: number[] = []
+  readonly used: Record<string, number> = {}
+  readonly scheduler = new Scheduler({
+    now: () => this.time,
+    afterReactions: systemClock.afterReactions,
+    setImmediate: fire => systemClock.setImmediate(() => {
+      this.rounds.push(this.time)
+      fire()
+    })
+  })
+
+  work (name: string, ms: number): void {
+    this.time += ms
+    this.used[name] = (this.used[name] ?? 0) + ms
+  }
+
+  /** Works in pieces of `ms` until the time is `until`. */
+  async flood (name: string, share: Share, until: number, ms = 0.125): Promise<void> {
+    while (this.time < until) {
+      if (share.isOver) await share.turn()
+      this.work(name, ms)
+    }
+  }
+
+  get longestRound (): number { return Math.max(...this.rounds.slice(1).map((at, i) => at - this.rounds[i])) }
+}
+
+describe('Scheduler', () => {
+  it('lets short work run at once while no step waits', () => {
+    const node = new Node()
+    for (const name of ['a', 'b']) {
+      expect(node.scheduler.serving(name).isOver).toBe(false)
+      node.work(name, ROUND_MS / 2)
+    }
+    expect(node.scheduler.serving('c').isOver).toBe(true)
+  })
+
+  it('gives a namespace one share, however many calls it has and however long their steps are', async () => {
+    const node = new Node()
+    const { scheduler } = node
+    await Promise.all([
+      ...Array.from({ length: 16 }, async () => { await node.flood('many', scheduler.serving('many'), 900) }),
+      node.flood('long', scheduler.serving('long'), 900, 5),
+      node.flood('one', scheduler.serving('one'), 900)
+    ])
+    for (const name of ['many', 'long', 'one']) expect(Math.abs(node.used[name] - 300), name).toBeLessThan(15)
+  })
+
+  it('keeps rounds short, and gives work that is alone all of each', async () => {
+    const node = new Node()
+    await node.flood('a', node.scheduler.upkeep('a'), 300)
+    expect(node.longestRound).toBeLessThanOrEqual(ROUND_MS + STEP_MS)
+    expect(node.rounds.length).toBeLessThanOrEqual(300 / ROUND_MS + 1)
+  })
+
+  it('charges a step with its promise reactions', async () => {
+    const node = new Node()
+    const share = node.scheduler.serving('late')
+    const late = async (): Promise<void> => {
+      while (node.time < 600) {
+        await share.turn()
+        node.work('late', 1)
+        for (let hop = 0; hop < 20; hop++) await Promise.resolve()
+        node.work('late', 3)
+      }
+    }
+    await Promise.all([late(), node.flood('plain', node.scheduler.serving('plain'), 600)])
+    expect(Math.abs(node.used.late - node.used.plain)).toBeLessThan(15)
+  })
+
+  it('serves a quiet namespace before those that have waited behind their own work', async () => {
+    const node = new Node()
+    const floods = Array.from({ length: 8 }, async (_, i) => { await node.flood('busy', node.scheduler.serving(`busy ${i}`), 600) })
+    const waits: number[] = []
+    while (node.time < 500) {
+      const since = node.time
+      await node.scheduler.serving('quiet').turn()
+      waits.push(node.time - since)
+      node.work('quiet', 0.01)
+      await new Promise(resolve => { setImmediate(resolve) })
+    }
+    await Promise.all(floods)
+    expect(Math.max(...waits)).toBeLessThanOrEqual(8 * STEP_MS + ROUND_MS)
+  })
+
+  it('gives no credit for idleness', async () => {
+    const node = new Node()
+    const early = ['a', 'b'].map(async name => { await node.flood(name, node.scheduler.serving(name), 900) })
+    while (node.time < 600) await new Promise(resolve => { setImmediate(resolve) })
+    await Promise.all([...early, node.flood('late', node.scheduler.serving('late'), 900)])
+    expect(Math.abs(node.used.late - 100)).toBeLessThan(10)
+  })
+
+  it.each([[1, 8], [8, 1]])('gives %i namespaces with upkeep a quarter against %i that serve', async (upkeeps, servings) => {
+    const node = new Node()
+    const { scheduler } = node
+    await Promise.all([
+      ...Array.from({ length: servings }, async (_, i) => { await node.flood('serving', scheduler.serving(`${i}`), 800) }),
+      ...Array.from({ length: upkeeps }, async (_, i) => { await node.flood('upkeep', scheduler.upkeep(`${i}`), 800) })
+    ])
+    expect(Math.abs(node.used.upkeep - 200)).toBeLessThan(15)
+  })
+
+  it('runs control first in each round, and the steps of a share in their order', async () => {
+    const { scheduler } = new Node()
+    const order: string[] = []
+    const share = scheduler.serving('a')
+    share.run(() => order.push('first'))
+    const second = share.turn().then(() => order.push('second'))
+    share.run(() => order.push('third'))
+    scheduler.control(() => order.push('control'))
+    expect(share.isOver).toBe(true)
+    await second
+    await share.turn()
+    expect(order).toEqual(['control', 'first', 'second', 'third'])
+  })
+
+  it('runs steps although control never ends', async () => {
+    const node = new Node()
+    let isDone = false
+    const control = (): void => {
+      while (!node.scheduler.isRoundOver) node.work('control', 0.5)
+      if (!isDone) node.scheduler.control(control)
+    }
+    node.scheduler.control(control)
+    await node.flood('a', node.scheduler.serving('a'), 300)
+    isDone = true
+    expect(node.used.a).toBeGreaterThan(120)
+  })
+})
